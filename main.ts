@@ -39,6 +39,10 @@ export const COMMANDS: CommandTable = {
     brief: "Say whether a store answered as if there were one copy",
     load: () => import("./src/multicast/cli/judge_command.ts"),
   },
+  "test": {
+    brief: "Run anybody's program under faults, and judge it",
+    load: () => import("./src/trial/cli/test_command.ts"),
+  },
   "chat": {
     brief: "Chat, with every line in the same order for everyone",
     load: () => import("./src/chat/cli/chat_command.ts"),

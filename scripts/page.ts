@@ -25,6 +25,9 @@ const ENTRY = fileURLToPath(new URL("../src/app/report/page/main.ts", import.met
 /** The folder of the styles. */
 const STYLES = fileURLToPath(new URL("../src/report/page/", import.meta.url));
 
+/** Styles that only one capability's section needs. */
+const OWN_STYLES = ["../../trial/report/page/trial.css"];
+
 /** The style of all parts; those of single ones, beside their scripts, follow it. */
 const STYLE = "style.css";
 
@@ -63,7 +66,9 @@ async function pageStyle(): Promise<string> {
     );
   });
   const parts = files.flat().filter((file) => file.endsWith(".css") && file !== STYLE).sort();
-  const texts = [STYLE, ...parts].map((file) => Deno.readTextFile(join(STYLES, file)));
+  const texts = [STYLE, ...parts, ...OWN_STYLES].map((file) =>
+    Deno.readTextFile(join(STYLES, file))
+  );
   return (await Promise.all(texts)).join("\n");
 }
 

@@ -30,6 +30,8 @@ export interface ReportData {
     | { readonly epidemic: object | null; readonly swarm: SimulatedWorld | null }
     | null;
   readonly persistent: SimulatedWorld | null;
+  /** A run of somebody else's program; only present in a report of `mpcomm test`. */
+  readonly trial?: object;
 }
 
 /** How a report was made. */

@@ -26,7 +26,8 @@ import {
   written,
 } from "./roff.ts";
 import { type TopicEntry, TOPICS, topicsOf } from "./topics.ts";
-import { FENCE_VARIABLE } from "../../token_ring/host/guard/find_command.ts";
+import { FENCE_VARIABLE } from "../../token_ring/host/guard/guard_channel.ts";
+import { DATA_VARIABLE } from "../../trial/protocol/messages.ts";
 
 /** The widest term that shares a line with its text. */
 const TERM_COLUMNS_MAX = 19;
@@ -41,6 +42,10 @@ export const VARIABLES: readonly Item[] = [
   [
     FENCE_VARIABLE,
     "The fencing number of the grant; tokenring ... lock sets it for the command that it runs.",
+  ],
+  [
+    DATA_VARIABLE,
+    "A node's own folder, which outlives a --restart; test sets it for the program that it runs.",
   ],
   [
     SECRET_VARIABLE,

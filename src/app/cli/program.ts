@@ -63,7 +63,7 @@ export async function runProgram(
   const named = findCommand(table, words);
   const title = Deno.env.get(TITLE_VARIABLE) ??
     (named === undefined ? "mpcomm" : `mpcomm ${named.name}`);
-  const color = !Deno.noColor && !words.includes("--no-color");
+  const color = !Deno.noColor && !ownWords(words).includes("--no-color");
   const logFormat = logFormatOf(words);
   const look: TerminalOptions = { command: title, color, logFormat, ...streams && { streams } };
   try {

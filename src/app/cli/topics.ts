@@ -44,7 +44,7 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
   },
   "topology": {
     brief: "Regions and the links between them: aws-2020, lan, files",
-    commands: ["lab", "peer", "simulate order"],
+    commands: ["lab", "peer", "test", "simulate order"],
     load: () => import("./topics/topology.ts"),
   },
   "security": {

@@ -22,6 +22,8 @@ export interface Command<Options extends OutputOptions = OutputOptions> {
   readonly examples: Examples;
   /** Whether it writes to stdout itself, as part of its work. */
   readonly takesStdout?: boolean;
+  /** What to write instead of options that people know from other programs, by their names there. */
+  readonly foreignOptions?: Readonly<Record<string, string>>;
   /** Reads the options. */
   readonly parser: Parser<"sync", Options, unknown>;
   /** Rejects conflicting options; throws a UsageError that names them. `args` is what they were read

@@ -26,7 +26,7 @@ export function parseOptions<Options extends OutputOptions>(
   const result = parse(command.parser, args);
   if (!result.success) {
     const known = [...command.parser.leadingNames, ...subcommands];
-    throw new UsageError(describe(result.error, known));
+    throw new UsageError(describe(result.error, known, command.foreignOptions ?? {}));
   }
   command.check?.(result.value, args);
   return result.value;
@@ -38,20 +38,23 @@ export function didYouMean(word: string, known: Iterable<string>): string {
   return similar === undefined ? "" : ` (did you mean ${quote(similar)}?)`;
 }
 
+type Foreign = NonNullable<Command["foreignOptions"]>;
+
 /** The parser's message on one line, without a full stop, and in this program's style. */
-function describe(message: Message, known: readonly string[]): string {
+function describe(message: Message, known: readonly string[], foreign: Foreign): string {
   const [first, second] = message;
   if (
     first?.type === "text" && first.text.startsWith("Unexpected option or argument") &&
     second?.type === "value"
   ) {
-    return unexpected(second.value, known);
+    return unexpected(second.value, known, foreign);
   }
   return oneLine(message.map(describeTerm).join("")).replace(/\.$/, "");
 }
 
-function unexpected(word: string, known: readonly string[]): string {
-  const name = word.replace(/=.*$/s, "");
+function unexpected(word: string, known: readonly string[], foreign: Foreign): string {
+  const name = optionName(word);
+  if (Object.hasOwn(foreign, name)) return `unknown option ${quote(name)}: ${foreign[name]}`;
   if (!word.startsWith("-")) {
     if (known.includes(word)) {
       return `unexpected argument ${quote(word)}: it must come before the options`;

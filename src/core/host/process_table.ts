@@ -2,7 +2,7 @@
  * This machine's processes: their parents, and who has the terminal.
  *
  * Deno requires full permissions to read /proc; `cat` doesn't. Elsewhere `ps` gives the same
- * numbers, with options defined by POSIX.
+ * numbers, with options that Linux and macOS share.
  *
  * @module
  */
@@ -18,20 +18,23 @@ export interface ProcessRow {
   readonly terminalGroup: number;
   /** Whether it has ended and only its exit code remains. */
   readonly isZombie: boolean;
+  /** What it has in memory, including what it shares with others; 0 if that wasn't listed. */
+  readonly residentBytes: number;
 }
 
 /** The processes by number. */
 export type ProcessTable = ReadonlyMap<number, ProcessRow>;
 
-/** Some may end while being listed; that is no failure. */
-const LIST = "if [ -r /proc/self/stat ]; then cat /proc/[0-9]*/stat; " +
-  "else ps -A -o pid= -o stat= -o ppid= -o pgid= -o tpgid=; fi";
+/** A shell's command that lists them. Some may end while being listed; that is no failure. */
+export const LIST_PROCESSES = "if [ -r /proc/self/stat ]; then cat /proc/[0-9]*/stat; " +
+  "else ps -A -o pid= -o stat= -o ppid= -o pgid= -o tpgid= -o rss=; fi";
 
-/** pid (name) state ppid pgrp session tty tpgid ...; the name may contain spaces, brackets and line
- * breaks. */
-const STAT = /^(\d+) \(.{0,64}?\) (\S) (\d+) (\d+) -?\d+ -?\d+ (-?\d+) [^\n]*$/gms;
+/** pid (name) state ppid pgrp session tty tpgid, 15 more, rss in pages, ...: see proc_pid_stat(5).
+ * The name may contain spaces, brackets and line breaks. */
+const STAT =
+  /^(\d+) \(.{0,64}?\) (\S) (\d+) (\d+) -?\d+ -?\d+ (-?\d+) (?:(?:\S+ ){15}(\d+))?[^\n]*$/gms;
 
-const PS = /^ *(\d+) +(\S)\S* +(\d+) +(\d+) +(-?\d+) *$/gm;
+const PS = /^ *(\d+) +(\S)\S* +(\d+) +(\d+) +(-?\d+)(?: +(\d+))? *$/gm;
 
 /**
  * Lists all processes, in a few milliseconds. The lister runs outside this process's group.
@@ -41,7 +44,7 @@ const PS = /^ *(\d+) +(\S)\S* +(\d+) +(\d+) +(-?\d+) *$/gm;
 export async function listProcesses(): Promise<ProcessTable> {
   // Spawned first: Command.output() would not detach it.
   const lister = new Deno.Command("/bin/sh", {
-    args: ["-c", LIST],
+    args: ["-c", LIST_PROCESSES],
     stdin: "null",
     stdout: "piped",
     stderr: "null",
@@ -54,16 +57,17 @@ export async function listProcesses(): Promise<ProcessTable> {
 }
 
 /** Parses output of /proc or `ps`; skips what it can't read. */
-export function parseProcesses(text: string): ProcessTable {
+export function parseProcesses(text: string, pageBytes = 4096): ProcessTable {
   const table = new Map<number, ProcessRow>();
   const format = /^\d+ \(/.test(text) ? STAT : PS;
-  for (const [, pid, state, parent, group, terminalGroup] of text.matchAll(format)) {
+  for (const [, pid, state, parent, group, terminalGroup, resident = 0] of text.matchAll(format)) {
     table.set(Number(pid), {
       pid: Number(pid),
       parent: Number(parent),
       group: Number(group),
       terminalGroup: Number(terminalGroup),
       isZombie: state === "Z",
+      residentBytes: Number(resident) * (format === PS ? 1024 : pageBytes),
     });
   }
   return table;

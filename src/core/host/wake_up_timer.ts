@@ -34,7 +34,7 @@ export class WakeUpTimer {
     if (at >= this.#at) return;
     clearTimeout(this.#timer);
     this.#at = at;
-    this.#timer = setTimeout(this.#ring, at - now);
+    this.#timer = setTimeout(this.#ring, Math.max(0, at - now));
   }
 
   /** Stops the timer for good. */

@@ -44,3 +44,9 @@ export interface FaultPlan {
 
 /** Nothing befalls anybody. */
 export const NO_PLAN: FaultPlan = { crashes: [], restarts: [], stops: [], cuts: [] };
+
+/** Whether a cut lies between two processes. */
+export function separates({ parts }: PlannedCut, one: ProcessId, other: ProcessId): boolean {
+  const [own, theirs] = [one, other].map((process) => parts.find((part) => part.includes(process)));
+  return own !== undefined && theirs !== undefined && own !== theirs;
+}

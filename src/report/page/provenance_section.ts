@@ -24,7 +24,7 @@ export function provenanceSection({ report }: PageContext): HTMLElement {
 }
 
 /** Runs of real processes never repeat exactly. */
-const RUNS_AGAIN = /^mpcomm (lab|compare --manager)\b/;
+const RUNS_AGAIN = /^mpcomm (lab|test|compare --manager)\b/;
 
 const MAKES_A_PAGE = /^mpcomm report\b| --report /;
 

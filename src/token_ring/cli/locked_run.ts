@@ -4,7 +4,7 @@
  * @module
  */
 
-import { CommandError } from "../host/guard/find_command.ts";
+import { CommandError } from "../../core/host/find_command.ts";
 import type { GuardedCommand } from "../host/guard/guarded_command.ts";
 import { ignoresHangUp } from "../../core/host/hang_up.ts";
 import { pause } from "../../core/host/pause.ts";

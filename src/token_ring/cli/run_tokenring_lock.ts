@@ -5,7 +5,7 @@
  */
 
 import { openDoor } from "../../core/cli/secret_option.ts";
-import { CommandError } from "../host/guard/find_command.ts";
+import { CommandError } from "../../core/host/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
 import { LockedRun, type LockedRunEnd } from "./locked_run.ts";
 import { asUsageError, loadMachines, nextOf, placeOf } from "./machines_file.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 
-import { CommandError } from "../../../src/token_ring/host/guard/find_command.ts";
+import { CommandError } from "../../../src/core/host/find_command.ts";
 import { GuardedCommand } from "../../../src/token_ring/host/guard/guarded_command.ts";
 
 /** What to run, and how long. */

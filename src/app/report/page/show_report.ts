@@ -15,6 +15,7 @@ import { matrixSection } from "../../../report/page/matrix/matrix_section.ts";
 import { withOrderTabs } from "../../../report/page/order_tabs.ts";
 import { persistentSection } from "../../../persistent/report/page/persistent_section.ts";
 import { ringSection } from "../../../token_ring/report/page/ring_section.ts";
+import { TRIAL_SECTIONS } from "../../../trial/report/page/trial_sections.ts";
 import { type PageContext, type Section, Selection } from "../../../report/page/section.ts";
 import { themeButton } from "../../../report/page/theme.ts";
 import { verdictSection } from "../../../report/page/verdict/verdict_table.ts";
@@ -22,6 +23,7 @@ import { verdictSection } from "../../../report/page/verdict/verdict_table.ts";
 /** The sections, from top to bottom. */
 const SECTIONS: readonly Section[] = [
   verdictSection,
+  ...TRIAL_SECTIONS,
   ringSection,
   gossipSection,
   persistentSection,

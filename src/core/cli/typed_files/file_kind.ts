@@ -26,6 +26,9 @@ export interface FileKindOptions<Field extends string> {
   readonly fields: Readonly<Record<Field, readonly string[]>>;
   /** The fields of a line that doesn't name them, in this order; the last one takes the rest. */
   readonly columns: readonly NoInfer<Field>[];
+  /** Whether the rest of a line is taken as it is written, with its quotes and separators, as a command
+   * has to be. */
+  readonly isRestVerbatim?: boolean;
   /** Whether an entry may have other fields, which are ignored: only where none is optional, since a
    * misspelled one would be missed then. */
   readonly allowsOthers?: boolean;
@@ -77,6 +80,7 @@ const REMARKS = new Set([
 export class FileKind<Field extends string> {
   readonly columns: readonly Field[];
   readonly expected: string;
+  readonly isRestVerbatim: boolean;
   readonly #names: string;
   readonly #allowsOthers: boolean;
   readonly #lists: ReadonlySet<string>;
@@ -87,6 +91,7 @@ export class FileKind<Field extends string> {
     const { fields, columns, lists, expected, allowsOthers = false } = options;
     this.columns = columns;
     this.expected = expected;
+    this.isRestVerbatim = options.isRestVerbatim ?? false;
     this.#names = Object.keys(fields).join(", ");
     this.#allowsOthers = allowsOthers;
     this.#lists = new Set(lists);

@@ -78,6 +78,19 @@ export function cellsOf(row: string, separator: Separator): readonly string[] {
   return (comment > 0 ? values.slice(0, comment) : values).map(unquoted);
 }
 
+/** The first `count` cells of a row; the last of them has all the rest, as it is written. */
+export function cellsUpTo(row: string, separator: Separator, count: number): readonly string[] {
+  const text = separator === "|" ? row.replace(/^\||\|$/g, "") : row;
+  const between = text.matchAll(BETWEEN[separator]).filter((match) => match[1] !== undefined);
+  const last = between.drop(count - 2).next().value;
+  if (last === undefined) return cellsOf(row, separator);
+  const rest = text.slice(last.index + last[1]!.length);
+  // A spreadsheet may add empty cells.
+  const [only, ...others] = valuesOf(rest, separator);
+  const value = separator !== " " && others.length === 0 ? only ?? "" : trim(rest);
+  return [...cellsOf(text.slice(0, last.index), separator), value];
+}
+
 /** The values in a row, without empty ones. */
 export function valuesOf(text: string, separator: Separator): readonly string[] {
   return cellsOf(text, separator).map(trim).filter((value) => value !== "");

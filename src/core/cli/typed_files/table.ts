@@ -8,6 +8,7 @@
 import type { FileKind, FoundEntry, FoundField } from "./file_kind.ts";
 import {
   cellsOf,
+  cellsUpTo,
   pairOf,
   type Row,
   rowsOf,
@@ -161,6 +162,10 @@ function fieldsBelow<Field extends string>(
   const isAligned = separator === "\t" && cells.length !== names.length &&
     values!.length === titles!.length;
   const [columns, found] = isAligned ? [titles!, values!] : [names, cells];
+  if (kind.isRestVerbatim && !isAligned) {
+    const text = separator === "\t" ? row.untrimmed : row.text;
+    return verbatimFields(names, cellsUpTo(text, separator, names.length), row.line);
+  }
   const fields = columns.map((name, i) => ({ name, value: found[i] ?? "", line: row.line }));
   return withRest(fields, found.slice(columns.length), kind);
 }
@@ -176,7 +181,11 @@ export function fieldsOf<Field extends string>(
   kind: FileKind<Field>,
 ): readonly FoundField[] {
   const { columns } = kind;
-  const cells = valuesOf(text, separatorOf(text, columns.length));
+  const separator = separatorOf(text, columns.length);
+  if (kind.isRestVerbatim) {
+    return verbatimFields(columns, cellsUpTo(text, separator, columns.length), line);
+  }
+  const cells = valuesOf(text, separator);
   const [named, plain] = [true, false].map((isNamed) =>
     cells.filter((cell) => (fieldIn(cell, line, kind, NAMED_CELL) !== null) === isNamed)
   ) as [string[], string[]];
@@ -184,6 +193,14 @@ export function fieldsOf<Field extends string>(
   if (pair !== null) return columns.map((name, i) => ({ name, value: pair[i]!, line }));
   const fields = columns.map((name, i) => ({ name, value: plain[i] ?? "", line }));
   return withRest(fields, [...plain.slice(columns.length), ...named], kind);
+}
+
+function verbatimFields(
+  names: readonly string[],
+  cells: readonly string[],
+  line: number,
+): readonly FoundField[] {
+  return names.map((name, i) => ({ name, value: cells[i] ?? "", line }));
 }
 
 /** Adds cells to the last field, or to the one that they name. */

@@ -21,10 +21,11 @@ import type { Bounds } from "./numbers.ts";
 /** The value that switches something off. */
 const OFF = "off";
 
-const SIZE = /^(\d{1,16})(B|KiB|MiB)?$/;
-const DECIMAL_SIZE = /^\d+(?:k|K|kB|KB|M|MB)$/;
+const SIZE = /^(\d{1,16})(B|KiB|MiB|GiB)?$/;
+const DECIMAL_SIZE = /^\d+(?:k|K|kB|KB|M|MB|G|GB)$/;
 const KIB_BYTES = 1024;
 const MIB_BYTES = 1024 * KIB_BYTES;
+const GIB_BYTES = 1024 * MIB_BYTES;
 const RATE = /^(\d{1,9}(?:\.\d{1,9})?|\.\d{1,9})\/(s|min|h)$/;
 const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, min: 60, h: 3600 };
 /** The greatest rate, a second. */
@@ -111,7 +112,7 @@ export function durationOrOff(
 }
 
 /**
- * Reads a whole number of bytes, KiB (1024 bytes) or MiB (1024 KiB), within bounds in bytes.
+ * Reads a whole number of bytes, KiB (1024 bytes), MiB or GiB, within bounds in bytes.
  * `KB` and `MB` are refused: to some they are 1000, to others 1024.
  *
  * @throws {RangeError} If the text is anything else; the message quotes it.
@@ -120,7 +121,8 @@ export function parseByteSize(text: string, { min, max }: Bounds): number {
   const [, digits, unit] = SIZE.exec(text) ?? [];
   const sizeBytes = digits === undefined ? NaN : Number(digits) * unitBytes(unit);
   if (sizeBytes >= min && sizeBytes <= max) return sizeBytes;
-  const hint = DECIMAL_SIZE.test(text) ? " (units are KiB and MiB)" : "";
+  const units = max < GIB_BYTES ? "KiB and MiB" : "KiB, MiB and GiB";
+  const hint = DECIMAL_SIZE.test(text) ? ` (units are ${units})` : "";
   throw new RangeError(
     `expected a size from ${min} to ${formatByteSize(max)}, such as 64KiB, got ${
       quote(text)
@@ -130,6 +132,7 @@ export function parseByteSize(text: string, { min, max }: Bounds): number {
 
 /** Writes a size in the largest unit that leaves a whole number; plain bytes have no unit. */
 export function formatByteSize(sizeBytes: number): string {
+  if (sizeBytes > 0 && sizeBytes % GIB_BYTES === 0) return `${sizeBytes / GIB_BYTES}GiB`;
   if (sizeBytes > 0 && sizeBytes % MIB_BYTES === 0) return `${sizeBytes / MIB_BYTES}MiB`;
   if (sizeBytes > 0 && sizeBytes % KIB_BYTES === 0) return `${sizeBytes / KIB_BYTES}KiB`;
   return `${sizeBytes}`;
@@ -146,6 +149,7 @@ export function byteSize(bounds: Bounds): ValueParser<"sync", number> {
 }
 
 function unitBytes(unit: string | undefined): number {
+  if (unit === "GiB") return GIB_BYTES;
   if (unit === "MiB") return MIB_BYTES;
   return unit === "KiB" ? KIB_BYTES : 1;
 }

@@ -7,6 +7,7 @@
  * @module
  */
 
+import { sortedText } from "../../../core/protocol/json_text.ts";
 import type { Operation } from "../../history/operation.ts";
 
 /** Finds the value `a`. */
@@ -83,14 +84,6 @@ export class Values {
     }
     return number;
   }
-}
-
-/** A text for an object or a list, whatever the order of its fields. */
-function sortedText(value: object): string {
-  return JSON.stringify(value, (_, part) => {
-    if (typeof part !== "object" || part === null || Array.isArray(part)) return part;
-    return Object.fromEntries(Object.entries(part).sort(([a], [b]) => a < b ? -1 : 1));
-  });
 }
 
 /** A whole number as a text, as it comes out of an HTTP response. */

@@ -196,7 +196,8 @@ function alarm(count: number | null, mayBe = false): Child {
 /** Creates the section; null without runs of ordered multicast. */
 export function verdictSection(context: PageContext): HTMLElement | null {
   const { report } = context;
-  if (report.orders.length === 0) return null;
+  // A trial has verdicts of its own.
+  if (report.orders.length === 0 || report.trial !== undefined) return null;
   return sectionElement(
     "verdict",
     "Verdict",

@@ -20,6 +20,9 @@ import type { Millis } from "../../../core/protocol/process.ts";
  * fast. */
 const GUARD_WORD = "--guard";
 
+/** The variable that gives the command its fencing number. */
+export const FENCE_VARIABLE = "MPCOMM_FENCE";
+
 /** The arguments that make mpcomm a guard reporting to this Unix socket. */
 export function guardWords(socket: string): string[] {
   return [GUARD_WORD, socket];

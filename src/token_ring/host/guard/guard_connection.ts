@@ -6,7 +6,7 @@
 
 import { join } from "node:path";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { CommandError } from "./find_command.ts";
+import { CommandError } from "../../../core/host/find_command.ts";
 import { selfCommand } from "../../../core/host/self_command.ts";
 import {
   type EndedMessage,

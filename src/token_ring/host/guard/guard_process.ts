@@ -23,15 +23,21 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import { type GuardDeadline, guardDeadline } from "./guard_deadline.ts";
 import { SleepWatch } from "../sleep_watch.ts";
 import { pause } from "../../../core/host/pause.ts";
-import { askGroup, groupExists, groupLives, signalGroup } from "./process_groups.ts";
+import {
+  askGroup,
+  groupExists,
+  groupLives,
+  signalGroup,
+} from "../../../core/host/process_groups.ts";
 import {
   groupsBelow,
   isTerminalTaken,
   listProcesses,
   type ProcessTable,
 } from "../../../core/host/process_table.ts";
-import { commandEnvironment, startError } from "./find_command.ts";
+import { commandEnvironment, startError } from "../../../core/host/find_command.ts";
 import {
+  FENCE_VARIABLE,
   GuardChannel,
   type OrderMessage,
   type ReportMessage,
@@ -143,7 +149,7 @@ class Guard {
     try {
       this.#child = new Deno.Command(path, {
         args: [...args],
-        env: commandEnvironment(Deno.env.toObject(), fence),
+        env: commandEnvironment(Deno.env.toObject(), { [FENCE_VARIABLE]: String(fence) }),
         clearEnv: true,
         stdin: "inherit",
         stdout: "inherit",

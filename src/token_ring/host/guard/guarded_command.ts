@@ -30,12 +30,12 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import { findCommand } from "./find_command.ts";
+import { findCommand } from "../../../core/host/find_command.ts";
 import { GuardConnection, type GuardPlace } from "./guard_connection.ts";
 import { guardDeadline } from "./guard_deadline.ts";
 import { GRACE_MS } from "./guard_process.ts";
 import { pause } from "../../../core/host/pause.ts";
-import { askGroup, groupLives, signalGroup } from "./process_groups.ts";
+import { askGroup, groupLives, signalGroup } from "../../../core/host/process_groups.ts";
 import {
   groupsBelow,
   isInBackground,

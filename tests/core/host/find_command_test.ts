@@ -3,8 +3,8 @@ import {
   commandEnvironment,
   findCommand,
   startError,
-} from "../../../../src/token_ring/host/guard/find_command.ts";
-import { TemporaryFolder } from "../../../temporary_folder.ts";
+} from "../../../src/core/host/find_command.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
 
 /** Asserts that a command isn't found, with this exit code and reason. */
 async function refused(
@@ -52,7 +52,7 @@ Deno.test("what goes wrong at the start is said in one line", () => {
 });
 
 Deno.test("a command gets what its user has set, and the fencing number", () => {
-  assert.deepEqual(commandEnvironment({ HOME: "/h", DENO_DIR: "/d" }, 7), {
+  assert.deepEqual(commandEnvironment({ HOME: "/h", DENO_DIR: "/d" }, { MPCOMM_FENCE: "7" }), {
     HOME: "/h",
     DENO_DIR: "/d",
     MPCOMM_FENCE: "7",
@@ -61,5 +61,8 @@ Deno.test("a command gets what its user has set, and the fencing number", () => 
 
 Deno.test("and not what the executable has set for itself", () => {
   const own = { HOME: "/h", DENO_DIR: "/d", X: "1", MPCOMM_OWN_VARIABLES: "DENO_DIR X" };
-  assert.deepEqual(commandEnvironment(own, 7), { HOME: "/h", MPCOMM_FENCE: "7" });
+  assert.deepEqual(commandEnvironment(own, { MPCOMM_FENCE: "7" }), {
+    HOME: "/h",
+    MPCOMM_FENCE: "7",
+  });
 });

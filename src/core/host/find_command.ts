@@ -1,5 +1,5 @@
 /**
- * What a command under a lock needs to run: its program, found as a shell would find it, and its
+ * What a user's command needs to run: its program, found as a shell would find it, and its
  * environment.
  *
  * @module
@@ -78,20 +78,17 @@ export function startError(command: string, error: unknown): CommandError {
   return new CommandError(`Can't run ${command}: ${reason}`, EXIT_NOT_EXECUTABLE);
 }
 
-/** The variable that gives the command its fencing number. */
-export const FENCE_VARIABLE = "MPCOMM_FENCE";
-
 /** Names the variables that the executable has set for itself, separated by blanks: a command that
  * happens to be a Deno program must not get them. */
 const OWN_VARIABLES = "MPCOMM_OWN_VARIABLES";
 
-/** The command's environment: that of mpcomm's user, and the fencing number. */
+/** The command's environment: that of mpcomm's user, and some more variables. */
 export function commandEnvironment(
   own: Readonly<Record<string, string>>,
-  fence: number,
+  more: Readonly<Record<string, string>>,
 ): Record<string, string> {
   const environment: Record<string, string> = { ...own };
   const names = (own[OWN_VARIABLES] ?? "").split(" ");
   for (const name of [...names, OWN_VARIABLES]) delete environment[name];
-  return { ...environment, [FENCE_VARIABLE]: String(fence) };
+  return { ...environment, ...more };
 }

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { listProcesses } from "../../../core/host/process_table.ts";
+import { listProcesses } from "./process_table.ts";
 
 /** Signals a process group. Does nothing if it is empty, or no process in it may be signalled. */
 export function signalGroup(group: number, signal: Deno.Signal): void {

@@ -1,0 +1,33 @@
+/**
+ * JSON values as text: to compare them, and to name them in a sentence.
+ *
+ * ```ts
+ * import { briefText, sortedText } from "./json_text.ts";
+ *
+ * console.assert(sortedText({ b: 1, a: [2] }) === sortedText({ a: [2], b: 1 }));
+ * console.assert(briefText("x".repeat(20), 10) === '"xxxxxx...');
+ * ```
+ *
+ * @module
+ */
+
+/** The same text for equal values, whatever the order of their fields. */
+export function sortedText(value: unknown): string {
+  if (typeof value !== "object") return JSON.stringify(value) ?? "null";
+  return JSON.stringify(value, (_, part) => {
+    // A number that is kept as it was written (`JSON.rawJSON`) has no prototype.
+    if (!(part instanceof Object) || Array.isArray(part)) return part;
+    return Object.fromEntries(Object.entries(part).sort(([a], [b]) => a < b ? -1 : 1));
+  });
+}
+
+/** A value in at most so many characters. */
+export function briefText(value: unknown, length = 80): string {
+  return shortened(JSON.stringify(value) ?? "nothing", length);
+}
+
+/** A text in at most so many characters, none of which is cut in two. */
+export function shortened(text: string, length: number): string {
+  if (text.length <= length) return text;
+  return `${text.slice(0, length - 3).replace(/[\ud800-\udbff]$/, "")}...`;
+}

@@ -1,0 +1,52 @@
+/**
+ * What the checkers of sets, counters and logs share: which writes are owed, and what each node had in
+ * the end.
+ *
+ * @module
+ */
+
+import { goneIn, nodesOf, type Request, type TrialRecord } from "../history/trial_history.ts";
+import { type Breach, seconds } from "./finding.ts";
+
+/** Whether a write must be there in the end. A node that crashes for good may take with it what it has
+ * acknowledged, unless the program claims to be uniform. */
+export function owedIn(record: TrialRecord, isUniform: boolean): (write: Request) => boolean {
+  const gone = goneIn(record);
+  return ({ outcome, node }) => outcome === "ok" && (isUniform || !gone.has(node));
+}
+
+/** What the living nodes answered in the end. */
+export interface FinalAnswers {
+  /** The latest successful request of each node that has one. */
+  readonly latest: readonly Request[];
+  /** That a node has none; null if all have. */
+  readonly silence: Breach | null;
+}
+
+/** The answers to the final requests of a type. */
+export function finalAnswers(record: TrialRecord, type: string): FinalAnswers {
+  const [asked, answered] = [new Map<number, Request>(), new Map<number, Request>()];
+  for (const request of record.requests) {
+    if (!request.isFinal || request.body.type !== type) continue;
+    asked.set(request.node, request);
+    if (request.outcome === "ok") answered.set(request.node, request);
+  }
+  const latest = nodesOf(record).flatMap((node) => answered.get(node) ?? []);
+  const unanswered = asked.values().find(({ node }) => !answered.has(node));
+  if (unanswered === undefined) return { latest, silence: null };
+  const how = unanswered.answer === null ? "no" : "only an error to a";
+  return {
+    latest,
+    silence: {
+      sentence: `n${unanswered.node} answered ${how} ${type} ${inTheEnd(record)}`,
+      advice: "Does it still wait for a message that was lost?",
+      requests: [unanswered],
+      mayMend: true,
+    },
+  };
+}
+
+/** "10.0 s after the last request and fault". */
+export function inTheEnd({ healedAt, endedAt }: TrialRecord): string {
+  return `${seconds(Math.max(0, endedAt - healedAt), 1)} after the end of requests and faults`;
+}

@@ -1,0 +1,61 @@
+/**
+ * Judges `lin-kv`, by the checker of `mpcomm judge`.
+ *
+ * @module
+ */
+
+import { judgeLinearizability } from "../../multicast/checkers/linearizability.ts";
+import type { Operation } from "../../multicast/history/operation.ts";
+import type { Finding, Request, TrialRecord } from "../history/trial_history.ts";
+import { whyForgotten } from "./circumstances.ts";
+import { doubt, finding } from "./finding.ts";
+
+const LINEARIZABILITY = {
+  property: "linearizability",
+  meaning:
+    "Each request seems to happen at one moment before its answer, as if there were one copy",
+};
+
+/** Judges a store of registers. */
+export function checkRegisters(record: TrialRecord): Finding[] {
+  const requests = new Map(record.requests.map((request) => [operationOf(request), request]));
+  const { outcome, violations: [violation], undecidedKeys } = judgeLinearizability(requests.keys());
+  if (outcome === "inconclusive") {
+    const why = `the requests for ${undecidedKeys[0]} allow too many orders to try them all`;
+    return [doubt(LINEARIZABILITY, why)];
+  }
+  if (violation === undefined) return [finding(LINEARIZABILITY, null)];
+  const involved = violation.operations.map((operation) => requests.get(operation)!);
+  const since = Math.min(...involved.map(({ askedAt }) => askedAt));
+  const refused = involved.find(({ outcome }) => outcome === "failed");
+  const nodes = involved.map(({ node }) => node);
+  return [finding(LINEARIZABILITY, {
+    sentence: `${violation.sentence} (in seconds)`,
+    advice: refused !== undefined
+      ? `n${refused.node} answered with error ${
+        refused.answer!.code
+      }, which says that nothing has happened: where that isn't certain, use 13`
+      : whyForgotten(record, nodes, since) ??
+        "Can a node answer from a copy that is out of date, or before enough others have a write?",
+    requests: involved,
+  })];
+}
+
+/** Times are rounded outwards, to tenths of a millisecond: easier to read, and never stricter. */
+function operationOf(request: Request): Operation {
+  const { client, node, body, answer, outcome, askedAt, answeredAt } = request;
+  const common = {
+    client: `${client}@n${node}`,
+    key: `key:${body.key}`,
+    start: Math.floor(10 * askedAt) / 10_000,
+    end: outcome === "ok" ? Math.ceil(10 * answeredAt) / 10_000 : Infinity,
+    failed: outcome === "failed",
+  };
+  const hasSucceeded = outcome === "ok" && answer!.type !== "error";
+  if (body.type === "write") return { ...common, op: "put", value: body.value };
+  if (body.type === "read") {
+    return { ...common, op: "get", value: hasSucceeded ? answer!.value : null };
+  }
+  const result = outcome === "ok" ? { result: hasSucceeded } : {};
+  return { ...common, op: "cas", old: body.from, value: body.to, ...result };
+}

@@ -1,0 +1,165 @@
+/**
+ * Files that list the programs of a class.
+ *
+ * ```text
+ * # NAME  WORKLOAD   [OPTIONS --] COMMAND
+ * ada     echo       python3 ada/echo.py
+ * ada     multicast  --order fifo -- python3 ada/multicast.py
+ * ben     echo,g-set ben/node
+ * ```
+ *
+ * `typed_files` says in which other ways people may write it. Below a title, there may also be columns
+ * for the options, and for the folder in which the command runs.
+ *
+ * @module
+ */
+
+import { dirname, resolve } from "node:path";
+import { merge } from "@optique/core/constructs";
+import { UsageError } from "../../core/cli/exit_codes.ts";
+import { outputOptions } from "../../core/cli/options.ts";
+import { parseOptions } from "../../core/cli/parse_options.ts";
+import { quote } from "../../core/cli/quote.ts";
+import { type Entry, FileKind } from "../../core/cli/typed_files/file_kind.ts";
+import { readEntries } from "../../core/cli/typed_files/typed_file.ts";
+import { parseWord } from "../../core/cli/values/words.ts";
+import { inContext, readTextFile } from "../../core/host/files.ts";
+import { commandLine, shellWords } from "../../core/host/shell_quote.ts";
+import { type WorkloadName, WORKLOADS } from "../protocol/messages.ts";
+import { command as testCommand } from "./test_command.ts";
+import {
+  type Choices,
+  choiceWords,
+  claimOptions,
+  faultOptions,
+  isGiven,
+  loadOptions,
+  runOptions,
+  type Test,
+} from "./test_options.ts";
+import { checkTest, idleChoices } from "./test_settings.ts";
+
+/** One program with one workload: a cell of the table. */
+export interface Assignment {
+  readonly name: string;
+  /** The workload, and the options that the file gives it. */
+  readonly column: string;
+  /** Where its command runs. */
+  readonly folder: string;
+  readonly test: Test;
+  readonly line: number;
+}
+
+const LONGEST_FILE_BYTES = 2 ** 20;
+const ASSIGNMENTS_MAX = 10_000;
+
+type Field = "name" | "workload" | "options" | "folder" | "command";
+
+function classKind(columns: readonly Field[]): FileKind<Field> {
+  return new FileKind({
+    fields: {
+      name: ["student", "team", "group", "author", "who", "id"],
+      workload: ["workloads", "test", "task", "exercise"],
+      options: ["option"],
+      folder: ["directory", "dir"],
+      command: ["program", "cmd", "run", "bin"],
+    },
+    columns,
+    isRestVerbatim: true,
+    lists: ["class", "students", "programs", "tests", "submissions"],
+    expected: columns.join(" ").toUpperCase(),
+  });
+}
+
+/** The options that a line may have. */
+const ROW = {
+  ...testCommand,
+  parser: merge(loadOptions, claimOptions, faultOptions, runOptions, outputOptions),
+  check: () => {},
+  run: () => Promise.resolve(0),
+};
+
+/**
+ * Reads a class.
+ *
+ * @param common The options of the command line, to which a line's own are added.
+ * @throws {Error} If it can't be read, or is no such file; the message is one line with file and line.
+ */
+export async function loadClass(
+  path: string,
+  workload: WorkloadName | undefined,
+  common: Choices,
+): Promise<Assignment[]> {
+  const kind = classKind(workload ? ["name", "command"] : ["name", "workload", "command"]);
+  const text = await readTextFile(path, LONGEST_FILE_BYTES);
+  const cells = new Map<string, Assignment>();
+  for (const entry of await readEntries(text, path, kind)) {
+    inContext(`${path}:${entry.line}`, () => {
+      for (const cell of assignmentsIn(entry, dirname(path), workload, common)) {
+        const earlier = cells.getOrInsert(`${cell.name}\n${cell.column}`, cell);
+        if (earlier !== cell) {
+          throw new SyntaxError(
+            `${quote(cell.name)} has ${cell.column} on line ${earlier.line}, too`,
+          );
+        }
+      }
+      if (cells.size > ASSIGNMENTS_MAX) {
+        throw new RangeError(`a class has at most ${ASSIGNMENTS_MAX} tests`);
+      }
+    });
+  }
+  if (cells.size === 0) throw new SyntaxError(`${path}: lists no programs`);
+  return [...cells.values()];
+}
+
+function assignmentsIn(
+  entry: Entry<Field>,
+  base: string,
+  given: WorkloadName | undefined,
+  common: Choices,
+): Assignment[] {
+  const name = entry.get("name").replace(/:$/, "").normalize();
+  const listed = given === undefined ? entry.get("workload") : entry.find("workload") ?? given;
+  const workloads = listed.toLowerCase().split(/[\s,;]+/).filter(Boolean)
+    .map((word) => parseWord(word, { noun: "workload", known: WORKLOADS }));
+  const words = wordsOf(entry.get("command"));
+  const end = words[0]?.startsWith("-") ? words.indexOf("--") : undefined;
+  const [program, ...args] = words.slice(end === undefined ? 0 : end + 1);
+  if (end === -1 || !program) throw new SyntaxError("expected OPTIONS -- COMMAND, or a COMMAND");
+  if (given !== undefined && WORKLOADS.some((workload) => workload === program)) {
+    throw new SyntaxError("the file names workloads, so leave it out of the command line");
+  }
+  const own = asSyntax(() =>
+    parseOptions(ROW, [...wordsOf(entry.find("options") ?? ""), ...words.slice(0, end ?? 0)])
+  );
+  const folder = resolve(base, entry.find("folder") ?? ".");
+  return workloads.filter((workload) => workload === (given ?? workload)).map((workload) => {
+    const idle = idleChoices(common, workload).map((field) => [field, undefined]);
+    const test: Test = {
+      ...common,
+      ...Object.fromEntries(idle),
+      ...Object.fromEntries(Object.entries(own).filter(([, value]) => isGiven(value))),
+      workload,
+      command: [program, ...args],
+    };
+    asSyntax(() => checkTest(test));
+    const column = commandLine([workload, ...choiceWords(own)]);
+    return { name, column, folder, test, line: entry.line };
+  });
+}
+
+/** With quotes and hyphens as they were before a word processor had them. */
+function wordsOf(text: string): string[] {
+  return shellWords(
+    text.replace(/[“”„]/g, '"').replace(/[‘’‚]/g, "'").replace(/(?<!\S)[–—]/g, "--"),
+  );
+}
+
+/** What is wrong usage on the command line is a wrong line here. */
+function asSyntax<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw error instanceof UsageError ? new SyntaxError(error.message) : error;
+  }
+}

@@ -1,0 +1,177 @@
+/**
+ * Runs `mpcomm test --grade`: tests all programs of a class, and makes a table of the verdicts.
+ *
+ * Each test is an `mpcomm test` of its own, so a program that floods its network holds up nobody else's.
+ *
+ * @module
+ */
+
+import { join, resolve } from "node:path";
+import { UsageError } from "../../core/cli/exit_codes.ts";
+import { printable } from "../../core/cli/quote.ts";
+import { catchSignals } from "../../core/cli/signals.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { fileReason } from "../../core/host/files.ts";
+import { BUILT_IN_TOPOLOGIES } from "../../core/host/links/topologies.ts";
+import { selfCommand } from "../../core/host/self_command.ts";
+import { refuseUnwritable } from "../../report/cli/write_report.ts";
+import { counted } from "../../report/model/formats.ts";
+import { formatTable } from "../../report/table.ts";
+import type { Verdict } from "../checkers/judge_trial.ts";
+import { type Assignment, loadClass } from "./class_file.ts";
+import { findInParallel } from "./judged_run.ts";
+import { EXIT_CODES, newSeed } from "./run_test.ts";
+import type { TestOptions } from "./test_command.ts";
+import { testWords } from "./test_options.ts";
+import { verdictWord } from "./test_output.ts";
+import { topologyOf } from "./test_settings.ts";
+
+/** How long one program may take with one workload, unless `--max-time` says. */
+const MAX_TIME_MS = 600_000;
+
+/** What has come of an assignment: the fields of its `verdict` event that matter here. */
+interface Grade {
+  readonly verdict: Verdict;
+  readonly property: string | null;
+  readonly sentence: string | null;
+  readonly advice: string | null;
+  readonly runs: number;
+  readonly seed: number | null;
+  readonly command: string | null;
+  readonly report: string | null;
+}
+
+/** Grades a class; returns the exit code. */
+export async function runGrade(
+  file: string,
+  options: TestOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const { jobs = navigator.hardwareConcurrency, seed = newSeed(), maxTimeMs = MAX_TIME_MS } =
+    options;
+  const assignments = await loadClass(file, options.workload, { ...options, seed, maxTimeMs })
+    .catch((error: Error) => Promise.reject(new UsageError(error.message)));
+  for (const topology of new Set(assignments.map(({ test }) => test.topology))) {
+    await topologyOf({ topology });
+  }
+  if (options.report !== undefined) await refuseUnwritable(options.report, "--report");
+  const pages = pagesOf(assignments, options.report);
+  using signals = catchSignals({ terminal });
+  terminal.say(
+    `Grading ${counted(assignments.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
+  );
+  const grades = new Map<Assignment, Grade>();
+  const showProgress = () =>
+    terminal.progress(`${grades.size} of ${assignments.length} are graded`);
+  showProgress();
+  await findInParallel(assignments, jobs, signals.stop, async (assignment, stop) => {
+    const grade = await gradeOne(assignment, pages.get(assignment) ?? null, stop);
+    if (stop.aborted) return null;
+    const { name, column, folder, test: { workload } } = assignment;
+    grades.set(assignment, grade);
+    terminal.event({ event: "grade", name, workload, test: column, folder, ...grade });
+    showProgress();
+    return null;
+  });
+  terminal.result(describe(assignments, grades, terminal));
+  if (options.report !== undefined) terminal.say(`Reports: ${options.report}`);
+  const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
+  const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
+  return signals.exitCode(EXIT_CODES[worst ?? "right"]);
+}
+
+/** A file for the report of each; no two are the same, even where case doesn't count. */
+function pagesOf(assignments: readonly Assignment[], folder?: string): Map<Assignment, string> {
+  const counts = new Map<string, number>();
+  return new Map(
+    folder === undefined ? [] : assignments.map((assignment) => {
+      const name = [...assignment.name.replace(/[^\p{L}\p{N}]+/gu, "_")].slice(0, 50).join("");
+      const stem = `${name}-${assignment.test.workload}`;
+      const count = (counts.get(stem.toLowerCase()) ?? 0) + 1;
+      counts.set(stem.toLowerCase(), count);
+      return [assignment, join(folder, `${stem}${count === 1 ? "" : `-${count}`}.html`)];
+    }),
+  );
+}
+
+async function gradeOne(
+  { test, folder }: Assignment,
+  page: string | null,
+  stop: AbortSignal,
+): Promise<Grade> {
+  const without = (verdict: Verdict, sentence: string): Grade => (
+    {
+      verdict,
+      property: null,
+      sentence,
+      advice: null,
+      runs: 0,
+      seed: null,
+      command: null,
+      report: null,
+    }
+  );
+  try {
+    await Deno.stat(`${folder}/.`);
+  } catch (error) {
+    return without("wrong", `${folder}: ${fileReason(error)}`);
+  }
+  // The test runs in another folder.
+  const isFile = test.topology !== undefined && !BUILT_IN_TOPOLOGIES.has(test.topology);
+  const { command, args } = selfCommand(testWords(
+    { ...test, topology: isFile ? resolve(test.topology!) : test.topology },
+    ...["--jobs", "1", "--no-shrink", "--json", "--quiet", "--no-color"],
+    ...page === null ? [] : ["--report", resolve(page)],
+  ));
+  const { code, stdout, stderr } = await new Deno.Command(command, {
+    args,
+    cwd: folder,
+    signal: stop,
+    stdin: "null",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn().output();
+  const decoder = new TextDecoder();
+  const lines = decoder.decode(stdout).split("\n");
+  const line = lines.find((each) => each.startsWith('{"event":"verdict"') && each.endsWith("}"));
+  if (line === undefined || stop.aborted) {
+    const why = decoder.decode(stderr).trim().split("\n").at(-1)!.replace(/^mpcomm test: /, "");
+    // Options were checked before: only its program can be missing.
+    const isMissing = /^(?:Command not found|Can't run)/.test(why);
+    return without(isMissing ? "wrong" : "inconclusive", why || `its test ended with code ${code}`);
+  }
+  const { verdict, property, sentence, advice, runs, seed, command: again }: Grade = JSON.parse(
+    line,
+  );
+  const report = lines.some((each) => each.startsWith('{"event":"report"')) ? page : null;
+  return { verdict, property, sentence, advice, runs, seed, command: again, report };
+}
+
+/** The table, and below it why each is not right that isn't. */
+function describe(
+  assignments: readonly Assignment[],
+  grades: ReadonlyMap<Assignment, Grade>,
+  terminal: Terminal,
+): string {
+  const columns = [...new Set(assignments.map(({ column }) => column))];
+  const rows = [...Map.groupBy(assignments, ({ name }) => name)].map(([name, own]) => {
+    const verdicts = new Map(own.map((each) => [each.column, grades.get(each)?.verdict]));
+    const right = [...verdicts.values()].filter((verdict) => verdict === "right").length;
+    const cells = columns.map((column) => verdicts.get(column))
+      .map((verdict) => verdict === undefined ? "-" : verdictWord(verdict, terminal));
+    return [printable(name), ...cells, `${right} of ${own.length}`];
+  });
+  const table = formatTable(["name", ...columns.map(printable), "right"], rows, {
+    styleHeader: terminal.bold,
+    maxWidth: terminal.tableWidth,
+  });
+  const reasons = assignments.flatMap((assignment) => {
+    const { verdict = "right", property, sentence } = grades.get(assignment) ?? {};
+    if (verdict === "right") return [];
+    const what = verdict === "wrong" && property && property !== "protocol"
+      ? `${property} was violated: `
+      : "";
+    return printable(`${assignment.name}, ${assignment.column}: ${what}${sentence}.`);
+  });
+  return [table, reasons.join("\n")].filter(Boolean).join("\n\n");
+}

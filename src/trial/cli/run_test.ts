@@ -1,0 +1,247 @@
+/**
+ * Runs `mpcomm test` for one program: seeds until one fails, then that run made smaller.
+ *
+ * @module
+ */
+
+import {
+  EXIT_FAILURE,
+  EXIT_SUCCESS,
+  EXIT_VIOLATED,
+  UsageError,
+} from "../../core/cli/exit_codes.ts";
+import { nameList, printable } from "../../core/cli/quote.ts";
+import { catchSignals } from "../../core/cli/signals.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { findCommand } from "../../core/host/find_command.ts";
+import { formatDuration } from "../../core/host/parse_quantity.ts";
+import { pause } from "../../core/host/pause.ts";
+import { commandLine } from "../../core/host/shell_quote.ts";
+import { refuseUnwritableFile, writeReport } from "../../report/cli/write_report.ts";
+import { capital, counted } from "../../report/model/formats.ts";
+import type { Verdict } from "../checkers/judge_trial.ts";
+import type { Phase, TrialRecord } from "../host/run_trial.ts";
+import { findInParallel, type JudgedRun, type Runner, runnerFor } from "./judged_run.ts";
+import { shrink, type Shrunk } from "./shrink.ts";
+import type { TestOptions } from "./test_command.ts";
+import type { Test } from "./test_options.ts";
+import {
+  commandOf,
+  describeSize,
+  explanationOf,
+  printTables,
+  reasonFields,
+  tracer,
+  trialEvent,
+  verdictWord,
+} from "./test_output.ts";
+import { checkTest, seeded, topologyOf } from "./test_settings.ts";
+
+/** The exit code of each verdict. */
+export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
+  right: EXIT_SUCCESS,
+  wrong: EXIT_VIOLATED,
+  inconclusive: EXIT_FAILURE,
+};
+
+/** What has come of the seeds. */
+interface Tally {
+  readonly counts: Record<Verdict, number>;
+  /** The one to show: the first that was wrong, or else right, or else inconclusive. */
+  shown: JudgedRun | null;
+}
+
+/** A seed for whoever has given none: short enough to type. */
+export function newSeed(): number {
+  return crypto.getRandomValues(new Uint32Array(1))[0]! % 1_000_000;
+}
+
+/** Tests a program; returns the exit code. */
+export async function runTest(options: TestOptions, terminal: Terminal): Promise<number> {
+  const { runs = 1, jobs = navigator.hardwareConcurrency, seed = newSeed(), report } = options;
+  const [program, ...args] = options.command;
+  const command = [program!, ...args] as const;
+  const test = { ...options, workload: options.workload!, command, seed };
+  checkTest(test);
+  await refuseMissing(test.command[0]);
+  if (report !== undefined) await refuseUnwritableFile(report);
+  let isAlone = runs === 1;
+  const run = runnerFor(await topologyOf(test), {
+    isTranscribed: report !== undefined,
+    listen: options.trace ? (timeOf) => tracer(terminal, timeOf) : undefined,
+    onProgress: (phase, record) => isAlone && terminal.progress(describePhase(phase, record)),
+  });
+  using signals = catchSignals({ terminal });
+  using limit = timeLimit(test.maxTimeMs);
+  const stop = AbortSignal.any([signals.stop, limit.signal]);
+  const seeds = runs === 1 ? `seed ${seed}` : `up to ${runs} seeds from ${seed} on`;
+  terminal.say(
+    `Testing ${printable(commandLine(test.command))} with ${test.workload}: ` +
+      `${describeSize(test)}, ${seeds}.`,
+  );
+
+  const { counts, shown } = await trySeeds(test, run, jobs, stop, terminal);
+  const done = counts.right + counts.wrong + counts.inconclusive;
+  if (signals.caught !== null && shown === null) return signals.exitCode(EXIT_FAILURE);
+  const isCutShort = counts.wrong === 0 && done < runs;
+  const verdict = isCutShort ? "inconclusive" : shown!.verdict;
+  const [first, ...more] = isCutShort
+    ? [whyCutShort(test, done, signals.caught === null)]
+    : tellVerdict(shown!, counts);
+  if (shown !== null) printTables(shown, terminal);
+  terminal.result(
+    [`${verdictWord(verdict, terminal, capital(verdict))}: ${first}`, ...more].join("\n"),
+  );
+  if (!isCutShort && verdict !== "right") terminal.result(repeatLines(shown!.test));
+
+  let shrunk: Shrunk | null = null;
+  if (verdict === "wrong" && options.runs !== undefined && !options.noShrink) {
+    isAlone = false;
+    shrunk = await makeSmaller(shown!, run, jobs, stop, terminal);
+  }
+  terminal.event({
+    event: "verdict",
+    workload: test.workload,
+    verdict,
+    runs: done,
+    inconclusiveRuns: counts.inconclusive,
+    ...reasonFields(isCutShort ? null : shown),
+    ...isCutShort && { sentence: first!.slice(0, -1) },
+    seed: shown?.test.seed ?? seed,
+    command: commandOf(shown?.test ?? test),
+    smallest: shrunk && {
+      ...reasonFields(shrunk.smallest),
+      command: commandOf(shrunk.smallest.test),
+      repeats: shrunk.repeats,
+      failures: shrunk.failures,
+    },
+  });
+  const reported = shrunk?.smallest ?? shown;
+  if (report !== undefined && reported !== null) {
+    const { testReport } = await import("./test_report.ts");
+    const story = `${capital(reported.verdict)}: ${tellVerdict(reported, counts)[0]}`;
+    await writeReport(report, await testReport(reported, [story], report), terminal);
+  }
+  return signals.exitCode(EXIT_CODES[verdict]);
+}
+
+/** @throws {UsageError} if there is no such program. */
+async function refuseMissing(command: string): Promise<void> {
+  try {
+    await findCommand(command);
+  } catch (error) {
+    const isFile = await Deno.stat(command).then(({ isFile }) => isFile, () => false);
+    const advice = isFile
+      ? `: name its interpreter, as in python3 ${command}, or make it executable and give its path`
+      : /\s/.test(command)
+      ? ": write the program and its arguments without quotes around them"
+      : "";
+    throw new UsageError(`${(error as Error).message}${advice}`);
+  }
+}
+
+function timeLimit(ms: number | undefined): Disposable & { readonly signal: AbortSignal } {
+  const limit = new AbortController();
+  if (ms !== undefined) void pause(ms, limit.signal).then(() => limit.abort());
+  return { signal: limit.signal, [Symbol.dispose]: () => limit.abort() };
+}
+
+async function trySeeds(
+  test: Test & { readonly seed: number },
+  run: Runner,
+  jobs: number,
+  stop: AbortSignal,
+  terminal: Terminal,
+): Promise<Tally> {
+  const { runs = 1 } = test;
+  const tally: Tally = { counts: { right: 0, wrong: 0, inconclusive: 0 }, shown: null };
+  const ranks: readonly (Verdict | undefined)[] = [undefined, "inconclusive", "right", "wrong"];
+  const showProgress = () => {
+    const { right, inconclusive } = tally.counts;
+    if (runs > 1) terminal.progress(`${right + inconclusive} of ${runs} seeds, none wrong so far`);
+  };
+  showProgress();
+  await findInParallel(Array(runs).keys(), jobs, stop, async (number, stop) => {
+    const judged = await run(seeded(test, (test.seed + number) % 2 ** 32), stop);
+    if (judged === null) return null;
+    if (terminal.json) terminal.event(trialEvent(judged));
+    tally.counts[judged.verdict]++;
+    if (ranks.indexOf(judged.verdict) > ranks.indexOf(tally.shown?.verdict)) tally.shown = judged;
+    showProgress();
+    return judged.verdict === "wrong" ? judged : null;
+  });
+  terminal.progress("");
+  if (runs > 1 && tally.shown !== null) {
+    const done = Object.values(tally.counts).reduce((sum, count) => sum + count);
+    terminal.say(
+      `After ${counted(done, "run")}, this is the one of seed ${tally.shown.test.seed}:`,
+    );
+  }
+  return tally;
+}
+
+function describePhase(phase: Phase, { requests, endedAt, healedAt }: TrialRecord): string {
+  const seconds = (ms: number) => `${Math.floor(ms / 1000)} s`;
+  if (phase === "load") return `${seconds(endedAt)}: ${counted(requests.length, "request")}`;
+  if (phase === "drain") return "Waiting for the last answers";
+  if (phase === "settle") return `Waiting for the nodes to agree: ${seconds(endedAt - healedAt)}`;
+  return endedAt < 2000
+    ? "Starting the nodes"
+    : `Waiting for init_ok or topology_ok since ${
+      seconds(endedAt)
+    }: does the program flush stdout?`;
+}
+
+function whyCutShort({ runs = 1, maxTimeMs }: Test, done: number, isLate: boolean): string {
+  const why = isLate ? `its time of ${formatDuration(maxTimeMs!)} was over` : "it was interrupted";
+  return `${why} after ${done} of ${counted(runs, "run")}.`;
+}
+
+/** The lines behind the word for the verdict. */
+function tellVerdict(shown: JudgedRun, { right, inconclusive }: Tally["counts"]): string[] {
+  if (shown.verdict !== "right") return explanationOf(shown);
+  const held = shown.findings.filter(({ isPromised }) => isPromised).slice(2)
+    .map(({ property }) => property);
+  const runs = right + inconclusive === 1 ? "this run" : counted(right, "run");
+  const others = inconclusive === 0 ? "" : `; in ${inconclusive} more, too little happened to tell`;
+  return [`${nameList(held)} held in ${runs}${others}.`];
+}
+
+function repeatLines(test: Test): string {
+  return `To repeat it, as closely as real processes allow:\n  ${printable(commandOf(test))}`;
+}
+
+async function makeSmaller(
+  failed: JudgedRun,
+  run: Runner,
+  jobs: number,
+  stop: AbortSignal,
+  terminal: Terminal,
+): Promise<Shrunk | null> {
+  // What goes wrong before the first request is as small as it gets.
+  if (failed.record.requests.length === 0) return null;
+  terminal.say("\nLooking for a smaller run that fails, too; Ctrl-C ends that.");
+  const shrunk = await shrink(failed, {
+    run,
+    jobs,
+    stop,
+    onProgress: (test, runs) =>
+      terminal.progress(`${counted(runs, "run")}; the smallest so far: ${describeSize(test)}`),
+  });
+  terminal.progress("");
+  if (shrunk === null) {
+    terminal.say("None was found.");
+    return null;
+  }
+  const { smallest, runs, repeats, failures } = shrunk;
+  const asked = smallest.record.requests.filter(({ isFinal }) => !isFinal).length;
+  const [first, ...more] = explanationOf(smallest);
+  terminal.result([
+    `The smallest of ${counted(runs, "run")} has ${counted(smallest.record.nodes, "node")} and ` +
+    `${counted(asked, "request")}: ${first}`,
+    ...more,
+    `It failed ${failures} of ${repeats} times:`,
+    `  ${printable(commandOf(smallest.test))}`,
+  ].join("\n"));
+  return shrunk;
+}

@@ -1,0 +1,128 @@
+/**
+ * `mpcomm test`: runs anybody's program under faults, and judges it.
+ *
+ * @module
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import { text } from "@optique/core/message";
+import { multiple } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
+import { argument } from "@optique/core/primitives";
+import type { Command } from "../../core/cli/command.ts";
+import { UsageError } from "../../core/cli/exit_codes.ts";
+import { maybe, maybeArgument, outputOptions, toggle } from "../../core/cli/options.ts";
+import { wholeNumber } from "../../core/cli/values/numbers.ts";
+import { file } from "../../core/cli/values/path.ts";
+import { anyText } from "../../core/cli/values/value_parser.ts";
+import { word } from "../../core/cli/values/words.ts";
+import { WORKLOADS } from "../protocol/messages.ts";
+import { claimOptions, faultOptions, loadOptions, runOptions } from "./test_options.ts";
+
+const parser = merge(
+  object("Arguments", {
+    workload: maybeArgument(
+      word({ metavar: "WORKLOAD", noun: "workload", known: WORKLOADS }),
+      `What clients ask: ${WORKLOADS.join(", ")}`,
+    ),
+    command: multiple(
+      argument(anyText("COMMAND"), { description: [text("The program and its arguments")] }),
+    ),
+  }),
+  ...[loadOptions, claimOptions, faultOptions, runOptions] as const,
+  object("Options", {
+    noShrink: toggle(["--no-shrink"], "With --runs, leave the run that fails as it is"),
+    jobs: maybe(
+      "--jobs",
+      wholeNumber("N", { min: 1, max: 256 }),
+      "How many runs, or programs of a class, go on at once (default: one for each core)",
+    ),
+    trace: toggle(["--trace"], "Print each message, and each line of the nodes' stderr"),
+    report: maybe(
+      "--report",
+      file(),
+      "Write a page with all messages and stderr in a diagram; with --grade, a folder of pages",
+    ),
+    grade: maybe(
+      "--grade",
+      file(),
+      "Test all programs in a file with lines of NAME WORKLOAD COMMAND, or of NAME COMMAND if a " +
+        "workload is given here",
+    ),
+  }),
+  outputOptions,
+);
+
+/** The options of `mpcomm test`. */
+export type TestOptions = InferValue<typeof parser>;
+
+const USAGE = "test WORKLOAD [OPTIONS] -- COMMAND [ARG...]";
+const AS_IN = "as in 'mpcomm test echo -- python3 echo.py'";
+
+export const command: Command<TestOptions> = {
+  usage: [USAGE, "test [WORKLOAD] --grade FILE [OPTIONS]"],
+  description: [
+    "Starts copies of a program in any language, is the network between them and their clients, " +
+    "and judges what they answer. Programs that were written for Maelstrom run unchanged.",
+    "A node reads one JSON object a line from stdin, prints the same to stdout, and flushes it. " +
+    "Everything else goes to stderr. The first message says who it is:",
+    // With blanks, where lines may break.
+    '{"src": "c0", "dest": "n0", "body": {"type": "init", "msg_id": 1, "node_id": "n0", ' +
+    '"node_ids": ["n0", "n1"]}}',
+    '{"src": "n0", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}}',
+    'Each request is answered so, with "_ok" behind its type. Nodes send each other what they ' +
+    "like, and may use the services lin-kv, seq-kv, lww-kv and lin-tso. In the workload " +
+    'multicast, a node is asked {"type": "multicast", "message": M}, and each node tells each ' +
+    'delivery to "dest": "app" as {"type": "deliver", "message": M}. docs/test.md has all ' +
+    "workloads.",
+    "Exit code 3: the program is wrong. Exit code 1: too little happened to tell. With --json, " +
+    "stdout has the events trial, verdict, grade, message, stderr and report.",
+  ],
+  parser,
+  foreignOptions: {
+    "-w": `the workload comes first, ${AS_IN}`,
+    "--workload": `the workload comes first, ${AS_IN}`,
+    "--bin": `the program comes last, behind --, ${AS_IN}`,
+    "--node-count": "write --nodes",
+    "--time-limit": "write --time",
+    "--concurrency": "write --clients with the number of all clients",
+    "--latency": "write --link delay=100ms",
+    "--latency-dist": "write --link delay=100ms,jitter=100ms",
+    "--nemesis": "write --faults cut",
+    "--nemesis-interval": "state each cut, as in --cut 0,1/2,3,4@2s-4s",
+    "--consistency-models": "write --isolation",
+    "--test-count": "write --runs",
+    "--log-stderr": "write --trace",
+    "--log-net-send": "write --trace",
+    "--log-net-recv": "write --trace",
+    "--neighbors": "write --neighbours",
+    "--shrink": "with --runs, the run that fails is made smaller anyway",
+  },
+  examples: {
+    "test echo -- python3 echo.py": "the first step: does it read, answer and flush?",
+    "test multicast --order causal --topology aws-2020 --report run.html -- ./node":
+      "causal order between regions, with pictures",
+    "test broadcast --link loss=1% --cut 0,1/2,3,4@2s-5s -- ruby broadcast.rb":
+      "does it catch up after a cut?",
+    "test lin-kv --faults cut,stop,crash --runs 50 -- ./raft":
+      "look for a run that fails, and make it small",
+    "test --grade class.txt --runs 5 --report pages": "a table of all programs of a class",
+  },
+  check({ workload, command, grade, trace, runs = 1 }) {
+    if (trace && (grade !== undefined || runs > 1)) {
+      throw new UsageError(`--trace: is for one run, not for ${grade ? "--grade" : "--runs"}`);
+    }
+    if (grade !== undefined) {
+      if (command.length > 0) throw new UsageError("--grade: the file has the commands");
+    } else if (workload === undefined) {
+      throw new UsageError(`WORKLOAD is missing: one of ${WORKLOADS.join(", ")}`);
+    } else if (!command[0]) throw new UsageError(`COMMAND is missing: ${USAGE}`);
+  },
+  async run(options, terminal) {
+    if (Deno.build.os === "windows") throw new Error("needs Linux or macOS: on Windows, use WSL");
+    const { grade } = options;
+    return grade === undefined
+      ? await (await import("./run_test.ts")).runTest(options, terminal)
+      : await (await import("./run_grade.ts")).runGrade(grade, options, terminal);
+  },
+};

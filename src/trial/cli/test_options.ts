@@ -1,0 +1,240 @@
+/**
+ * The options that say what a test is, their defaults, and the same as words again.
+ *
+ * None has a default in its parser, so that a class's file can add to those of the command line, and a
+ * command that repeats a run names only what matters.
+ *
+ * @module
+ */
+
+import { object } from "@optique/core/constructs";
+import type { InferValue } from "@optique/core/parser";
+import type { OptionName } from "@optique/core/usage";
+import type { ValueParser } from "@optique/core/valueparser";
+import { maybe, toggle } from "../../core/cli/options.ts";
+import { quote } from "../../core/cli/quote.ts";
+import { plannedCuts, plannedMoments, plannedSpells } from "../../core/cli/values/fault_plan.ts";
+import { link, linkOption } from "../../core/cli/values/link.ts";
+import { parseSeconds, wholeNumber } from "../../core/cli/values/numbers.ts";
+import { byteSize, duration, percentage } from "../../core/cli/values/quantities.ts";
+import { topology } from "../../core/cli/values/topology.ts";
+import { valueParser } from "../../core/cli/values/value_parser.ts";
+import { word, wordList } from "../../core/cli/values/words.ts";
+import { formatLinkOverride } from "../../core/host/links/link_spec.ts";
+import { formatDuration } from "../../core/host/parse_quantity.ts";
+import { several } from "../../multicast/cli/fault_options.ts";
+import { ISOLATION_LEVELS } from "../checkers/isolation/transactions.ts";
+import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
+import { CLIENTS_MAX, NEIGHBOURHOODS, NODES_MAX, type WorkloadName } from "../protocol/messages.ts";
+import { FAULT_KINDS } from "./draw_faults.ts";
+
+const HOUR_MS = 3_600_000;
+const RATE_MAX = 100_000;
+
+/** What holds unless an option says otherwise. */
+export const DEFAULTS = {
+  nodes: 5,
+  clientsPerNode: 2,
+  rate: 100,
+  timeMs: 5000,
+  timeoutMs: 5000,
+  /** As long as Maelstrom waits. */
+  settleMs: 10_000,
+  memoryBytes: 2 ** 30,
+  order: ["total"],
+  isolation: "strict-serializable",
+  neighbours: "grid",
+} as const;
+
+/** `echo` is for a first try, and nothing excuses a missing answer there. */
+export const ECHO_DEFAULTS = { nodes: 1, timeMs: 300, availability: 1 } as const;
+
+/** Each option by its field: its name, and its kind of value. */
+const VALUES = {
+  nodes: ["--nodes", wholeNumber("N", { min: 1, max: NODES_MAX })],
+  clients: ["--clients", wholeNumber("N", { min: 1, max: CLIENTS_MAX })],
+  rate: ["--rate", requestRate()],
+  timeMs: ["--time", loadTime()],
+  neighbours: [
+    "--neighbours",
+    word({ metavar: "SHAPE", noun: "shape of neighbours", known: NEIGHBOURHOODS }),
+  ],
+  order: ["--order", wordList({ metavar: "ORDER", noun: "order", known: CLAIMED_ORDERS })],
+  isolation: [
+    "--isolation",
+    word({ metavar: "LEVEL", noun: "isolation level", known: ISOLATION_LEVELS }),
+  ],
+  availability: ["--availability", percentage()],
+  timeoutMs: ["--timeout", duration({ minMs: 10, maxMs: HOUR_MS })],
+  settleMs: ["--settle", duration({ minMs: 0, maxMs: HOUR_MS })],
+  topology: ["--topology", topology()],
+  link: ["--link", { ...link(), format: formatLinkOverride }],
+  cuts: ["--cut", plannedCuts()],
+  crashes: ["--crash", plannedMoments()],
+  restarts: ["--restart", plannedMoments()],
+  stops: ["--stop", plannedSpells()],
+  faults: ["--faults", wordList({ metavar: "FAULT", noun: "kind of fault", known: FAULT_KINDS })],
+  seed: ["--seed", wholeNumber("SEED", { min: 0, max: 0xffff_ffff })],
+  runs: ["--runs", wholeNumber("K", { min: 1, max: 1_000_000 })],
+  memoryBytes: ["--max-memory", byteSize({ min: 2 ** 20, max: 2 ** 40 })],
+  maxTimeMs: ["--max-time", duration({ minMs: 100, maxMs: 24 * HOUR_MS })],
+} as const;
+
+function choice<T>([name, value]: readonly [OptionName, ValueParser<"sync", T>], says: string) {
+  return maybe(name, value, says);
+}
+
+/** The options, in the groups that the help has. */
+export const loadOptions = object("Requests", {
+  nodes: choice(VALUES.nodes, "How many copies of the program run (default: 5; for echo, 1)"),
+  clients: choice(
+    VALUES.clients,
+    "How many clients ask, each one thing at a time (default: two for each node)",
+  ),
+  rate: choice(VALUES.rate, "Requests a second, of all clients together (default: 100)"),
+  timeMs: choice(
+    VALUES.timeMs,
+    "How long clients ask (default: 5s, or until the last planned fault; for echo, 300ms)",
+  ),
+  neighbours: choice(
+    VALUES.neighbours,
+    `With broadcast, the neighbours that nodes are told: ${
+      NEIGHBOURHOODS.join(", ")
+    } (default: grid)`,
+  ),
+});
+
+export const claimOptions = object("What the program claims", {
+  order: choice(
+    VALUES.order,
+    "With multicast: reliable (no order), fifo, causal (includes fifo) or total, or several, such " +
+      "as causal,total (default: total)",
+  ),
+  uniform: toggle(
+    ["--uniform"],
+    "What a node has delivered, shown or acknowledged counts even if it crashes for good",
+  ),
+  isolation: choice(
+    VALUES.isolation,
+    `With transactions: ${ISOLATION_LEVELS.join(", ")} (default: the last)`,
+  ),
+  availability: choice(
+    VALUES.availability,
+    "The share of the requests to running nodes that succeed (default: some; for echo, 100%)",
+  ),
+  timeoutMs: choice(
+    VALUES.timeoutMs,
+    "How long an answer may take; twice that for init (default: 5s)",
+  ),
+  settleMs: choice(
+    VALUES.settleMs,
+    "How long nodes may still differ after requests and faults have ended (default: 10s)",
+  ),
+});
+
+export const faultOptions = object("Faults", {
+  topology: choice(
+    VALUES.topology,
+    "Put the nodes into regions, one after the other: aws-2020, lan or a file",
+  ),
+  link: linkOption("What links between nodes do to messages"),
+  cuts: several(
+    ...VALUES.cuts,
+    "Cut nodes off from each other: with 0,1/2,3,4@2s-4s, n0 and n1 reach none of the others. " +
+      "This and the next three may be lists, or be given several times",
+  ),
+  crashes: several(...VALUES.crashes, "Kill a node, as by kill -9, such as 2@3s"),
+  restarts: several(
+    ...VALUES.restarts,
+    "Start a killed node again, such as 2@4s. It keeps what it has put into the folder $MPCOMM_DATA",
+  ),
+  stops: several(...VALUES.stops, "Make a node stand still, as by SIGSTOP, such as 2@1s-3s"),
+  faults: choice(
+    VALUES.faults,
+    "Let each seed plan faults of these kinds: cut, stop, crash (of a minority, for good), restart",
+  ),
+});
+
+export const runOptions = object("Runs", {
+  seed: choice(
+    VALUES.seed,
+    "Seed for requests, faults and the fate of each message (default: a new one, which is printed)",
+  ),
+  runs: choice(
+    VALUES.runs,
+    "Try up to K seeds. The first run that fails is then made smaller (default: one run)",
+  ),
+  memoryBytes: choice(
+    VALUES.memoryBytes,
+    "How much memory a node may take, with its children (default: 1GiB)",
+  ),
+  maxTimeMs: choice(
+    VALUES.maxTimeMs,
+    "Give up on a program after this time, for all of its runs (default: never; with --grade, 10m)",
+  ),
+});
+
+/** What the options say. */
+export type Choices =
+  & InferValue<typeof loadOptions>
+  & InferValue<typeof claimOptions>
+  & InferValue<typeof faultOptions>
+  & InferValue<typeof runOptions>;
+
+/** A program, and how it is to be tested. */
+export interface Test extends Choices {
+  readonly workload: WorkloadName;
+  readonly command: readonly [string, ...string[]];
+}
+
+/** Whether an option was given. */
+export function isGiven(value: unknown): boolean {
+  return value !== undefined && value !== false && !(Array.isArray(value) && value.length === 0);
+}
+
+/** The name of an option. */
+export function optionOf(field: keyof Choices): string {
+  return field === "uniform" ? "--uniform" : VALUES[field][0];
+}
+
+/** The options as words of a command line. */
+export function choiceWords(choices: Partial<Choices>): string[] {
+  const words = Object.entries(VALUES).flatMap(([field, [name, kind]]) => {
+    const value = choices[field as keyof typeof VALUES];
+    return isGiven(value) ? [name, kind.format(value as never)] : [];
+  });
+  return choices.uniform ? [...words, "--uniform"] : words;
+}
+
+/** The words behind `mpcomm`, with some more options. */
+export function testWords(test: Test, ...more: readonly string[]): string[] {
+  return ["test", test.workload, ...choiceWords(test), ...more, "--", ...test.command];
+}
+
+/** `100`, as Maelstrom has it, or `100/s`. */
+function requestRate(): ValueParser<"sync", number> {
+  return valueParser({
+    metavar: "RATE",
+    example: "1",
+    parse(text) {
+      const rate = Number(/^(\d{1,6}(?:\.\d{1,3})?)(?:\/s)?$/.exec(text)?.[1]);
+      if (rate <= RATE_MAX) return rate;
+      throw new RangeError(`expected a number from 0 to ${RATE_MAX}, got ${quote(text)}`);
+    },
+    format: String,
+  });
+}
+
+/** A duration, or seconds, as Maelstrom has them. */
+function loadTime(): ValueParser<"sync", number> {
+  return valueParser({
+    metavar: "DURATION",
+    example: "1s",
+    parse(text) {
+      const ms = parseSeconds(text);
+      if (ms >= 1 && ms <= HOUR_MS) return ms;
+      throw new RangeError(`expected a duration from 1ms to 60m, got ${quote(text)}`);
+    },
+    format: formatDuration,
+  });
+}

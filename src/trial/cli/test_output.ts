@@ -1,0 +1,165 @@
+/**
+ * What `mpcomm test` says of a run: to people, and as JSON.
+ *
+ * Whatever comes from the program under test is made printable here.
+ *
+ * @module
+ */
+
+import { printable } from "../../core/cli/quote.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { formatDuration } from "../../core/host/parse_quantity.ts";
+import { commandLine } from "../../core/host/shell_quote.ts";
+import { briefText } from "../../core/protocol/json_text.ts";
+import { counted } from "../../report/model/formats.ts";
+import { formatTable } from "../../report/table.ts";
+import type { Verdict } from "../checkers/judge_trial.ts";
+import { lastDeliveryTimes } from "../checkers/multicast.ts";
+import { SET_WORDS, staleTimes } from "../checkers/sets.ts";
+import type { Finding, TranscriptListener } from "../host/run_trial.ts";
+import { nodeName } from "../protocol/messages.ts";
+import {
+  requestTable,
+  summarize,
+  tellSummary,
+  type TrialSummary,
+} from "../report/trial_summary.ts";
+import type { JudgedRun } from "./judged_run.ts";
+import { type Test, testWords } from "./test_options.ts";
+import { sizeOf } from "./test_settings.ts";
+
+/** How much of a message `--trace` prints. */
+const TRACED_LENGTH = 400;
+
+/** The command line that runs a test. */
+export function commandOf(test: Test, ...more: readonly string[]): string {
+  return commandLine(["mpcomm", ...testWords(test, ...more)]);
+}
+
+/** "5 nodes, 100 requests a second for 5s". */
+export function describeSize(test: Test): string {
+  const { nodes, rate, timeMs } = sizeOf(test);
+  return `${counted(nodes, "node")}, ${counted(rate, "request")} a second for ${
+    formatDuration(timeMs)
+  }`;
+}
+
+/** The numbers of a run. */
+export function summaryOf({ test: { workload }, record }: JudgedRun): TrialSummary {
+  const isSet = workload === "broadcast" || workload === "g-set";
+  if (record.trouble !== null || !isSet && workload !== "multicast") return summarize(record, []);
+  const times = isSet ? staleTimes(record, SET_WORDS[workload]) : lastDeliveryTimes(record);
+  return summarize(record, times);
+}
+
+/** The event of a run. */
+export function trialEvent(run: JudgedRun): Readonly<Record<string, unknown>> {
+  const { test, verdict, findings } = run;
+  return {
+    event: "trial",
+    workload: test.workload,
+    seed: test.seed,
+    nodes: sizeOf(test).nodes,
+    verdict,
+    ...reasonFields(run),
+    properties: findings.map(({ property, isPromised, outcome, sentence }) => (
+      { property, promised: isPromised, outcome, sentence }
+    )),
+    ...summaryOf(run),
+    command: commandOf(test),
+  };
+}
+
+/** Why a run wasn't right, as fields of an event; they are null if it was. */
+export function reasonFields(run: JudgedRun | null) {
+  const { property = null, sentence = null, advice = null, witness = null } = run?.reason ?? {};
+  return {
+    property,
+    sentence,
+    advice,
+    witness: witness && {
+      nodes: witness.nodes.map(nodeName),
+      atMs: Math.round(witness.at),
+      requests: witness.requests.map(({ client, node, body, answer, askedAt, answeredAt }) => ({
+        client,
+        node: nodeName(node),
+        body,
+        answer,
+        askedAtMs: askedAt,
+        answeredAtMs: answer && answeredAt,
+      })),
+      stderr: run!.lastWords,
+    },
+  };
+}
+
+/** Prints the tables of a run, unless it broke off. */
+export function printTables(run: JudgedRun, terminal: Terminal): void {
+  if (run.record.trouble !== null) return;
+  const summary = summaryOf(run);
+  const look = { styleHeader: terminal.bold, maxWidth: terminal.tableWidth };
+  const [header, rows] = requestTable(summary);
+  const verdicts = run.findings.map(({ property, outcome, isPromised }) => [
+    property,
+    !isPromised
+      ? terminal.dim(`${outcome} (not claimed)`)
+      : outcome === "inconclusive"
+      ? outcome
+      : terminal[outcome === "holds" ? "green" : "red"](outcome),
+  ]);
+  const blocks = [
+    rows.length > 0 && formatTable(header, rows, { ...look, alignRight: [1, 2, 3, 4, 5, 6, 7] }),
+    tellSummary(summary, run.record.isFull).join("\n"),
+    formatTable(["property", "verdict"], verdicts, look),
+  ];
+  terminal.say(`\n${blocks.filter(Boolean).join("\n\n")}\n`);
+}
+
+/** A verdict as a word, in its colour. */
+export function verdictWord(verdict: Verdict, terminal: Terminal, word: string = verdict): string {
+  return terminal[verdict === "right" ? "green" : verdict === "wrong" ? "red" : "bold"](word);
+}
+
+/** "fifo was violated: ...", as a whole sentence. */
+export function tellFinding({ property, outcome, sentence }: Finding): string {
+  const isPlain = outcome === "inconclusive" || property === "protocol";
+  return withStop(isPlain ? sentence! : `${property} was violated: ${sentence}`);
+}
+
+/** The lines that say what is wrong with a run, and what to do. */
+export function explanationOf({ reason, lastWords, record }: JudgedRun): string[] {
+  const stderr = lastWords.length === 0 ? [] : [
+    `The last that ${nodeName(record.trouble!.node)} wrote to stderr:`,
+    ...lastWords.map((line) => `  ${line.replaceAll("\t", "  ")}`),
+  ];
+  const advice = reason!.advice === null ? [] : [withStop(reason!.advice)];
+  return [tellFinding(reason!), ...advice, ...stderr].map(printable);
+}
+
+function withStop(sentence: string): string {
+  return sentence.endsWith("?") ? sentence : `${sentence}.`;
+}
+
+/** Prints each message when its way ends, and each line of stderr. */
+export function tracer(
+  terminal: Terminal,
+  timeOf: (at: number) => number | null,
+): TranscriptListener {
+  const tell = (at: number, text: string, event: Readonly<Record<string, unknown>>) => {
+    const atMs = timeOf(at);
+    if (terminal.json) return terminal.event({ ...event, atMs });
+    const time = atMs === null ? "start" : (atMs / 1000).toFixed(4);
+    terminal.result(`${terminal.dim(time.padStart(8))}  ${printable(text)}`);
+  };
+  return {
+    onFlight({ from, to, body, endedAt, fate, isDuplicate }) {
+      const remark = fate !== "arrived" ? ` (${fate})` : isDuplicate ? " (again)" : "";
+      const event = { event: "message", from, to, body, fate, duplicate: isDuplicate };
+      tell(endedAt, `${from} -> ${to}${remark} ${briefText(body, TRACED_LENGTH)}`, event);
+    },
+    onRemark({ node, at, text }) {
+      const name = nodeName(node);
+      tell(at, `${name} stderr: ${text}`, { event: "stderr", node: name, text });
+    },
+  };
+}

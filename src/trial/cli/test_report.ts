@@ -1,0 +1,72 @@
+/**
+ * Makes the report of a test's run. For `multicast`, it also has the pictures that `compare` makes.
+ *
+ * @module
+ */
+
+import { BUILD } from "../../core/cli/version.ts";
+import { commandLine } from "../../core/host/shell_quote.ts";
+import { runEvent } from "../../multicast/cli/judge_run.ts";
+import { reportRun } from "../../multicast/cli/multicast_report.ts";
+import { type OrderReport, REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
+import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
+import { judgeDeliveries } from "../checkers/multicast.ts";
+import { nodeName } from "../protocol/messages.ts";
+import { trialReport } from "../report/trial_report.ts";
+import { tellSummary } from "../report/trial_summary.ts";
+import type { JudgedRun } from "./judged_run.ts";
+import { commandOf, describeSize, summaryOf } from "./test_output.ts";
+
+/** @param story The verdict, in sentences. */
+export async function testReport(
+  run: JudgedRun,
+  story: readonly string[],
+  file: string,
+): Promise<ReportData> {
+  const { test, record } = run;
+  const summary = summaryOf(run);
+  const hasDeliveries = record.trouble === null && record.deliveries.length > 0;
+  return {
+    format: REPORT_FORMAT,
+    title: `${test.workload}: ${commandLine(test.command)}`,
+    made: {
+      version: BUILD,
+      command: commandOf(test, "--report", file),
+      facts: [["Run", describeSize(test)], ["Seed", String(test.seed)]],
+    },
+    story,
+    orders: hasDeliveries ? [await deliveryReport(run)] : [],
+    ring: null,
+    gossip: null,
+    persistent: null,
+    trial: trialReport({ ...run, summary, numbers: tellSummary(summary, record.isFull) }),
+  };
+}
+
+async function deliveryReport({ test, record, findings }: JudgedRun): Promise<OrderReport> {
+  const { run, judgement } = judgeDeliveries(record, test.uniform);
+  const names = Array.from({ length: record.nodes }, (_, node) => nodeName(node));
+  const demanded = REPORTED_PROPERTIES.filter((name) =>
+    findings.some(({ property, isPromised }) => property === name && isPromised)
+  );
+  const event = runEvent({
+    order: "none",
+    demanded,
+    peers: record.nodes,
+    messagesPerPeer: 0,
+    latencyOf: "last-delivery",
+    measuresRate: false,
+  }, judgement);
+  const report = await reportRun(
+    { event, judgement, run, names, logNames: names, regions: [], delays: null, trace: null },
+  );
+  return {
+    ...report,
+    // None of our orders: the program promises what it claims.
+    event: { ...event, order: "Multicasts and deliveries", promised: demanded },
+    verdicts: report.verdicts.map(({ isDemanded = false, ...verdict }) => (
+      { ...verdict, isPromised: isDemanded }
+    )),
+    latency: null,
+  };
+}

@@ -1,0 +1,179 @@
+/**
+ * From a test's options to the settings of its trials; and what doesn't go together.
+ *
+ * @module
+ */
+
+import { UsageError } from "../../core/cli/exit_codes.ts";
+import { loadTopology } from "../../core/cli/topology_file.ts";
+import { checkPlan } from "../../core/cli/values/fault_plan.ts";
+import { LinkFate } from "../../core/host/links/link_fate.ts";
+import { combineLinks, holdBackMs, PERFECT_LINK } from "../../core/host/links/link_spec.ts";
+import { regionOf, type Topology } from "../../core/host/links/topology.ts";
+import { formatDuration } from "../../core/host/parse_quantity.ts";
+import type { FaultPlan } from "../../core/protocol/fault_plan.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+import { Random } from "../../core/protocol/random.ts";
+import { firstPlanned, planOf } from "../../multicast/cli/fault_options.ts";
+import { type Claims, standingOf } from "../checkers/judge_trial.ts";
+import type { TrialSettings } from "../host/run_trial.ts";
+import { NEIGHBOURHOODS, REQUESTS_MAX, type WorkloadName } from "../protocol/messages.ts";
+import { drawFaults } from "./draw_faults.ts";
+import {
+  type Choices,
+  DEFAULTS,
+  ECHO_DEFAULTS,
+  isGiven,
+  optionOf,
+  type Test,
+} from "./test_options.ts";
+
+/** A test with everything stated that is drawn: one run. */
+export interface SeededTest extends Test {
+  readonly seed: number;
+}
+
+/** The random streams of a seed, behind those that the trial has itself. */
+const Stream = { links: 10, faults: 11 } as const;
+
+/** How long clients go on after the last planned fault, unless `--time` says. */
+const AFTER_FAULTS_MS = 500;
+
+const EVENTUAL: readonly WorkloadName[] = [
+  ...["broadcast", "multicast", "g-set", "g-counter", "pn-counter", "kafka"] as const,
+];
+
+/** The options that only mean something for some workloads. */
+const ONLY_FOR: Readonly<Partial<Record<keyof Choices, readonly WorkloadName[]>>> = {
+  order: ["multicast"],
+  neighbours: ["broadcast"],
+  isolation: ["txn-rw-register", "txn-list-append"],
+  uniform: EVENTUAL,
+};
+
+/** The options of those given that mean nothing for a workload. */
+export function idleChoices(choices: Choices, workload: WorkloadName): (keyof Choices)[] {
+  return (Object.keys(ONLY_FOR) as (keyof Choices)[])
+    .filter((field) => isGiven(choices[field]) && !ONLY_FOR[field]!.includes(workload));
+}
+
+/** The size of a test, with defaults for what it doesn't say. */
+export function sizeOf(
+  test: Test,
+): { nodes: number; clients: number; rate: number; timeMs: Millis } {
+  const usual = test.workload === "echo" ? ECHO_DEFAULTS : DEFAULTS;
+  const { nodes = usual.nodes, clients = DEFAULTS.clientsPerNode * nodes } = test;
+  const plannedMs = endOf(test);
+  const { timeMs = plannedMs < usual.timeMs ? usual.timeMs : plannedMs + AFTER_FAULTS_MS } = test;
+  return { nodes, clients, rate: test.rate ?? DEFAULTS.rate, timeMs };
+}
+
+function endOf({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
+  const moments = [...crashes, ...restarts].map(({ atMs }) => atMs);
+  return Math.max(0, ...moments, ...[...stops, ...cuts].map(({ untilMs }) => untilMs));
+}
+
+/** @throws {UsageError} naming an option, if the test can't be run. */
+export function checkTest(test: Test): void {
+  const { workload, faults } = test;
+  const { nodes, clients, rate, timeMs } = sizeOf(test);
+  const refuse = (text: string) => {
+    throw new UsageError(text);
+  };
+  for (const field of idleChoices(test, workload)) {
+    refuse(`${optionOf(field)}: is for ${ONLY_FOR[field]!.join(", ")}, not for ${workload}`);
+  }
+  if (NEIGHBOURHOODS.some((shape) => shape === test.topology)) {
+    refuse(
+      `--topology: is for regions; for the neighbours of nodes use --neighbours ${test.topology}`,
+    );
+  }
+  if (clients < nodes) refuse(`--clients: each of the ${nodes} nodes needs one, got ${clients}`);
+  if (rate * timeMs / 1000 > REQUESTS_MAX) {
+    refuse(
+      `--rate: a run has at most ${REQUESTS_MAX} requests: ask fewer, or for a shorter --time`,
+    );
+  }
+  if (endOf(test) > timeMs) {
+    const [over, needed] = [timeMs, endOf(test)].map(formatDuration);
+    refuse(`--time: after ${over} the run is over, but faults are planned until ${needed}`);
+  }
+  if (faults !== undefined && firstPlanned(test) !== null) {
+    refuse(`--faults: can't be used with ${firstPlanned(test)}`);
+  }
+  if (workload === "multicast" && (test.restarts.length > 0 || faults?.includes("restart"))) {
+    refuse(`${faults ? "--faults" : "--restart"}: in multicast, a node that crashes stays dead`);
+  }
+  try {
+    checkPlan(test, nodes);
+  } catch (error) {
+    refuse((error as Error).message.replace(/; whoever is started again.*/, ""));
+  }
+  if (test.crashes.length - test.restarts.length >= nodes) {
+    refuse("--crash: no node would be left");
+  }
+}
+
+/** @throws {UsageError} if the test names a topology that there isn't. */
+export async function topologyOf({ topology }: Pick<Test, "topology">): Promise<Topology | null> {
+  try {
+    return topology === undefined ? null : await loadTopology(topology);
+  } catch (error) {
+    throw new UsageError(`--topology: ${(error as Error).message}`);
+  }
+}
+
+/** The run of a test that a seed stands for. */
+export function seeded(test: Test, seed: number): SeededTest {
+  const run = { ...test, seed, runs: undefined, maxTimeMs: undefined, faults: undefined };
+  if (test.faults === undefined) return run;
+  const { nodes, timeMs } = sizeOf(test);
+  const plan = drawFaults(test.faults, nodes, timeMs, new Random([seed, Stream.faults]));
+  return { ...run, ...plan, timeMs };
+}
+
+/** What a test's program is judged by. */
+export function claimsOf(test: Test): Claims {
+  const { workload, uniform, order = DEFAULTS.order, isolation = DEFAULTS.isolation } = test;
+  const { availability = workload === "echo" ? ECHO_DEFAULTS.availability : 0 } = test;
+  const { timeoutMs = DEFAULTS.timeoutMs } = test;
+  return { workload, order, uniform, isolation, availability, timeoutMs };
+}
+
+/** The settings of a run. Services are in the region of the first node. */
+export function settingsOf(test: SeededTest, topology: Topology | null): TrialSettings {
+  const { workload, seed, neighbours = DEFAULTS.neighbours, settleMs = DEFAULTS.settleMs } = test;
+  const size = sizeOf(test);
+  const claims = claimsOf(test);
+  const specOf = (from: number, to: number) => {
+    const [a, b] = [from, to].map((each) =>
+      topology && regionOf(topology, each < size.nodes ? each : 0)
+    );
+    return combineLinks(topology?.link(a!, b!) ?? PERFECT_LINK, test.link ?? {});
+  };
+  let delayMs = 0;
+  for (let from = 0; from < size.nodes; from++) {
+    for (let to = 0; to < size.nodes; to++) {
+      const spec = specOf(from, to);
+      const heldMs = spec.reorderRate > 0 ? holdBackMs(spec) : 0;
+      delayMs = Math.max(delayMs, spec.delayMs + spec.jitterMs + heldMs);
+    }
+  }
+  return {
+    workload,
+    seed,
+    neighbours,
+    settleMs,
+    delayMs,
+    ...size,
+    plan: planOf(test),
+    timeoutMs: claims.timeoutMs,
+    awaitsAll: claims.availability > 0,
+    linkOf(from, to) {
+      const spec = specOf(from, to);
+      const fate = new LinkFate(spec, new Random([seed, Stream.links, from, to]));
+      return { delayMs: spec.delayMs, next: () => fate.next() };
+    },
+    standingOf: (record) => standingOf(record, claims),
+  };
+}

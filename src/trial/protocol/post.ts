@@ -1,0 +1,137 @@
+/**
+ * Brings the messages of a trial to those whom they name: nodes, services and clients. Times are on
+ * the host's clock.
+ *
+ * @module
+ */
+
+import { briefText } from "../../core/protocol/json_text.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+import type { Random } from "../../core/protocol/random.ts";
+import type { Complaint } from "./answers.ts";
+import { APPLICATION, type Body, type Message, nodeName, SERVICES } from "./messages.ts";
+import { type Link, Network, type Parcel } from "./network.ts";
+import { createServices, type Service } from "./services.ts";
+import type { Fate, Flight } from "./trial_record.ts";
+
+/** Where messages leave. */
+export interface PostOutbox {
+  /** Writes a line to a node; it has no line break yet. */
+  write(node: number, line: string): void;
+  /** Is told of each message when its way has ended; null if nobody wants to know. */
+  readonly observe: ((flight: Flight) => void) | null;
+}
+
+/** All who have a name, and the ways between them. */
+export class Post {
+  readonly network: Network;
+  /** The nodes that have no process now. */
+  readonly dead = new Set<number>();
+  readonly #nodes: number;
+  readonly #outbox: PostOutbox;
+  /** Of the nodes, then of the services. */
+  readonly #names: readonly string[];
+  readonly #numbers: ReadonlyMap<string, number>;
+  readonly #services: readonly Service[];
+  #ids = 0;
+  #ranks = 0;
+
+  constructor(
+    nodes: number,
+    linkOf: (from: number, to: number) => Link,
+    random: Random,
+    outbox: PostOutbox,
+  ) {
+    const services = createServices(random);
+    this.network = new Network(nodes, linkOf, this.#arrive);
+    this.#nodes = nodes;
+    this.#outbox = outbox;
+    this.#names = [...Array.from({ length: nodes }, (_, node) => nodeName(node)), ...SERVICES];
+    this.#numbers = new Map(this.#names.map((name, number) => [name, number]));
+    this.#services = SERVICES.map((name) => services[name]);
+  }
+
+  /** Complains if a message names somebody who doesn't exist. */
+  misaddressed(
+    { src, dest, body }: Message,
+    isClient: (name: string) => boolean,
+  ): Complaint | null {
+    if (!this.#numbers.has(src) && !isClient(src)) {
+      return {
+        sentence: `sent ${briefText(body)} with "src": ${briefText(src)}`,
+        advice: `"src" is the node's own name: keep the "node_id" that came with init`,
+      };
+    }
+    if (this.#numbers.has(dest) || isClient(dest) || dest === APPLICATION) return null;
+    return {
+      sentence: `sent ${briefText(body)} to ${briefText(dest)}, but nobody has this name`,
+      advice: `"dest" is one of the "node_ids" that came with init, the "src" of a request, ` +
+        `${APPLICATION} for a delivery, or a service: ${SERVICES.join(", ")}`,
+    };
+  }
+
+  /** Writes a client's request to its node. */
+  ask(client: string, node: number, body: Body, now: Millis): void {
+    const dest = this.#names[node]!;
+    const line = JSON.stringify({ id: this.#ids++, src: client, dest, body });
+    this.#outbox.write(node, line);
+    this.#observeLocal(client, { dest, body, line }, now);
+  }
+
+  /** Takes a node's message; returns whether it is for the network, and not for a client. */
+  send(node: number, message: Message, now: Millis): boolean {
+    const to = this.#numbers.get(message.dest);
+    if (to !== undefined) this.#post(node, to, message, now);
+    else this.#observeLocal(this.#names[node]!, message, now);
+    return to !== undefined;
+  }
+
+  #post(from: number, to: number, message: Message, sentAt: Millis): void {
+    this.network.send({ from, to, message, sentAt, sentRank: this.#ranks++, isDuplicate: false });
+  }
+
+  #observeLocal(from: string, message: Omit<Message, "src" | "hasId">, now: Millis): void {
+    this.#outbox.observe?.({
+      from,
+      to: message.dest,
+      body: message.body,
+      length: message.line.length,
+      sentAt: now,
+      endedAt: now,
+      sentRank: this.#ranks,
+      endedRank: this.#ranks++,
+      fate: "arrived",
+      isDuplicate: false,
+    });
+  }
+
+  readonly #arrive = (parcel: Parcel, itsFate: Fate, now: Millis): void => {
+    const { from, to, message, sentAt, sentRank, isDuplicate } = parcel;
+    const fate = itsFate === "arrived" && this.dead.has(to) ? "unheard" : itsFate;
+    this.#outbox.observe?.({
+      from: this.#names[from]!,
+      to: this.#names[to]!,
+      body: message.body,
+      length: message.line.length,
+      sentAt,
+      endedAt: now,
+      fate,
+      isDuplicate,
+      sentRank,
+      endedRank: this.#ranks++,
+    });
+    if (fate !== "arrived") return;
+    if (to >= this.#nodes) return this.#serve(parcel, now);
+    // Maelstrom gives each message an id, and some programs insist on one.
+    const { line, hasId } = message;
+    this.#outbox.write(to, hasId ? line : `{"id":${this.#ids++},${line.slice(1)}`);
+  };
+
+  #serve({ from, to, message: { body: request } }: Parcel, now: Millis): void {
+    const [src, dest] = [this.#names[to]!, this.#names[from]!];
+    const answer = this.#services[to - this.#nodes]!(request, dest);
+    const body = { ...answer, in_reply_to: request.msg_id ?? null };
+    const line = JSON.stringify({ src, dest, body });
+    this.#post(to, from, { src, dest, body, line, hasId: false }, now);
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * The services that nodes may build on: three stores that differ in how fresh their answers are, and
+ * a source of timestamps.
+ *
+ * @module
+ */
+
+import { briefText, sortedText } from "../../core/protocol/json_text.ts";
+import type { Random } from "../../core/protocol/random.ts";
+import { type Body, ErrorCode, type ServiceName } from "./messages.ts";
+
+/** Answers a request of a node. */
+export type Service = (request: Body, from: string) => Body;
+
+/** How many writes an answer of `seq-kv` may be behind. */
+const STALE_WRITES_MAX = 31;
+/** How many replicas `lww-kv` has. */
+const REPLICAS = 2;
+
+/** Makes all services, empty. */
+export function createServices(random: Random): Readonly<Record<ServiceName, Service>> {
+  return {
+    "lin-kv": linearizable(),
+    "seq-kv": sequential(random.fork(0)),
+    "lww-kv": lastWriteWins(random.fork(1)),
+    "lin-tso": timestamps(),
+  };
+}
+
+/** What a request comes to: an answer, and the key's new value, if it gets one. */
+interface Effect {
+  readonly answer: Body;
+  readonly written?: unknown;
+}
+
+/** Carries a request out on a key; its value is undefined if it doesn't exist. */
+function apply(request: Body, value: unknown): Effect {
+  const missing = () => failure(ErrorCode.keyDoesNotExist, "key does not exist");
+  switch (request.type) {
+    case "read":
+      return value === undefined ? missing() : { answer: { type: "read_ok", value } };
+    case "write":
+      return { answer: { type: "write_ok" }, written: request.value ?? null };
+    case "cas":
+      if (value === undefined) {
+        if (request.create_if_not_exists !== true) return missing();
+      } else if (sortedText(value) !== sortedText(request.from)) {
+        const text = `current value ${briefText(value)} is not ${briefText(request.from ?? null)}`;
+        return failure(ErrorCode.preconditionFailed, text);
+      }
+      return { answer: { type: "cas_ok" }, written: request.to ?? null };
+    default:
+      return unsupported(request, "read, write and cas");
+  }
+}
+
+function failure(code: number, text: string): Effect {
+  return { answer: { type: "error", code, text } };
+}
+
+function unsupported({ type }: Body, known: string): Effect {
+  return failure(ErrorCode.notSupported, `this service knows ${known}, not ${briefText(type)}`);
+}
+
+/** One copy. */
+function linearizable(): Service {
+  const values = new Map<string, unknown>();
+  return (request) => {
+    const key = sortedText(request.key);
+    const { answer, written } = apply(request, values.get(key));
+    if (written !== undefined) values.set(key, written);
+    return answer;
+  };
+}
+
+/** One sequence of states, in which each node moves on at its own pace. A request that changes nothing
+ * may happen in the past; any other one happens at the end, and takes its node there. */
+function sequential(random: Random): Service {
+  const values = new Map<string, unknown>();
+  /** The latest writes, oldest first, with what they replaced. */
+  const undo: { readonly key: string; readonly before: unknown }[] = [];
+  /** How many writes each node has seen. */
+  const seen = new Map<string, number>();
+  let writes = 0;
+  return (request, from) => {
+    const key = sortedText(request.key);
+    const behind = random.below(Math.min(undo.length, writes - (seen.get(from) ?? 0)) + 1);
+    const later = undo.slice(undo.length - behind).find((write) => write.key === key);
+    const past = later === undefined ? values.get(key) : later.before;
+    const early = apply(request, past);
+    const isSame = (value: unknown) => past !== undefined && sortedText(value) === sortedText(past);
+    if (early.written === undefined || isSame(early.written)) {
+      seen.set(from, writes - behind);
+      return early.answer;
+    }
+    const { answer, written } = apply(request, values.get(key));
+    if (written !== undefined) {
+      if (undo.push({ key, before: values.get(key) }) > STALE_WRITES_MAX) undo.shift();
+      values.set(key, written);
+      writes++;
+    }
+    seen.set(from, writes);
+    return answer;
+  };
+}
+
+/** Replicas that answer by themselves. Now and then one learns what another has for the key, and keeps
+ * the later write. */
+function lastWriteWins(random: Random): Service {
+  const replicas = Array.from(
+    { length: REPLICAS },
+    () => new Map<string, { readonly value: unknown; readonly time: number }>(),
+  );
+  const any = () => replicas[random.below(REPLICAS)]!;
+  let time = 0;
+  return (request) => {
+    const key = sortedText(request.key);
+    const [told, learner] = [any().get(key), any()];
+    if (told !== undefined && told.time > (learner.get(key)?.time ?? 0)) learner.set(key, told);
+    const replica = any();
+    const { answer, written } = apply(request, replica.get(key)?.value);
+    if (written !== undefined) replica.set(key, { value: written, time: ++time });
+    return answer;
+  };
+}
+
+function timestamps(): Service {
+  let next = 0;
+  return (request) =>
+    request.type === "ts" ? { type: "ts_ok", ts: next++ } : unsupported(request, "ts").answer;
+}

@@ -1,0 +1,70 @@
+/**
+ * The end of a trial whose nodes only have to agree eventually: they are asked what they have, in
+ * rounds, until they do or their time is over.
+ *
+ * So a quick program needn't wait for the time that a slow one is allowed. But to be right once isn't
+ * enough, since a counter that counts twice passes the right sum on its way: it has to be right again
+ * when everything has arrived that was on its way.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+
+/** `unsettled`: something is wrong that may still come right. */
+export type Standing = "right" | "unsettled" | "wrong";
+
+/** What is settled, and until when. */
+export interface SettlingParts {
+  /** A round that begins this late is the last. */
+  readonly endsAt: Millis;
+  /** The longest delay of a link. */
+  readonly delayMs: Millis;
+  /** Begins a round. */
+  ask(): void;
+  /** Whether the round is over. */
+  hasAnswers(): boolean;
+  standing(): Standing;
+}
+
+/** The pause between two rounds grows from the first of these to the second. */
+const PAUSE_MIN_MS = 100;
+const PAUSE_MAX_MS = 500;
+
+/** The rounds. */
+export class Settling {
+  readonly #parts: SettlingParts;
+  #pauseMs = PAUSE_MIN_MS;
+  /** When the next round begins; Infinity during one. */
+  #nextAt: Millis = 0;
+  #isLast = false;
+  #wasRight = false;
+
+  constructor(parts: SettlingParts) {
+    this.#parts = parts;
+  }
+
+  get deadline(): Millis {
+    return this.#nextAt;
+  }
+
+  /** Does what is due; returns whether the trial is over. */
+  tick(now: Millis): boolean {
+    const { endsAt, delayMs, ask, hasAnswers, standing } = this.#parts;
+    if (now >= this.#nextAt) {
+      this.#nextAt = Infinity;
+      this.#isLast = now >= endsAt;
+      ask();
+    }
+    if (this.#nextAt < Infinity || !hasAnswers()) return false;
+    const present = standing();
+    if (present === "wrong" || this.#isLast || present === "right" && this.#wasRight) return true;
+    this.#wasRight = present === "right";
+    this.#nextAt = Math.min(
+      endsAt,
+      now + (this.#wasRight ? PAUSE_MIN_MS + 2 * delayMs : this.#pauseMs),
+    );
+    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MAX_MS);
+    return false;
+  }
+}

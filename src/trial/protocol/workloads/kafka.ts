@@ -1,0 +1,116 @@
+/**
+ * The workload `kafka`: clients append to logs, and consume them as a consumer group would.
+ *
+ * @module
+ */
+
+import type { Random } from "../../../core/protocol/random.ts";
+import type { Body } from "../messages.ts";
+import { RotatingKeys } from "./rotating_keys.ts";
+import {
+  asking,
+  type Errand,
+  isListOf,
+  isMapOf,
+  type Question,
+  type Steps,
+  whole,
+  type Workload,
+} from "./workload.ts";
+
+const ACTIVE_KEYS = 4;
+const SENDS_PER_KEY = 32;
+
+/** How many logs one of the final polls asks for. */
+const FINAL_KEYS = 8;
+
+/** Where a client polls next, by key. */
+type Offsets = Map<string, number>;
+
+/** Makes the workload. */
+export function kafka(random: Random): Workload {
+  const keys = new RotatingKeys(random, ACTIVE_KEYS, SENDS_PER_KEY);
+  const consumers = new Map<string, Offsets>();
+  const finalOffsets = new Map<number, Offsets>();
+  let sent = 0;
+
+  function send(): Errand {
+    const active = keys.draw();
+    active.written++;
+    return asking({ type: "send", key: String(active.key), msg: sent++ });
+  }
+
+  /** Polls, and commits what it got. Now and then a consumer starts afresh, with other logs. */
+  function consume(): Errand {
+    const wanted = [...new Set([keys.draw(), keys.draw()])].map(({ key }) => String(key));
+    const isFresh = random.chance(1 / 4);
+    return function* (client) {
+      if (isFresh || !consumers.has(client)) {
+        const answer = yield { type: "list_committed_offsets", keys: wanted };
+        const committed = (answer?.offsets ?? {}) as Readonly<Record<string, number>>;
+        consumers.set(client, new Map(wanted.map((key) => [key, committed[key] ?? 0])));
+      }
+      const offsets = consumers.get(client)!;
+      const polled = yield* poll(offsets, [...offsets.keys()]);
+      if (polled.size > 0) yield { type: "commit_offsets", offsets: Object.fromEntries(polled) };
+    };
+  }
+
+  /** Reads all logs to their ends, from where the last time has left off. */
+  function* final(_client: string, node: number): Steps {
+    const offsets = finalOffsets.get(node) ?? new Map<string, number>();
+    finalOffsets.set(node, offsets);
+    const all = Array.from({ length: keys.count }, (_, key) => String(key));
+    for (let first = 0; first < all.length; first += FINAL_KEYS) {
+      // No log has more messages than were sent, whatever a node goes on answering.
+      for (let polls = 0; polls <= SENDS_PER_KEY; polls++) {
+        const polled = yield* poll(offsets, all.slice(first, first + FINAL_KEYS));
+        if (polled === UNANSWERED) return;
+        if (polled.size === 0) break;
+      }
+    }
+  }
+
+  return {
+    fields: {
+      send: whole("offset"),
+      poll: {
+        name: "msgs",
+        kind: 'an object with lists of offsets and messages, such as {"0": [[4, 17], [5, 20]]}',
+        fits: (msgs) => isMapOf(msgs, (log) => isListOf(log, isEntry)),
+      },
+      list_committed_offsets: {
+        name: "offsets",
+        kind: 'an object with whole numbers, such as {"0": 5}',
+        fits: (offsets) => isMapOf(offsets, Number.isSafeInteger),
+      },
+    },
+    draw: () => random.chance(1 / 2) ? send() : consume(),
+    final,
+  };
+}
+
+function isEntry(entry: unknown): boolean {
+  return Array.isArray(entry) && entry.length === 2 && Number.isSafeInteger(entry[0]);
+}
+
+const UNANSWERED: ReadonlyMap<string, number> = new Map();
+
+/** Polls some logs and moves on in them; returns the last offset of each that had something new. */
+function* poll(
+  offsets: Offsets,
+  keys: readonly string[],
+): Generator<Question, ReadonlyMap<string, number>, Body | null> {
+  const from = Object.fromEntries(keys.map((key) => [key, offsets.get(key) ?? 0]));
+  const answer = yield { type: "poll", offsets: from };
+  if (answer === null) return UNANSWERED;
+  const logs = (answer.msgs ?? {}) as Readonly<Record<string, readonly [number, unknown][] | null>>;
+  const polled = new Map<string, number>();
+  for (const key of keys) {
+    const last = logs[key]?.at(-1)?.[0];
+    if (last === undefined || last < from[key]!) continue;
+    polled.set(key, last);
+    offsets.set(key, last + 1);
+  }
+  return polled;
+}

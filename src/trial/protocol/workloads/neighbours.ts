@@ -1,0 +1,40 @@
+/**
+ * The neighbours that `broadcast` suggests to each node. All messages get through, whoever follows
+ * the suggestion.
+ *
+ * ```ts
+ * import { neighboursIn } from "./neighbours.ts";
+ *
+ * console.assert(neighboursIn("line", 3).n1?.join() === "n0,n2");
+ * ```
+ *
+ * @module
+ */
+
+import { type Neighbourhood, nodeName } from "../messages.ts";
+
+/** The neighbours of each node, by name. */
+export function neighboursIn(kind: Neighbourhood, nodes: number): Record<string, string[]> {
+  const all = Array.from({ length: nodes }, (_, node) => node);
+  return Object.fromEntries(all.map((node) => [
+    nodeName(node),
+    all.filter((other) =>
+      other !== node && areJoined(kind, nodes, Math.min(node, other), Math.max(node, other))
+    ).map(nodeName),
+  ]));
+}
+
+function areJoined(kind: Neighbourhood, nodes: number, low: number, high: number): boolean {
+  switch (kind) {
+    case "total":
+      return true;
+    case "line":
+      return high === low + 1;
+    case "grid": {
+      const side = Math.ceil(Math.sqrt(nodes));
+      return high === low + side || high === low + 1 && high % side !== 0;
+    }
+    default:
+      return low === Math.floor((high - 1) / Number(kind.slice("tree".length)));
+  }
+}

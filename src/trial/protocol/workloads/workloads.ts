@@ -1,0 +1,138 @@
+/**
+ * All workloads by their names.
+ *
+ * @module
+ */
+
+import { sortedText } from "../../../core/protocol/json_text.ts";
+import type { Random } from "../../../core/protocol/random.ts";
+import { ErrorCode, type Neighbourhood, nodeName, type WorkloadName } from "../messages.ts";
+import { kafka } from "./kafka.ts";
+import { neighboursIn } from "./neighbours.ts";
+import { RotatingKeys } from "./rotating_keys.ts";
+import { anything, asking, list, type Question, whole, type Workload } from "./workload.ts";
+
+/** What a workload depends on, besides random numbers. */
+export interface WorkloadSettings {
+  readonly workload: WorkloadName;
+  readonly nodes: number;
+  readonly neighbours: Neighbourhood;
+}
+
+const READ = asking({ type: "read" });
+
+/** The largest amount that is added to a counter. */
+const DELTA_MAX = 5;
+/** The most reads and writes in a transaction. */
+const TRANSACTION_MAX = 4;
+/** How often a key of a store is written. */
+const WRITES_PER_KEY = 16;
+
+/** Makes a workload. */
+export function createWorkload(settings: WorkloadSettings, random: Random): Workload {
+  let count = 0;
+  const delta = () => 1 + random.below(DELTA_MAX);
+  const orRead = (write: () => Question) => ({
+    draw: () => random.chance(1 / 2) ? asking(write()) : READ,
+    final: READ,
+  });
+  switch (settings.workload) {
+    case "echo":
+      return {
+        fields: { echo: anything("echo") },
+        draw: () => asking({ type: "echo", echo: `Please echo ${count++}` }),
+      };
+    case "unique-ids":
+      return { fields: { generate: anything("id") }, draw: () => asking({ type: "generate" }) };
+    case "broadcast":
+      return {
+        fields: { read: list("messages") },
+        setUp: { type: "topology", topology: neighboursIn(settings.neighbours, settings.nodes) },
+        ...orRead(() => ({ type: "broadcast", message: count++ })),
+      };
+    case "multicast":
+      return multicast();
+    case "g-set":
+      return {
+        fields: { read: list("value") },
+        ...orRead(() => ({ type: "add", element: count++ })),
+      };
+    case "g-counter":
+      return {
+        fields: { read: whole("value") },
+        ...orRead(() => ({ type: "add", delta: delta() })),
+      };
+    case "pn-counter":
+      return {
+        fields: { read: whole("value") },
+        ...orRead(() => ({ type: "add", delta: random.chance(1 / 2) ? delta() : -delta() })),
+      };
+    case "kafka":
+      return kafka(random);
+    case "lin-kv":
+      return registers(random);
+    case "txn-rw-register":
+      return transactions(random, "w");
+    case "txn-list-append":
+      return transactions(random, "append");
+  }
+}
+
+/** Messages are called as the checkers call them: n2:7 is the seventh of n2. A node's messages have an
+ * order only if it is asked for one after the other, since it may handle each in a thread. */
+function multicast(): Workload {
+  const counts: number[] = [];
+  function* errand(_client: string, node: number) {
+    const seq = counts[node] = (counts[node] ?? 0) + 1;
+    yield { type: "multicast", message: `${nodeName(node)}:${seq}` };
+  }
+  // There is nothing to ask in the end, only to wait for.
+  return { fields: {}, draw: () => errand, final: function* () {}, isInTurn: true };
+}
+
+function registers(random: Random): Workload {
+  const keys = new RotatingKeys(random, 2, WRITES_PER_KEY);
+  const { keyDoesNotExist, preconditionFailed } = ErrorCode;
+  return {
+    fields: { read: anything("value") },
+    results: { read: [keyDoesNotExist], cas: [keyDoesNotExist, preconditionFailed] },
+    draw() {
+      const active = keys.draw();
+      const { key, written } = active;
+      if (random.chance(1 / 2)) return asking({ type: "read", key });
+      const value = ++active.written;
+      if (random.chance(1 / 2)) return asking({ type: "write", key, value });
+      // One of the latest two values, so that some succeed and some don't.
+      return asking({ type: "cas", key, from: Math.max(0, written - random.below(2)), to: value });
+    },
+  };
+}
+
+function transactions(random: Random, write: "w" | "append"): Workload {
+  const keys = new RotatingKeys(random, 4, WRITES_PER_KEY);
+  const step = () => {
+    const active = keys.draw();
+    return random.chance(1 / 2) ? ["r", active.key, null] : [write, active.key, ++active.written];
+  };
+  const isAnswerTo = (asked: readonly unknown[], step: unknown) => {
+    if (!Array.isArray(step) || step.length !== 3) return false;
+    if (asked[0] !== "r") return sortedText(step) === sortedText(asked);
+    const isValue = write === "w" || step[2] === null || Array.isArray(step[2]);
+    return step[0] === "r" && step[1] === asked[1] && isValue;
+  };
+  return {
+    fields: {
+      txn: {
+        name: "txn",
+        kind: `the same steps, in which each read has its ${write === "w" ? "value" : "list"}`,
+        fits(steps, question) {
+          const asked = question.txn as readonly (readonly unknown[])[];
+          return Array.isArray(steps) && steps.length === asked.length &&
+            asked.every((step, i) => isAnswerTo(step, steps[i]));
+        },
+      },
+    },
+    draw: () =>
+      asking({ type: "txn", txn: Array.from({ length: 1 + random.below(TRANSACTION_MAX) }, step) }),
+  };
+}

@@ -1,0 +1,203 @@
+/**
+ * The space-time diagram of a trial. Time runs downwards, with a row for each event, so that what a
+ * message says, and what nodes wrote to stderr, can stand beside it. Only the visible rows exist.
+ *
+ * @module
+ */
+
+import { formatAt, formatCount } from "../../../report/model/formats.ts";
+import { h } from "../../../report/page/elements.ts";
+import { choice } from "../../../report/page/simulated/choice.ts";
+import { faultPatterns } from "../../../report/page/simulated/fault_patterns.ts";
+import { legendOf } from "../../../report/page/simulated/legend.ts";
+import { lineSign, SIGNS } from "../../../report/page/simulated/signs.ts";
+import { EVENT_GROUPS, headOf, rowsOf, textOf } from "../event_rows.ts";
+import type { EventKind } from "../trial_events.ts";
+import type { TrialReport } from "../trial_report.ts";
+import { LaneDrawing, ROW_PX } from "./lane_drawing.ts";
+
+/** How many rows are made beyond those in view, on both sides. */
+const SPARE_ROWS = 10;
+
+const HINT = "Click a row, or use the arrow keys, to read all of it.";
+
+/** Makes the diagram, with its controls. It opens at the violation. */
+export function messageDiagram(trial: TrialReport): HTMLElement {
+  return new MessageDiagram(trial).element;
+}
+
+class MessageDiagram {
+  readonly element: HTMLElement;
+  readonly #trial: TrialReport;
+  readonly #drawing: LaneDrawing;
+  readonly #hidden = new Set<EventKind>();
+  readonly #lane;
+  readonly #search = h("input", { type: "search", size: 12, oninput: () => this.#filter() });
+  readonly #count = h("output", { class: "muted" });
+  readonly #sheet = h("div", { class: "trial-sheet" });
+  readonly #view: HTMLElement;
+  readonly #detail = h("pre", { class: "trial-text", role: "status" }, HINT);
+  /** The places of the events that are shown. */
+  #rows: readonly number[];
+  #selected: number | null = null;
+
+  constructor(trial: TrialReport) {
+    const { lanes, events } = trial;
+    this.#trial = trial;
+    this.#drawing = new LaneDrawing(trial);
+    this.#rows = [...events.keys()];
+    this.#lane = choice("Node", "all", lanes, () => this.#filter());
+    const hasStderr = events.some(({ kind }) => kind === "stderr");
+    this.#view = h(
+      "div",
+      {
+        class: `trial-view${hasStderr ? " with-stderr" : ""}`,
+        tabindex: 0,
+        role: "group",
+        "aria-label": "All events, from the first to the last. Arrow keys go from one to the next",
+        onscroll: () => this.#draw(),
+        onkeydown: (event) => this.#press(event as KeyboardEvent),
+      },
+      h(
+        "div",
+        { class: "trial-row trial-head" },
+        ...[h("span", {}, "time"), this.#drawing.names(), h("span", {}, "what happened")],
+        hasStderr ? h("span", {}, "stderr") : null,
+      ),
+      this.#sheet,
+    );
+    this.#view.style.setProperty("--lanes", `${this.#drawing.width}px`);
+    this.element = h("div", {}, faultPatterns(), this.#tools(), this.#view, this.#detail, legend());
+    let isFirst = true;
+    new ResizeObserver(() => {
+      this.#draw();
+      if (isFirst) this.#nextWitness();
+      isFirst = false;
+    }).observe(this.#view);
+  }
+
+  #tools(): HTMLElement {
+    const { events } = this.#trial;
+    const boxes = Object.entries(EVENT_GROUPS).map(([name, kinds]) => {
+      const onchange = ({ target }: Event) => {
+        for (const kind of kinds) {
+          this.#hidden[(target as HTMLInputElement).checked ? "delete" : "add"](kind);
+        }
+        this.#filter();
+      };
+      return h("label", {}, h("input", { type: "checkbox", checked: true, onchange }), ` ${name}`);
+    });
+    const next = h("button", { type: "button", onclick: () => this.#nextWitness() });
+    next.append(h("span", { class: "alarm" }, "✗"), " Next step of the violation");
+    return h(
+      "div",
+      { class: "controls" },
+      events.some(({ isWitness }) => isWitness) ? next : null,
+      ...[this.#lane.element, h("label", {}, "Containing ", this.#search), ...boxes, this.#count],
+    );
+  }
+
+  /** Stays where it is in time. */
+  #filter(): void {
+    const middle = Math.floor((this.#view.scrollTop + this.#view.clientHeight / 2) / ROW_PX);
+    const anchor = this.#selected ?? this.#rows[Math.min(middle, this.#rows.length - 1)] ?? 0;
+    const filter = { hidden: this.#hidden, lane: this.#lane.value, search: this.#search.value };
+    this.#rows = rowsOf(this.#trial, filter);
+    this.#draw();
+    this.#centre(this.#rows.findLastIndex((place) => place <= anchor));
+  }
+
+  #nextWitness(): void {
+    const witnesses = this.#rows.filter((place) => this.#trial.events[place]!.isWitness);
+    const next = witnesses.find((place) => place > (this.#selected ?? -1)) ?? witnesses[0];
+    if (next === undefined) return;
+    this.#select(next);
+    this.#centre(this.#rows.indexOf(next));
+  }
+
+  #press(event: KeyboardEvent): void {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (step === undefined) return;
+    event.preventDefault();
+    const top = Math.ceil(this.#view.scrollTop / ROW_PX);
+    const present = this.#rows.indexOf(this.#selected ?? -1);
+    const row = Math.max(0, Math.min(present < 0 ? top : present + step, this.#rows.length - 1));
+    if (this.#rows.length > 0) this.#select(this.#rows[row]!);
+    if (row < top || (row + 2) * ROW_PX > this.#view.scrollTop + this.#view.clientHeight) {
+      this.#centre(row);
+    }
+  }
+
+  #select(place: number): void {
+    const { lanes, events } = this.#trial;
+    const event = events[place]!;
+    const twin = events[event.twin ?? -1];
+    const took = twin && ` after ${Math.abs(twin.at - event.at).toFixed(1)} ms`;
+    const way = event.kind === "send" ? `; it arrives${took}` : took;
+    this.#selected = place;
+    this.#detail.textContent =
+      `${formatAt(event.at)}: ${headOf(lanes, event)}${twin ? way : ""}\n` +
+      textOf(events, event);
+    this.#draw();
+  }
+
+  #centre(row: number): void {
+    this.#view.scrollTop = row * ROW_PX - this.#view.clientHeight / 2;
+    this.#draw();
+  }
+
+  #draw(): void {
+    const { length } = this.#rows;
+    this.#sheet.style.height = `${length * ROW_PX}px`;
+    const { scrollTop, clientHeight } = this.#view;
+    const first = Math.max(0, Math.floor(scrollTop / ROW_PX) - SPARE_ROWS);
+    const end = Math.min(length, Math.ceil((scrollTop + clientHeight) / ROW_PX) + SPARE_ROWS);
+    const part = h(
+      "div",
+      { class: "trial-part" },
+      ...this.#rows.slice(first, end).map((place) => this.#row(place)),
+      this.#drawing.draw(this.#rows, first, end, this.#selected),
+    );
+    part.style.top = `${first * ROW_PX}px`;
+    this.#sheet.replaceChildren(part);
+    const all = this.#trial.events.length;
+    this.#count.textContent = `${length < all ? `${formatCount(length)} of ` : ""}${
+      formatCount(all)
+    } events`;
+  }
+
+  #row(place: number): HTMLElement {
+    const { lanes, events } = this.#trial;
+    const event = events[place]!;
+    const isChosen = place === this.#selected || event.twin === this.#selected;
+    const classes = [event.kind, event.isWitness && "shows-it", isChosen && "chosen"];
+    return h(
+      "div",
+      {
+        class: `trial-row ${classes.filter(Boolean).join(" ")}`,
+        onclick: () => this.#select(place),
+      },
+      h("span", { class: "muted" }, (event.at / 1000).toFixed(4)),
+      h(
+        "span",
+        { class: "trial-words" },
+        h("b", {}, `${event.isWitness && event.lane >= 0 ? "✗ " : ""}${headOf(lanes, event)} `),
+        textOf(events, event),
+      ),
+    );
+  }
+}
+
+function legend(): HTMLElement {
+  return legendOf([
+    { sign: lineSign("var(--fg)", "none"), text: "message, in the colour of its sender" },
+    { sign: lineSign("var(--fg)", "5 3"), text: "the network's copy of one" },
+    { sign: SIGNS.breach, text: "lost, cut off, or sent to a dead node" },
+    { sign: SIGNS.circle, text: "request of a client" },
+    { sign: SIGNS.dot, text: "answer" },
+    { sign: SIGNS.made, text: "delivery" },
+    { sign: SIGNS.tick, text: "line of stderr" },
+    { sign: SIGNS.crash, text: "dead; between lanes: cut" },
+    { sign: SIGNS.pause, text: "stopped" },
+  ]);
+}

@@ -1,0 +1,80 @@
+/**
+ * How long each request of a trial took, by when it was asked, in front of the faults.
+ *
+ * @module
+ */
+
+import * as Plot from "@observablehq/plot";
+import { formatSpan, processColor } from "../../../report/model/formats.ts";
+import { logDomain } from "../../../report/model/lanes/lane_items.ts";
+import { type Figure, figure, PLOT_STYLE } from "../../../report/page/figure.ts";
+import { legendOf } from "../../../report/page/simulated/legend.ts";
+import { SIGNS } from "../../../report/page/simulated/signs.ts";
+import type { TrialReport } from "../trial_report.ts";
+
+const ROW_PX = 130;
+
+/** One row for each type of request. */
+export function requestFigure({ requests, faults, summary }: TrialReport): Figure {
+  const types = summary.requests.map(({ type }) => type);
+  const [least, most] = logDomain(requests.flatMap(([, , ms]) => ms ? [ms] : []));
+  // Those without an answer are above all others.
+  const dots = requests.map(([type, at, ms, outcome]) => (
+    { type, at: at / 1000, ms: ms === null ? 2 * most : Math.max(ms, least), outcome }
+  ));
+  const endS = Math.max(...dots.map(({ at }) => at), 0.001);
+  const spans = faults.map(({ kind, at, end }) => (
+    { kind, from: Math.min(at / 1000, endS), to: Math.min((end ?? Infinity) / 1000, endS) }
+  ));
+  const place = { x: "at", y: "ms", fy: "type" } as const;
+  return figure({
+    title: "How long each request took",
+    description: "A dot for each request, by when it was asked and how long its answer took",
+    legend: legendOf([
+      { sign: SIGNS.dot, text: "succeeded" },
+      { sign: SIGNS.breach, text: "error; at the top: no answer" },
+      { sign: SIGNS.crash, text: "a node is dead, or links are cut" },
+      { sign: SIGNS.pause, text: "a node is stopped" },
+    ]),
+    draw: (width) =>
+      Plot.plot({
+        width,
+        height: 50 + ROW_PX * types.length,
+        style: PLOT_STYLE,
+        marginLeft: 64,
+        marginRight: 14,
+        marginTop: 20,
+        x: { domain: [0, endS], label: null, tickFormat: (s: number) => `${s} s` },
+        y: { type: "log", domain: [least, 2 * most], label: null, axis: null },
+        fy: { domain: types, axis: null, padding: 0.2 },
+        marks: [
+          Plot.frame({ stroke: "var(--line)" }),
+          Plot.axisY(powersOfTen(least, 2 * most), { tickFormat: formatSpan }),
+          Plot.rectX(spans, {
+            x1: "from",
+            x2: "to",
+            fillOpacity: 0.35,
+            fill: ({ kind }) => kind === "pause" ? "url(#delayed)" : "url(#stopped)",
+          }),
+          Plot.text(types, { fy: String, frameAnchor: "top-left", dy: -14, fontWeight: "bold" }),
+          Plot.dot(dots.filter(({ outcome }) => outcome === "ok"), {
+            ...place,
+            r: 2,
+            fill: ({ type }) => processColor(types.indexOf(type)),
+          }),
+          Plot.dot(dots.filter(({ outcome }) => outcome !== "ok"), {
+            ...place,
+            r: 3,
+            symbol: "times",
+            stroke: "var(--bad)",
+          }),
+        ],
+      }),
+  });
+}
+
+/** Those from one number to another, which is at least ten times as large. */
+function powersOfTen(least: number, most: number): number[] {
+  const [first, last] = [Math.ceil(Math.log10(least)), Math.floor(Math.log10(most))];
+  return Array.from({ length: last - first + 1 }, (_, i) => 10 ** (first + i));
+}

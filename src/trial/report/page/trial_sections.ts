@@ -1,0 +1,106 @@
+/**
+ * The sections of the report of a trial: its verdict, its messages, and what they cost.
+ *
+ * @module
+ */
+
+import { capital, formatCount, formatEach } from "../../../report/model/formats.ts";
+import { h, sectionElement } from "../../../report/page/elements.ts";
+import { dataTable } from "../../../report/page/figure.ts";
+import type { PageContext, Section } from "../../../report/page/section.ts";
+import { outcomeMark } from "../../../report/page/verdict/signs.ts";
+import type { TrialReport } from "../trial_report.ts";
+import { requestTable } from "../trial_summary.ts";
+import { messageDiagram } from "./message_diagram.ts";
+import { requestFigure } from "./request_figure.ts";
+
+/** From top to bottom. */
+export const TRIAL_SECTIONS: readonly Section[] = [verdictSection, messageSection, costSection]
+  .map((make) => (context) => {
+    const trial = context.report.trial as TrialReport | undefined;
+    return trial === undefined ? null : make(trial, context);
+  });
+
+function verdictSection(trial: TrialReport, { report }: PageContext): HTMLElement {
+  const { findings, reason, lastWords } = trial;
+  const advice = findings.find(({ property }) => property === reason)?.advice ?? null;
+  const rows = findings.map(({ property, meaning, isPromised, outcome, sentence }) =>
+    h(
+      "tr",
+      { "data-property": property },
+      h("th", { scope: "row" }, property),
+      h(
+        "td",
+        {},
+        outcomeMark(outcome, isPromised),
+        isPromised ? null : h("span", { class: "promise" }, " (not claimed)"),
+      ),
+      h(
+        "td",
+        {},
+        h("span", { class: "muted" }, `${meaning}. `),
+        sentence === null || property === reason
+          ? null
+          : `${outcome === "violated" ? `But ${sentence}` : capital(sentence)}.`,
+      ),
+    )
+  );
+  const header = ["property", "verdict", "meaning"].map((name) => h("th", { scope: "col" }, name));
+  return sectionElement(
+    "verdict",
+    "Verdict",
+    ...report.story.map((sentence) => h("p", { class: "story" }, h("strong", {}, sentence))),
+    advice === null
+      ? null
+      : h("p", { class: "story" }, advice.endsWith("?") ? advice : `${advice}.`),
+    lastWords.length === 0 ? null : h("pre", { class: "trial-text" }, lastWords.join("\n")),
+    h(
+      "div",
+      { class: "scroll" },
+      h(
+        "table",
+        { class: "data properties" },
+        h("caption", { class: "unseen" }, "The properties and their verdicts"),
+        h("thead", {}, h("tr", {}, ...header)),
+        h("tbody", {}, ...rows),
+      ),
+    ),
+  );
+}
+
+function messageSection(trial: TrialReport): HTMLElement {
+  return sectionElement(
+    "messages",
+    "Messages and stderr",
+    trial.isWhole ? null : h(
+      "p",
+      { class: "legend muted" },
+      "There was too much to keep: from some time on, messages or lines of stderr are missing.",
+    ),
+    messageDiagram(trial),
+  );
+}
+
+function costSection(trial: TrialReport): HTMLElement | null {
+  const { summary, numbers, requests } = trial;
+  if (requests.length === 0) return null;
+  const asked = summary.requests.reduce((sum, { asked }) => sum + asked, 0);
+  const types = Object.entries(summary.messageTypes)
+    .map(([type, count]) => [type, formatCount(count), formatEach(count, asked)]);
+  const table = (caption: string, header: readonly string[], rows: readonly string[][]) =>
+    rows.length === 0
+      ? null
+      : h("div", { class: "scroll" }, h("h3", {}, caption), dataTable(caption, header, rows));
+  return sectionElement(
+    "cost",
+    "Latency and cost",
+    ...numbers.map((sentence) => h("p", { class: "story" }, sentence)),
+    h(
+      "div",
+      { class: "trial-tables" },
+      table("Requests", ...requestTable(summary)),
+      table("Messages between nodes", ["type", "sent", "per request"], types),
+    ),
+    requestFigure(trial).element,
+  );
+}

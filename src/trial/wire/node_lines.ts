@@ -1,0 +1,134 @@
+/**
+ * Reads what a node prints: one message a line. What is wrong with a line is said so that its author
+ * knows what to change.
+ *
+ * ```ts
+ * import { parseLine } from "./node_lines.ts";
+ *
+ * console.assert("body" in parseLine('{"src": "n0", "dest": "c0", "body": {}}')!);
+ * console.assert("advice" in parseLine("got a message!")!);
+ * ```
+ *
+ * @module
+ */
+
+import { briefText, shortened } from "../../core/protocol/json_text.ts";
+import type { Complaint } from "../protocol/answers.ts";
+import { type Body, LINE_LENGTH_MAX, type Message } from "../protocol/messages.ts";
+
+/** A number with so many digits may not fit into one of ours. */
+const LONG_NUMBER = /\d{16}/;
+
+/** How deeply a message may be nested: far more than any needs, far less than overflows a stack. */
+const DEPTH_MAX = 500;
+
+const SHOWN_LENGTH = 120;
+
+const FORM = `A message is {"src": ..., "dest": ..., "body": {...}}`;
+
+/** Cuts a stream of text into lines. */
+export class LineSplitter {
+  /** How many lines have ended. */
+  lines = 0;
+  /** What came behind the last line break. */
+  rest = "";
+
+  /** Takes more text, and hands over the lines that it ends, as long as `take` returns true. */
+  push(text: string, take: (line: string) => boolean): void {
+    let start = 0;
+    for (let end; (end = text.indexOf("\n", start)) >= 0; start = end + 1) {
+      const line = this.rest + text.slice(start, end);
+      this.rest = "";
+      this.lines++;
+      if (!take(line)) return;
+    }
+    this.rest += text.slice(start);
+  }
+
+  /** Complains if the line that hasn't ended is too long already. */
+  get overflow(): Complaint | null {
+    if (this.rest.length <= LINE_LENGTH_MAX) return null;
+    return {
+      sentence: `printed more than ${LINE_LENGTH_MAX / 2 ** 20} MiB without a line break: ${
+        shown(this.rest)
+      }`,
+      advice: "End each message with a newline",
+    };
+  }
+}
+
+/** Reads a line; null if it is blank. */
+export function parseLine(text: string): Message | Complaint | null {
+  // Without a carriage return and a byte order mark, too.
+  const line = text.trim();
+  if (line === "") return null;
+  if (line.length > 2 * DEPTH_MAX && isTooDeep(line)) {
+    const sentence = `printed a line that is nested more than ${DEPTH_MAX} deep: ${shown(line)}`;
+    return { sentence, advice: "Does a message contain the previous one?" };
+  }
+  let value: unknown;
+  try {
+    value = LONG_NUMBER.test(line) ? JSON.parse(line, keepLong) : JSON.parse(line);
+  } catch {
+    return { sentence: `printed a line that isn't JSON: ${shown(line)}`, advice: adviceOn(line) };
+  }
+  const { src, dest, body, id } = isObject(value) ? value : {} as Body;
+  if (typeof src === "string" && typeof dest === "string" && isObject(body)) {
+    return { src, dest, body, line, hasId: id !== undefined };
+  }
+  return { sentence: `printed a line that is no message: ${shown(line)}`, advice: lackOf(value) };
+}
+
+/** The beginning of a line, as it is. */
+export function shown(line: string): string {
+  return shortened(line, SHOWN_LENGTH);
+}
+
+/** Keeps whole numbers beyond 2^53 as they were written: ids of 64 bits differ in their last digits. */
+function keepLong(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
+  if (typeof value !== "number" || Number.isSafeInteger(value)) return value;
+  const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
+  return /^-?\d+$/.test(context!.source!) ? rawJSON(context!.source!) : value;
+}
+
+function isObject(value: unknown): value is Body {
+  return value instanceof Object && !Array.isArray(value);
+}
+
+function isTooDeep(line: string): boolean {
+  let [depth, isText] = [0, false];
+  for (let i = 0; i < line.length && depth <= DEPTH_MAX; i++) {
+    const character = line[i];
+    if (character === "\\") i++;
+    else if (character === '"') isText = !isText;
+    else if (isText) continue;
+    else if (character === "[" || character === "{") depth++;
+    else if (character === "]" || character === "}") depth--;
+  }
+  return depth > DEPTH_MAX;
+}
+
+/** The likeliest cause of a line that isn't JSON. */
+function adviceOn(line: string): string {
+  if (/^\{.*\}\s*(?:\\n)?\{"/.test(line.slice(0, 10_000))) {
+    return "It has several messages: end each with a newline, and let only one thread print at a time";
+  }
+  if (/^\{\s*(?:'|:\w)/.test(line)) {
+    return "That is how the language prints an object: write it as JSON, in Python with json.dumps";
+  }
+  if (/^b['"]/.test(line)) return "That is how Python prints bytes: print text";
+  if (line === "{") return "A message has to be on one line: don't indent it";
+  if (/^\{.*\b(?:NaN|Infinity)\b/.test(line)) return "JSON has neither NaN nor Infinity";
+  if (line.startsWith('{"')) {
+    return "Write messages with a library for JSON, and let only one thread print at a time";
+  }
+  return "Stdout is only for messages: print everything else to stderr";
+}
+
+function lackOf(value: unknown): string {
+  if (typeof value === "string") return `${FORM}, not a text: was it encoded twice?`;
+  if (!isObject(value)) return `${FORM}: print everything else to stderr`;
+  const name = ["src", "dest"].find((name) => typeof value[name] !== "string") ?? "body";
+  if (value[name] === undefined) return `${FORM}, and this one has no "${name}"`;
+  return `${FORM}, with names as text, and this one has "${name}": ${briefText(value[name], 40)}`;
+}
