@@ -9,7 +9,7 @@
  *   "`machines.txt`:", is that file. Below one that ends with "prints" or "prints:", or right below a
  *   block of commands, it is what these print; after "The first one prints", the first one alone. All
  *   others only illustrate something.
- * - Blocks of other languages are for tests of their own. Every block says what it holds, but for the
+ * - A block of Python below such a name is that file, too. Other blocks of other languages are for tests of their own. Every block says what it holds, but for the
  *   bytes below an "<!-- example: NAME -->".
  * - A heading of the second level begins a section. What serves in one is stopped at its end.
  *
@@ -92,11 +92,12 @@ const EXAMPLE = /^<!-- example: [^>]+ -->$/;
 
 function stepOf({ language, text, line, above }: Block, isBelowCommands: boolean): Step | null {
   if (SHELLS.has(language)) return { type: "run", lines: linesOf(text, line) };
+  const name = /`([\w.-]+)`:$/.exec(above)?.[1];
+  if (language === "python" && name !== undefined) return { type: "file", name, text };
   if (OTHERS.has(language) || (language === "" && EXAMPLE.test(above))) return null;
   if (language !== "text") {
     throw new SyntaxError(`line ${line}: what does "\`\`\`${language}" hold?`);
   }
-  const name = /`([\w.-]+)`:$/.exec(above)?.[1];
   if (name !== undefined) return { type: "file", name, text };
   if (isBelowCommands && (above === "" || /\bprints:?$/.test(above))) {
     return { type: "output", text, ofFirst: /\bfirst (?:one )?prints:?$/.test(above), line };

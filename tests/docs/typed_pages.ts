@@ -27,8 +27,9 @@ const SKIPPED = new Set([".git", "dist", "node_modules"]);
 
 /** The shares, and which of all `PAGE#HEADING` belong to each. */
 export const SHARES: Readonly<Record<string, RegExp>> = {
-  lesson: /^docs\/(?:lesson\/handout|teaching)\.md#(?!Option: )/,
+  lesson: /^docs\/(?:lesson\/handout|teaching)\.md#(?!Option: |Exercise: )/,
   options: /^docs\/(?:lesson\/options\.md#|teaching\.md#Option: )/,
+  trials: /^docs\/(?:test\.md#|teaching\.md#Exercise: )/,
   multicast: /^(?:README|docs\/(?:chat|machines|orders|topologies))\.md#/,
   protocols: /^docs\/(?:gossip|judge|operation|persistent|programs|simulate|tokenring)\.md#/,
 };

@@ -1,5 +1,5 @@
 /**
- * The parsers of what programs say to their members, and of what these tell each other about them.
+ * The parsers of what programs say to their members and to `mpcomm test`, and of what is said about them.
  *
  * @module
  */
@@ -11,9 +11,14 @@ import { writeMessage } from "../../src/member/protocol/program_message.ts";
 import { ReplicaLog, type ReplicaState } from "../../src/member/protocol/replica_log.ts";
 import { stateCodec } from "../../src/member/wire/replica_state.ts";
 import { encodeFrame } from "../../src/core/wire/framing.ts";
+import { NO_PLAN } from "../../src/core/protocol/fault_plan.ts";
+import { parseClass } from "../../src/trial/cli/class_file.ts";
+import { parseLine } from "../../src/trial/wire/node_lines.ts";
 import type { Parser } from "./parser.ts";
 
 const encoder = new TextEncoder();
+
+const NO_CHOICES = { ...NO_PLAN, uniform: false };
 
 /** A state with a snapshot, and two messages since. */
 function makeState(): ReplicaState {
@@ -72,4 +77,22 @@ export const PROGRAM_PARSERS: readonly Parser[] = [
     (requests) => new MsgpackChannel(requests),
     encodeFrame({ multicast: Uint8Array.of(1, 2, 3) }),
   ),
+  {
+    what: "a line of a program under test",
+    samples: ['{"src": "n0", "dest": "c1", "body": {"type": "a", "id": [7234567890123456789]}}']
+      .map((line) => encoder.encode(line)),
+    read: (input) => parseLine(new TextDecoder().decode(input)),
+    isText: true,
+  },
+  {
+    what: "the file of a class",
+    samples: [
+      "ada echo,g-set --nodes 2 -- python3 'my node.py'\nben kafka ./node\n",
+      'name;workload;options;command\nAda L.;multicast;--order fifo;"java -cp . Node"\n',
+      '[{"name": "ada", "workload": ["echo"], "command": ["sh", "-c", "./a b"]}]',
+    ].map((text) => encoder.encode(text)),
+    read: (input) => parseClass(new TextDecoder().decode(input), "file.txt", undefined, NO_CHOICES),
+    refusals: [SyntaxError],
+    isText: true,
+  },
 ];

@@ -37,7 +37,16 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
   "faults": {
     brief: "How to make things go wrong, on real sockets and in simulations",
     commands: [
-      ...["lab", "peer", "chat", "gossip", "simulate", "simulate order", "simulate persistent"],
+      ...[
+        "lab",
+        "peer",
+        "test",
+        "chat",
+        "gossip",
+        "simulate",
+        "simulate order",
+        "simulate persistent",
+      ],
       ...["simulate tokenring", "simulate gossip", "simulate path"],
     ],
     load: () => import("./topics/faults.ts"),

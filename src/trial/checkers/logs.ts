@@ -13,10 +13,10 @@ import { at, type Breach, finding, first, ofType, succeeded } from "./finding.ts
 
 const PROPERTIES = {
   integrity: "A log has only what was sent to it, and nothing twice",
-  offsets: "An offset of a log has the same message for everybody",
+  uniqueness: "An offset of a log has the same message for everybody",
   order: "Offsets grow: within a poll, and from one send of a client to its next",
-  "no gaps": "A poll leaves out no message between where it was asked to begin and its last one",
-  commits: "A consumer that begins at the committed offset skips nothing that isn't committed",
+  completeness: "A poll leaves out no message between where it was asked to begin and its last one",
+  resumption: "A consumer that begins at the committed offset skips nothing that isn't committed",
   validity: "What was acknowledged can be polled at every node in the end",
 } as const;
 
@@ -42,10 +42,10 @@ export function checkLogs(record: TrialRecord, isUniform: boolean): Finding[] {
   const logs = logsOf(owed);
   const breaches: Record<keyof typeof PROPERTIES, Breach | null> = {
     integrity: first(findForeign(record, sightings)),
-    offsets: first(findClashes(owed)),
+    uniqueness: first(findClashes(owed)),
     order: first(findDisorder(requests)),
-    "no gaps": first(findGaps(requests, logs)),
-    commits: first(findSkipped(requests, logs)),
+    completeness: first(findGaps(requests, logs)),
+    resumption: first(findSkipped(requests, logs)),
     validity: finalAnswers(record, "poll").silence ?? first(findUnseen(record, logs)),
   };
   return Object.entries(PROPERTIES).map(([property, meaning]) =>

@@ -35,7 +35,11 @@ const VALIDITY = {
 };
 const AGREEMENT = { property: "agreement", meaning: "What a node has shown, all have in the end" };
 /** Maelstrom lets this pass, and so programs that were written for it do it. */
-const ONCE = { property: "once", meaning: "No read has anything twice", isPromised: false };
+const UNIQUENESS = {
+  property: "uniqueness",
+  meaning: "No read has anything twice",
+  isPromised: false,
+};
 
 /** A set, as clients saw it. */
 class SeenSet {
@@ -72,7 +76,7 @@ export function checkSet(record: TrialRecord, words: SetWords, isUniform: boolea
     finding(INTEGRITY, first(findInvented(set))),
     finding(VALIDITY, silence ?? lacks(acknowledged, "acknowledged")),
     finding(AGREEMENT, lacks(shown, "showed")),
-    finding(ONCE, first(findRepeated(record, set))),
+    finding(UNIQUENESS, first(findRepeated(record, set))),
   ];
 }
 

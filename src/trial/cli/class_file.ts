@@ -90,8 +90,17 @@ export async function loadClass(
   workload: WorkloadName | undefined,
   common: Choices,
 ): Promise<Assignment[]> {
+  return await parseClass(await readTextFile(path, LONGEST_FILE_BYTES), path, workload, common);
+}
+
+/** The same from text; a SyntaxError says what is wrong. */
+export async function parseClass(
+  text: string,
+  path: string,
+  workload: WorkloadName | undefined,
+  common: Choices,
+): Promise<Assignment[]> {
   const kind = classKind(workload ? ["name", "command"] : ["name", "workload", "command"]);
-  const text = await readTextFile(path, LONGEST_FILE_BYTES);
   const cells = new Map<string, Assignment>();
   for (const entry of await readEntries(text, path, kind)) {
     inContext(`${path}:${entry.line}`, () => {
@@ -126,6 +135,10 @@ function assignmentsIn(
   const end = words[0]?.startsWith("-") ? words.indexOf("--") : undefined;
   const [program, ...args] = words.slice(end === undefined ? 0 : end + 1);
   if (end === -1 || !program) throw new SyntaxError("expected OPTIONS -- COMMAND, or a COMMAND");
+  const operator = args.find((word) => /^(?:&&|\|\|?|;|2?>|<)$/.test(word));
+  if (operator !== undefined) {
+    throw new SyntaxError(`${operator} is for a shell: write sh -c 'COMMAND'`);
+  }
   if (given !== undefined && WORKLOADS.some((workload) => workload === program)) {
     throw new SyntaxError("the file names workloads, so leave it out of the command line");
   }

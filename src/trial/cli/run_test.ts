@@ -132,7 +132,7 @@ async function refuseMissing(command: string): Promise<void> {
   } catch (error) {
     const isFile = await Deno.stat(command).then(({ isFile }) => isFile, () => false);
     const advice = isFile
-      ? `: name its interpreter, as in python3 ${command}, or make it executable and give its path`
+      ? `: put its interpreter before it, such as python3, or make it executable and give its path`
       : /\s/.test(command)
       ? ": write the program and its arguments without quotes around them"
       : "";
@@ -240,7 +240,9 @@ async function makeSmaller(
     `The smallest of ${counted(runs, "run")} has ${counted(smallest.record.nodes, "node")} and ` +
     `${counted(asked, "request")}: ${first}`,
     ...more,
-    `It failed ${failures} of ${repeats} times:`,
+    repeats === 0
+      ? "It may not fail each time:"
+      : `It failed again in ${failures} of ${repeats} repeats:`,
     `  ${printable(commandOf(smallest.test))}`,
   ].join("\n"));
   return shrunk;

@@ -28,14 +28,16 @@ export interface Shrunk {
   readonly smallest: JudgedRun;
   /** How many runs that took. */
   readonly runs: number;
-  /** How often it was run as it is stated, and how often it failed. */
+  /** How often it was repeated, and failed again; 0 if that has shown nothing. */
   readonly repeats: number;
   readonly failures: number;
 }
 
 /** How long a search may take. */
 const SEARCH_MS = 60_000;
+/** The smallest run has to fail in half of these repeats, or else one of the few before it is taken. */
 const REPEATS = 4;
+const RETREATS = 3;
 
 /** Nodes that differ for good would take all of `--settle` in each run, so the search first allows them
  * only this. The repeats show whether that has misled it. */
@@ -45,36 +47,47 @@ const QUICK_SETTLE_MS = 1000;
 export async function shrink(failed: JudgedRun, shrinking: Shrinking): Promise<Shrunk | null> {
   const { jobs, stop, onProgress } = shrinking;
   const { settleMs } = failed.test;
-  let [runs, smallest] = [0, failed];
-  const fails = async (test: SeededTest, stop: AbortSignal) => {
+  let runs = 0;
+  let found: JudgedRun[] = [];
+  const fails: Runner = async (test, stop) => {
     const run = await shrinking.run(test, stop);
-    if (run !== null) onProgress({ ...smallest.test, settleMs }, ++runs);
+    if (run !== null) onProgress((found.at(-1) ?? failed).test, ++runs);
     return run !== null && signatureOf(run) === signatureOf(failed) ? run : null;
   };
   const isSlow = failed.reason!.mayMend && (settleMs ?? DEFAULTS.settleMs) > QUICK_SETTLE_MS;
   for (const searchSettleMs of isSlow ? [QUICK_SETTLE_MS, settleMs] : [settleMs]) {
-    smallest = { ...failed, test: { ...failed.test, settleMs: searchSettleMs } };
-    const start = smallest;
-    for await (const smaller of search(start, fails, jobs, stop)) smallest = smaller;
-    if (smallest === start) return null;
-    // Stopped, there is no time to confirm anything.
-    const isAsStated = searchSettleMs === settleMs;
-    if (stop.aborted) return isAsStated ? { smallest, runs, repeats: 2, failures: 2 } : null;
-    const test = { ...smallest.test, settleMs };
-    const repeats: (JudgedRun | null)[] = [];
-    await findInParallel(Array(REPEATS).keys(), jobs, stop, async (_, stop) => {
-      const run = await fails(test, stop);
-      if (!stop.aborted) repeats.push(run);
-      return null;
-    });
-    const failures = [...isAsStated ? [smallest, smallest] : [], ...repeats].filter((run) =>
-      run !== null
-    );
-    if (failures.length === 0) continue;
-    const tried = repeats.length + (isAsStated ? 2 : 0);
-    return { smallest: failures.at(-1)!, runs, repeats: tried, failures: failures.length };
+    const start = { ...failed, test: { ...failed.test, settleMs: searchSettleMs } };
+    found = [];
+    for await (const smaller of search(start, fails, jobs, stop)) found.push(smaller);
+    if (found.length === 0) return null;
+    for (const { test } of found.toReversed().slice(0, RETREATS)) {
+      const failures = await repeat({ ...test, settleMs }, fails, jobs, stop);
+      if (2 * failures.length >= REPEATS && !stop.aborted) {
+        return { smallest: failures[0]!, runs, repeats: REPEATS, failures: failures.length };
+      }
+    }
+    // Stopped, there is no time to see whether it fails with all of `--settle`.
+    if (searchSettleMs === settleMs) {
+      return { smallest: found.at(-1)!, runs, repeats: 0, failures: 0 };
+    }
   }
   return null;
+}
+
+/** Those of some repeats that have failed. */
+async function repeat(
+  test: SeededTest,
+  fails: Runner,
+  jobs: number,
+  stop: AbortSignal,
+): Promise<JudgedRun[]> {
+  const failures: JudgedRun[] = [];
+  await findInParallel(Array(REPEATS).keys(), jobs, stop, async (_, stop) => {
+    const run = await fails(test, stop);
+    if (run !== null) failures.push(run);
+    return null;
+  });
+  return failures;
 }
 
 /** What has to stay the same. */

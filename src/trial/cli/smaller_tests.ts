@@ -16,6 +16,9 @@ export interface Sighted {
   readonly at: Millis;
 }
 
+/** Of so few nodes, each is left out in turn. */
+const FEW_NODES = 5;
+
 /** Smaller runs, each by the name of its change; the boldest changes first. */
 export function smallerTests(run: SeededTest, sighted: Sighted): Map<string, SeededTest> {
   const { nodes, rate, timeMs } = sizeOf(run);
@@ -27,23 +30,37 @@ export function smallerTests(run: SeededTest, sighted: Sighted): Map<string, See
   const untilMs = Math.ceil(1.1 * sighted.at / 10) * 10 + 10;
   offer("end sooner", sighted.at >= 0 && untilMs < 0.8 * timeMs, clipped(test, untilMs));
   offer("no faults", firstPlanned(test) !== null, NO_PLAN);
-  offer("plain links", test.link !== undefined, { link: undefined });
-  offer("no regions", test.topology !== undefined, { topology: undefined });
-  // Those that show the violation stay longest.
-  const ranked = [...new Set([...sighted.nodes, ...Array(nodes).keys()])];
+  offer("steady links", Object.keys(test.link ?? {}).some((knob) => knob !== "delayMs"), {
+    link: test.link?.delayMs ? { delayMs: test.link.delayMs } : undefined,
+  });
+  const leadMs = firstOf(test) - Math.ceil((timeMs - firstOf(test)) / 2);
+  offer("faults sooner", leadMs > 0.1 * timeMs, retimed(test, (ms) => ms - leadMs));
+  // Those that show the violation stay longest, and those that crash go first.
+  const crashes = (node: number) => Number(test.crashes.some(({ process }) => process === node));
+  const all = [...Array(nodes).keys()].sort((one, other) => crashes(one) - crashes(other));
+  const ranked = [...new Set([...sighted.nodes, ...all])];
   for (const count of new Set([1, 2, 3, Math.ceil(nodes / 2), nodes - 1])) {
     offer(`${count} nodes`, count > 0 && count < nodes, only(test, ranked.slice(0, count)));
   }
   for (const factor of [8, 2]) {
     const hasRequests = rate * timeMs / 1000 >= 1;
-    offer(`time / ${factor}`, hasRequests && timeMs >= 2 * factor, scaled(test, 1 / factor));
+    offer(
+      `time / ${factor}`,
+      hasRequests && timeMs >= 2 * factor,
+      retimed(test, (ms) => Math.round(ms / factor)),
+    );
     offer(`rate / ${factor}`, hasRequests && rate >= factor, { rate: Math.round(rate / factor) });
   }
   for (const knob of Object.keys(test.link ?? {})) {
     const others = Object.entries(test.link!).filter(([other]) => other !== knob);
-    offer(`no ${knob}`, others.length > 0, { link: Object.fromEntries(others) });
+    offer(`no ${knob}`, true, { link: others.length > 0 ? Object.fromEntries(others) : undefined });
   }
+  // Late, because delays make a run repeat better than chance does.
+  offer("no regions", test.topology !== undefined, { topology: undefined });
   for (const [name, plan] of withOneLess(test)) offer(name, true, plan);
+  for (const node of nodes <= FEW_NODES ? all : []) {
+    offer(`no node ${node}`, nodes > 1, only(test, all.filter((other) => other !== node)));
+  }
   offer("usual clients", test.clients !== undefined && test.clients > 2 * nodes, {
     clients: undefined,
   });
@@ -83,9 +100,20 @@ function restartAfter(restarts: FaultPlan["restarts"], crash: FaultPlan["crashes
   return restarts.find(({ process, atMs }) => process === crash.process && atMs >= crash.atMs);
 }
 
-/** The same run in less time, with its faults. */
-function scaled(test: SeededTest & { timeMs: Millis }, factor: number): Partial<SeededTest> {
-  const scale = (ms: Millis) => Math.round(ms * factor);
+/** When the first fault begins; NaN if there is none. */
+function firstOf({ crashes, stops, cuts }: FaultPlan): Millis {
+  const times = [
+    ...crashes.map(({ atMs }) => atMs),
+    ...[...stops, ...cuts].map(({ fromMs }) => fromMs),
+  ];
+  return times.length === 0 ? NaN : Math.min(...times);
+}
+
+/** The same run with other times for its end and its faults. */
+function retimed(
+  test: SeededTest & { timeMs: Millis },
+  scale: (ms: Millis) => Millis,
+): Partial<SeededTest> {
   const moments = (all: FaultPlan["crashes"]) =>
     all.map((one) => ({ ...one, atMs: scale(one.atMs) }));
   const spells = <Spell extends { fromMs: Millis; untilMs: Millis }>(all: readonly Spell[]) =>

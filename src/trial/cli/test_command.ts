@@ -73,7 +73,7 @@ export const command: Command<TestOptions> = {
     'Each request is answered so, with "_ok" behind its type. Nodes send each other what they ' +
     "like, and may use the services lin-kv, seq-kv, lww-kv and lin-tso. In the workload " +
     'multicast, a node is asked {"type": "multicast", "message": M}, and each node tells each ' +
-    'delivery to "dest": "app" as {"type": "deliver", "message": M}. docs/test.md has all ' +
+    'delivery to "dest": "app" as {"type": "deliver", "message": M}. docs/workloads.md has all ' +
     "workloads.",
     "Exit code 3: the program is wrong. Exit code 1: too little happened to tell. With --json, " +
     "stdout has the events trial, verdict, grade, message, stderr and report.",
@@ -91,6 +91,9 @@ export const command: Command<TestOptions> = {
     "--nemesis": "write --faults cut",
     "--nemesis-interval": "state each cut, as in --cut 0,1/2,3,4@2s-4s",
     "--consistency-models": "write --isolation",
+    "--key-count": "leave it out: transactions use four keys at a time",
+    "--max-txn-length": "leave it out: a transaction has up to four steps",
+    "--max-writes-per-key": "leave it out: a key is written 16 times",
     "--test-count": "write --runs",
     "--log-stderr": "write --trace",
     "--log-net-send": "write --trace",
@@ -104,7 +107,7 @@ export const command: Command<TestOptions> = {
       "causal order between regions, with pictures",
     "test broadcast --link loss=1% --cut 0,1/2,3,4@2s-5s -- ruby broadcast.rb":
       "does it catch up after a cut?",
-    "test lin-kv --faults cut,stop,crash --runs 50 -- ./raft":
+    "test lin-kv --faults cut,stop,crash --time 30s --runs 50 -- ./raft":
       "look for a run that fails, and make it small",
     "test --grade class.txt --runs 5 --report pages": "a table of all programs of a class",
   },

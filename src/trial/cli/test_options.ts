@@ -64,7 +64,7 @@ const VALUES = {
     "--isolation",
     word({ metavar: "LEVEL", noun: "isolation level", known: ISOLATION_LEVELS }),
   ],
-  availability: ["--availability", percentage()],
+  availability: ["--availability", withSynonym(percentage(), "total", "100%")],
   timeoutMs: ["--timeout", duration({ minMs: 10, maxMs: HOUR_MS })],
   settleMs: ["--settle", duration({ minMs: 0, maxMs: HOUR_MS })],
   topology: ["--topology", topology()],
@@ -73,7 +73,14 @@ const VALUES = {
   crashes: ["--crash", plannedMoments()],
   restarts: ["--restart", plannedMoments()],
   stops: ["--stop", plannedSpells()],
-  faults: ["--faults", wordList({ metavar: "FAULT", noun: "kind of fault", known: FAULT_KINDS })],
+  faults: [
+    "--faults",
+    withSynonym(
+      wordList({ metavar: "FAULT", noun: "kind of fault", known: FAULT_KINDS }),
+      "partition",
+      "cut",
+    ),
+  ],
   seed: ["--seed", wholeNumber("SEED", { min: 0, max: 0xffff_ffff })],
   runs: ["--runs", wholeNumber("K", { min: 1, max: 1_000_000 })],
   memoryBytes: ["--max-memory", byteSize({ min: 2 ** 20, max: 2 ** 40 })],
@@ -124,7 +131,7 @@ export const claimOptions = object("What the program claims", {
   ),
   timeoutMs: choice(
     VALUES.timeoutMs,
-    "How long an answer may take; twice that for init (default: 5s)",
+    "How long an answer may take; to init, at least twice that (default: 5s)",
   ),
   settleMs: choice(
     VALUES.settleMs,
@@ -209,6 +216,11 @@ export function choiceWords(choices: Partial<Choices>): string[] {
 /** The words behind `mpcomm`, with some more options. */
 export function testWords(test: Test, ...more: readonly string[]): string[] {
   return ["test", test.workload, ...choiceWords(test), ...more, "--", ...test.command];
+}
+
+/** Also takes a word of Maelstrom's. */
+function withSynonym<T>(kind: ValueParser<"sync", T>, theirs: string, ours: string) {
+  return { ...kind, parse: (text: string) => kind.parse(text.replace(theirs, ours)) };
 }
 
 /** `100`, as Maelstrom has it, or `100/s`. */

@@ -46,10 +46,9 @@ export function describeSize(test: Test): string {
 
 /** The numbers of a run. */
 export function summaryOf({ test: { workload }, record }: JudgedRun): TrialSummary {
-  const isSet = workload === "broadcast" || workload === "g-set";
-  if (record.trouble !== null || !isSet && workload !== "multicast") return summarize(record, []);
-  const times = isSet ? staleTimes(record, SET_WORDS[workload]) : lastDeliveryTimes(record);
-  return summarize(record, times);
+  if (workload === "multicast") return summarize(record, { delivered: lastDeliveryTimes(record) });
+  if (workload !== "broadcast" && workload !== "g-set") return summarize(record);
+  return summarize(record, { stale: staleTimes(record, SET_WORDS[workload]) });
 }
 
 /** The event of a run. */

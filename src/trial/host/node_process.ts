@@ -159,8 +159,10 @@ export class NodeProcess {
     const line = (this.#lines.rest + late).split("\n").find((each) => each.includes("_ok"));
     if (line === undefined) return null;
     return {
-      sentence: `${sentence} until its input was closed; only then came ${shown(line)}`,
-      advice: `${FLUSH}. And read stdin line by line, not up to its end`,
+      sentence: `${sentence}; only after its input was closed came ${shown(line)}`,
+      advice:
+        `${FLUSH}. Read stdin line by line, not up to its end. If it does both, it is slow: ` +
+        "allow more with --timeout",
     };
   }
 
@@ -202,6 +204,8 @@ export class NodeProcess {
         : `${how} after ${lines === 1 ? "its first line" : `${lines} lines`}`,
       advice: code === 0
         ? "A node reads stdin, line by line, and answers until it is killed"
+        : code === 127
+        ? "That is what a shell or env says when a program isn't installed"
         : "What it wrote to stderr may say why; --trace shows what it was told",
     });
   }

@@ -22,11 +22,17 @@ export interface PostOutbox {
   readonly observe: ((flight: Flight) => void) | null;
 }
 
+/** How many messages may wait for a node that starts. */
+const HELD_MAX = 10_000;
+
 /** All who have a name, and the ways between them. */
 export class Post {
   readonly network: Network;
   /** The nodes that have no process now. */
   readonly dead = new Set<number>();
+  /** What waits for the nodes that haven't printed anything since their start. A program with a thread
+   * for each message would otherwise answer a peer before it has learned its own name. */
+  readonly #held = new Map<number, Parcel[]>();
   readonly #nodes: number;
   readonly #outbox: PostOutbox;
   /** Of the nodes, then of the services. */
@@ -70,6 +76,13 @@ export class Post {
     };
   }
 
+  /** Notes that a node has got a new process, or has lost it. */
+  setAlive(node: number, isAlive: boolean, now: Millis): void {
+    this.dead[isAlive ? "delete" : "add"](node);
+    if (isAlive) this.#held.set(node, []);
+    else this.#release(node, now);
+  }
+
   /** Writes a client's request to its node. */
   ask(client: string, node: number, body: Body, now: Millis): void {
     const dest = this.#names[node]!;
@@ -80,10 +93,17 @@ export class Post {
 
   /** Takes a node's message; returns whether it is for the network, and not for a client. */
   send(node: number, message: Message, now: Millis): boolean {
+    if (this.#held.size > 0) this.#release(node, now);
     const to = this.#numbers.get(message.dest);
     if (to !== undefined) this.#post(node, to, message, now);
     else this.#observeLocal(this.#names[node]!, message, now);
     return to !== undefined;
+  }
+
+  #release(node: number, now: Millis): void {
+    const parcels = this.#held.get(node) ?? [];
+    this.#held.delete(node);
+    for (const parcel of parcels) this.#arrive(parcel, "arrived", now);
   }
 
   #post(from: number, to: number, message: Message, sentAt: Millis): void {
@@ -107,7 +127,10 @@ export class Post {
 
   readonly #arrive = (parcel: Parcel, itsFate: Fate, now: Millis): void => {
     const { from, to, message, sentAt, sentRank, isDuplicate } = parcel;
-    const fate = itsFate === "arrived" && this.dead.has(to) ? "unheard" : itsFate;
+    const held = itsFate === "arrived" ? this.#held.get(to) : undefined;
+    if (held !== undefined && held.length < HELD_MAX) return void held.push(parcel);
+    const isDeaf = held !== undefined || this.dead.has(to);
+    const fate = itsFate === "arrived" && isDeaf ? "unheard" : itsFate;
     this.#outbox.observe?.({
       from: this.#names[from]!,
       to: this.#names[to]!,

@@ -70,6 +70,9 @@ const Stream = { moments: 0, errands: 1, services: 2 } as const;
 const PATIENCE_MS = 1000;
 const PATIENCE_DELAYS = 10;
 
+/** So many nodes start within twice the timeout. */
+const NODES_AT_ONCE = 5;
+
 /** How many characters of answers are kept before clients stop asking. */
 const ANSWERS_MAX = 2 ** 28;
 /** How many deliveries, and messages for clients that answer nothing, are no flood yet. */
@@ -239,7 +242,7 @@ export class Trial {
   }
 
   #startNode(node: number): void {
-    this.#post.dead.delete(node);
+    this.#post.setAlive(node, true, this.#beganAt + this.#now);
     this.#outbox.control(node, "start");
     const names = this.#nodes().map(nodeName);
     this.#clients.setUp(node, { type: "init", node_id: names[node], node_ids: names }, this.#now);
@@ -251,9 +254,14 @@ export class Trial {
     if (setUp !== undefined) this.#clients.setUp(node, setUp, this.#now);
   }
 
-  /** The time counts from the latest answer, since many nodes start one after the other on few cores. */
+  /** Many nodes on few cores start slowly: they get more time, and it counts from the latest answer. */
   #allowSetUp(): void {
-    this.#setUpEndsAt = this.#now + 2 * this.#settings.timeoutMs;
+    this.#setUpEndsAt = this.#now + this.#setUpMs;
+  }
+
+  get #setUpMs(): Millis {
+    const { timeoutMs, nodes } = this.#settings;
+    return 2 * timeoutMs * Math.max(1, nodes / NODES_AT_ONCE);
   }
 
   #watchSetUp(): void {
@@ -269,14 +277,16 @@ export class Trial {
       if (this.#phase === "set-up") this.#beginLoad();
     } else if (this.#stops[owing]! > 0) this.#allowSetUp();
     else if (this.#now >= this.#setUpEndsAt) {
-      this.#giveUp(owing, this.#clients.setUpOwedBy(owing)!.body.type);
+      this.#giveUp(owing, this.#clients.setUpOwedBy(owing)!.body.type, this.#setUpMs);
     }
   }
 
-  #giveUp(node: number, type: string): void {
+  #giveUp(node: number, type: string, waitedMs: Millis): void {
     this.#complain(node, "silence", {
-      sentence: `never answered ${type}`,
-      advice: `Print a line with "type": "${type}_ok" and "in_reply_to" for it, and flush stdout`,
+      sentence: `didn't answer ${type} within ${waitedMs / 1000} s`,
+      advice:
+        `Print a line with "type": "${type}_ok" and "in_reply_to" for it, and flush stdout. ` +
+        "If it is only slow, allow more with --timeout",
     });
   }
 
@@ -315,7 +325,7 @@ export class Trial {
 
   #crash(node: number): void {
     this.#stops[node] = 0;
-    this.#post.dead.add(node);
+    this.#post.setAlive(node, false, this.#beganAt + this.#now);
     this.#clients.abandon(node);
     this.#outbox.control(node, "kill");
   }
@@ -354,7 +364,9 @@ export class Trial {
     // Where messages were lost, a program may rightly still be waiting for them.
     const { messages, lost, cut } = this.#post.network.traffic;
     const isExcused = messages > 0 && lost + cut + this.#settings.plan.crashes.length > 0;
-    if (ignored !== null && !isExcused) return this.#giveUp(ignored.node, ignored.body.type);
+    if (ignored !== null && !isExcused) {
+      return this.#giveUp(ignored.node, ignored.body.type, this.#settings.timeoutMs);
+    }
     const { final } = this.#workload;
     if (final === undefined) return this.end(null, this.#beganAt + this.#now);
     this.#phase = "settle";

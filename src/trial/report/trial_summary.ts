@@ -39,14 +39,19 @@ export interface TrialSummary {
   readonly lost: number;
   readonly cut: number;
   readonly duplicated: number;
-  /** How long something took to be everywhere, where a workload can tell. */
-  readonly spreadMs: Spread | null;
+  /** Of a set: for how long after its acknowledgement a read still lacked an element. */
+  readonly staleMs: Spread | null;
+  /** Of a multicast: how long it took until all had delivered it. */
+  readonly deliveredMs: Spread | null;
   /** How much later than its link says mpcomm handed a message over; null without messages. */
   readonly lateMs: Spread | null;
 }
 
 /** Sums a trial up. */
-export function summarize(record: TrialRecord, spreadTimes: readonly number[]): TrialSummary {
+export function summarize(
+  record: TrialRecord,
+  times: { readonly stale?: readonly number[]; readonly delivered?: readonly number[] } = {},
+): TrialSummary {
   const { skipped, traffic: { messages, types, lost, cut, duplicated, lateness } } = record;
   const requests = record.requests.filter(({ isFinal }) => !isFinal);
   return {
@@ -59,7 +64,8 @@ export function summarize(record: TrialRecord, spreadTimes: readonly number[]): 
     lost,
     cut,
     duplicated,
-    spreadMs: spreadOf(spreadTimes),
+    staleMs: spreadOf(times.stale ?? []),
+    deliveredMs: spreadOf(times.delivered ?? []),
     lateMs: latenessOf(lateness),
   };
 }
@@ -112,7 +118,8 @@ const LATE_MS = 20;
 
 /** The other numbers, in sentences. */
 export function tellSummary(summary: TrialSummary, isFull: boolean): string[] {
-  const { requests, skipped, messages, lost, cut, duplicated, spreadMs, lateMs } = summary;
+  const { requests, skipped, messages, lost, cut, duplicated, staleMs, deliveredMs, lateMs } =
+    summary;
   const asked = requests.reduce((sum, { asked }) => sum + asked, 0);
   const each = asked === 0 || messages === 0 ? "" : `, ${formatEach(messages, asked)} per request`;
   const fates = Object.entries({ "lost": lost, "cut off": cut, "doubled": duplicated })
@@ -123,7 +130,8 @@ export function tellSummary(summary: TrialSummary, isFull: boolean): string[] {
     `Messages between nodes: ${formatCount(messages)}${each}${
       fates.length === 0 ? "" : `; ${fates.join(", ")}`
     }.`,
-    spreadMs !== null && `Until a message was everywhere: ${told(spreadMs)}.`,
+    staleMs !== null && `Reads still lacked what was acknowledged after: ${told(staleMs)}.`,
+    deliveredMs !== null && `All had delivered a message after: ${told(deliveredMs)}.`,
     skipped > 0 && `Requests left out, since clients were still waiting: ${formatCount(skipped)}.`,
     isFull && "Clients stopped early: their answers had reached 256 MiB.",
     lateMs !== null && lateMs.p99 >= LATE_MS &&

@@ -129,6 +129,7 @@ function lackOf(value: unknown): string {
   if (typeof value === "string") return `${FORM}, not a text: was it encoded twice?`;
   if (!isObject(value)) return `${FORM}: print everything else to stderr`;
   const name = ["src", "dest"].find((name) => typeof value[name] !== "string") ?? "body";
+  if (name === "src" && value.src === null) return `"src" is null: keep the "node_id" of init`;
   if (value[name] === undefined) return `${FORM}, and this one has no "${name}"`;
   return `${FORM}, with names as text, and this one has "${name}": ${briefText(value[name], 40)}`;
 }

@@ -31,16 +31,18 @@ export const SHARES = {
   cron: ["06_cron_lock"],
   ring: ["10_tokenring", "11_fenced_resource"],
   programs: ["14_store", "15_counter"],
+  trials: ["16_test"],
 } as const;
 
 /** What the scripts need besides a shell's usual tools. */
 const NEEDS: Readonly<Record<string, readonly string[]>> = {
   "14_store": ["python3"],
   "15_counter": ["go", "curl"],
+  "16_test": ["python3"],
 };
 
 /** What the scripts end with, where it isn't 0. */
-const EXIT_CODES: Readonly<Record<string, number>> = { "08_find_a_mistake": 3 };
+const EXIT_CODES: Readonly<Record<string, number>> = { "08_find_a_mistake": 3, "16_test": 3 };
 
 /** What differs from run to run in the examples. */
 export const VARIES: Varying = [
@@ -54,6 +56,10 @@ export const VARIES: Varying = [
   // Fencing numbers.
   [/(?<=\bfence )\d+/g, "#"],
   [/(?<=^ada is refused: .* after )\d+/, "#"],
+  // When a program under test went wrong, and with which numbers.
+  [/(?<=^ben, echo: echo was violated: )n\d was asked to echo "Please echo [1-9]\d*", .*/, "..."],
+  [/(?<=^Grading 6 tests, )\d+/, "#"],
+  [/(?<=^ben, .* was violated: )n\d showed .*(?=, unless one is counted twice)/, "..."],
   // Requests to a replica that was killed, and to one that was cut off on a busy machine.
   [/\d+ without an answer, \d+ failed/, "some without an answer"],
 ];
@@ -133,7 +139,7 @@ async function runScript(name: string, isClosed: boolean): Promise<Outcome> {
 export function testExamples(share: keyof typeof SHARES): void {
   for (const name of SHARES[share]) {
     testExample(name, false);
-    if (share !== "simulator") testExample(name, true);
+    if (share !== "simulator" && share !== "trials") testExample(name, true);
   }
 }
 

@@ -19,6 +19,7 @@ import "./diagram_page.ts";
 import "./group_page.ts";
 import "./live_page.ts";
 import "./simulated_page.ts";
+import "./trial_page.ts";
 import { simulatedReport } from "./simulated_report.ts";
 
 const report = await simulatedReport({

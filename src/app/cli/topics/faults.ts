@@ -48,6 +48,11 @@ export const blocks = [
     ["--cut 0,1/2@2s-8s", "0 and 1 can't reach process 2, nor it them."],
     ["by hand", "kill -9, kill -STOP and kill -CONT do the same to any process."],
   ),
+  heading("For anybody's program: test"),
+  paragraph(
+    "test takes --link and these four, too, for each message between the copies of a program and " +
+      "for their processes. Its --faults lets each seed plan some.",
+  ),
   heading("In a simulated world, with mpcomm simulate"),
   items(
     [

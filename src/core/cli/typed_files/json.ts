@@ -6,6 +6,7 @@
  */
 
 import { type IdentifierNode, type ObjectNode, parse, type ValueNode } from "@humanwhocodes/momoa";
+import { commandLine } from "../../host/shell_quote.ts";
 import { quote } from "../quote.ts";
 import type { FileKind, FoundEntry, FoundField } from "./file_kind.ts";
 import { trim } from "./rows.ts";
@@ -24,7 +25,7 @@ export function* jsonEntries<Field extends string>(
   fileName: string,
   kind: FileKind<Field>,
 ): Generator<FoundEntry> {
-  const file = new JsonFile(text, fileName);
+  const file = new JsonFile(text, fileName, kind.isRestVerbatim ? commandLine : undefined);
   const list = file.listIn(file.root, kind);
   if (list.type === "Array") {
     for (const { value } of list.elements) yield file.entry(value, kind);
@@ -56,8 +57,11 @@ class JsonFile {
   readonly root: ValueNode;
   readonly #lines: readonly string[];
   readonly #fileName: string;
+  readonly #join: (values: string[]) => string;
 
-  constructor(text: string, fileName: string) {
+  /** @param join Makes one text of a list of values. */
+  constructor(text: string, fileName: string, join = (values: string[]) => values.join(",")) {
+    this.#join = join;
     // Word processors make all quotes curly.
     const straight = text.includes('"') ? text : text.replace(/[“”„]/g, '"');
     this.#lines = straight.split("\n");
@@ -100,7 +104,11 @@ class JsonFile {
     const { line } = node.loc.start;
     const text = this.excerpt(node);
     if (node.type === "Object") return { line, text, fields: this.fields(node) };
-    const row = node.type === "Array" ? this.scalar(node).replaceAll(",", " ") : this.scalar(node);
+    const row = node.type !== "Array"
+      ? this.scalar(node)
+      : kind.isRestVerbatim
+      ? node.elements.map(({ value }) => this.scalar(value)).join(" ")
+      : this.scalar(node).replaceAll(",", " ");
     return { line, text, fields: fieldsOf({ line, text: row }, kind) };
   }
 
@@ -116,10 +124,10 @@ class JsonFile {
     );
   }
 
-  /** A value as text, several with commas between them. */
+  /** A value as text, or several as one. */
   scalar(node: ValueNode): string {
     const values = node.type === "Array" ? node.elements.map(({ value }) => value) : [node];
-    return values.map((value) => {
+    const texts = values.map((value) => {
       const text = textOf(value);
       if (text === null) throw this.error(value, "expected a value");
       // `"C:\logs"` would lose its backslash, and `"C:\new"` break the line.
@@ -128,7 +136,8 @@ class JsonFile {
         throw new SyntaxError(`${place}: in JSON, write each backslash twice`);
       }
       return text;
-    }).join(",");
+    });
+    return node.type === "Array" ? this.#join(texts) : texts[0]!;
   }
 
   excerpt({ loc }: Pick<ValueNode, "loc">): string {

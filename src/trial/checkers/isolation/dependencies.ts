@@ -9,8 +9,8 @@
 
 /** `ww`: the later one overwrites the earlier one. `wr`: it reads what that wrote. `rw`: it overwrites
  * what that read. `time`: it began after that had ended, or replaced what that read because of this.
- * `survival`: its write was still read after that had ended. */
-export type DependencyKind = "ww" | "wr" | "rw" | "time" | "survival";
+ * `survival`: its write was still read after that had ended. `forced`: no other order is serial. */
+export type DependencyKind = "ww" | "wr" | "rw" | "time" | "survival" | "forced";
 
 /** One transaction must come before another. */
 export interface Dependency {

@@ -39,12 +39,12 @@ const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
   },
   "serializable": {
     meaning: "Transactions seem to happen one after the other",
-    kinds: ["ww", "wr", "rw"],
-    cycle: "A write skew (G2)",
+    kinds: ["ww", "wr", "rw", "forced"],
+    cycle: "A cycle with anti-dependencies (G2), such as a write skew",
   },
   "strict-serializable": {
     meaning: "They seem to do so between their requests and their answers",
-    kinds: ["ww", "wr", "rw", "time", "survival"],
+    kinds: ["ww", "wr", "rw", "time", "survival", "forced"],
     cycle: "A stale read or write",
   },
 };
@@ -90,9 +90,10 @@ function findCycleAt(level: IsolationLevel, all: Transactions): Breach | null {
   const any = findCycle(dependencies, level === "snapshot-isolation");
   if (any === null) return null;
   // Those are the hardest to follow, and seldom needed.
-  const plain = kinds.includes("survival")
-    ? findCycle(dependencies.filter(({ kind }) => kind !== "survival"))
-    : null;
+  const plain = findCycle(
+    dependencies.filter(({ kind }) => kind !== "survival" && kind !== "forced"),
+    level === "snapshot-isolation",
+  );
   const cycle = (plain ?? any).filter(({ why }) => why !== null);
   const words = (...names: string[]) =>
     `no order explains these transactions: ${

@@ -3,13 +3,14 @@
  *
  * A register doesn't tell in which order it was written. Only this is certain: nothing came first; a
  * transaction that reads a value and then writes comes behind that value; and where real time counts,
- * so does one that begins after somebody had seen the value. So some anomalies stay hidden, but none
- * is made up.
+ * so does one that begins after somebody had seen the value. More follows from these
+ * (`forced_orders.ts`). So a rare anomaly may stay hidden, but none is made up.
  *
  * @module
  */
 
 import { briefText } from "../../../core/protocol/json_text.ts";
+import { forceOrders } from "./forced_orders.ts";
 import type { Step, Transactions, Write } from "./transactions.ts";
 
 /** A value of a key, and who has read it. */
@@ -46,6 +47,8 @@ export function inferFromRegisters(all: Transactions): void {
     for (const write of writes) versionOf(key, write);
     for (const version of versions.values()) order(all, key, version, writes);
   }
+  const versions = [...keys.values()].flatMap((own) => [...own.values()]);
+  forceOrders(all, versions.flatMap(({ write, readers }) => write ? [{ write, readers }] : []));
 }
 
 /** Whether a read found what its own transaction had written. Notes it if a transaction contradicts

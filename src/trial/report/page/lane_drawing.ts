@@ -18,6 +18,9 @@ const LANES_PX = 360;
 const LANE_MIN_PX = 26;
 const LANE_MAX_PX = 72;
 
+/** A long message takes this height to come to its receiver's side. */
+const BEND_PX = 3 * ROW_PX;
+
 const SHAPES: Readonly<Partial<Record<TrialEvent["kind"], string>>> = {
   request: "m-4 0a4 4 0 1 0 8 0a4 4 0 1 0 -8 0",
   answer: "m-4 0a4 4 0 1 0 8 0a4 4 0 1 0 -8 0",
@@ -124,9 +127,15 @@ export class LaneDrawing {
       return [path(`M${x1} ${y1}L${x} ${y}`, look), ...hasFailed ? [cross] : []];
     }
     const y2 = yOf(twin);
-    const degrees = Math.atan2(y2 - y1, target - x1) * 180 / Math.PI;
+    // A straight line over hundreds of rows would hide behind the lanes, so a long one runs beside them.
+    const isLong = y2 - y1 > 2 * BEND_PX || x1 === target;
+    const x = target + (x1 < target ? -1 : 1) * this.#lanePx * (0.2 + place % 5 * 0.06);
+    const bendPx = Math.min(BEND_PX, (y2 - y1) / 2);
+    const [lastX, lastY] = isLong ? [x, y2 - bendPx / 3] : [x1, y1];
+    const bends = isLong ? `L${x} ${y1 + bendPx}V${lastY}` : "";
+    const degrees = Math.atan2(y2 - lastY, target - lastX) * 180 / Math.PI;
     return [
-      path(`M${x1} ${y1}L${target} ${y2}`, look),
+      path(`M${x1} ${y1}${bends}L${target} ${y2}`, look),
       path("M0 0l-9 -3.5v7z", {
         fill: color,
         transform: `translate(${target} ${y2}) rotate(${degrees})`,

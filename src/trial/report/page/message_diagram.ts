@@ -150,7 +150,7 @@ class MessageDiagram {
     const { length } = this.#rows;
     this.#sheet.style.height = `${length * ROW_PX}px`;
     const { scrollTop, clientHeight } = this.#view;
-    const first = Math.max(0, Math.floor(scrollTop / ROW_PX) - SPARE_ROWS);
+    const first = Math.max(0, Math.min(length, Math.floor(scrollTop / ROW_PX)) - SPARE_ROWS);
     const end = Math.min(length, Math.ceil((scrollTop + clientHeight) / ROW_PX) + SPARE_ROWS);
     const part = h(
       "div",

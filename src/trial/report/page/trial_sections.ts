@@ -41,7 +41,7 @@ function verdictSection(trial: TrialReport, { report }: PageContext): HTMLElemen
         h("span", { class: "muted" }, `${meaning}. `),
         sentence === null || property === reason
           ? null
-          : `${outcome === "violated" ? `But ${sentence}` : capital(sentence)}.`,
+          : `${outcome === "violated" ? `✗ ${sentence}` : capital(sentence)}.`,
       ),
     )
   );

@@ -1,0 +1,90 @@
+/**
+ * What `mpcomm test` takes, beside its marks and beside the least that the same work can take.
+ *
+ * `deno run -A bench/trial.ts [RUNS] [EXECUTABLE]`, by default 3 of `dist/mpcomm`. Needs Python 3.
+ *
+ * @module
+ */
+
+import { fileURLToPath } from "node:url";
+import { percentiles } from "../src/multicast/history/latencies.ts";
+import type { TrialSummary } from "../src/trial/report/trial_summary.ts";
+import { median } from "./peers/measurement.ts";
+import { write } from "./peers/output.ts";
+
+const pathOf = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
+const [runs = "3", executable = pathOf("../dist/mpcomm")] = Deno.args;
+
+const ECHO = pathOf("../examples/16_test/echo.py");
+const DELAY_MS = 100;
+
+/** What was measured, by what it is and its mark. */
+const results = new Map<string, number[]>();
+
+function note(what: string, mark: string, value: number): void {
+  results.getOrInsertComputed(`${what} | ${mark}`, () => []).push(value);
+}
+
+async function timed(command: string, args: string[]): Promise<[stdout: string, ms: number]> {
+  const start = performance.now();
+  const { success, stdout } = await new Deno.Command(command, { args, stderr: "inherit" }).output();
+  const text = new TextDecoder().decode(stdout);
+  if (!success) throw new Error(`${command} ${args.join(" ")} failed: ${text}`);
+  return [text, performance.now() - start];
+}
+
+/** Runs a test of a program that has to be right. */
+async function test(options: string, ...program: string[]): Promise<TrialSummary & { ms: number }> {
+  const args = ["test", ...options.split(" "), "--json", "--quiet", "--", "python3", ...program];
+  const [stdout, ms] = await timed(executable, args);
+  return { ...JSON.parse(stdout.split("\n")[0]!), ms };
+}
+
+async function firstVerdict(): Promise<void> {
+  note("the first verdict: `echo`, ms", "under 1,000", (await test("echo", ECHO)).ms);
+  const [, ms] = await timed("python3", [ECHO]);
+  note("of that, clients ask for 300 ms, and Python starts in, ms", "", ms);
+}
+
+async function throughput(): Promise<void> {
+  const { messages } = await test("echo --nodes 5 --time 5s", pathOf("peers/trial/bounce.py"));
+  note("messages a second between 5 nodes", "over 50,000", messages / 5);
+}
+
+async function delays(): Promise<void> {
+  const folder = await Deno.makeTempDir({ prefix: "mpcomm-bench-" });
+  try {
+    const options = `broadcast --nodes 25 --link delay=${DELAY_MS}ms --time 20s`;
+    const { messages, lateMs } = await test(options, pathOf("peers/trial/neighbours.py"), folder);
+    const times = [...Deno.readDirSync(folder)]
+      .flatMap(({ name }) =>
+        Deno.readTextFileSync(`${folder}/${name}`).split("\n").filter(Boolean)
+      );
+    const whole = percentiles(Float64Array.from(times, (time) => Number(time) - DELAY_MS))!;
+    note("25 nodes, `broadcast`: messages in 20 s", "", messages);
+    note("handed over later than the link says, p99, ms", "under 5", lateMs!.p99);
+    note("the same from program to program, p50, ms", "", whole.p50);
+    note("the same from program to program, p99, ms", "under 5", whole.p99);
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+}
+
+async function linearizability(): Promise<void> {
+  const options = "lin-kv --clients 50 --link delay=1ms --rate 2100 --time 5s";
+  const { ms, requests } = await test(options, pathOf("peers/trial/one_copy.py"));
+  note("`lin-kv`: operations", "", requests.reduce((sum, { asked }) => sum + asked, 0));
+  note("all but asking them: start, verdict and end, ms", "under 2,000", ms - 5000);
+}
+
+await test("echo", ECHO); // The first start unpacks the executable.
+for (let run = 0; run < Number(runs); run++) {
+  for (const measure of [firstVerdict, throughput, delays, linearizability]) await measure();
+}
+write("| what | mark | median | lowest | highest |");
+write("| --- | --- | --- | --- | --- |");
+for (const [what, values] of results) {
+  const cells = [median(values), Math.min(...values), Math.max(...values)]
+    .map((value) => value.toLocaleString("en-US", { maximumFractionDigits: value < 10 ? 1 : 0 }));
+  write(`| ${what} | ${cells.join(" | ")} |`);
+}

@@ -1,0 +1,67 @@
+/**
+ * The report of a trial, in a browser.
+ *
+ * @module
+ */
+
+import assert from "node:assert/strict";
+import { REPORT_FORMAT } from "../../../src/report/report_data.ts";
+import { forgetfulReport, REMARK } from "../../trial/report/forgetful_report.ts";
+import { browserTest } from "./browser.ts";
+
+const report = {
+  format: REPORT_FORMAT,
+  title: "broadcast: ./node",
+  made: { version: "0", command: "mpcomm test broadcast -- ./node", facts: [] },
+  story: ["Wrong: validity was violated."],
+  orders: [],
+  ring: null,
+  gossip: null,
+  persistent: null,
+  trial: forgetfulReport().trial,
+} as const;
+
+browserTest(
+  "a trial's page opens at the violation, with stderr beside it as text",
+  async (browser) => {
+    const page = await browser.openReport(report);
+    assert.match(await page.locator('[data-property="validity"]').innerText(), /violated/);
+    assert.match(await page.locator("#verdict").innerText(), /were cut off from each other/);
+    const chosen = page.locator(".trial-row.chosen");
+    assert.match(await chosen.innerText(), /✗ c\d asks n\d \{"type":"broadcast"/);
+    const [view, row] = [
+      await page.locator(".trial-view").boundingBox(),
+      await chosen.boundingBox(),
+    ];
+    assert.ok(row!.y > view!.y && row!.y < view!.y + view!.height);
+    assert.match(await page.locator(".trial-sheet").innerText(), /sends to n0 \(cut off\)/);
+    const remark = page.locator(".trial-row.stderr .trial-words");
+    assert.equal(await remark.innerText(), `n1: ${REMARK}`);
+    assert.ok(
+      (await remark.boundingBox())!.x > (await chosen.locator(".trial-words").boundingBox())!.x,
+    );
+    assert.ok(await page.locator(".trial-row").count() < 100, "only those in view exist");
+    assert.ok(await page.locator("#cost svg circle").count() > 50);
+  },
+);
+
+browserTest(
+  "a trial's diagram leads through the violation, and can be narrowed",
+  async (browser) => {
+    const page = await browser.openReport(report, { width: 400 });
+    const detail = page.locator("#messages .trial-text");
+    for (let i = 0; i < 3; i++) await page.getByRole("button", { name: /Next step/ }).click();
+    assert.match(await detail.innerText(), /n0 answers c0\n.*"messages":\[/);
+    await page.getByLabel("Containing").fill('"message":1');
+    await page.getByLabel("requests and answers").uncheck();
+    await page.locator(".trial-row.send").first().click();
+    assert.match(
+      await detail.innerText(),
+      /it arrives after 5\.0 ms\n\{"type":"once","message":1\}/,
+    );
+    await page.locator(".trial-view").press("ArrowDown");
+    await page.locator(".trial-view").press("ArrowDown");
+    assert.match(await detail.innerText(), /gets from n\d after 5\.0 ms/);
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth > innerWidth"), false);
+  },
+);

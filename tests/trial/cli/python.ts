@@ -1,0 +1,35 @@
+/**
+ * Tests programs in Python with the real `mpcomm test`.
+ *
+ * @module
+ */
+
+import { fileURLToPath } from "node:url";
+import { runToEnd } from "../../core/cli/processes.ts";
+
+/** The folder of the example's programs. */
+export const PROGRAMS = fileURLToPath(new URL("../../../examples/16_test", import.meta.url));
+
+const PATH = new TextDecoder().decode(
+  new Deno.Command("sh", { args: ["-c", "PATH=/usr/bin:$PATH command -v python3"] }).outputSync()
+    .stdout,
+).trim();
+
+/** Without variables, which may turn its buffer off, and without files of byte code. */
+export const PYTHON = [PATH, "-E", "-B"];
+
+/** Long enough for a busy machine. */
+export const PATIENT = "--timeout 60s";
+
+/** A test that needs Python. */
+export function pythonTest(name: string, fn: () => Promise<void>): void {
+  Deno.test({ name, ignore: PATH === "", fn });
+}
+
+/** Runs `mpcomm test` with --json; `verdict` is its last word. */
+export async function test(options: string, ...command: string[]) {
+  const ending = await runToEnd(["test", ...options.split(" "), "--json", "--", ...command]);
+  // deno-lint-ignore no-explicit-any
+  const verdict: any = ending.events.find(({ event }) => event === "verdict");
+  return { ...ending, verdict, said: `${verdict?.sentence}. ${verdict?.advice}` };
+}

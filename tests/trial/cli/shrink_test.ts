@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { parseOptions } from "../../../src/core/cli/parse_options.ts";
+import { shrink } from "../../../src/trial/cli/shrink.ts";
+import { command } from "../../../src/trial/cli/test_command.ts";
+import { choiceWords } from "../../../src/trial/cli/test_options.ts";
+import { checkTest, seeded, sizeOf } from "../../../src/trial/cli/test_settings.ts";
+import { effort } from "../../effort.ts";
+
+function testOf(options: string, seed = 1) {
+  return seeded(parseOptions(command, [...options.split(" "), "--", "node"]), seed);
+}
+
+/** Shrinks with runs that fail as a function says: it names the property, if any. */
+async function shrunk(options: string, violated: (test) => string | false, mayMend = false) {
+  const run = (test) => {
+    checkTest(test);
+    const property = violated(test);
+    const reason = property &&
+      { property, mayMend, witness: { nodes: [], at: sizeOf(test).timeMs } };
+    return { test, verdict: reason ? "wrong" : "right", reason, record: { trouble: null } };
+  };
+  const result = await shrink(run(testOf(options)), {
+    run: (test) => Promise.resolve(run(test)),
+    jobs: 2,
+    stop: new AbortController().signal,
+    onProgress: () => {},
+  });
+  return result && choiceWords(result.smallest.test).join(" ");
+}
+
+const requests = (test) => sizeOf(test).rate * sizeOf(test).timeMs / 1000;
+
+Deno.test("only what it takes to fail is left", async () => {
+  const options = "g-set --topology lan --link delay=5ms,loss=1%,duplicate=1% --stop 0@1s-2s " +
+    "--cut 0,1/2,3,4@2s-3s,1/2@4s-5s --crash 4@1s --restart 4@2s";
+  const words = await shrunk(
+    options,
+    (test) =>
+      test.cuts.length > 0 && test.link?.duplicateRate > 0 && requests(test) >= 4 && "validity",
+  );
+  assert.match(
+    words,
+    /^--nodes 2 (--rate \d+ )?--time \d+ms --link duplicate=1% --cut 0\/1@\S+ --seed 1$/,
+  );
+  assert.ok(requests(testOf(`g-set ${words.replace(" --seed 1", "")}`)) < 8);
+});
+
+Deno.test("a smaller run that fails in another way doesn't count", async () => {
+  const words = await shrunk("g-set", (test) => sizeOf(test).nodes >= 3 ? "validity" : "integrity");
+  assert.match(words, /^--nodes 3 /);
+});
+
+Deno.test("a run that only fails for lack of time to settle doesn't count", async () => {
+  const words = await shrunk(
+    "g-set --link loss=1%",
+    (test) => (test.link !== undefined || test.settleMs !== undefined) && "validity",
+    true,
+  );
+  assert.match(words, /--link loss=1%/);
+  assert.doesNotMatch(words, /--settle/);
+});
+
+Deno.test("what a seed plans can be stated by options, has each kind, and leaves a majority", () => {
+  for (let seed = 0; seed < effort(200); seed++) {
+    const [nodes, time] = [1 + seed % 7, ["20ms", "2s", "5m"][seed % 3]];
+    const test = testOf(
+      `g-set --nodes ${nodes} --time ${time} --faults cut,stop,crash,restart`,
+      seed,
+    );
+    checkTest(test);
+    assert.deepEqual(parseOptions(command, ["g-set", ...choiceWords(test), "--", "node"]), test);
+    const gone = test.crashes.length - test.restarts.length;
+    assert.ok(2 * gone < nodes || nodes === 2 && gone === 1);
+    if (time === "5m" && nodes > 2) {
+      assert.ok(gone && test.stops[0] && test.cuts[0] && test.restarts[0]);
+    }
+  }
+});

@@ -1,0 +1,223 @@
+import assert from "node:assert/strict";
+import { shellWords } from "../../../src/core/host/shell_quote.ts";
+import { ProcessTag, RunningProcess, runToEnd } from "../../core/cli/processes.ts";
+import { refuses } from "../../core/cli/run_here.ts";
+import { writeExecutable } from "../../executable_file.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
+import { PATIENT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
+
+const ECHO = Deno.readTextFileSync(`${PROGRAMS}/echo.py`);
+const ANSWER = 'answer["echo"] = body["echo"]';
+const PRINT = /print\((.*), flush=True\)/;
+
+/** The program `echo.py`, changed. */
+function changed(from: string | RegExp, to: string): string[] {
+  assert.notEqual(ECHO.replace(from, to), ECHO);
+  return [...PYTHON, "-c", ECHO.replace(from, to)];
+}
+
+const MISBEHAVING: [does: string, options: string, command: string[], said: RegExp][] = [
+  [
+    "prints a line that isn't JSON",
+    PATIENT,
+    changed(ANSWER, "print('got it', flush=True)"),
+    /^n0 printed a line that isn't JSON: got it \(line 2 of its output\).* to stderr$/,
+  ],
+  [
+    "forgets the newline",
+    PATIENT,
+    changed(PRINT, "print($1, end='', flush=True)"),
+    /^n0 printed a message without a line break.*init_ok.*\(line 1 .*with a newline$/,
+  ],
+  [
+    "buffers its output",
+    "--timeout 2s",
+    changed(PRINT, "print($1)"),
+    /^n0 didn't answer init within 4 s; only after its input was closed came .*init_ok.*Flush stdout/,
+  ],
+  [
+    "never answers",
+    "--timeout 200ms",
+    ["sh", "-c", "cat >/dev/null"],
+    /^n0 didn't answer init within 0.4 s\. .* --timeout$/,
+  ],
+  [
+    "ends at once",
+    PATIENT,
+    ["true"],
+    /^n0 ended with exit code 0 before .* reads stdin, line by line/,
+  ],
+  ["is killed", PATIENT, ["sh", "-c", "kill -SEGV $$"], /^n0 was ended by SIGSEGV/],
+  [
+    "prints one endless line",
+    PATIENT,
+    ["cat", "/dev/zero"],
+    /^n0 printed more than 16 MiB without/,
+  ],
+  [
+    "floods without reading",
+    PATIENT,
+    ["yes", JSON.stringify({ src: "n0", dest: "n0", body: { text: "x".repeat(5000) } })],
+    /^n0 has 64 MiB of messages waiting/,
+  ],
+  [
+    "has a child that takes too much memory",
+    `${PATIENT} --max-memory 60MiB`,
+    ["sh", "-c", `${PYTHON.join(" ")} -c 'x = b"x" * 10**8; input(); input()'; true`],
+    /^n0 took \d+ MiB of memory, and may have 60\. /,
+  ],
+];
+
+for (const [does, options, command, said] of MISBEHAVING) {
+  pythonTest(`a program that ${does} is told so`, async () => {
+    const run = await test(`echo ${options}`, ...command);
+    assert.deepEqual([run.code, run.verdict.property], [3, "protocol"], run.stderr);
+    assert.match(run.said, said);
+  });
+}
+
+pythonTest("of a crash, the end of stderr is shown, and it stays text", async () => {
+  const command = changed(ANSWER, "raise Exception('\\x1b[2J')");
+  const { code, stdout } = await runToEnd(["test", "echo", "--timeout", "60s", "--", ...command]);
+  assert.equal(code, 3);
+  assert.match(stdout, /^Wrong: n0 ended with exit code 1 after its first line\.$/m);
+  assert.match(stdout, /^ {2}Exception: \\u001b\[2J$/m);
+  assert.ok(!stdout.includes("\x1b"));
+});
+
+pythonTest("--trace has all messages and stderr, and --report makes a page", async () => {
+  using folder = new TemporaryFolder();
+  const command = changed(
+    ANSWER,
+    `${ANSWER}; print("é", body["echo"], file=sys.stderr, flush=True)`,
+  );
+  const { events, code } = await test(
+    `echo ${PATIENT} --trace --report ${folder}/r.html`,
+    ...command,
+  );
+  const [{ asked }] = events.find(({ event }) => event === "trial")!.requests;
+  const of = (kind: string) => events.filter(({ event }) => event === kind);
+  assert.deepEqual([code, of("message").length, of("stderr").length], [0, 2 + 2 * asked, asked]);
+  assert.equal(of("stderr")[0]!.text, "é Please echo 0");
+  assert.match(Deno.readTextFileSync(`${folder}/r.html`), /"kind":"stderr".{0,40}é Please echo 0/);
+});
+
+pythonTest("a multicast's report has the deliveries, too", async () => {
+  using folder = new TemporaryFolder();
+  const options = `multicast --order fifo --nodes 2 --time 200ms ${PATIENT} --settle 60s`;
+  const command = [...PYTHON, `${PROGRAMS}/multicast.py`, "fifo"];
+  assert.equal((await test(`${options} --report ${folder}/r.html`, ...command)).code, 0);
+  assert.match(Deno.readTextFileSync(`${folder}/r.html`), /"matrix":\{"total":[1-9]/);
+});
+
+pythonTest(
+  "a run that fails is made smaller, and the command that is printed repeats it",
+  async () => {
+    const command = [...PYTHON, `${PROGRAMS}/mistakes.py`, "CountsAlone"];
+    const options =
+      `unique-ids --nodes 3 --time 1s --faults cut --link loss=1% --runs 5 ${PATIENT}`;
+    const { verdict: { smallest } } = await test(`${options} --seed 1`, ...command);
+    assert.match(smallest.command, /^mpcomm test unique-ids --nodes 2 (--rate \d+ )?--time \d+ms /);
+    assert.doesNotMatch(smallest.command, /--cut|--link|--faults|--runs/);
+    const again = await runToEnd(shellWords(smallest.command).slice(1));
+    assert.match(again.stdout, /^Wrong: uniqueness was violated/m);
+    assert.equal(again.code, 3);
+  },
+);
+
+/** A node with a child, a child in a session of its own, and a daemon. */
+const FAMILY = `sleep 600 & setsid sleep 600 & (setsid sleep 600 &); exec ${PYTHON.join(" ")} "$0"`;
+
+for (const end of ["--max-time", "SIGINT", "SIGKILL"] as const) {
+  pythonTest(`nothing is left of nodes and their children after ${end}`, async () => {
+    if (Deno.build.os !== "linux") return;
+    using folder = new TemporaryFolder();
+    const tag = new ProcessTag();
+    const options = `--nodes 2 --time 10m --rate 20 --stop 1@0s-9m ${PATIENT} --trace --json`;
+    await using running = RunningProcess.start([
+      ...["test", "echo", ...options.split(" "), ...end === "--max-time" ? [end, "2s"] : []],
+      ...["--", "sh", "-c", FAMILY, `${PROGRAMS}/echo.py`],
+    ], { env: { ...tag.env, TMPDIR: `${folder}` } });
+    if (end !== "--max-time") {
+      await running.output(/"type":"echo_ok"/);
+      await tag.settle(2 + 2 * 4);
+      running.kill(end);
+    }
+    const { code } = await running.end();
+    await tag.settle(0);
+    assert.equal(code, { "--max-time": 1, "SIGINT": 130, "SIGKILL": 137 }[end]);
+    assert.deepEqual(
+      [...Deno.readDirSync(`${folder}`)].filter(({ name }) => /nodes/.test(name)),
+      [],
+    );
+  });
+}
+
+pythonTest(
+  "a class gets a table, and a program that hangs or is missing holds up nobody",
+  async () => {
+    using folder = new TemporaryFolder();
+    Deno.mkdirSync(`${folder}/ada`);
+    Deno.writeTextFileSync(`${folder}/ada/my echo.py`, ECHO);
+    writeExecutable(`${folder}/hangs`, "#!/bin/sh\nexec sleep 600\n");
+    const python = PYTHON.join(" ");
+    Deno.writeTextFileSync(
+      `${folder}/class.csv`,
+      [
+        "Student;Workloads;Folder;Options;Command",
+        `Ada Lovelace;echo, unique-ids;ada;;${python} 'my echo.py'`,
+        "../ben;echo;;--max-time 500ms;./hangs",
+        "cem;echo;;;./nothing",
+        "dan;echo;dan;;./node",
+      ].join("\r\n"),
+    );
+    const { code, events, stderr } = await runToEnd([
+      ...["test", "--grade", `${folder}/class.csv`, "--timeout", "60s", "--time", "200ms"],
+      ...["--report", `${folder}/pages`, "--json"],
+    ]);
+    assert.deepEqual(
+      events.map(({ name, workload, verdict }) => `${name} ${workload} ${verdict}`).sort(),
+      [
+        "../ben echo inconclusive",
+        "Ada Lovelace echo right",
+        "Ada Lovelace unique-ids wrong",
+        "cem echo wrong",
+        "dan echo wrong",
+      ],
+    );
+    assert.match(stderr, /^Ada Lovelace +right +wrong +- +1 of 2$/m);
+    assert.match(stderr, /^\.\.\/ben, echo --max-time 500ms: its time of 500ms was over/m);
+    assert.match(stderr, /^cem, echo: Command not found: \.\/nothing\.$/m);
+    assert.deepEqual(
+      [...Deno.readDirSync(`${folder}/pages`)].map(({ name }) => name).sort(),
+      ["Ada_Lovelace-echo.html", "Ada_Lovelace-unique-ids.html"],
+    );
+    assert.equal(code, 3);
+  },
+);
+
+const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
+  "": /WORKLOAD is missing: one of echo, /,
+  "echo": /COMMAND is missing/,
+  "brodcast -- cat": /did you mean broadcast/,
+  "echo -- no-such-program": /Command not found: no-such-program/,
+  "echo --node-count 3 -- cat": /unknown option "--node-count": write --nodes/,
+  "broadcast --topology tree4 -- cat": /use --neighbours tree4/,
+  "broadcast --topology nowhere -- cat": /--topology: No topology "nowhere"/,
+  "echo --order fifo -- cat": /--order: is for multicast, not for echo/,
+  "g-set --nodes 3 --crash 3@1s -- cat": /--crash: there is no process 3, only 0 to 2\n/,
+  "g-set --nodes 1 --crash 0@1s -- cat": /--crash: no node would be left/,
+  "g-set --time 1s --stop 0@1s-2s -- cat": /--time: after 1s the run is over, .* until 2s/,
+  "g-set --faults cut --crash 0@1s -- cat": /--faults: can't be used with --crash/,
+  "multicast --faults restart -- cat": /--faults: in multicast, a node that crashes stays dead/,
+  "g-set --clients 4 -- cat": /--clients: each of the 5 nodes needs one/,
+  "g-set --rate 100000 --time 20 -- cat": /--rate: a run has at most 1000000 requests/,
+  "g-set --runs 2 --trace -- cat": /--trace: is for one run/,
+  "--grade no-such-file": /no-such-file: no such file/,
+};
+
+Deno.test("wrong usage is refused in one line", async () => {
+  for (const [line, said] of Object.entries(WRONG_USAGE)) {
+    await refuses(["test", ...line.split(" ").filter(Boolean)], said);
+  }
+});

@@ -1,0 +1,72 @@
+/**
+ * Each of the example's mistakes is caught, by the test that its own first line names, and what is said
+ * names the mistake.
+ *
+ * @module
+ */
+
+import assert from "node:assert/strict";
+import { WORKLOADS } from "../../../src/trial/protocol/messages.ts";
+import { PATIENT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
+
+const FILE = `${PROGRAMS}/mistakes.py`;
+
+/** The options of each class. */
+const MISTAKES = new Map(
+  Deno.readTextFileSync(FILE).matchAll(/^class (\w+).*\n +"""(.*)"""/gm)
+    .map(([, name, options]) => [name!, options!]),
+);
+
+const SENT_AGAIN = /is a message sent again until it is acknowledged/;
+
+const SAID: Readonly<Record<string, readonly [property: string, said: RegExp]>> = {
+  EchoesTheFirst: ["echo", /asked to echo "Please echo 1", and answered "Please echo 0"/],
+  EchoesTheBody: ["echo", /and answered \{"type":"echo"/],
+  CountsAlone: ["uniqueness", /is a node's name part of its ids/],
+  CountsAgainAfterARestart: ["uniqueness", /gave it out again.*was killed, and started again/],
+  TakesTheTime: ["uniqueness", /^(n\d) gave out the id .* and \1 gave it out again/],
+  SendsOnce: ["validity", /lacks it.*The network dropped \d+ messages/],
+  ForgetsAtACut: ["validity", SENT_AGAIN],
+  AcknowledgesBeforeItStores: ["validity", /does it store what it knows before it answers/],
+  TurnsNumbersIntoText: ["integrity", /has it become a text/],
+  CountsTwice: ["integrity", /unless one is counted twice. The network doubled/],
+  LosesDeltas: ["validity", SENT_AGAIN],
+  KeepsTheLargestSum: ["validity", /or a late message a newer one/],
+  OverwritesTheTotal: ["validity", /can one node's add overwrite another one's/],
+  OrdersByArrival: ["fifo", /multicast earlier. Messages overtake each other/],
+  AnswersBeforeTheQuestion: ["causal", /An answer can overtake its question/],
+  BreaksNoTies: ["total", /first. .* held back until its place is certain/],
+  DeliversTwice: ["integrity", /twice. The network doubled/],
+  NeverRepairs: ["agreement", SENT_AGAIN],
+  DeliversWhatOnlyItHas: ["agreement", /^n0 delivered n0:1, but n1 never did. n0 crashed/],
+  KeepsItsOwnLogs: ["uniqueness", /one offset has two messages/],
+  PollsBehindTheOffset: ["completeness", /left it out of a poll from offset/],
+  CommitsWhatWasSent: ["resumption", /but nobody had committed offset/],
+  ReadsItsOwnCopy: ["linearizability", /from a copy that is out of date/],
+  NeedsNoMajority: ["linearizability", /before enough others have a write/],
+  DeniesWhatMayHappen: ["linearizability", /which says that nothing has happened|out of date/],
+  WritesWithoutComparing: ["snapshot-isolation", /A lost update|A read skew/],
+  ReadsThePast: ["strict-serializable", /had ended before.*A stale read/],
+  AbortsAfterWriting: ["read-committed", /which wrote it, aborted/],
+  KeepsItsOwnLists: ["read-uncommitted", /neither is the beginning of the other/],
+};
+
+Deno.test("each workload has several mistakes, and each mistake is tried", () => {
+  assert.deepEqual([...MISTAKES.keys()], Object.keys(SAID));
+  for (const workload of WORKLOADS) {
+    const own = [...MISTAKES.values()].filter((options) => options.split(" ")[0] === workload);
+    assert.ok(own.length >= 2, workload);
+  }
+});
+
+for (const [name, options] of MISTAKES) {
+  pythonTest(`${name} is caught: ${options}`, async () => {
+    const [property, said] = SAID[name]!;
+    // What never comes right would take all of a long time.
+    const settle = property === "validity" || property === "agreement" ? "500ms" : "60s";
+    const usual = `${PATIENT} --settle ${settle} --time 1s --seed 1 --runs 30 --jobs 1 --no-shrink`;
+    const run = await test(`${options} ${usual}`, ...PYTHON, FILE, name);
+    assert.deepEqual([run.code, run.verdict.property], [3, property], run.stderr);
+    assert.match(run.said, said);
+  });
+}

@@ -1,0 +1,256 @@
+import assert from "node:assert/strict";
+import { neighboursIn } from "../../../src/trial/protocol/workloads/neighbours.ts";
+import { echo, gossip, type Turn, virtualTrial } from "./virtual_trial.ts";
+
+const BAD_LINK = { delayMs: 20, jitterMs: 20, lossRate: 0.2, duplicateRate: 0.2 };
+const isNode = (name: string) => /^n\d/.test(name);
+const between = (flights) => flights.filter(({ from, to }) => isNode(from) && isNode(to));
+
+/** A program that does something with each `echo`, in place of answering it. */
+function onEcho(act: (turn: Turn) => void) {
+  return () => (turn: Turn) => turn.body.type === "echo" && act(turn) || undefined;
+}
+
+Deno.test("each node is told who it is, and then who its neighbours are, before any request", () => {
+  const { lines } = virtualTrial(gossip, { workload: "broadcast", neighbours: "line" });
+  assert.deepEqual(JSON.parse(lines[1]), {
+    id: 1,
+    src: "c1",
+    dest: "n1",
+    body: { type: "init", node_id: "n1", node_ids: ["n0", "n1", "n2"], msg_id: 1 },
+  });
+  const bodies = lines.map((line) => JSON.parse(line).body);
+  assert.deepEqual(bodies[5].topology, { n0: ["n1"], n1: ["n0", "n2"], n2: ["n1"] });
+  assert.equal(bodies.findLastIndex(({ type }) => type === "topology"), 5);
+});
+
+Deno.test("a node hears of no other one before it has printed something itself", () => {
+  const heard: string[] = [];
+  const { lines, verdict } = virtualTrial(() => {
+    let init: Turn;
+    return (turn) => {
+      const { name, body, send, reply } = turn;
+      if (name === "n1") heard.push(body.type);
+      if (body.type === "echo") reply({ echo: body.echo });
+      if (body.type === "hello") init.reply();
+      if (body.type !== "init") return;
+      // Each greets the other, and answers only when it is greeted.
+      init = turn;
+      send(name === "n0" ? "n1" : "n0", { type: "hello" });
+      return false;
+    };
+  }, { nodes: 2 });
+  assert.deepEqual([verdict, ...heard.slice(0, 2)], ["right", "init", "hello"]);
+  assert.equal(lines.filter((line) => line.includes("hello")).length, 2);
+  const mute = virtualTrial(() => ({ name, send }) => {
+    if (name === "n0") send("n1", { type: "hello" });
+    return name === "n0";
+  }, { nodes: 2 });
+  assert.ok(!mute.lines.some((line) => line.includes("hello")));
+});
+
+Deno.test("neighbours are arranged as Maelstrom arranges them", () => {
+  assert.deepEqual(neighboursIn("grid", 5), {
+    n0: ["n1", "n3"],
+    n1: ["n0", "n2", "n4"],
+    n2: ["n1"],
+    n3: ["n0", "n4"],
+    n4: ["n1", "n3"],
+  });
+  assert.deepEqual(neighboursIn("tree3", 8).n1, ["n0", "n4", "n5", "n6"]);
+  assert.deepEqual(neighboursIn("total", 3).n1, ["n0", "n2"]);
+  assert.deepEqual(neighboursIn("line", 1), { n0: [] });
+});
+
+Deno.test("clients ask at the rate, for the time", () => {
+  const { record: { requests } } = virtualTrial(echo, { rate: 1000, timeMs: 4000 });
+  assert.ok(Math.abs(requests.length - 4000) < 200, `${requests.length}`);
+  assert.ok(requests.at(-1)!.askedAt <= 4000 && requests.at(-1)!.askedAt > 3980);
+});
+
+Deno.test("a seed decides all requests and the fate of each message", () => {
+  const run = (seed: number) =>
+    JSON.stringify(virtualTrial(gossip, { workload: "broadcast", link: BAD_LINK, seed }).flights);
+  assert.equal(run(7), run(7));
+  assert.notEqual(run(7), run(8));
+});
+
+Deno.test("links lose and double messages until the requests end, and delay them throughout", () => {
+  const { flights, record, beganAt, verdict } = virtualTrial(gossip, {
+    workload: "broadcast",
+    link: BAD_LINK,
+  });
+  const { during, after } = Object.groupBy(
+    between(flights),
+    ({ sentAt }) => sentAt - beganAt <= 1000 ? "during" : "after",
+  );
+  const { lost, duplicated, messages } = record.traffic;
+  assert.equal(during!.filter(({ fate }) => fate === "lost").length, lost);
+  assert.equal(during!.filter(({ isDuplicate }) => isDuplicate).length, duplicated);
+  assert.ok(lost > 0.1 * messages && duplicated > 0.1 * messages);
+  const arrived = after!.filter(({ fate }) => fate !== "underway");
+  assert.ok(arrived.length > 0);
+  for (const { fate, sentAt, endedAt } of arrived) {
+    assert.ok(fate === "arrived" && Math.abs(endedAt - sentAt - 20) < 0.1);
+  }
+  assert.equal(verdict, "right");
+});
+
+Deno.test("a cut stops what is sent across it, and what is on its way, and nothing else", () => {
+  const cuts = [{ parts: [[0], [1]], fromMs: 300, untilMs: 600 }];
+  const options = { workload: "broadcast", link: { delayMs: 50 }, plan: { cuts } };
+  const { flights, beganAt } = virtualTrial(gossip, options);
+  for (const { from, to, sentAt, fate } of between(flights)) {
+    const isAcross = from !== "n2" && to !== "n2";
+    const isThen = sentAt - beganAt > 250 && sentAt - beganAt < 600;
+    assert.equal(fate === "cut", isAcross && isThen);
+  }
+});
+
+Deno.test("services are delayed, but never lost, doubled or cut off", () => {
+  const { flights } = virtualTrial(
+    onEcho(({ send, reply, body }) => {
+      send("lin-tso", { type: "ts", msg_id: 1 });
+      reply({ echo: body.echo });
+    }),
+    { link: BAD_LINK, plan: { cuts: [{ parts: [[0], [1, 2]], fromMs: 0, untilMs: 1000 }] } },
+  );
+  const answers = flights.filter(({ from, fate }) => from === "lin-tso" && fate !== "underway");
+  assert.ok(answers.length > 80);
+  assert.deepEqual(
+    answers.map(({ body, fate, sentAt, endedAt }) => [body.ts, fate, Math.round(endedAt - sentAt)]),
+    answers.map((_, ts) => [ts, "arrived", 20]),
+  );
+});
+
+Deno.test("nodes are stopped, killed and started again as planned, and the dead hear nothing", () => {
+  const plan = {
+    stops: [{ process: 0, fromMs: 100, untilMs: 300 }, { process: 0, fromMs: 200, untilMs: 400 }],
+    crashes: [{ process: 1, atMs: 500 }],
+    restarts: [{ process: 1, atMs: 700 }],
+  };
+  const { controls, flights, beganAt } = virtualTrial(gossip, { workload: "broadcast", plan });
+  assert.deepEqual(controls.slice(3), [
+    [100, "stop", 0],
+    [400, "continue", 0],
+    [500, "kill", 1],
+    [700, "start", 1],
+  ]);
+  const since = flights.filter(({ to, endedAt }) => to === "n1" && endedAt - beganAt > 500.01);
+  const back = since.findIndex(({ fate }) => fate !== "unheard");
+  assert.ok(back > 0);
+  assert.deepEqual(since.slice(back, back + 2).map(({ body }) => body.type), ["init", "topology"]);
+});
+
+Deno.test("a request that a node passes on may be answered by another one", () => {
+  const forwarding = onEcho(({ name, src, body, send, reply }) =>
+    name === "n0" ? reply({ echo: body.echo }) : send("n0", body, src)
+  );
+  const { verdict } = virtualTrial(forwarding, { availability: 1, link: { duplicateRate: 0.5 } });
+  assert.equal(verdict, "right");
+});
+
+Deno.test("an answer counts although its client has gone on, but not beyond the timeout", () => {
+  const slow = (options: object) =>
+    virtualTrial(echo, {
+      timeMs: 3000,
+      availability: 1,
+      plan: { stops: [{ process: 0, fromMs: 100, untilMs: 2600 }] },
+      ...options,
+    });
+  const { record: { requests, skipped }, verdict } = slow({});
+  assert.ok(requests.filter(({ askedAt, answeredAt }) => answeredAt - askedAt > 1000).length > 2);
+  assert.ok(requests.every(({ outcome }) => outcome === "ok") && skipped > 0);
+  assert.equal(verdict, "right");
+  const detour = onEcho(({ name, others, src, body, send, reply }) =>
+    body.isBack
+      ? reply({ echo: body.echo })
+      : send(others[0] ?? name, { ...body, isBack: true }, src)
+  );
+  const late = virtualTrial(detour, { link: { delayMs: 300 }, timeoutMs: 200, availability: 1 });
+  assert.match(late.reason!.sentence!, /didn't succeed in time.* and answered only at 0\.300 s$/);
+});
+
+Deno.test("a program that has settled isn't kept waiting, and one that hasn't gets all its time", () => {
+  const quick = virtualTrial(gossip, { workload: "broadcast" });
+  assert.ok(quick.verdict === "right" && quick.record.endedAt < 1500);
+  const catchingUp = (afterMs: number) => () => {
+    const inner = gossip();
+    return (turn: Turn) => inner({ ...turn, others: turn.now > afterMs ? turn.others : [] });
+  };
+  assert.equal(virtualTrial(catchingUp(10_000), { workload: "broadcast" }).verdict, "right");
+  const never = virtualTrial(catchingUp(12_000), { workload: "broadcast" });
+  assert.equal(never.reason!.property, "validity");
+  assert.equal(Math.round(never.record.endedAt), 11_000);
+});
+
+Deno.test("to be right once in the end isn't enough", () => {
+  const forgetting = () => {
+    const inner = gossip();
+    return (turn: Turn) =>
+      turn.now > 1050 && turn.body.type === "read" ? turn.reply({ messages: null }) : inner(turn);
+  };
+  assert.equal(virtualTrial(forgetting, { workload: "broadcast" }).verdict, "wrong");
+});
+
+Deno.test("a node is asked for its next multicast only when it has answered the last", () => {
+  const { record: { requests } } = virtualTrial(() => {
+    let asked: Turn;
+    return (turn) => {
+      if (turn.body.type === "multicast") (asked = turn).send("lin-tso", { type: "ts" });
+      if (turn.body.type === "ts_ok") asked.reply();
+    };
+  }, { workload: "multicast", link: { delayMs: 50 }, settleMs: 0 });
+  const own = requests.filter(({ node }) => node === 1);
+  assert.deepEqual(own.slice(0, 2).map(({ body }) => body.message), ["n1:1", "n1:2"]);
+  assert.ok(own.slice(1).every(({ askedAt }, i) => askedAt >= own[i]!.answeredAt));
+});
+
+const TROUBLES: [does: string, act: (turn: Turn) => void, said: RegExp][] = [
+  ["forgets a field", ({ reply }) => reply(), /^n\d answered .* needs a field "echo"/],
+  ["has a wrong type", ({ reply }) => reply({ type: "echo" }), /needs "type": "echo_ok"/],
+  ["fails without a code", ({ reply }) => reply({ type: "error" }), /needs a "code"/],
+  ["names no request", ({ reply }) => reply({ in_reply_to: "2" }), /needs "in_reply_to".*: 2$/],
+  ["writes to nobody", ({ send }) => send("n3", {}), /to "n3", but nobody has this name/],
+  ["has no name", ({ send }) => send("n0", {}, ""), /with "src": "".*keep the "node_id"/],
+  ["never answers", () => {}, /^n\d didn't answer echo within 5 s.*flush/],
+  ["floods a client", ({ send, src, name }) => send(src, {}, name, 110_000), /floods c\d with/],
+  [
+    "floods the network",
+    ({ send, name }) => send("n0", { text: "x".repeat(2 ** 20) }, name, 260),
+    /floods the network/,
+  ],
+];
+
+for (const [does, act, said] of TROUBLES) {
+  Deno.test(`a program that ${does} is told so`, () => {
+    const { verdict, reason } = virtualTrial(onEcho(act));
+    assert.deepEqual([verdict, reason!.property], ["wrong", "protocol"]);
+    assert.match(`${reason!.sentence}. ${reason!.advice}`, said);
+  });
+}
+
+Deno.test("a node that doesn't answer init is named after twice the timeout", () => {
+  const { record, reason } = virtualTrial(() => ({ name }) => name !== "n1");
+  assert.equal(reason!.sentence, "n1 didn't answer init within 10 s");
+  assert.equal(Math.round(record.endedAt), 10_000);
+});
+
+Deno.test("a program that only fails isn't right, and one that knows nothing is wrong", () => {
+  const failing = (code: number) =>
+    virtualTrial(onEcho(({ reply }) => reply({ type: "error", code })));
+  assert.equal(failing(11).verdict, "inconclusive");
+  assert.match(failing(11).reason!.sentence!, /^no echo succeeded.*with error 11$/);
+  assert.equal(failing(10).verdict, "wrong");
+  assert.equal(virtualTrial(echo, { rate: 0 }).verdict, "inconclusive");
+});
+
+Deno.test("requests that a crash has hit don't count against availability", () => {
+  const plan = {
+    stops: [{ process: 0, fromMs: 0, untilMs: 900 }],
+    crashes: [{ process: 0, atMs: 500 }],
+  };
+  const { verdict, record } = virtualTrial(echo, { plan, availability: 1 });
+  assert.ok(record.requests.some(({ answer }) => answer === null));
+  assert.equal(verdict, "right");
+});

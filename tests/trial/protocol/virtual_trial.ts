@@ -1,0 +1,120 @@
+/**
+ * Runs a trial in virtual time, with nodes that are functions.
+ *
+ * @module
+ */
+
+import { LinkFate } from "../../../src/core/host/links/link_fate.ts";
+import { PERFECT_LINK } from "../../../src/core/host/links/link_spec.ts";
+import { NO_PLAN } from "../../../src/core/protocol/fault_plan.ts";
+import { Random } from "../../../src/core/protocol/random.ts";
+import { judgeTrial, standingOf } from "../../../src/trial/checkers/judge_trial.ts";
+import { Trial } from "../../../src/trial/protocol/trial.ts";
+import { parseLine } from "../../../src/trial/wire/node_lines.ts";
+
+// deno-lint-ignore no-explicit-any
+type Any = any;
+
+/** What a node can do with a message. */
+export interface Turn {
+  readonly name: string;
+  readonly others: readonly string[];
+  readonly src: string;
+  readonly body: Any;
+  readonly now: number;
+  send(dest: string, body: object, src?: unknown, times?: number): void;
+  reply(body?: object): void;
+}
+
+/** Makes a node, which gets all messages; `init` is answered for it unless it returns false. */
+export type VirtualProgram = () => (turn: Turn) => unknown;
+
+/** Runs it to its end, and judges it. Each step takes a microsecond. */
+export function virtualTrial(program: VirtualProgram, options: Any = {}) {
+  const { nodes = 3, seed = 1, link = {}, workload = "echo", plan = {} } = options;
+  const spec = { ...PERFECT_LINK, ...link };
+  const claims = {
+    workload,
+    order: ["total"],
+    uniform: false,
+    isolation: "strict-serializable",
+    availability: 0,
+    timeoutMs: 5000,
+    ...options,
+  };
+  const names = Array.from({ length: nodes }, (_, node) => `n${node}`);
+  const [flights, controls, lines]: Any[][] = [[], [], []];
+  const [inboxes, handlers, stopped]: [string[][], Any[], Set<number>] = [[], [], new Set()];
+  let now = 0;
+  const trial = new Trial({
+    ...claims,
+    nodes,
+    seed,
+    clients: 2 * nodes,
+    rate: 100,
+    timeMs: 1000,
+    settleMs: 10_000,
+    neighbours: "grid",
+    awaitsAll: claims.availability > 0,
+    delayMs: spec.delayMs + spec.jitterMs,
+    linkOf(from, to) {
+      const fate = new LinkFate(spec, new Random([seed, 9, from, to]));
+      return { delayMs: spec.delayMs, next: () => fate.next() };
+    },
+    standingOf: (record) => standingOf(record, claims),
+    ...options,
+    plan: { ...NO_PLAN, ...plan },
+  }, {
+    observe: (flight) => flights.push(flight),
+    write(node, line) {
+      inboxes[node]!.push(line);
+      lines.push(line);
+    },
+    control(node, action) {
+      controls.push([Math.round(now - trial.beganAt), action, node]);
+      if (action === "start") handlers[node] = program();
+      if (action === "start" || action === "kill") inboxes[node] = [];
+      stopped[action === "stop" ? "add" : "delete"](node);
+    },
+  });
+  const handle = (node: number, line: string) => {
+    const { src, body } = JSON.parse(line);
+    const name = names[node]!;
+    const send = (dest: string, body: object, src: unknown = name, times = 1) => {
+      const message = parseLine(JSON.stringify({ src, dest, body }));
+      for (let i = 0; i < times; i++) trial.take(node, message as Any, now);
+    };
+    const reply = (more = {}) =>
+      send(src, { type: `${body.type}_ok`, in_reply_to: body.msg_id, ...more });
+    const others = names.filter((other) => other !== name);
+    const result = handlers[node]({ name, others, src, body, now, send, reply });
+    if ((body.type === "init" || body.type === "topology") && result !== false) reply();
+  };
+  trial.start();
+  while (!trial.isOver) {
+    const node = inboxes.findIndex((inbox, node) => inbox.length > 0 && !stopped.has(node));
+    now = Math.max(now + 0.001, node < 0 ? trial.deadline : 0);
+    if (now === Infinity) throw new Error("The trial waits for nothing");
+    if (node >= 0) handle(node, inboxes[node]!.shift()!);
+    trial.tick(now);
+  }
+  const { record, beganAt } = trial;
+  return { record, beganAt, flights, controls, lines, ...judgeTrial(record, claims) };
+}
+
+/** Answers `echo`. */
+export const echo: VirtualProgram = () => ({ body, reply }) => {
+  if (body.type === "echo") reply({ echo: body.echo });
+};
+
+/** For `broadcast`: tells all others all that it has, whenever a client asks anything. */
+export const gossip: VirtualProgram = () => {
+  const messages = new Set();
+  return ({ body, others, send, reply }) => {
+    if (body.type === "all") return body.messages.forEach((it: unknown) => messages.add(it));
+    if (body.type !== "broadcast" && body.type !== "read") return;
+    if (body.type === "broadcast") messages.add(body.message);
+    for (const other of others) send(other, { type: "all", messages: [...messages] });
+    reply({ messages: [...messages] });
+  };
+};

@@ -1,0 +1,43 @@
+/**
+ * The report of a broadcast that sends each message once, and so forgets some at a cut.
+ *
+ * @module
+ */
+
+import { trialReport } from "../../../src/trial/report/trial_report.ts";
+import { summarize, tellSummary } from "../../../src/trial/report/trial_summary.ts";
+import { type VirtualProgram, virtualTrial } from "../protocol/virtual_trial.ts";
+
+/** What n1 writes to stderr. */
+export const REMARK = "<img src=x onerror=alert(1)> </script> is only text";
+
+/** It shows what it has only from some time on, since long answers take long. */
+const forgetful = (shownAt: number): VirtualProgram => () => {
+  const messages: number[] = [];
+  return ({ body: { type, message }, others, now, send, reply }) => {
+    if (message !== undefined) messages.push(message);
+    if (type === "broadcast") {
+      for (const other of others) {
+        send(other, { type: "once", message });
+      }
+    }
+    if (type === "broadcast") reply();
+    if (type === "read") reply({ messages: now < shownAt ? [] : messages });
+  };
+};
+
+/** Makes the trial's record, and its part of a report. */
+export function forgetfulReport({ rate = 100, timeMs = 1000, cutAt = 500 } = {}) {
+  const plan = { cuts: [{ parts: [[0], [1, 2]], fromMs: cutAt, untilMs: cutAt + 200 }] };
+  const options = { workload: "broadcast", link: { delayMs: 5 }, settleMs: 200 };
+  const run = virtualTrial(forgetful(timeMs), { ...options, plan, rate, timeMs });
+  const { record, beganAt } = run;
+  const flights = run.flights.map((flight) => (
+    { ...flight, sentAt: flight.sentAt - beganAt, endedAt: flight.endedAt - beganAt }
+  ));
+  const remarks = [{ node: 1, at: run.reason!.witness!.at, text: REMARK }];
+  const summary = summarize(record);
+  const parts = { summary, numbers: tellSummary(summary, false), lastWords: [] };
+  const transcript = { flights, remarks, isWhole: true };
+  return { record, trial: trialReport({ ...run, ...parts, transcript }) };
+}

@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { headOf, rowsOf, textOf } from "../../../src/trial/report/event_rows.ts";
+import { summarize } from "../../../src/trial/report/trial_summary.ts";
+import { forgetfulReport } from "./forgetful_report.ts";
+
+const ALL = { hidden: new Set(), lane: null, search: "" };
+
+Deno.test("events are in the order of time, and each message has its two ends", () => {
+  const { events } = forgetfulReport().trial;
+  assert.ok(events.every(({ at }, i) => i === 0 || events[i - 1].at <= at));
+  for (const [place, { kind, twin, fate, lane, other }] of events.entries()) {
+    if (kind !== "send") continue;
+    assert.equal(twin !== undefined, fate === "arrived");
+    if (twin === undefined) continue;
+    assert.ok(twin > place);
+    assert.deepEqual([events[twin].twin, events[twin].lane, events[twin].other], [
+      place,
+      other,
+      lane,
+    ]);
+  }
+});
+
+Deno.test("the witnesses are the request whose message is missed, and the read that misses it", () => {
+  const { lanes, events } = forgetfulReport().trial;
+  const witnesses = events.filter(({ isWitness }) => isWitness);
+  assert.deepEqual(witnesses.map(({ kind }) => kind), [
+    "request",
+    "answer",
+    "request",
+    "answer",
+    "violation",
+  ]);
+  assert.match(headOf(lanes, witnesses[0]), /^c\d asks n[12]$/);
+  assert.match(witnesses[2].text, /"type":"read"/);
+});
+
+Deno.test("a search finds a number as a whole, at both ends of its messages", () => {
+  const diagram = forgetfulReport().trial;
+  const found = rowsOf(diagram, { ...ALL, search: '"message":1' }).map((place) =>
+    diagram.events[place]
+  )
+    .filter(({ lane }) => lane >= 0);
+  assert.deepEqual(found.map(({ kind }) => kind), [
+    "request",
+    "send",
+    "send",
+    "arrival",
+    "arrival",
+  ]);
+  assert.ok(found.every((event) => /"message":1[,}]/.test(textOf(diagram.events, event))));
+  assert.ok(
+    rowsOf(diagram, { ...ALL, search: "[(" }).every((place) => diagram.events[place].lane < 0),
+  );
+});
+
+Deno.test("of too many events, those around the violation are kept, and all witnesses", () => {
+  const { events } = forgetfulReport({ rate: 1000, timeMs: 10_000, cutAt: 9000 }).trial;
+  assert.ok(events.length < 30_020);
+  assert.equal(events.filter(({ isWitness }) => isWitness).length, 5);
+  assert.equal(events[0].kind, "gap");
+  assert.ok(events[1].at > 1000 && events[1].at < 9000);
+});
+
+Deno.test("the summary counts what was asked, and what it cost, but not the final reads", () => {
+  const { record } = forgetfulReport();
+  const { requests: [broadcasts, reads], messages, messagesPerRequest } = summarize(record);
+  assert.equal(messages, 2 * broadcasts.ok);
+  assert.equal(broadcasts.asked + reads.asked, record.requests.filter((it) => !it.isFinal).length);
+  assert.equal(
+    messagesPerRequest,
+    Number((messages / (broadcasts.asked + reads.asked)).toFixed(3)),
+  );
+});
