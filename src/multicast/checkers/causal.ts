@@ -30,13 +30,15 @@ import { judgeFifo } from "./fifo.ts";
 import { holdsUnless, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 
-/** Judges causal order, in time O(N·D) for N processes and D deliveries. */
-export function checkCausal(index: MessageIndex): Verdict {
-  const fifo = judgeFifo("causal", index);
+/** Judges causal order, in time O(N·D) for N processes and D deliveries.
+ *
+ * @param receivers Those that have to keep it; what all others delivered is still a cause. */
+export function checkCausal(index: MessageIndex, receivers = index.logs): Verdict {
+  const fifo = judgeFifo("causal", index, receivers);
   if (fifo.outcome === "violated") return fifo;
   let doubt = fifo.reason;
   const senders = index.logs.map((log) => ({ log, actions: bindingActions(log, index) }));
-  for (const receiver of index.logs) {
+  for (const receiver of receivers) {
     for (const { log: sender, actions } of senders) {
       const fault = findFault(actions, receiver, index);
       if (fault === null) continue;

@@ -25,11 +25,15 @@ export function checkFifo(index: MessageIndex): Verdict {
   return judgeFifo("fifo", index);
 }
 
-/** Judges FIFO order for a property that includes it. */
-export function judgeFifo(property: Property, index: MessageIndex): Verdict {
+/** Judges FIFO order for a property that includes it, at all processes or at some. */
+export function judgeFifo(
+  property: Property,
+  index: MessageIndex,
+  receivers = index.logs,
+): Verdict {
   if (index.logs.length === 0) return inconclusive(property, "there is no log");
   let doubt = index.sequences.doubt;
-  for (const log of index.logs) {
+  for (const log of receivers) {
     const fault = log.damaged ? findLate(log, index) : findOutOfTurn(log, index);
     if (fault !== null) return describe(property, log, fault, index);
     if (log.damaged) doubt ??= describeHole(log, index);

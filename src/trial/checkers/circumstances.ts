@@ -30,7 +30,10 @@ export function whyMissing(record: TrialRecord, from: number, to: number, since:
   const again = "is a message sent again until it is acknowledged?";
   if (cut !== undefined) {
     const [start, end] = [cut.fromMs, cut.untilMs].map((ms) => seconds(ms));
-    return `n${from} and n${to} were cut off from each other from ${start} to ${end}: ${again}`;
+    const besides = traffic.lost === 0
+      ? ""
+      : `, and the network lost ${counted(traffic.lost, "message")}`;
+    return `n${from} and n${to} were cut off from each other from ${start} to ${end}${besides}: ${again}`;
   }
   const dropped = traffic.lost + traffic.cut;
   if (dropped > 0) return `The network dropped ${counted(dropped, "message")}: ${again}`;

@@ -5,6 +5,7 @@
  * @module
  */
 
+import { sortedText } from "../../core/protocol/json_text.ts";
 import { goneIn, nodesOf, type Request, type TrialRecord } from "../history/trial_history.ts";
 import { type Breach, seconds } from "./finding.ts";
 
@@ -44,6 +45,20 @@ export function finalAnswers(record: TrialRecord, type: string): FinalAnswers {
       mayMend: true,
     },
   };
+}
+
+/** Whether something new was delivered or shown in the last quarter of the time to settle. */
+export function isStillMoving({ requests, deliveries, healedAt, endedAt }: TrialRecord): boolean {
+  const since = endedAt - (endedAt - healedAt) / 4;
+  const shown = new Map<number, Set<string>>();
+  for (const { isFinal, node, answer, answeredAt } of requests) {
+    if (!isFinal || answer === null) continue;
+    const own = shown.getOrInsertComputed(node, () => new Set());
+    const text = sortedText([answer.value, answer.messages, answer.msgs]);
+    if (answeredAt > since && own.size > 0 && !own.has(text)) return true;
+    own.add(text);
+  }
+  return (deliveries.at(-1)?.at ?? -Infinity) > since;
 }
 
 /** "10.0 s after the last request and fault". */

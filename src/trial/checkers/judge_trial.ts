@@ -16,6 +16,7 @@ import {
   type WorkloadName,
 } from "../history/trial_history.ts";
 import { checkCounter } from "./counters.ts";
+import { isStillMoving } from "./eventual.ts";
 import { at, counted, doubt, finding } from "./finding.ts";
 import { checkIsolation } from "./isolation/isolation.ts";
 import type { IsolationLevel } from "./isolation/transactions.ts";
@@ -56,6 +57,13 @@ const PROTOCOL = {
 /** The errors that say that a program doesn't know a request: not supported, and malformed. */
 const REFUSALS: readonly unknown[] = [10, 12];
 
+/** With a smaller share of requests that succeed, hardly anything has been tested. */
+const SUCCESS_MIN = 0.1;
+
+const STILL_MOVING =
+  "Nodes were still changing when that time was over: if they only take longer, " +
+  "allow more with --settle";
+
 /** Judges a trial that has ended. */
 export function judgeTrial(record: TrialRecord, claims: Claims): TrialJudgement {
   const { trouble, endedAt } = record;
@@ -73,8 +81,10 @@ export function judgeTrial(record: TrialRecord, claims: Claims): TrialJudgement 
     verdict: reason === null ? "right" : violated.length > 0 ? "wrong" : "inconclusive",
     findings: wrong === undefined
       ? findings
-      : findings.map((each) => each.mayMend ? doubt(each, "the run ended before that") : each),
-    reason,
+      : findings.map((each) =>
+        each.mayMend ? doubt(each, "the run ended before nodes had caught up") : each
+      ),
+    reason: reason?.mayMend && isStillMoving(record) ? { ...reason, advice: STILL_MOVING } : reason,
   };
 }
 
@@ -117,7 +127,7 @@ function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Cla
     property: "availability",
     meaning: availability > 0
       ? `${share} of the requests to running nodes succeed in time`
-      : "Some requests of each type succeed",
+      : "A tenth of the requests succeed, and some of each type",
   };
   const down = faultsIn(record).filter(({ process }) => process !== null);
   const asked = record.requests.filter(({ isFinal, node, askedAt, answeredAt }) =>
@@ -144,6 +154,11 @@ function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Cla
     if (!isRefused) return doubt(property, sentence);
     const advice = "Is this the workload that the program was written for?";
     return finding(property, { sentence, advice, requests: [own.at(-1)!] });
+  }
+  const successes = asked.filter(({ outcome }) => outcome === "ok").length;
+  if (successes < SUCCESS_MIN * asked.length) {
+    const share = `only ${successes} of ${counted(asked.length, "request")} succeeded`;
+    return doubt(property, `${share}; the last that didn't: ${fateOf(missed.at(-1)!)}`);
   }
   return finding(property, null);
 }

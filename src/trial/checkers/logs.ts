@@ -41,10 +41,10 @@ export function checkLogs(record: TrialRecord, isUniform: boolean): Finding[] {
   const owed = sightings.filter(({ request }) => isOwed(request));
   const logs = logsOf(owed);
   const breaches: Record<keyof typeof PROPERTIES, Breach | null> = {
-    integrity: first(findForeign(record, sightings)),
+    integrity: first(findForeign(record, sightings)) ?? first(findTwins(record, owed)),
     uniqueness: first(findClashes(owed)),
     order: first(findDisorder(requests)),
-    completeness: first(findGaps(requests, logs)),
+    completeness: first(findGaps(requests.filter(isOwed), logs)),
     resumption: first(findSkipped(requests, logs)),
     validity: finalAnswers(record, "poll").silence ?? first(findUnseen(record, logs)),
   };
@@ -89,11 +89,9 @@ function told({ key, offset, message, request: { node, body, answeredAt } }: Sig
 
 function* findForeign(record: TrialRecord, sightings: readonly Sighting[]): Generator<Breach> {
   const sends = new Map(ofType(record.requests, "send").map((send) => [send.body.msg, send]));
-  const places = new Map<unknown, Sighting>();
   for (const sighting of sightings) {
-    const { key, offset, message, request } = sighting;
+    const { key, message, request } = sighting;
     const send = sends.get(message);
-    const earlier = places.getOrInsert(message, sighting);
     if (send?.body.key !== key) {
       yield { sentence: `${told(sighting)}, but nobody sent that there`, requests: [request] };
     } else if (send.outcome === "failed") {
@@ -103,13 +101,20 @@ function* findForeign(record: TrialRecord, sightings: readonly Sighting[]): Gene
         }`,
         requests: [send, request],
       };
-    } else if (earlier.offset !== offset) {
-      yield {
-        sentence: `one message has two offsets: ${told(earlier)}, and ${told(sighting)}`,
-        advice: whyTwice(record),
-        requests: [earlier.request, request],
-      };
     }
+  }
+}
+
+function* findTwins(record: TrialRecord, sightings: readonly Sighting[]): Generator<Breach> {
+  const places = new Map<unknown, Sighting>();
+  for (const sighting of sightings) {
+    const earlier = places.getOrInsert(sighting.message, sighting);
+    if (earlier.offset === sighting.offset) continue;
+    yield {
+      sentence: `one message has two offsets: ${told(earlier)}, and ${told(sighting)}`,
+      advice: whyTwice(record),
+      requests: [earlier.request, sighting.request],
+    };
   }
 }
 

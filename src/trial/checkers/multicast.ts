@@ -6,7 +6,7 @@
  * deliver by then, it had certainly delivered before, so no cause is made up.
  *
  * A node that crashes owes nothing. What it delivered binds the others only if the program claims to
- * be uniform (Hadzilacos and Toueg 1994, section 3.7).
+ * be uniform, but is a cause of its own messages in any case (Hadzilacos and Toueg 1994).
  *
  * @module
  */
@@ -14,9 +14,12 @@
 import { Journal } from "../../core/history/journal.ts";
 import type { Run } from "../../core/history/run.ts";
 import { briefText } from "../../core/protocol/json_text.ts";
+import { checkCausal } from "../../multicast/checkers/causal.ts";
+import { checkIntegrity } from "../../multicast/checkers/integrity.ts";
 import { judge, type Judgement } from "../../multicast/checkers/judge.ts";
 import { explainInLogWords } from "../../multicast/checkers/log_words.ts";
 import type { Witness } from "../../multicast/checkers/verdict.ts";
+import { MessageIndex } from "../../multicast/history/message_index.ts";
 import {
   type Delivery,
   type Finding,
@@ -36,7 +39,7 @@ export type ClaimedOrder = (typeof CLAIMED_ORDERS)[number];
 
 const MEANINGS = {
   integrity: "A node delivers a message at most once, and only if it was multicast",
-  validity: "A node delivers its own messages",
+  validity: "A node delivers its own messages, and answers each request for one",
   agreement: "What one node delivers, all do",
   fifo: "Each node's messages are delivered in the order in which it multicast them",
   causal: "A message is delivered after all that its sender had delivered or multicast before",
@@ -62,16 +65,25 @@ export interface JudgedDeliveries {
 /** Judges the journals. */
 export function judgeDeliveries(record: TrialRecord, isUniform: boolean): JudgedDeliveries {
   const gone = goneIn(record);
-  const run = runOf(record, new Set());
-  const binding = isUniform || gone.size === 0 ? run : runOf(record, gone);
+  const nobody = new Set<number>();
+  const unbinding = isUniform ? nobody : gone;
+  const run = runOf(record, nobody, nobody);
+  const binding = unbinding.size === 0 ? run : runOf(record, unbinding, unbinding);
   // Nothing is missing from any journal, but only those who live have to deliver everything.
   const whole = judge(binding);
   const judgement = gone.size === 0 ? whole : judge({ ...binding, incomplete: gone });
-  const { integrity } = binding === run ? whole.verdicts : judge(run).verdicts;
   const { validity, agreement } = judgement.verdicts;
+  const verdicts = { ...whole.verdicts, validity, agreement };
+  if (binding !== run) {
+    const causes = new MessageIndex(runOf(record, unbinding, nobody));
+    verdicts.causal = checkCausal(causes, causes.logs.filter(({ process }) => !gone.has(process)));
+    verdicts.integrity = checkIntegrity(new MessageIndex(run));
+  }
   const names = nodesOf(record).map((node) => `n${node}`);
-  const verdicts = explainInLogWords({ ...whole.verdicts, integrity, validity, agreement }, names);
-  return { run: { ...run, incomplete: gone }, judgement: { ...judgement, verdicts } };
+  return {
+    run: { ...run, incomplete: gone },
+    judgement: { ...judgement, verdicts: explainInLogWords(verdicts, names) },
+  };
 }
 
 /** Judges `multicast`. */
@@ -85,10 +97,11 @@ export function checkMulticast(
   if (promised.has("causal")) promised.add("fifo");
   return (Object.keys(MEANINGS) as Property[]).map((property) => {
     const { witness } = verdicts[property];
-    const foreign = property === "integrity" ? findForeign(record) : null;
     return finding(
       { property, meaning: MEANINGS[property], isPromised: promised.has(property) },
-      foreign ?? (witness && breachOf(record, witness)),
+      (property === "integrity" ? findForeign(record) : null) ??
+        (witness && breachOf(record, witness)) ??
+        (property === "validity" ? findUnanswered(record) : null),
     );
   });
 }
@@ -111,11 +124,20 @@ function seqOf({ body }: Request): number {
   return Number(String(body.message).split(":")[1]);
 }
 
-/** @param muted The nodes whose deliveries are left out. */
-function runOf(record: TrialRecord, muted: ReadonlySet<number>): Run {
+/**
+ * @param unbinding The nodes whose deliveries don't prove that a message was multicast.
+ * @param muted Those whose deliveries are left out.
+ */
+function runOf(
+  record: TrialRecord,
+  unbinding: ReadonlySet<number>,
+  muted: ReadonlySet<number>,
+): Run {
   const journals = new Map(nodesOf(record).map((node) => [node, new Journal(node)]));
   const requests = requestsOf(record);
-  const delivered = new Set(record.deliveries.map(({ message }) => message));
+  const delivered = new Set(
+    record.deliveries.filter(({ node }) => !unbinding.has(node)).map(({ message }) => message),
+  );
   const gone = goneIn(record);
   let next = 0;
   const deliverUpTo = (end: number) => {
@@ -156,6 +178,20 @@ function findForeign(record: TrialRecord): Breach | null {
   };
 }
 
+/** A node that doesn't answer is asked nothing more, and so would get away with anything. */
+function findUnanswered(record: TrialRecord): Breach | null {
+  const gone = goneIn(record);
+  const request = record.requests.find(({ node, answer }) => answer === null && !gone.has(node));
+  if (request === undefined) return null;
+  const { node, body, askedAt } = request;
+  return {
+    sentence: `n${node} was asked to multicast ${body.message} ${at(askedAt)}, and never answered`,
+    advice: "Each multicast needs its multicast_ok: a node is asked for the next one only then",
+    requests: [request],
+    mayMend: true,
+  };
+}
+
 function breachOf(record: TrialRecord, witness: Witness): Breach {
   const { property, processes, positions } = witness;
   const messages = witness.messages.map((name) => `n${name}`);
@@ -170,7 +206,7 @@ function breachOf(record: TrialRecord, witness: Witness): Breach {
   const mayMend = property === "validity" || property === "agreement";
   return {
     sentence: witness.sentence.replaceAll("process n", "n"),
-    advice: mayMend && origin !== undefined
+    advice: origin !== undefined
       ? whyUndelivered(record, origin, processes[missing]!)
       : isTwice
       ? whyTwice(record)

@@ -16,6 +16,8 @@ const LINEARIZABILITY = {
     "Each request seems to happen at one moment before its answer, as if there were one copy",
 };
 
+const KEY_DOES_NOT_EXIST = 20;
+
 /** Judges a store of registers. */
 export function checkRegisters(record: TrialRecord): Finding[] {
   const requests = new Map(record.requests.map((request) => [operationOf(request), request]));
@@ -53,7 +55,7 @@ function operationOf(request: Request): Operation {
   };
   const hasSucceeded = outcome === "ok" && answer!.type !== "error";
   if (body.type === "write") return { ...common, op: "put", value: body.value };
-  if (body.type === "read") {
+  if (body.type === "read" || answer?.code === KEY_DOES_NOT_EXIST) {
     return { ...common, op: "get", value: hasSucceeded ? answer!.value : null };
   }
   const result = outcome === "ok" ? { result: hasSucceeded } : {};

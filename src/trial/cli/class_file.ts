@@ -53,7 +53,7 @@ export interface Assignment {
 const LONGEST_FILE_BYTES = 2 ** 20;
 const ASSIGNMENTS_MAX = 10_000;
 
-type Field = "name" | "workload" | "options" | "folder" | "command";
+type Field = "name" | "workload" | "options" | "folder" | "command" | "email";
 
 function classKind(columns: readonly Field[]): FileKind<Field> {
   return new FileKind({
@@ -62,6 +62,8 @@ function classKind(columns: readonly Field[]): FileKind<Field> {
       workload: ["workloads", "test", "task", "exercise"],
       options: ["option"],
       folder: ["directory", "dir"],
+      // What lists of students have anyway.
+      email: ["mail", "login", "student id", "student number", "matriculation number"],
       command: ["program", "cmd", "run", "bin"],
     },
     columns,
@@ -131,10 +133,14 @@ function assignmentsIn(
   const listed = given === undefined ? entry.get("workload") : entry.find("workload") ?? given;
   const workloads = listed.toLowerCase().split(/[\s,;]+/).filter(Boolean)
     .map((word) => parseWord(word, { noun: "workload", known: WORKLOADS }));
-  const words = wordsOf(entry.get("command"));
+  // An empty cell of a spreadsheet is somebody who has handed in nothing.
+  const isEmpty = entry.find("command") === undefined && /[;\t|]|,(?:,|$)/.test(entry.text);
+  const words = isEmpty ? [] : wordsOf(entry.get("command"));
   const end = words[0]?.startsWith("-") ? words.indexOf("--") : undefined;
-  const [program, ...args] = words.slice(end === undefined ? 0 : end + 1);
-  if (end === -1 || !program) throw new SyntaxError("expected OPTIONS -- COMMAND, or a COMMAND");
+  const [program = "", ...args] = words.slice(end === undefined ? 0 : end + 1);
+  if (end === -1 || !program && !isEmpty) {
+    throw new SyntaxError("expected OPTIONS -- COMMAND, or a COMMAND");
+  }
   const operator = args.find((word) => /^(?:&&|\|\|?|;|2?>|<)$/.test(word));
   if (operator !== undefined) {
     throw new SyntaxError(`${operator} is for a shell: write sh -c 'COMMAND'`);

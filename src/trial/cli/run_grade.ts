@@ -10,6 +10,8 @@ import { join, resolve } from "node:path";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { printable } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
+import { LAB_VARIABLE } from "../../core/cli/terminal/standard_input.ts";
+import { MERGED_VARIABLE } from "../../core/cli/terminal/streams.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { fileReason } from "../../core/host/files.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../core/host/links/topologies.ts";
@@ -35,6 +37,8 @@ interface Grade {
   readonly property: string | null;
   readonly sentence: string | null;
   readonly advice: string | null;
+  /** Lines of it that may say why. */
+  readonly stderr: readonly string[];
   readonly runs: number;
   readonly seed: number | null;
   readonly command: string | null;
@@ -105,12 +109,14 @@ async function gradeOne(
       property: null,
       sentence,
       advice: null,
+      stderr: [],
       runs: 0,
       seed: null,
       command: null,
       report: null,
     }
   );
+  if (test.command[0] === "") return without("wrong", "there is no command");
   try {
     await Deno.stat(`${folder}/.`);
   } catch (error) {
@@ -123,14 +129,18 @@ async function gradeOne(
     ...["--jobs", "1", "--no-shrink", "--json", "--quiet", "--no-color"],
     ...page === null ? [] : ["--report", resolve(page)],
   ));
-  const { code, stdout, stderr } = await new Deno.Command(command, {
+  const child = new Deno.Command(command, {
     args,
     cwd: folder,
     signal: stop,
-    stdin: "null",
+    // As the processes of a lab do, it ends when this one does, for whatever reason.
+    env: { [LAB_VARIABLE]: "1", [MERGED_VARIABLE]: "" },
+    stdin: "piped",
     stdout: "piped",
     stderr: "piped",
-  }).spawn().output();
+  }).spawn();
+  const { code, stdout, stderr } = await child.output();
+  await child.stdin.close().catch(() => {});
   const decoder = new TextDecoder();
   const lines = decoder.decode(stdout).split("\n");
   const line = lines.find((each) => each.startsWith('{"event":"verdict"') && each.endsWith("}"));
@@ -140,11 +150,21 @@ async function gradeOne(
     const isMissing = /^(?:Command not found|Can't run)/.test(why);
     return without(isMissing ? "wrong" : "inconclusive", why || `its test ended with code ${code}`);
   }
-  const { verdict, property, sentence, advice, runs, seed, command: again }: Grade = JSON.parse(
+  const { verdict, property, sentence, advice, witness, runs, seed, command: again } = JSON.parse(
     line,
   );
   const report = lines.some((each) => each.startsWith('{"event":"report"')) ? page : null;
-  return { verdict, property, sentence, advice, runs, seed, command: again, report };
+  return {
+    verdict,
+    property,
+    sentence,
+    advice,
+    stderr: witness?.stderr ?? [],
+    runs,
+    seed,
+    command: again,
+    report,
+  };
 }
 
 /** The table, and below it why each is not right that isn't. */
@@ -157,8 +177,11 @@ function describe(
   const rows = [...Map.groupBy(assignments, ({ name }) => name)].map(([name, own]) => {
     const verdicts = new Map(own.map((each) => [each.column, grades.get(each)?.verdict]));
     const right = [...verdicts.values()].filter((verdict) => verdict === "right").length;
-    const cells = columns.map((column) => verdicts.get(column))
-      .map((verdict) => verdict === undefined ? "-" : verdictWord(verdict, terminal));
+    const cells = columns.map((column) => {
+      const verdict = verdicts.get(column);
+      if (verdict !== undefined) return verdictWord(verdict, terminal);
+      return verdicts.has(column) ? "not graded" : "-";
+    });
     return [printable(name), ...cells, `${right} of ${own.length}`];
   });
   const table = formatTable(["name", ...columns.map(printable), "right"], rows, {
@@ -166,12 +189,15 @@ function describe(
     maxWidth: terminal.tableWidth,
   });
   const reasons = assignments.flatMap((assignment) => {
-    const { verdict = "right", property, sentence } = grades.get(assignment) ?? {};
+    const { verdict = "right", property, sentence, stderr = [] } = grades.get(assignment) ?? {};
     if (verdict === "right") return [];
     const what = verdict === "wrong" && property && property !== "protocol"
       ? `${property} was violated: `
       : "";
-    return printable(`${assignment.name}, ${assignment.column}: ${what}${sentence}.`);
+    const last = property === "protocol" && stderr.length > 0
+      ? ` Its stderr ends: ${stderr.at(-1)}`
+      : "";
+    return printable(`${assignment.name}, ${assignment.column}: ${what}${sentence}.${last}`);
   });
   return [table, reasons.join("\n")].filter(Boolean).join("\n\n");
 }

@@ -16,6 +16,9 @@ export interface Sighted {
   readonly at: Millis;
 }
 
+/** In a shorter run, a busy moment of the machine would decide what is asked. */
+const TIME_MIN_MS = 50;
+
 /** Of so few nodes, each is left out in turn. */
 const FEW_NODES = 5;
 
@@ -27,7 +30,7 @@ export function smallerTests(run: SeededTest, sighted: Sighted): Map<string, See
   const offer = (name: string, isSmaller: boolean, change: Partial<SeededTest>) => {
     if (isSmaller && isPossible({ ...test, ...change })) tests.set(name, { ...test, ...change });
   };
-  const untilMs = Math.ceil(1.1 * sighted.at / 10) * 10 + 10;
+  const untilMs = Math.max(TIME_MIN_MS, Math.ceil(1.1 * sighted.at / 10) * 10 + 10);
   offer("end sooner", sighted.at >= 0 && untilMs < 0.8 * timeMs, clipped(test, untilMs));
   offer("no faults", firstPlanned(test) !== null, NO_PLAN);
   offer("steady links", Object.keys(test.link ?? {}).some((knob) => knob !== "delayMs"), {
@@ -46,7 +49,7 @@ export function smallerTests(run: SeededTest, sighted: Sighted): Map<string, See
     const hasRequests = rate * timeMs / 1000 >= 1;
     offer(
       `time / ${factor}`,
-      hasRequests && timeMs >= 2 * factor,
+      hasRequests && timeMs >= TIME_MIN_MS * factor,
       retimed(test, (ms) => Math.round(ms / factor)),
     );
     offer(`rate / ${factor}`, hasRequests && rate >= factor, { rate: Math.round(rate / factor) });

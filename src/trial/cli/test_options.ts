@@ -69,10 +69,10 @@ const VALUES = {
   settleMs: ["--settle", duration({ minMs: 0, maxMs: HOUR_MS })],
   topology: ["--topology", topology()],
   link: ["--link", { ...link(), format: formatLinkOverride }],
-  cuts: ["--cut", plannedCuts()],
-  crashes: ["--crash", plannedMoments()],
-  restarts: ["--restart", plannedMoments()],
-  stops: ["--stop", plannedSpells()],
+  cuts: ["--cut", withNodeNames(plannedCuts())],
+  crashes: ["--crash", withNodeNames(plannedMoments())],
+  restarts: ["--restart", withNodeNames(plannedMoments())],
+  stops: ["--stop", withNodeNames(plannedSpells())],
   faults: [
     "--faults",
     withSynonym(
@@ -96,7 +96,7 @@ export const loadOptions = object("Requests", {
   nodes: choice(VALUES.nodes, "How many copies of the program run (default: 5; for echo, 1)"),
   clients: choice(
     VALUES.clients,
-    "How many clients ask, each one thing at a time (default: two for each node)",
+    "How many clients ask, each one thing at a time (default: two for each node; multicast uses one)",
   ),
   rate: choice(VALUES.rate, "Requests a second, of all clients together (default: 100)"),
   timeMs: choice(
@@ -127,7 +127,7 @@ export const claimOptions = object("What the program claims", {
   ),
   availability: choice(
     VALUES.availability,
-    "The share of the requests to running nodes that succeed (default: some; for echo, 100%)",
+    "The share of the requests to running nodes that succeed (default: a tenth, or the run is inconclusive; for echo, 100%)",
   ),
   timeoutMs: choice(
     VALUES.timeoutMs,
@@ -218,8 +218,13 @@ export function testWords(test: Test, ...more: readonly string[]): string[] {
   return ["test", test.workload, ...choiceWords(test), ...more, "--", ...test.command];
 }
 
-/** Also takes a word of Maelstrom's. */
-function withSynonym<T>(kind: ValueParser<"sync", T>, theirs: string, ours: string) {
+/** Also takes n2 for 2. */
+function withNodeNames<T>(kind: ValueParser<"sync", T>) {
+  return withSynonym(kind, /\bn(?=\d)/g, "");
+}
+
+/** Also takes another word, such as Maelstrom's. */
+function withSynonym<T>(kind: ValueParser<"sync", T>, theirs: string | RegExp, ours: string) {
   return { ...kind, parse: (text: string) => kind.parse(text.replace(theirs, ours)) };
 }
 

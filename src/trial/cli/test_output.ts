@@ -10,7 +10,7 @@ import { printable } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { formatDuration } from "../../core/host/parse_quantity.ts";
 import { commandLine } from "../../core/host/shell_quote.ts";
-import { briefText } from "../../core/protocol/json_text.ts";
+import { briefText, shortened } from "../../core/protocol/json_text.ts";
 import { counted } from "../../report/model/formats.ts";
 import { formatTable } from "../../report/table.ts";
 import type { Verdict } from "../checkers/judge_trial.ts";
@@ -87,7 +87,7 @@ export function reasonFields(run: JudgedRun | null) {
         askedAtMs: askedAt,
         answeredAtMs: answer && answeredAt,
       })),
-      stderr: run!.lastWords,
+      stderr: run!.lastWords?.lines ?? [],
     },
   };
 }
@@ -98,12 +98,14 @@ export function printTables(run: JudgedRun, terminal: Terminal): void {
   const summary = summaryOf(run);
   const look = { styleHeader: terminal.bold, maxWidth: terminal.tableWidth };
   const [header, rows] = requestTable(summary);
-  const verdicts = run.findings.map(({ property, outcome, isPromised }) => [
+  const verdicts = run.findings.map(({ property, outcome, isPromised, sentence }) => [
     property,
     !isPromised
       ? terminal.dim(`${outcome} (not claimed)`)
       : outcome === "inconclusive"
-      ? outcome
+      ? property === run.reason?.property
+        ? outcome
+        : printable(`${outcome}: ${shortened(sentence!, 60)}`)
       : terminal[outcome === "holds" ? "green" : "red"](outcome),
   ]);
   const blocks = [
@@ -126,13 +128,26 @@ export function tellFinding({ property, outcome, sentence }: Finding): string {
 }
 
 /** The lines that say what is wrong with a run, and what to do. */
-export function explanationOf({ reason, lastWords, record }: JudgedRun): string[] {
-  const stderr = lastWords.length === 0 ? [] : [
-    `The last that ${nodeName(record.trouble!.node)} wrote to stderr:`,
-    ...lastWords.map((line) => `  ${line.replaceAll("\t", "  ")}`),
+export function explanationOf(run: JudgedRun): string[] {
+  const { advice } = run.reason!;
+  return [
+    tellFinding(run.reason!),
+    ...advice === null ? [] : [withStop(advice)],
+    ...stderrLines(run),
+  ]
+    .map(printable);
+}
+
+/** What of stderr may say why a run wasn't right, below a title. */
+export function stderrLines({ lastWords, reason }: JudgedRun): string[] {
+  if (lastWords === null || reason === null) return [];
+  const name = nodeName(lastWords.node);
+  return [
+    lastWords.isException
+      ? `${name} also wrote an exception to stderr:`
+      : `The last that ${name} wrote to stderr:`,
+    ...lastWords.lines.map((line) => `  ${line.replaceAll("\t", "  ")}`),
   ];
-  const advice = reason!.advice === null ? [] : [withStop(reason!.advice)];
-  return [tellFinding(reason!), ...advice, ...stderr].map(printable);
 }
 
 function withStop(sentence: string): string {

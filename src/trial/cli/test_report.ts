@@ -15,7 +15,7 @@ import { nodeName } from "../protocol/messages.ts";
 import { trialReport } from "../report/trial_report.ts";
 import { tellSummary } from "../report/trial_summary.ts";
 import type { JudgedRun } from "./judged_run.ts";
-import { commandOf, describeSize, summaryOf } from "./test_output.ts";
+import { commandOf, describeSize, stderrLines, summaryOf } from "./test_output.ts";
 
 /** @param story The verdict, in sentences. */
 export async function testReport(
@@ -39,7 +39,12 @@ export async function testReport(
     ring: null,
     gossip: null,
     persistent: null,
-    trial: trialReport({ ...run, summary, numbers: tellSummary(summary, record.isFull) }),
+    trial: trialReport({
+      ...run,
+      lastWords: stderrLines(run),
+      summary,
+      numbers: tellSummary(summary, record.isFull),
+    }),
   };
 }
 

@@ -17,7 +17,7 @@ import type { Complaint } from "../protocol/answers.ts";
 import { DATA_VARIABLE, type Message, nodeName } from "../protocol/messages.ts";
 import type { Trouble } from "../protocol/trial_record.ts";
 import { LineSplitter, parseLine, shown } from "../wire/node_lines.ts";
-import type { Family, Warden } from "./warden.ts";
+import { type Family, MARK_VARIABLE, type Warden } from "./warden.ts";
 
 /** The program under test. */
 export interface Program {
@@ -30,8 +30,10 @@ export interface Program {
 export interface NodeListener {
   /** Takes the messages that have come at once. */
   onMessages(node: number, messages: readonly Message[]): void;
-  onStderr(node: number, bytes: Uint8Array): void;
+  onStderr(node: number, bytes: Buffer): void;
   onTrouble(trouble: Trouble): void;
+  /** Something went wrong that isn't the program's fault. */
+  onFailure(error: Error): void;
 }
 
 /** How much may wait for a node to read it. */
@@ -42,6 +44,9 @@ const LINE_BREAK_MS = 1000;
 
 /** How long a process gets for its last words: those that it has written, or has held back. */
 const LAST_WORDS_MS = 2000;
+
+/** Why a program can't be started, if it is its own fault: see execve(2). */
+const PROGRAMS_FAULTS = ["ENOENT", "EACCES", "ENOEXEC"];
 
 const FLUSH = "Flush stdout after each message: print(..., flush=True) in Python, " +
   "$stdout.sync = true in Ruby, fflush(stdout) in C, std::endl in C++, Flush() for a buffered writer";
@@ -71,11 +76,19 @@ export class NodeProcess {
     this.#warden = warden;
     const folder = `${warden.folder}/${nodeName(node)}`;
     Deno.mkdirSync(folder, { recursive: true });
+    const mark = warden.newMark();
     const [command, ...args] = program.command;
-    const env = commandEnvironment(Deno.env.toObject(), { [DATA_VARIABLE]: folder });
+    const env = commandEnvironment(Deno.env.toObject(), {
+      [DATA_VARIABLE]: folder,
+      [MARK_VARIABLE]: mark,
+    });
     const child = this.#child = spawn(command, args, { detached: true, env });
-    this.#family = child.pid === undefined ? null : warden.adopt(child.pid);
-    child.on("error", (error) => this.#complain("end", whyNotStarted(command, error)));
+    this.#family = child.pid === undefined ? null : warden.adopt(child.pid, mark);
+    child.on("error", (error: Error & { readonly code?: string }) => {
+      if (PROGRAMS_FAULTS.includes(error.code ?? "")) {
+        this.#complain("end", whyNotStarted(command, error));
+      } else listener.onFailure(new Error(`Can't start ${nodeName(node)}: ${error.message}`));
+    });
     child.on("exit", (code, signal) => void this.#onExit(code, signal));
     child.on("close", () => this.#closed.resolve());
     if (this.#family === null) return;
@@ -117,6 +130,12 @@ export class NodeProcess {
     this.#signal("SIGKILL");
     this.#family?.groups.clear();
     if (this.#child.pid !== undefined) this.#warden.release(this.#child.pid);
+  }
+
+  /** Kills it while the trial goes on. */
+  crash(): void {
+    this.kill();
+    if (this.#family !== null) this.#warden.sweep(this.#family);
   }
 
   /** Resolves when a killed process is gone, and all is read. */
@@ -205,7 +224,8 @@ export class NodeProcess {
       advice: code === 0
         ? "A node reads stdin, line by line, and answers until it is killed"
         : code === 127
-        ? "That is what a shell or env says when a program isn't installed"
+        ? "That is what a shell or env says when a program isn't installed, or when the first line " +
+          "of a script ends as on Windows"
         : "What it wrote to stderr may say why; --trace shows what it was told",
     });
   }

@@ -10,7 +10,7 @@ import type { Transcribed } from "../history/trial_history.ts";
 import { type Phase, Trial, type TrialSettings } from "../protocol/trial.ts";
 import type { TrialRecord, Trouble } from "../protocol/trial_record.ts";
 import { type NodeListener, NodeProcess, type Program } from "./node_process.ts";
-import { Transcript, type TranscriptListener } from "./transcript.ts";
+import { type LastWords, Transcript, type TranscriptListener } from "./transcript.ts";
 import { Warden } from "./warden.ts";
 
 export type { Phase, Program, TranscriptListener, TrialSettings };
@@ -33,13 +33,11 @@ export interface TrialWatch {
 export interface TrialRun {
   readonly record: TrialRecord;
   readonly transcript: Transcribed;
-  /** After some trouble, the last lines that its node wrote to stderr. */
-  readonly lastWords: readonly string[];
+  readonly lastWords: LastWords | null;
 }
 
 /** How often memory is looked at. */
 const INSPECTION_MS = 250;
-const LAST_WORDS_MAX = 12;
 
 /** Runs a trial, and leaves no process behind. Returns null if it was stopped. */
 export async function runTrial(
@@ -51,10 +49,33 @@ export async function runTrial(
   return await new TrialHost(settings, program, watch).run();
 }
 
+/** Counts from a trial's start, but not while mpcomm itself stands still: suspended, or busy with a
+ * verdict. No message moves then, so that time must not count against the program. */
+class TrialClock {
+  #origin = performance.now();
+  #read: Millis = 0;
+
+  /** Ask at each inspection, at least. */
+  now(): Millis {
+    const gapMs = performance.now() - this.#origin - this.#read;
+    const countedMs = Math.min(gapMs, 2 * INSPECTION_MS);
+    this.#origin += gapMs - countedMs;
+    return this.#read += countedMs;
+  }
+
+  /** Does something in no time. */
+  without<T>(work: () => T): T {
+    const start = performance.now();
+    const result = work();
+    this.#origin += performance.now() - start;
+    return result;
+  }
+}
+
 class TrialHost {
   readonly #program: Program;
   readonly #watch: TrialWatch;
-  readonly #startedAt = performance.now();
+  readonly #clock = new TrialClock();
   readonly #trial: Trial;
   readonly #transcript: Transcript;
   readonly #warden = new Warden(() => this.#inspect());
@@ -69,9 +90,11 @@ class TrialHost {
   constructor(settings: TrialSettings, program: Program, watch: TrialWatch) {
     this.#program = program;
     this.#watch = watch;
-    const timeOf = (at: Millis) => this.#trial.beganAt === 0 ? null : at - this.#trial.beganAt;
+    const timeOf = (at: Millis) => this.#trial.beganAt === null ? null : at - this.#trial.beganAt;
     this.#transcript = new Transcript(watch.isTranscribed, watch.listen?.(timeOf) ?? null);
-    this.#trial = new Trial(settings, {
+    const standingOf = (record: TrialRecord) =>
+      this.#clock.without(() => settings.standingOf(record));
+    this.#trial = new Trial({ ...settings, standingOf }, {
       observe: this.#transcript.observe,
       write: (node, line) => {
         const process = this.#nodes[node]!;
@@ -79,7 +102,7 @@ class TrialHost {
       },
       control: (node, action) => {
         if (action === "start") this.#start(node);
-        else if (action === "kill") this.#nodes[node]!.kill();
+        else if (action === "kill") this.#nodes[node]!.crash();
         else this.#nodes[node]!.setStopped(action === "stop");
       },
     });
@@ -88,7 +111,10 @@ class TrialHost {
   async run(): Promise<TrialRun | null> {
     const { stop } = this.#watch;
     const giveUp = () => this.#over.resolve();
-    const inspections = setInterval(() => this.#warden.list(), INSPECTION_MS);
+    const inspections = setInterval(() => {
+      this.#clock.now(); // It must not take an idle trial for a stall.
+      this.#warden.list();
+    }, INSPECTION_MS);
     stop.addEventListener("abort", giveUp);
     let record: TrialRecord | null = null;
     try {
@@ -108,15 +134,13 @@ class TrialHost {
     this.#transcript.close(this.#now());
     return record && {
       record,
-      transcript: this.#transcript.since(this.#trial.beganAt),
-      lastWords: record.trouble === null
-        ? []
-        : this.#transcript.lastWords(record.trouble.node, LAST_WORDS_MAX),
+      transcript: this.#transcript.since(this.#trial.beganAt ?? 0),
+      lastWords: this.#transcript.lastWords(record.trouble?.node ?? null),
     };
   }
 
   #now(): Millis {
-    return performance.now() - this.#startedAt;
+    return this.#clock.now();
   }
 
   #start(node: number): void {
@@ -135,6 +159,7 @@ class TrialHost {
       this.#trial.end(trouble, this.#now());
       this.#over.resolve();
     },
+    onFailure: (error) => this.#over.reject(error),
   };
 
   /** Does what is due, and writes all that has come of it: one write for each node. */

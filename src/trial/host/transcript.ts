@@ -5,6 +5,7 @@
  * @module
  */
 
+import { Buffer } from "node:buffer";
 import { shortened } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Remark, Transcribed } from "../history/trial_history.ts";
@@ -27,6 +28,25 @@ const REMARK_LENGTH_MAX = 2000;
 /** How much of the end of stderr is kept. */
 const TAIL_BYTES = 4096;
 
+/** How Python, Java, Go, Rust and Ruby begin to tell of an exception that nobody has caught. */
+const EXCEPTIONS = [
+  "Traceback (most recent",
+  "Exception in thread",
+  "panic: ",
+  "panicked at",
+  "terminated with exception",
+];
+
+/** Some lines of a node's stderr that may say what went wrong. */
+export interface LastWords {
+  readonly node: number;
+  /** Whether they are the first exception that it told of, and not its last lines. */
+  readonly isException: boolean;
+  readonly lines: readonly string[];
+}
+
+const LAST_WORDS_MAX = 14;
+
 interface Stderr {
   readonly decoder: TextDecoder;
   readonly lines: LineSplitter;
@@ -43,6 +63,8 @@ export class Transcript {
   readonly #flights: Flight[] = [];
   readonly #remarks: Remark[] = [];
   readonly #stderrs = new Map<number, Stderr>();
+  /** The first that any node has told of, and what followed it. */
+  #exception: { readonly node: number; text: string } | null = null;
   #characters = 0;
   #isWhole = true;
 
@@ -53,11 +75,12 @@ export class Transcript {
   }
 
   /** Takes what a node has written to stderr. */
-  addStderr(node: number, bytes: Uint8Array, at: Millis): void {
+  addStderr(node: number, bytes: Buffer, at: Millis): void {
     const own = this.#stderrs.getOrInsertComputed(node, () => (
       { decoder: new TextDecoder(), lines: new LineSplitter(), bytes: 0, tail: new Uint8Array() }
     ));
     own.tail = endOf(own.tail, bytes);
+    this.#noteException(node, bytes);
     if (this.observe === null) return;
     const hasRoom = (own.bytes += bytes.length) <= STDERR_BYTES_MAX &&
       own.lines.lines < REMARKS_MAX;
@@ -75,14 +98,21 @@ export class Transcript {
   /** Ends the lines that have no line break. */
   close(at: Millis): void {
     for (const [node, { lines }] of this.#stderrs) {
-      if (lines.rest !== "") this.addStderr(node, Uint8Array.of(0x0a), at);
+      if (lines.rest !== "") this.addStderr(node, Buffer.from("\n"), at);
     }
   }
 
-  /** The last lines that a node wrote to stderr. */
-  lastWords(node: number, count: number): string[] {
-    const text = new TextDecoder().decode(this.#stderrs.get(node)?.tail);
-    return text.split("\n").map((line) => line.trimEnd()).filter(Boolean).slice(-count);
+  /** The last lines of a node that is in trouble; without one, the first exception of any. Null if there
+   * is nothing. */
+  lastWords(troubled: number | null): LastWords | null {
+    const exception = this.#exception;
+    if (troubled === null) {
+      const lines = linesOf(exception?.text ?? "").slice(0, LAST_WORDS_MAX);
+      return exception && { node: exception.node, isException: true, lines };
+    }
+    const lines = linesOf(new TextDecoder().decode(this.#stderrs.get(troubled)?.tail));
+    if (lines.length === 0) return null;
+    return { node: troubled, isException: false, lines: lines.slice(-LAST_WORDS_MAX) };
   }
 
   /** All that was kept, with times that count from a moment of the host's clock. */
@@ -96,6 +126,20 @@ export class Transcript {
     };
   }
 
+  #noteException(node: number, bytes: Buffer): void {
+    if (this.#exception === null) {
+      const start = Math.min(
+        ...EXCEPTIONS.map((words) => bytes.indexOf(words)).filter((at) => at >= 0),
+      );
+      if (start === Infinity) return;
+      this.#exception = { node, text: "" };
+      bytes = bytes.subarray(bytes.lastIndexOf(0x0a, start) + 1);
+    }
+    const { text } = this.#exception;
+    if (this.#exception.node !== node || text.length >= TAIL_BYTES) return;
+    this.#exception.text += bytes.toString("utf8", 0, TAIL_BYTES);
+  }
+
   #addFlight(flight: Flight): void {
     this.#listener?.onFlight(flight);
     if (!this.#isKept) return;
@@ -104,6 +148,10 @@ export class Transcript {
     if (hasRoom) this.#flights.push(flight);
     else this.#isWhole = false;
   }
+}
+
+function linesOf(text: string): string[] {
+  return text.split("\n").map((line) => line.trimEnd()).filter(Boolean);
 }
 
 /** The last bytes of two arrays in a row. */

@@ -4,7 +4,7 @@
  * Nodes have sessions of their own, so that they can be killed with their children; so nothing would
  * end them if mpcomm were killed. The warden does so when its standard input ends, for whatever
  * reason. On Linux it also finds those that have left their parents and their process groups, as
- * daemons do: they still have the variable with their node's folder.
+ * daemons do: they still have a variable with their node's mark.
  *
  * It lists the machine's processes, too, because to start a process for that would hold up the
  * network for milliseconds.
@@ -20,28 +20,35 @@ import {
   parseProcesses,
   type ProcessTable,
 } from "../../core/host/process_table.ts";
-import { DATA_VARIABLE } from "../protocol/messages.ts";
+
+/** The variable by which all that a node starts is known. */
+export const MARK_VARIABLE = "MPCOMM_NODE";
 
 const SCRIPT = `
 trap '' HUP INT PIPE TERM
 page=$(getconf PAGESIZE) || page=4096
+sweep() {
+  for _ in 1 2 3 4 5; do
+    left=$(grep -lsF "${MARK_VARIABLE}=$1" /proc/[0-9]*/environ | cut -d/ -f3)
+    [ -n "$left" ] || break
+    kill -s KILL $left
+  done
+}
 while read -r order words; do
   case $order in
     groups) groups=$words ;;
+    sweep) sweep "$words" ;;
     list) ${LIST_PROCESSES}; printf '\\0%s\\0' "$page" ;;
   esac
 done
 for group in $groups; do kill -s KILL -- "-$group"; done
-for _ in 1 2 3 4 5; do
-  left=$(grep -lsF "${DATA_VARIABLE}=$1/" /proc/[0-9]*/environ | cut -d/ -f3)
-  [ -n "$left" ] || break
-  kill -s KILL $left
-done
+sweep "$2"
 rm -rf "$1"
 `;
 
 /** What a node has started, itself included. */
 export interface Family {
+  readonly mark: string;
   /** Process groups. */
   readonly groups: Set<number>;
   residentBytes: number;
@@ -55,13 +62,15 @@ export class Warden implements AsyncDisposable {
   readonly #ended: Promise<unknown>;
   /** By the process group of each living node. */
   readonly #families = new Map<number, Family>();
+  readonly #id = crypto.randomUUID();
+  #marks = 0;
   #listed = "";
   #isListing = false;
 
   /** @param onList Is called when the families have been brought up to date. */
   constructor(onList: () => void) {
     this.folder = Deno.makeTempDirSync({ prefix: "mpcomm-nodes-" });
-    this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "mpcomm-warden", this.folder], {
+    this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "mpcomm-warden", this.folder, this.#id], {
       detached: true,
       stdio: ["pipe", "pipe", "ignore"],
     });
@@ -76,9 +85,14 @@ export class Warden implements AsyncDisposable {
     });
   }
 
+  /** A value for the variable, which begins with no other one. */
+  newMark(): string {
+    return `${this.#id}-${this.#marks++}.`;
+  }
+
   /** Watches over a process group and all that comes of it. */
-  adopt(group: number): Family {
-    const family = { groups: new Set([group]), residentBytes: 0 };
+  adopt(group: number, mark: string): Family {
+    const family = { mark, groups: new Set([group]), residentBytes: 0 };
     this.#families.set(group, family);
     this.#tellGroups();
     return family;
@@ -87,6 +101,11 @@ export class Warden implements AsyncDisposable {
   /** Forgets a family that has been killed, since others may get its numbers. */
   release(group: number): void {
     if (this.#families.delete(group)) this.#tellGroups();
+  }
+
+  /** Kills the daemons of a family, soon. In the end, those of all are killed anyway. */
+  sweep({ mark }: Family): void {
+    this.#shell.stdin.write(`sweep ${mark}\n`);
   }
 
   /** Brings the families up to date, soon. */

@@ -35,6 +35,8 @@ interface Client {
   readonly open: Map<number, { readonly request: Request; readonly purpose: Purpose }>;
   /** The `msg_id` of its latest request: with a task, the one that it waits for. */
   asked: number;
+  /** Up to this `msg_id`, nobody waits for an answer, though one still counts. */
+  abandoned: number;
   task: Task | null;
 }
 
@@ -66,7 +68,7 @@ export class Clients {
     this.#backlogs = Array.from({ length: nodes }, () => []);
     for (let number = 0; number < clients; number++) {
       const [name, node] = [`c${number}`, number % nodes];
-      const client = { name, node, open: new Map(), asked: 0, task: null };
+      const client = { name, node, open: new Map(), asked: 0, abandoned: 0, task: null };
       this.#byName.set(name, client);
       this.#byNode[node]!.push(client);
     }
@@ -82,31 +84,18 @@ export class Clients {
     return this.#busy === 0;
   }
 
-  /** Whether an answer may still come. */
+  /** Whether a node still owes an answer. */
   get areOwed(): boolean {
-    return this.#byName.values().some(({ open }) => open.size > 0);
+    return !this.#owed().next().done;
+  }
+
+  /** A request of a type that no node has ever answered; null if there is none. */
+  get ignored(): Request | null {
+    return this.#owed().find(({ body }) => !this.#answeredTypes.has(body.type)) ?? null;
   }
 
   has(name: string): boolean {
     return this.#byName.has(name);
-  }
-
-  /** The first request that a node has to answer before anything else makes sense; null if none. */
-  setUpOwedBy(node: number): Request | null {
-    for (const { request, purpose } of this.#byNode[node]![0]!.open.values()) {
-      if (purpose === "set-up") return request;
-    }
-    return null;
-  }
-
-  /** A request to a living node, of a type that no node has ever answered; null if there is none. */
-  ignored(dead: ReadonlySet<number>): Request | null {
-    for (const { open, node } of this.#byName.values()) {
-      for (const { request } of dead.has(node) ? [] : open.values()) {
-        if (!this.#answeredTypes.has(request.body.type)) return request;
-      }
-    }
-    return null;
   }
 
   /** Asks a node something that it must answer. */
@@ -136,11 +125,12 @@ export class Clients {
     for (const backlog of this.#backlogs) this.skipped += backlog.splice(0).length;
   }
 
-  /** Makes the clients of a node stop what they do. */
+  /** Makes the clients of a node stop what they do, and expect nothing of what they have asked. */
   abandon(node: number): void {
     this.#backlogs[node] = [];
     for (const client of this.#byNode[node]!) {
       this.#finish(client);
+      client.abandoned = client.asked;
       for (const [id, { purpose }] of client.open) if (purpose === "set-up") client.open.delete(id);
     }
   }
@@ -148,14 +138,15 @@ export class Clients {
   /**
    * Takes a message for a client.
    *
-   * @returns What is wrong with it, if it is meant as an answer; otherwise whether it is the first
-   *   answer to a request.
+   * @returns The request that it is the first to answer, or what is wrong with it as an answer; null if
+   *   it is none.
    */
-  answer(name: string, answer: Body, now: Millis): Complaint | boolean {
-    const client = this.#byName.get(name)!;
+  answer(name: string, answer: Body, now: Millis): Request | Complaint | null {
+    const client = this.#byName.get(name);
+    if (client === undefined) return null;
     const id = answer.in_reply_to as number;
     const open = client.open.get(id);
-    if (open === undefined) return misdirected(client, answer) ?? false;
+    if (open === undefined) return misdirected(client, answer);
     const { request, purpose } = open;
     const { workload } = this.#surroundings;
     const complaint = complaintAbout(request.body, answer, workload, purpose !== "set-up");
@@ -166,7 +157,7 @@ export class Clients {
     request.answer = answer;
     request.answeredAt = now;
     if (client.asked === id) this.#goOn(client, answer.type === "error" ? null : answer, now);
-    return true;
+    return request;
   }
 
   /** Lets those go on who have waited long enough. */
@@ -174,6 +165,12 @@ export class Clients {
     while (this.#waits.nextDue <= now) {
       const [client, id] = this.#waits.pop()!;
       if (client.asked === id) this.#goOn(client, null, now);
+    }
+  }
+
+  *#owed(): Generator<Request> {
+    for (const { open, abandoned } of this.#byName.values()) {
+      for (const [id, { request }] of open) if (id > abandoned) yield request;
     }
   }
 

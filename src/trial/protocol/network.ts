@@ -59,8 +59,6 @@ export class Network {
     types: new Map(),
     lateness: new Uint32Array(LATENESS_STEPS + 1),
   };
-  /** The cuts that last now. */
-  readonly cuts = new Set<PlannedCut>();
   /** Whether links lose, double and reorder. They delay in any case. */
   isFaulty = false;
   readonly #nodes: number;
@@ -68,6 +66,9 @@ export class Network {
   readonly #links = new Map<number, Link>();
   readonly #sink: ParcelSink;
   readonly #queue = new DueQueue<Parcel>();
+  /** When each cut ended, as long as something from before that may be on its way. */
+  readonly #cuts = new Map<PlannedCut, Millis>();
+  #longestMs = 0;
   #underway = 0;
 
   /** @param linkOf Is called once for each pair that is used. */
@@ -85,6 +86,19 @@ export class Network {
   /** Whether more is on its way than can be kept. */
   get isFlooded(): boolean {
     return this.#underway > UNDERWAY_MAX;
+  }
+
+  /** Begins a cut. */
+  cut(cut: PlannedCut): void {
+    this.#cuts.set(cut, Infinity);
+  }
+
+  /** Ends it. */
+  mend(cut: PlannedCut, now: Millis): void {
+    for (const [old, endedAt] of this.#cuts) {
+      if (endedAt + this.#longestMs < now) this.#cuts.delete(old);
+    }
+    this.#cuts.set(cut, now);
   }
 
   /** Takes a message. What has no delay arrives at the next `tick`. */
@@ -124,13 +138,16 @@ export class Network {
     return this.isFaulty && Math.max(from, to) < this.#nodes ? link.next() : [link.delayMs];
   }
 
-  #isCut({ from, to }: Parcel): boolean {
-    for (const cut of this.cuts) if (separates(cut, from, to)) return true;
+  #isCut({ from, to, sentAt }: Parcel): boolean {
+    for (const [cut, endedAt] of this.#cuts) {
+      if (sentAt < endedAt && separates(cut, from, to)) return true;
+    }
     return false;
   }
 
   #enter(parcel: Parcel, due: Millis): void {
     this.#underway += parcel.message.line.length + OVERHEAD;
+    this.#longestMs = Math.max(this.#longestMs, due - parcel.sentAt);
     this.#queue.push(due, parcel);
   }
 

@@ -22,6 +22,18 @@ export interface PostOutbox {
   readonly observe: ((flight: Flight) => void) | null;
 }
 
+/** Who there is. */
+export interface PostSurroundings {
+  readonly nodes: number;
+  /** For the services. */
+  readonly random: Random;
+  readonly outbox: PostOutbox;
+  linkOf(from: number, to: number): Link;
+  isClient(name: string): boolean;
+  /** Takes what a node tells a client, or the application. */
+  hear(node: number, message: Message): void;
+}
+
 /** How many messages may wait for a node that starts. */
 const HELD_MAX = 10_000;
 
@@ -30,11 +42,10 @@ export class Post {
   readonly network: Network;
   /** The nodes that have no process now. */
   readonly dead = new Set<number>();
-  /** What waits for the nodes that haven't printed anything since their start. A program with a thread
-   * for each message would otherwise answer a peer before it has learned its own name. */
+  /** What waits for the nodes that aren't set up yet. A program with a thread for each message would
+   * otherwise answer a peer before it has learned its own name. */
   readonly #held = new Map<number, Parcel[]>();
-  readonly #nodes: number;
-  readonly #outbox: PostOutbox;
+  readonly #around: PostSurroundings;
   /** Of the nodes, then of the services. */
   readonly #names: readonly string[];
   readonly #numbers: ReadonlyMap<string, number>;
@@ -42,26 +53,19 @@ export class Post {
   #ids = 0;
   #ranks = 0;
 
-  constructor(
-    nodes: number,
-    linkOf: (from: number, to: number) => Link,
-    random: Random,
-    outbox: PostOutbox,
-  ) {
+  constructor(surroundings: PostSurroundings) {
+    const { nodes, linkOf, random } = surroundings;
     const services = createServices(random);
     this.network = new Network(nodes, linkOf, this.#arrive);
-    this.#nodes = nodes;
-    this.#outbox = outbox;
+    this.#around = surroundings;
     this.#names = [...Array.from({ length: nodes }, (_, node) => nodeName(node)), ...SERVICES];
     this.#numbers = new Map(this.#names.map((name, number) => [name, number]));
     this.#services = SERVICES.map((name) => services[name]);
   }
 
   /** Complains if a message names somebody who doesn't exist. */
-  misaddressed(
-    { src, dest, body }: Message,
-    isClient: (name: string) => boolean,
-  ): Complaint | null {
+  misaddressed({ src, dest, body }: Message): Complaint | null {
+    const { isClient } = this.#around;
     if (!this.#numbers.has(src) && !isClient(src)) {
       return {
         sentence: `sent ${briefText(body)} with "src": ${briefText(src)}`,
@@ -80,27 +84,28 @@ export class Post {
   setAlive(node: number, isAlive: boolean, now: Millis): void {
     this.dead[isAlive ? "delete" : "add"](node);
     if (isAlive) this.#held.set(node, []);
-    else this.#release(node, now);
+    else this.open(node, now);
   }
 
   /** Writes a client's request to its node. */
   ask(client: string, node: number, body: Body, now: Millis): void {
     const dest = this.#names[node]!;
     const line = JSON.stringify({ id: this.#ids++, src: client, dest, body });
-    this.#outbox.write(node, line);
+    this.#around.outbox.write(node, line);
     this.#observeLocal(client, { dest, body, line }, now);
   }
 
-  /** Takes a node's message; returns whether it is for the network, and not for a client. */
-  send(node: number, message: Message, now: Millis): boolean {
-    if (this.#held.size > 0) this.#release(node, now);
+  /** Takes a node's message. */
+  send(node: number, message: Message, now: Millis): void {
     const to = this.#numbers.get(message.dest);
-    if (to !== undefined) this.#post(node, to, message, now);
-    else this.#observeLocal(this.#names[node]!, message, now);
-    return to !== undefined;
+    if (to === undefined) return this.#tellClient(node, message, now);
+    // It may need an answer to finish its set-up.
+    if (this.#held.size > 0) this.open(node, now);
+    this.#post(node, to, message, now);
   }
 
-  #release(node: number, now: Millis): void {
+  /** Lets a node that has started have its messages. */
+  open(node: number, now: Millis): void {
     const parcels = this.#held.get(node) ?? [];
     this.#held.delete(node);
     for (const parcel of parcels) this.#arrive(parcel, "arrived", now);
@@ -110,8 +115,13 @@ export class Post {
     this.network.send({ from, to, message, sentAt, sentRank: this.#ranks++, isDuplicate: false });
   }
 
+  #tellClient(node: number, message: Message, now: Millis): void {
+    this.#observeLocal(this.#names[node]!, message, now);
+    this.#around.hear(node, message);
+  }
+
   #observeLocal(from: string, message: Omit<Message, "src" | "hasId">, now: Millis): void {
-    this.#outbox.observe?.({
+    this.#around.outbox.observe?.({
       from,
       to: message.dest,
       body: message.body,
@@ -131,7 +141,7 @@ export class Post {
     if (held !== undefined && held.length < HELD_MAX) return void held.push(parcel);
     const isDeaf = held !== undefined || this.dead.has(to);
     const fate = itsFate === "arrived" && isDeaf ? "unheard" : itsFate;
-    this.#outbox.observe?.({
+    this.#around.outbox.observe?.({
       from: this.#names[from]!,
       to: this.#names[to]!,
       body: message.body,
@@ -144,16 +154,22 @@ export class Post {
       endedRank: this.#ranks++,
     });
     if (fate !== "arrived") return;
-    if (to >= this.#nodes) return this.#serve(parcel, now);
+    if (to >= this.#around.nodes) return this.#serve(parcel, now);
+    if (message.dest !== this.#names[to]) return this.#tellClient(to, message, now);
     // Maelstrom gives each message an id, and some programs insist on one.
     const { line, hasId } = message;
-    this.#outbox.write(to, hasId ? line : `{"id":${this.#ids++},${line.slice(1)}`);
+    this.#around.outbox.write(to, hasId ? line : `{"id":${this.#ids++},${line.slice(1)}`);
   };
 
-  #serve({ from, to, message: { body: request } }: Parcel, now: Millis): void {
-    const [src, dest] = [this.#names[to]!, this.#names[from]!];
-    const answer = this.#services[to - this.#nodes]!(request, dest);
-    const body = { ...answer, in_reply_to: request.msg_id ?? null };
+  /** The answer goes back the way that the request came, and on to its `src` if that is a client. */
+  #serve({ from, to, message: request }: Parcel, now: Millis): void {
+    const { nodes, isClient } = this.#around;
+    const [src, dest] = [
+      this.#names[to]!,
+      isClient(request.src) ? request.src : this.#names[from]!,
+    ];
+    const answer = this.#services[to - nodes]!(request.body, dest);
+    const body = { ...answer, in_reply_to: request.body.msg_id ?? null };
     const line = JSON.stringify({ src, dest, body });
     this.#post(to, from, { src, dest, body, line, hasId: false }, now);
   }

@@ -4,7 +4,8 @@
  *
  * So a quick program needn't wait for the time that a slow one is allowed. But to be right once isn't
  * enough, since a counter that counts twice passes the right sum on its way: it has to be right again
- * when everything has arrived that was on its way.
+ * when everything has arrived that was on its way. A program that is wrong gets that time, too, so
+ * that what is only late isn't said to be missing.
  *
  * @module
  */
@@ -38,7 +39,7 @@ export class Settling {
   /** When the next round begins; Infinity during one. */
   #nextAt: Millis = 0;
   #isLast = false;
-  #wasRight = false;
+  #last: Standing = "unsettled";
 
   constructor(parts: SettlingParts) {
     this.#parts = parts;
@@ -58,12 +59,10 @@ export class Settling {
     }
     if (this.#nextAt < Infinity || !hasAnswers()) return false;
     const present = standing();
-    if (present === "wrong" || this.#isLast || present === "right" && this.#wasRight) return true;
-    this.#wasRight = present === "right";
-    this.#nextAt = Math.min(
-      endsAt,
-      now + (this.#wasRight ? PAUSE_MIN_MS + 2 * delayMs : this.#pauseMs),
-    );
+    const isClear = present !== "unsettled";
+    if (this.#isLast || isClear && present === this.#last) return true;
+    this.#last = present;
+    this.#nextAt = Math.min(endsAt, now + (isClear ? PAUSE_MIN_MS + 2 * delayMs : this.#pauseMs));
     this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MAX_MS);
     return false;
   }

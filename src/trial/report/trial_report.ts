@@ -60,7 +60,8 @@ export function trialReport(parts: TrialReportParts): TrialReport {
   const every = Math.ceil(asked.length / REQUESTS_MAX);
   return {
     ...trialDiagram(record, transcript, faults, reason),
-    findings: findings.map(({ witness: _, ...finding }) => finding),
+    findings: findings.map((each) => each.property === reason?.property ? reason : each)
+      .map(({ witness: _, ...finding }) => finding),
     reason: reason?.property ?? null,
     lastWords,
     summary,

@@ -21,7 +21,7 @@ const page = await manPage(COMMANDS, { version: "1.2.3", day: "2026-01-31" });
 /** Variables by which the program and its gate speak to their own processes. */
 const INTERNAL = [
   ...["MPCOMM_DOORBELL", "MPCOMM_EXECUTABLE", "MPCOMM_LAB", "MPCOMM_MERGED"],
-  ...["MPCOMM_OWN_HOST", "MPCOMM_OWN_VARIABLES"],
+  ...["MPCOMM_NODE", "MPCOMM_OWN_HOST", "MPCOMM_OWN_VARIABLES"],
   ...["MPCOMM_LAB_SILENCE", "MPCOMM_PROVENANCE", "MPCOMM_RELAY", "MPCOMM_SEED", "MPCOMM_TITLE"],
 ];
 

@@ -6,8 +6,8 @@ import { effort } from "../../effort.ts";
 import { Script } from "./scripted.ts";
 
 /** The weakest level that is violated, or "none". */
-function weakest(script: Script, of: "registers" | "lists"): string {
-  const findings = checkIsolation(script.record, of, "strict-serializable");
+function weakest(script: Script, data: "registers" | "lists"): string {
+  const findings = checkIsolation(script.record, data, "strict-serializable");
   return findings.find(({ outcome }) => outcome === "violated")?.property ?? "none";
 }
 
@@ -20,7 +20,7 @@ function asked(steps) {
 
 /** Transactions such as "r0=1 w0=2", or "a0=2 r0=1,2" on lists. All overlap in time, unless one begins
  * with "then"; one that begins with "failed" has. */
-function history(of: string, transactions: readonly string[]): Script {
+function history(data: string, transactions: readonly string[]): Script {
   const script = new Script();
   let askedAt = 0;
   for (const text of transactions) {
@@ -29,7 +29,7 @@ function history(of: string, transactions: readonly string[]): Script {
       Number(key),
       value === ""
         ? null
-        : kind === "r" && of === "lists"
+        : kind === "r" && data === "lists"
         ? value!.split(",").map(Number)
         : +value!,
     ]);
@@ -43,7 +43,7 @@ function history(of: string, transactions: readonly string[]): Script {
 const ANOMALIES: [
   name: string,
   level: string,
-  of: "registers" | "lists",
+  data: "registers" | "lists",
   ...transactions: string[],
 ][] = [
   ["a value of nobody", "read-uncommitted", "registers", "r0=1"],
@@ -51,6 +51,16 @@ const ANOMALIES: [
   ["a cycle of writes", "read-uncommitted", "registers", "w0=1 r1=1 w1=2", "w1=1 r0=1 w0=2"],
   ["a cycle of appends", "read-uncommitted", "lists", "a0=1 a1=2", "a1=1 a0=2", "r0=1,2 r1=1,2"],
   ["two orders of a list", "read-uncommitted", "lists", "a0=1", "a0=2", "r0=1,2", "r0=2"],
+  ["appends out of their order", "read-uncommitted", "lists", "a0=1 a0=2", "a0=3", "r0=2,1,3"],
+  ["an own append from the future", "read-uncommitted", "lists", "r0=1 a0=1"],
+  [
+    "an own append that is placed later",
+    "snapshot-isolation",
+    "lists",
+    "a0=1 r0=1",
+    "a0=2",
+    "r0=2,1",
+  ],
   ["an element twice", "read-uncommitted", "lists", "a0=1", "r0=1,1"],
   ["an aborted read", "read-committed", "registers", "failed w0=1", "r0=1"],
   ["an intermediate read", "read-committed", "registers", "w0=1 w0=2", "r0=1"],
@@ -75,9 +85,9 @@ const ANOMALIES: [
   ["a read during a write", "none", "registers", "w0=1", "then w0=2", "r0=1"],
 ];
 
-for (const [name, level, of, ...transactions] of ANOMALIES) {
+for (const [name, level, data, ...transactions] of ANOMALIES) {
   Deno.test(`the weakest level that forbids ${name} is ${level}`, () => {
-    assert.equal(weakest(history(of, transactions), of), level);
+    assert.equal(weakest(history(data, transactions), data), level);
   });
 }
 
@@ -101,7 +111,7 @@ function perform(steps, data: Map<number, unknown>) {
 }
 
 /** What clients see of a database that keeps a level, and no more. Some answers are lost. */
-function simulate(level: string, of: string, count: number, random: Random): Script {
+function simulate(level: string, data: string, count: number, random: Random): Script {
   const script = new Script();
   const states = [new Map<number, unknown>()];
   let values = 0;
@@ -110,7 +120,7 @@ function simulate(level: string, of: string, count: number, random: Random): Scr
       const key = Math.floor(i / 10) + random.below(2);
       return random.chance(0.5)
         ? ["r", key, null]
-        : [of === "lists" ? "append" : "w", key, ++values];
+        : [data === "lists" ? "append" : "w", key, ++values];
     });
     const writes = steps.filter(([kind]) => kind !== "r");
     const latest = states.at(-1)!;
@@ -136,13 +146,13 @@ function simulate(level: string, of: string, count: number, random: Random): Scr
   return script;
 }
 
-for (const  of of["registers", "lists"] as const) {
+for (const data of ["registers", "lists"] as const) {
   for (const [place, level] of [...ISOLATION_LEVELS.entries()].slice(1)) {
-    Deno.test(`${of} that are ${level} are never said to be less, and the next level is missed`, () => {
+    Deno.test(`${data} that are ${level} are never said to be less, and the next level is missed`, () => {
       const seeds = effort(20);
       const found = Array.from(
         { length: seeds },
-        (_, seed) => weakest(simulate(level, of, 300, new Random(seed)), of),
+        (_, seed) => weakest(simulate(level, data, 300, new Random(seed)), data),
       );
       const allowed = [...ISOLATION_LEVELS.slice(place + 1), "none"];
       assert.deepEqual(found.filter((each) => !allowed.includes(each)), []);
@@ -165,12 +175,12 @@ function hasOrder(requests, isStrict: boolean, data = new Map()): boolean {
   });
 }
 
-for (const  of of["registers", "lists"] as const) {
-  Deno.test(`of ${of}, no history that has an order is called wrong, and few others right`, () => {
+for (const data of ["registers", "lists"] as const) {
+  Deno.test(`of ${data}, no history that has an order is called wrong, and few others right`, () => {
     let [wrong, missed] = [0, 0];
     for (let seed = 0; seed < effort(400); seed++) {
-      const script = simulate(ISOLATION_LEVELS[1 + seed % 3]!, of, 6, new Random(seed));
-      const findings = checkIsolation(script.record, of, "strict-serializable");
+      const script = simulate(ISOLATION_LEVELS[1 + seed % 3]!, data, 6, new Random(seed));
+      const findings = checkIsolation(script.record, data, "strict-serializable");
       for (const isStrict of [false, true]) {
         const holds = findings.at(isStrict ? -1 : -2)!.outcome === "holds";
         if (hasOrder(script.requests, isStrict)) assert.ok(holds, `seed ${seed}`);

@@ -187,3 +187,31 @@ Deno.test("a multicast that was refused is no gap, and must not be delivered", (
   assert.match(script.deliver(1, "n0:1").verdict("multicast"), /^integrity: .* n0 never multicast/);
   assert.match(script.deliver(1, 7).verdict("multicast"), /^integrity: n1 delivered 7 /);
 });
+
+Deno.test("that a cas finds no key is judged like a read", () => {
+  const script = new Script().ask(0, { type: "write", key: 0, value: 1 })
+    .ask(1, { type: "cas", key: 0, from: 5, to: 2 }, 20, { outcome: "ok" });
+  assert.match(script.verdict("lin-kv"), /^linearizability: c1@n1 found nothing at key:0/);
+});
+
+Deno.test("what only a crashed node has shown of a log may be lost", () => {
+  const script = new Script().ask(0, send(1), null).ask(0, poll(0), msgs([5, 1])).crash(0)
+    .ask(1, send(2), { offset: 0 }).finally().ask(1, poll(0), msgs([0, 2], [1, 1]));
+  assert.equal(script.verdict("kafka"), "right");
+  assert.match(
+    script.verdict("kafka", { uniform: true }),
+    /^integrity: one message has two offsets/,
+  );
+});
+
+Deno.test("a crashed node's delivery proves no multicast, but is a cause of its own messages", () => {
+  const unsure = new Script().ask(0, multicast("n0:1"), 13).deliver(1, "n0:1").crash(1)
+    .ask(0, multicast("n0:2")).deliver(0, "n0:2").deliver(2, "n0:2");
+  assert.equal(unsure.verdict("multicast", { order: ["causal"] }), "right");
+  const answer = new Script().ask(0, multicast("n0:1")).deliver(1, "n0:1").ask(1, multicast("n1:1"))
+    .crash(1).deliver(0, "n0:1", "n1:1").deliver(2, "n1:1", "n0:1");
+  assert.match(
+    answer.verdict("multicast", { order: ["causal"] }),
+    /^causal: n2 delivered n1:1 before/,
+  );
+});

@@ -196,6 +196,74 @@ pythonTest(
   },
 );
 
+pythonTest("a crash kills a node's daemons, too", async () => {
+  if (Deno.build.os !== "linux") return;
+  const tag = new ProcessTag();
+  const options = `echo --nodes 2 --time 10m --crash 1@0s ${PATIENT} --trace --json`.split(" ");
+  await using running = RunningProcess.start(
+    ["test", ...options, "--", "sh", "-c", FAMILY, `${PROGRAMS}/echo.py`],
+    { env: tag.env },
+  );
+  await running.output(/"type":"echo_ok"/);
+  await tag.settle(2 + 4);
+});
+
+pythonTest("the tests of a class end when their grader is killed", async () => {
+  if (Deno.build.os !== "linux") return;
+  using folder = new TemporaryFolder();
+  Deno.writeTextFileSync(`${folder}/class.txt`, "ada echo --timeout 60m -- sleep 3600");
+  const tag = new ProcessTag();
+  await using running = RunningProcess.start(["test", "--grade", `${folder}/class.txt`], {
+    env: tag.env,
+  });
+  await tag.settle(4);
+  running.kill("SIGKILL");
+  await tag.settle(0);
+});
+
+pythonTest("the time in which mpcomm is suspended doesn't count against the program", async () => {
+  // The node answers when its input comes, and stops its tester for longer than it may take.
+  const stall =
+    "import os, time; os.kill(os.getppid(), 19); time.sleep(4); os.kill(os.getppid(), 18)";
+  const command = changed(ANSWER, `${ANSWER}\n        if body["msg_id"] == 2: ${stall}`);
+  if (Deno.build.os !== "linux") return; // The numbers of the signals are its own.
+  const { code, stderr } = await test("echo --timeout 3s", ...command);
+  assert.equal(code, 0, stderr);
+});
+
+pythonTest("a machine that can't start the nodes is no fault of the program", async () => {
+  const prefix = ["sh", "-c", 'ulimit -n 64; exec "$@"', "sh"];
+  const { code, stderr } = await runToEnd(["test", "echo", "--nodes", "30", "--", "cat"], {
+    prefix,
+  });
+  assert.match(stderr, /^mpcomm test: Can't start n\d+: /);
+  assert.equal(code, 1);
+});
+
+pythonTest("a missing program is named also where stdout and stderr are the same", async () => {
+  using folder = new TemporaryFolder();
+  Deno.writeTextFileSync(`${folder}/class.txt`, "name;email;command\nada;a@b.c;./nothing\nben;;");
+  const prefix = ["sh", "-c", 'exec "$@" 2>&1', "sh"];
+  const { stdout } = await runToEnd(["test", "echo", "--grade", `${folder}/class.txt`], { prefix });
+  assert.match(
+    stdout,
+    /^ada, echo: Command not found: \.\/nothing\.\nben, echo: there is no command/m,
+  );
+});
+
+pythonTest("an exception that a node has survived is shown beside what is wrong", async () => {
+  const thread =
+    "import threading; t = threading.Thread(target=lambda: 1 / 0); t.start(); t.join()";
+  const { stderr } = await test(
+    `echo ${PATIENT}`,
+    ...changed(ANSWER, `${thread}; answer["echo"] = 0`),
+  );
+  assert.match(
+    stderr,
+    /^n0 also wrote an exception to stderr:\n {2}Exception in thread[^]*ZeroDivision/m,
+  );
+});
+
 const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
   "": /WORKLOAD is missing: one of echo, /,
   "echo": /COMMAND is missing/,
@@ -205,7 +273,7 @@ const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
   "broadcast --topology tree4 -- cat": /use --neighbours tree4/,
   "broadcast --topology nowhere -- cat": /--topology: No topology "nowhere"/,
   "echo --order fifo -- cat": /--order: is for multicast, not for echo/,
-  "g-set --nodes 3 --crash 3@1s -- cat": /--crash: there is no process 3, only 0 to 2\n/,
+  "g-set --nodes 3 --crash n3@1s -- cat": /--crash: there is no process 3, only 0 to 2\n/,
   "g-set --nodes 1 --crash 0@1s -- cat": /--crash: no node would be left/,
   "g-set --time 1s --stop 0@1s-2s -- cat": /--time: after 1s the run is over, .* until 2s/,
   "g-set --faults cut --crash 0@1s -- cat": /--faults: can't be used with --crash/,

@@ -254,3 +254,81 @@ Deno.test("requests that a crash has hit don't count against availability", () =
   assert.ok(record.requests.some(({ answer }) => answer === null));
   assert.equal(verdict, "right");
 });
+
+Deno.test("a node that is started again is told its neighbours only after it has answered init", () => {
+  const plan = { crashes: [{ process: 1, atMs: 500 }], restarts: [{ process: 1, atMs: 700 }] };
+  const { flights, beganAt } = virtualTrial(gossip, { workload: "broadcast", plan });
+  const types = flights.filter(({ from, to, endedAt }) =>
+    (from === "n1" || to === "n1") && endedAt - beganAt >= 700
+  ).map(({ body }) => body.type);
+  assert.deepEqual(types.slice(0, 4), ["init", "init_ok", "topology", "topology_ok"]);
+});
+
+Deno.test("a request that has died with its node isn't owed by the next one", () => {
+  const plan = {
+    stops: [{ process: 0, fromMs: 0, untilMs: 100 }],
+    crashes: [{ process: 0, atMs: 99 }],
+    restarts: [{ process: 0, atMs: 300 }],
+  };
+  assert.equal(virtualTrial(echo, { nodes: 1, timeMs: 300, plan }).verdict, "inconclusive");
+});
+
+Deno.test("a cut that is shorter than a message's way stops it, too", () => {
+  const plan = { cuts: [{ parts: [[0], [1, 2]], fromMs: 500, untilMs: 510 }] };
+  const { flights, beganAt } = virtualTrial(gossip, {
+    workload: "broadcast",
+    link: { delayMs: 300 },
+    plan,
+  });
+  const across = between(flights).filter(({ from, to, sentAt }) =>
+    (from === "n0" || to === "n0") && sentAt - beganAt > 200 && sentAt - beganAt < 510
+  );
+  assert.ok(across.length > 10 && across.every(({ fate }) => fate === "cut"));
+});
+
+Deno.test("a service answers the client whose request a node has passed on", () => {
+  const { verdict, record } = virtualTrial(
+    () => ({ src, body, send }) => body.type !== "init" && send("lin-kv", body, src) || undefined,
+    { workload: "lin-kv", availability: 1, link: { delayMs: 5 } },
+  );
+  assert.ok(verdict === "right" && record.requests.length > 50);
+});
+
+Deno.test("a delivery is of a message, and of nothing long", () => {
+  for (const message of [undefined, "x".repeat(1000)]) {
+    const { reason } = virtualTrial(
+      () => ({ body, send }) => void (body.message && send("app", { type: "deliver", message })),
+      { workload: "multicast" },
+    );
+    assert.match(reason!.advice!, /A delivery needs "type": "deliver", and "message"/);
+  }
+});
+
+Deno.test("a program doesn't get away with answering only its first multicast", () => {
+  const once = (later: (turn: Turn) => void) =>
+    virtualTrial(() => (turn) => {
+      const { body: { type, message }, send, reply } = turn;
+      if (type !== "multicast") return;
+      if (message !== "n0:1") return later(turn);
+      send("app", { type: "deliver", message });
+      reply();
+    }, { workload: "multicast", nodes: 1 });
+  const mute = once(({ body: { message }, send }) => send("app", { type: "deliver", message }));
+  assert.match(mute.reason!.sentence!, /^n0 was asked to multicast n0:2 .* and never answered$/);
+  const refusing = once(({ reply }) => reply({ type: "error", code: 11 }));
+  assert.equal(refusing.verdict, "inconclusive");
+  assert.match(refusing.reason!.sentence!, /^only 1 of \d+ requests succeeded/);
+});
+
+Deno.test("a program that is still catching up in the end is told of --settle", () => {
+  const slow = () => {
+    const messages: number[] = [];
+    return ({ body, now, reply }: Turn) => {
+      if (body.type === "broadcast") messages.push(body.message);
+      if (body.type === "broadcast") reply();
+      if (body.type === "read") reply({ messages: messages.slice(0, now / 1000) });
+    };
+  };
+  const { reason } = virtualTrial(slow, { workload: "broadcast", nodes: 1 });
+  assert.match(reason!.advice!, /^Nodes were still changing .* --settle$/);
+});

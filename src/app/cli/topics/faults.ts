@@ -16,7 +16,7 @@ export const blocks = [
       "sockets. Simulations run the same protocol code in virtual time: anything can go wrong " +
       "there, thousands of times over, and the same seed makes it go wrong in the same way.",
   ),
-  heading("On real sockets, with --link: lab, peer, chat and gossip"),
+  heading("With --link: lab, peer, chat, gossip and test"),
   paragraph(
     "--link takes delay=40ms,jitter=5ms,loss=1%,duplicate=1%,reorder=1%, or any of them. Each " +
       "applies to one direction, and to one datagram at a time; a datagram may carry many " +
@@ -40,18 +40,13 @@ export const blocks = [
     "lab --loss 5% is short for lab --link loss=5%. With --topology, the values in --link " +
       "replace those of the topology, on all links.",
   ),
-  heading("On real processes: lab and compare"),
+  heading("On real processes: lab, compare and test"),
   items(
     ["--crash 2@3s", "Process 2 is killed 3 seconds after the group has formed."],
     ["--restart 2@6s", "It is started again, and joins as a new process."],
     ["--stop 2@3s-5s", "It stands still."],
     ["--cut 0,1/2@2s-8s", "0 and 1 can't reach process 2, nor it them."],
     ["by hand", "kill -9, kill -STOP and kill -CONT do the same to any process."],
-  ),
-  heading("For anybody's program: test"),
-  paragraph(
-    "test takes --link and these four, too, for each message between the copies of a program and " +
-      "for their processes. Its --faults lets each seed plan some.",
   ),
   heading("In a simulated world, with mpcomm simulate"),
   items(

@@ -34,7 +34,7 @@ export interface Streams {
 
 /** The script at the head of the executable sets this variable: to an empty text if stdout and
  * stderr are different. */
-const MERGED_VARIABLE = "MPCOMM_MERGED";
+export const MERGED_VARIABLE = "MPCOMM_MERGED";
 
 /** The process's own streams. */
 export const OWN_STREAMS: Streams = {

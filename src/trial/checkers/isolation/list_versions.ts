@@ -10,7 +10,8 @@ import type { Step, Transactions, Write } from "./transactions.ts";
 
 interface Read {
   readonly by: number;
-  /** What it found, with the appends of its own transaction at the end. */
+  /** What it found, without the appends of its own transaction at the end: those may not have their
+   * places yet. */
   readonly writes: readonly Write[];
 }
 
@@ -26,8 +27,18 @@ export function inferFromLists(all: Transactions): void {
       if (new Set(list).size < list.length) {
         all.note("read-uncommitted", [by], (a) => `${read(a)}, with an element twice`);
       } else if (writes.every((write) => write !== null)) {
-        keys.getOrInsertComputed(key, () => []).push({ by, writes });
-        if (!fitsOwnSteps(list, writes, by, steps.slice(0, place).filter(([, k]) => k === key))) {
+        const others = writes.slice(0, writes.findLastIndex((write) => write.by !== by) + 1);
+        keys.getOrInsertComputed(key, () => []).push({ by, writes: others });
+        const before = steps.slice(0, place).filter(([, k]) => k === key);
+        const early = writes.find((write, i) =>
+          write.previous !== null && !writes.slice(0, i).includes(write.previous) ||
+          write.by === by && !before.some(([, , value]) => value === write.value)
+        );
+        if (early !== undefined) {
+          const words = (a: string) =>
+            `${read(a)}, where ${early.value} comes earlier than it was appended`;
+          all.note("read-uncommitted", [...new Set([by, early.by])], words);
+        } else if (!fitsOwnSteps(list, writes, by, before)) {
           const words = (a: string) => `${read(a)}, which doesn't fit its own steps before that`;
           all.note("snapshot-isolation", [by], words);
         }
@@ -76,7 +87,7 @@ function order(all: Transactions, key: number, reads: readonly Read[]): void {
       all.note("read-uncommitted", [by, longest.by], words);
       continue;
     }
-    const latest = writes.findLast((write) => write.by !== by);
+    const latest = writes.at(-1);
     if (latest !== undefined) all.readFrom(by, latest);
     for (const next of successors(writes.length)) {
       const why = (a: string, b: string) =>

@@ -31,6 +31,8 @@ export interface Write {
   readonly by: number;
   readonly key: number;
   readonly value: unknown;
+  /** What its transaction wrote to the key before it. */
+  readonly previous: Write | null;
   /** Whether its transaction wrote nothing to the key after it. */
   isLast: boolean;
 }
@@ -51,8 +53,8 @@ export class Transactions {
       const latest = new Map<number, Write>();
       for (const [kind, key, value] of body.txn as readonly Step[]) {
         if (kind === "r") continue;
-        const write = { by, key, value, isLast: true };
-        if (latest.has(key)) latest.get(key)!.isLast = false;
+        const write = { by, key, value, previous: latest.get(key) ?? null, isLast: true };
+        if (write.previous !== null) write.previous.isLast = false;
         latest.set(key, write);
         this.#writes.getOrInsertComputed(key, () => new Map()).set(value, write);
       }

@@ -63,7 +63,7 @@ export function kafka(random: Random): Workload {
     const all = Array.from({ length: keys.count }, (_, key) => String(key));
     for (let first = 0; first < all.length; first += FINAL_KEYS) {
       // No log has more messages than were sent, whatever a node goes on answering.
-      for (let polls = 0; polls <= SENDS_PER_KEY; polls++) {
+      for (let polls = 0; polls <= FINAL_KEYS * SENDS_PER_KEY; polls++) {
         const polled = yield* poll(offsets, all.slice(first, first + FINAL_KEYS));
         if (polled === UNANSWERED) return;
         if (polled.size === 0) break;

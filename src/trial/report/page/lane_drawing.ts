@@ -38,7 +38,10 @@ export class LaneDrawing {
   constructor(trial: TrialReport) {
     const { length } = trial.lanes;
     this.#trial = trial;
-    this.#lanePx = Math.max(LANE_MIN_PX, Math.min(Math.floor(LANES_PX / length), LANE_MAX_PX));
+    this.#lanePx = Math.max(
+      LANE_MIN_PX,
+      Math.min(Math.floor(Math.min(LANES_PX, innerWidth / 3) / length), LANE_MAX_PX),
+    );
     this.width = length * this.#lanePx;
   }
 

@@ -177,7 +177,7 @@ class MessageDiagram {
         class: `trial-row ${classes.filter(Boolean).join(" ")}`,
         onclick: () => this.#select(place),
       },
-      h("span", { class: "muted" }, (event.at / 1000).toFixed(4)),
+      h("span", { class: "muted" }, (Math.round(10 * event.at) / 10_000 + 0).toFixed(4)),
       h(
         "span",
         { class: "trial-words" },
