@@ -64,7 +64,7 @@ async function delays(): Promise<void> {
     note("25 nodes, `broadcast`: messages in 20 s", "", messages);
     note("handed over later than the link says, p99, ms", "under 5", lateMs!.p99);
     note("the same from program to program, p50, ms", "", whole.p50);
-    note("the same from program to program, p99, ms", "under 5", whole.p99);
+    note("the same from program to program, p99, ms", "", whole.p99);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

@@ -22,7 +22,7 @@ import { formatTable } from "../../report/table.ts";
 import type { Verdict } from "../checkers/judge_trial.ts";
 import { type Assignment, loadClass } from "./class_file.ts";
 import { findInParallel } from "./judged_run.ts";
-import { EXIT_CODES, newSeed } from "./run_test.ts";
+import { EXIT_CODES, newSeed } from "./run_seeds.ts";
 import type { TestOptions } from "./test_command.ts";
 import { testWords } from "./test_options.ts";
 import { verdictWord } from "./test_output.ts";

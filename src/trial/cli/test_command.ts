@@ -125,7 +125,7 @@ export const command: Command<TestOptions> = {
     if (Deno.build.os === "windows") throw new Error("needs Linux or macOS: on Windows, use WSL");
     const { grade } = options;
     return grade === undefined
-      ? await (await import("./run_test.ts")).runTest(options, terminal)
+      ? await (await import("./run_seeds.ts")).runTest(options, terminal)
       : await (await import("./run_grade.ts")).runGrade(grade, options, terminal);
   },
 };

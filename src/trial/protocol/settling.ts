@@ -21,6 +21,8 @@ export interface SettlingParts {
   readonly endsAt: Millis;
   /** The longest delay of a link. */
   readonly delayMs: Millis;
+  /** Whether no message is on its way. */
+  isQuiet(): boolean;
   /** Begins a round. */
   ask(): void;
   /** Whether the round is over. */
@@ -32,17 +34,23 @@ export interface SettlingParts {
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 500;
 
+/** To judge a round holds up the network, so the first one waits until that is quiet, but no longer than
+ * so many delays of a link. */
+const FIRST_WAIT_DELAYS = 10;
+
 /** The rounds. */
 export class Settling {
   readonly #parts: SettlingParts;
   #pauseMs = PAUSE_MIN_MS;
   /** When the next round begins; Infinity during one. */
-  #nextAt: Millis = 0;
+  #nextAt: Millis;
+  #isFirst = true;
   #isLast = false;
   #last: Standing = "unsettled";
 
-  constructor(parts: SettlingParts) {
+  constructor(parts: SettlingParts, now: Millis) {
     this.#parts = parts;
+    this.#nextAt = Math.min(parts.endsAt, now + FIRST_WAIT_DELAYS * parts.delayMs);
   }
 
   get deadline(): Millis {
@@ -51,8 +59,9 @@ export class Settling {
 
   /** Does what is due; returns whether the trial is over. */
   tick(now: Millis): boolean {
-    const { endsAt, delayMs, ask, hasAnswers, standing } = this.#parts;
-    if (now >= this.#nextAt) {
+    const { endsAt, delayMs, isQuiet, ask, hasAnswers, standing } = this.#parts;
+    if (now >= this.#nextAt || this.#isFirst && isQuiet()) {
+      this.#isFirst = false;
       this.#nextAt = Infinity;
       this.#isLast = now >= endsAt;
       ask();

@@ -357,8 +357,9 @@ export class Trial {
       delayMs,
       ask: () =>
         living.forEach((node) => this.#clients.addFinal(node, final, timeoutMs, this.#now)),
+      isQuiet: () => this.#post.network.deadline === Infinity,
       hasAnswers: () => this.#clients.areIdle,
       standing: () => standingOf(this.record),
-    });
+    }, this.#now);
   }
 }

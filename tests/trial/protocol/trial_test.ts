@@ -332,3 +332,13 @@ Deno.test("a program that is still catching up in the end is told of --settle", 
   const { reason } = virtualTrial(slow, { workload: "broadcast", nodes: 1 });
   assert.match(reason!.advice!, /^Nodes were still changing .* --settle$/);
 });
+
+Deno.test("nothing is judged while the last messages are on their way", () => {
+  const { flights, record, beganAt } = virtualTrial(gossip, {
+    workload: "broadcast",
+    link: { delayMs: 300 },
+  });
+  const { askedAt } = record.requests.find(({ isFinal }) => isFinal)!;
+  const earlier = between(flights).filter(({ sentAt }) => sentAt - beganAt < askedAt - 0.01);
+  assert.ok(askedAt < 1310 && earlier.every(({ endedAt }) => endedAt - beganAt < askedAt + 0.01));
+});

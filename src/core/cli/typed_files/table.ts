@@ -157,7 +157,7 @@ function fieldsBelow<Field extends string>(
 ): readonly FoundField[] {
   const cells = cellsIn(row, separator);
   const [titles, values] = [names, cells].map((each) => each.filter((cell) => cell !== ""));
-  if (values!.length < 2) return fieldsOf(row, kind);
+  if ((kind.isRestVerbatim ? cells : values!).length < 2) return fieldsOf(row, kind);
   // Several tabs may be there to align the columns.
   const isAligned = separator === "\t" && cells.length !== names.length &&
     values!.length === titles!.length;
