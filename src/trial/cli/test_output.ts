@@ -122,7 +122,7 @@ export function verdictWord(verdict: Verdict, terminal: Terminal, word: string =
 }
 
 /** "fifo was violated: ...", as a whole sentence. */
-export function tellFinding({ property, outcome, sentence }: Finding): string {
+function tellFinding({ property, outcome, sentence }: Finding): string {
   const isPlain = outcome === "inconclusive" || property === "protocol";
   return withStop(isPlain ? sentence! : `${property} was violated: ${sentence}`);
 }

@@ -173,6 +173,7 @@ class TrialHost {
   }
 
   #inspect(): void {
+    this.#turn(); // The record's time goes on, even if nothing happens.
     if (this.#trial.isOver) return;
     for (const process of this.#nodes) process.inspect(this.#now());
     this.#watch.onProgress?.(this.#trial.phase, this.#trial.record);

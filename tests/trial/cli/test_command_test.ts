@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
+import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { shellWords } from "../../../src/core/host/shell_quote.ts";
+import { runnerFor } from "../../../src/trial/cli/judged_run.ts";
+import { command as testCommand } from "../../../src/trial/cli/test_command.ts";
+import { seeded } from "../../../src/trial/cli/test_settings.ts";
 import { ProcessTag, RunningProcess, runToEnd } from "../../core/cli/processes.ts";
 import { refuses } from "../../core/cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
@@ -262,6 +266,16 @@ pythonTest("an exception that a node has survived is shown beside what is wrong"
     stderr,
     /^n0 also wrote an exception to stderr:\n {2}Exception in thread[^]*ZeroDivision/m,
   );
+});
+
+Deno.test("while a node is silent, progress is told, and its time goes on", async () => {
+  const options = parseOptions(testCommand, ["echo", "--timeout", "60s", "--", "sleep", "600"]);
+  const stop = new AbortController();
+  const run = runnerFor(null, {
+    isTranscribed: false,
+    onProgress: (phase, { endedAt }) => phase === "start" && endedAt > 400 && stop.abort(),
+  });
+  assert.equal(await run(seeded(options, 1), stop.signal), null);
 });
 
 const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
