@@ -198,9 +198,7 @@ function describePhase(phase: Phase, { requests, endedAt, healedAt }: TrialRecor
   if (phase === "settle") return `Waiting for the nodes to agree: ${seconds(endedAt - healedAt)}`;
   return endedAt < 2000
     ? "Starting the nodes"
-    : `Waiting for init_ok or topology_ok since ${
-      seconds(endedAt)
-    }: does the program flush stdout?`;
+    : `Waiting for init_ok or topology_ok for ${seconds(endedAt)}: does the program flush stdout?`;
 }
 
 function whyCutShort({ runs = 1, maxTimeMs }: Test, done: number, isLate: boolean): string {
