@@ -31,6 +31,9 @@ export interface PlannedCut {
   readonly untilMs: Millis;
 }
 
+/** Any of these. */
+export type PlannedFault = PlannedMoment | PlannedSpell | PlannedCut;
+
 /** Everything that is planned, each kind in the order of its times. */
 export interface FaultPlan {
   /** Who is killed. */

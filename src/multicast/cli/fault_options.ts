@@ -20,7 +20,7 @@ import {
 } from "../../core/cli/values/fault_plan.ts";
 import { type DurationRange, formatDuration } from "../../core/host/parse_quantity.ts";
 import { duration } from "../../core/cli/values/quantities.ts";
-import type { FaultPlan } from "../../core/protocol/fault_plan.ts";
+import type { FaultPlan, PlannedFault } from "../../core/protocol/fault_plan.ts";
 import type { Millis, Order } from "../../core/protocol/process.ts";
 import { isPlanned, PATIENCE_MS, plannedMs } from "../host/fault_player.ts";
 
@@ -64,14 +64,18 @@ export function faultOptions() {
   };
 }
 
-/** Lists of planned faults, as one. */
-export function several<T>(
+/** Lists of planned faults, as one in the order of their times. */
+export function several<T extends PlannedFault>(
   name: OptionName,
   value: ValueParser<"sync", readonly T[]>,
   description: string,
 ) {
   const each = option(name, value, { description: [text(description)] });
-  return map(multiple(each), (lists): readonly T[] => lists.flat());
+  const timeOf = (fault: T) => "atMs" in fault ? fault.atMs : fault.fromMs;
+  return map(
+    multiple(each),
+    (lists): readonly T[] => lists.flat().sort((a, b) => timeOf(a) - timeOf(b)),
+  );
 }
 
 /** What a plan depends on; undefined for what isn't known yet. */

@@ -16,6 +16,7 @@ import { order } from "../../core/cli/values/order.ts";
 import { directory, file } from "../../core/cli/values/path.ts";
 import { topology } from "../../core/cli/values/topology.ts";
 import { wordList } from "../../core/cli/values/words.ts";
+import type { PlannedFault } from "../../core/protocol/fault_plan.ts";
 import { ORDERS } from "../../core/protocol/process.ts";
 import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import {
@@ -69,7 +70,7 @@ function planOptions() {
   };
 }
 
-function anyOf<T>(
+function anyOf<T extends PlannedFault>(
   name: OptionName,
   [, value, description]: readonly [string, ValueParser<"sync", readonly T[]>, string],
 ) {

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { shrink } from "../../../src/trial/cli/shrink.ts";
+import { smallerTests } from "../../../src/trial/cli/smaller_tests.ts";
 import { command } from "../../../src/trial/cli/test_command.ts";
 import { choiceWords } from "../../../src/trial/cli/test_options.ts";
 import { checkTest, seeded, sizeOf } from "../../../src/trial/cli/test_settings.ts";
+import { faultsIn } from "../../../src/trial/history/trial_history.ts";
 import { effort } from "../../effort.ts";
 
 function testOf(options: string, seed = 1) {
@@ -75,4 +77,12 @@ Deno.test("what a seed plans can be stated by options, has each kind, and leaves
       assert.ok(gone && test.stops[0] && test.cuts[0] && test.restarts[0]);
     }
   }
+});
+
+Deno.test("a crash ends with its own restart, in whatever order the options come", () => {
+  const test = testOf("g-set --crash 2@1s --crash 2@5s --restart 2@6s --restart 2@2s");
+  const faults = faultsIn({ plan: test, requests: [], endedAt: 7000, trouble: null });
+  assert.deepEqual(faults.map(({ at, end }) => [at, end]), [[1000, 2000], [5000, 6000]]);
+  const smaller = smallerTests(test, { nodes: [], at: 7000 });
+  assert.deepEqual(smaller.get("crash 0").restarts, [{ process: 2, atMs: 6000 }]);
 });
