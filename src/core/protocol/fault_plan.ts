@@ -48,6 +48,14 @@ export interface FaultPlan {
 /** Nothing befalls anybody. */
 export const NO_PLAN: FaultPlan = { crashes: [], restarts: [], stops: [], cuts: [] };
 
+/** The restart that ends a crash; undefined if that is for good. */
+export function restartAfter(
+  restarts: FaultPlan["restarts"],
+  crash: PlannedMoment,
+): PlannedMoment | undefined {
+  return restarts.find(({ process, atMs }) => process === crash.process && atMs >= crash.atMs);
+}
+
 /** Whether a cut lies between two processes. */
 export function separates({ parts }: PlannedCut, one: ProcessId, other: ProcessId): boolean {
   const [own, theirs] = [one, other].map((process) => parts.find((part) => part.includes(process)));

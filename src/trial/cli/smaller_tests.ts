@@ -5,7 +5,7 @@
  */
 
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { type FaultPlan, NO_PLAN } from "../../core/protocol/fault_plan.ts";
+import { type FaultPlan, NO_PLAN, restartAfter } from "../../core/protocol/fault_plan.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { firstPlanned } from "../../multicast/cli/fault_options.ts";
 import { checkTest, type SeededTest, sizeOf } from "./test_settings.ts";
@@ -97,10 +97,6 @@ function clipped(
     cuts: clip(cuts),
     restarts: following.map(({ process, atMs }) => ({ process, atMs: Math.min(atMs, timeMs) })),
   };
-}
-
-function restartAfter(restarts: FaultPlan["restarts"], crash: FaultPlan["crashes"][number]) {
-  return restarts.find(({ process, atMs }) => process === crash.process && atMs >= crash.atMs);
 }
 
 /** When the first fault begins; NaN if there is none. */

@@ -5,6 +5,7 @@
  */
 
 import type { FaultSpan } from "../../core/history/network_trace.ts";
+import { restartAfter } from "../../core/protocol/fault_plan.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { linksBetween } from "../../multicast/history/fault_trace.ts";
 import type { Flight, Request, TrialRecord } from "../protocol/trial_record.ts";
@@ -64,10 +65,8 @@ export function nodesOf({ nodes }: Pick<TrialRecord, "nodes">): number[] {
 
 /** The nodes that crashed for good. */
 export function goneIn({ plan: { crashes, restarts }, endedAt }: TrialRecord): ReadonlySet<number> {
-  const isFinal = (process: number, atMs: Millis) =>
-    !restarts.some((restart) => restart.process === process && restart.atMs >= atMs);
   return new Set(
-    crashes.filter(({ process, atMs }) => atMs <= endedAt && isFinal(process, atMs))
+    crashes.filter((crash) => crash.atMs <= endedAt && !restartAfter(restarts, crash))
       .map(({ process }) => process),
   );
 }
@@ -79,10 +78,9 @@ export function faultsIn(record: TrialRecord): FaultSpan[] {
     { kind, process, links: [], at, end: end <= endedAt ? end : null }
   );
   const faults: FaultSpan[] = [
-    ...crashes.map(({ process, atMs }) => {
-      const restart = restarts.find((each) => each.process === process && each.atMs >= atMs);
-      return span("crash", process, atMs, restart?.atMs);
-    }),
+    ...crashes.map((crash) =>
+      span("crash", crash.process, crash.atMs, restartAfter(restarts, crash)?.atMs)
+    ),
     ...stops.map(({ process, fromMs, untilMs }) => span("pause", process, fromMs, untilMs)),
     ...cuts.map((cut) => ({
       ...span("cut", null, cut.fromMs, cut.untilMs),
