@@ -54,7 +54,9 @@ export function isStillMoving({ requests, deliveries, healedAt, endedAt }: Trial
   for (const { isFinal, node, answer, answeredAt } of requests) {
     if (!isFinal || answer === null) continue;
     const own = shown.getOrInsertComputed(node, () => new Set());
-    const text = sortedText([answer.value, answer.messages, answer.msgs]);
+    const content = answer.value ?? answer.messages ?? answer.msgs;
+    // A set has no order, and Go goes through a map in another one each time.
+    const text = sortedText(Array.isArray(content) ? content.map(sortedText).sort() : content);
     if (answeredAt > since && own.size > 0 && !own.has(text)) return true;
     own.add(text);
   }

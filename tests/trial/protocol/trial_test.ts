@@ -333,6 +333,21 @@ Deno.test("a program that is still catching up in the end is told of --settle", 
   assert.match(reason!.advice!, /^Nodes were still changing .* --settle$/);
 });
 
+Deno.test("the same elements in another order are no sign of catching up", () => {
+  const unordered = () => {
+    const messages: number[] = [];
+    return ({ body, reply }: Turn) => {
+      if (body.type === "broadcast") messages.push(body.message);
+      if (body.type === "broadcast") reply();
+      if (body.type !== "read") return;
+      messages.push(...messages.splice(0, 1));
+      reply({ messages });
+    };
+  };
+  const { reason } = virtualTrial(unordered, { workload: "broadcast", nodes: 2, timeMs: 4000 });
+  assert.equal(reason.advice, "The nodes never sent each other a message");
+});
+
 Deno.test("nothing is judged while the last messages are on their way", () => {
   const { flights, record, beganAt } = virtualTrial(gossip, {
     workload: "broadcast",
