@@ -348,6 +348,27 @@ Deno.test("the same elements in another order are no sign of catching up", () =>
   assert.equal(reason.advice, "The nodes never sent each other a message");
 });
 
+Deno.test("a program may refuse to poll a log that nobody has sent to", () => {
+  const strict = () => {
+    const logs = new Map<string, number[][]>();
+    return ({ body: { type, key, msg, offsets }, reply }: Turn) => {
+      if (type === "send") {
+        const log = logs.getOrInsert(key, []);
+        reply({ offset: log.push([log.length, msg]) - 1 });
+      } else if (type === "poll") {
+        const keys = Object.keys(offsets);
+        if (!keys.every((key) => logs.has(key))) return reply({ type: "error", code: 20 });
+        const msgs = keys.map((key) => [key, logs.get(key)!.slice(offsets[key])]);
+        reply({ msgs: Object.fromEntries(msgs) });
+      } else if (type !== "init") reply({ offsets: {} });
+    };
+  };
+  for (let seed = 1; seed <= 30; seed++) {
+    const { reason } = virtualTrial(strict, { workload: "kafka", nodes: 1, timeMs: 2500, seed });
+    assert.equal(reason?.sentence, undefined, `seed ${seed}`);
+  }
+});
+
 Deno.test("nothing is judged while the last messages are on their way", () => {
   const { flights, record, beganAt } = virtualTrial(gossip, {
     workload: "broadcast",

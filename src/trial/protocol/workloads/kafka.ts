@@ -8,7 +8,6 @@ import type { Random } from "../../../core/protocol/random.ts";
 import type { Body } from "../messages.ts";
 import { RotatingKeys } from "./rotating_keys.ts";
 import {
-  asking,
   type Errand,
   isListOf,
   isMapOf,
@@ -32,12 +31,18 @@ export function kafka(random: Random): Workload {
   const keys = new RotatingKeys(random, ACTIVE_KEYS, SENDS_PER_KEY);
   const consumers = new Map<string, Offsets>();
   const finalOffsets = new Map<number, Offsets>();
+  /** The logs that were sent to. Programs may refuse a whole poll that names another one. */
+  const begun = new Set<string>();
   let sent = 0;
 
   function send(): Errand {
     const active = keys.draw();
     active.written++;
-    return asking({ type: "send", key: String(active.key), msg: sent++ });
+    const [key, msg] = [String(active.key), sent++];
+    return function* () {
+      begun.add(key);
+      yield { type: "send", key, msg };
+    };
   }
 
   /** Polls, and commits what it got. Now and then a consumer starts afresh, with other logs. */
@@ -60,7 +65,7 @@ export function kafka(random: Random): Workload {
   function* final(_client: string, node: number): Steps {
     const offsets = finalOffsets.get(node) ?? new Map<string, number>();
     finalOffsets.set(node, offsets);
-    const all = Array.from({ length: keys.count }, (_, key) => String(key));
+    const all = [...begun];
     for (let first = 0; first < all.length; first += FINAL_KEYS) {
       // No log has more messages than were sent, whatever a node goes on answering.
       for (let polls = 0; polls <= FINAL_KEYS * SENDS_PER_KEY; polls++) {

@@ -28,11 +28,6 @@ export class RotatingKeys {
     this.#count = active;
   }
 
-  /** How many keys have been in use; they count from 0. */
-  get count(): number {
-    return this.#count;
-  }
-
   /** Draws one. */
   draw(): ActiveKey {
     const place = this.#random.below(this.#active.length);
