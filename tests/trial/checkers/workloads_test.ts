@@ -7,6 +7,14 @@ import { Script } from "./scripted.ts";
 const READ = { type: "read" };
 const add = (element: number) => ({ type: "add", element });
 
+Deno.test("a transaction that reads 0 from an empty key is told of null", () => {
+  const { reason } = new Script()
+    .ask(0, { type: "txn", txn: [["r", 3, null]] }, { txn: [["r", 3, 0]] })
+    .judge("txn-rw-register");
+  assert.equal(reason.sentence, "T1 read 0 from key 3, which nobody had written");
+  assert.match(reason.advice, /^A key that has nothing is read as null\. /);
+});
+
 Deno.test("ids are compared as JSON values", () => {
   const ids = (one: unknown, other: unknown) =>
     new Script().ask(0, { type: "generate" }, { id: one }).ask(1, { type: "generate" }, {

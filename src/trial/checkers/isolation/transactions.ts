@@ -80,7 +80,10 @@ export class Transactions {
     const write = this.#writes.get(key)?.get(value);
     const read = `read ${briefText(value)} from key ${key}`;
     if (write === undefined || this.requests[write.by]!.askedAt > this.endOf(reader)) {
-      this.note("read-uncommitted", [reader], (a) => `${a} ${read}, which nobody had written`);
+      const words = (a: string) => `${a} ${read}, which nobody had written`;
+      // Values count from 1, so this is a language's default.
+      const advice = value === 0 ? "A key that has nothing is read as null" : undefined;
+      this.note("read-uncommitted", [reader], words, advice);
       return null;
     }
     if (this.requests[write.by]!.outcome === "failed") {
