@@ -6,6 +6,7 @@
  * @module
  */
 
+import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { printable } from "../../core/cli/quote.ts";
@@ -16,7 +17,7 @@ import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { fileReason } from "../../core/host/files.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../core/host/links/topologies.ts";
 import { selfCommand } from "../../core/host/self_command.ts";
-import { refuseUnwritable } from "../../report/cli/write_report.ts";
+import { refuseUnwritable, refuseUnwritableFile } from "../../report/cli/write_report.ts";
 import { counted } from "../../report/model/formats.ts";
 import { formatTable } from "../../report/table.ts";
 import type { Verdict } from "../checkers/judge_trial.ts";
@@ -60,6 +61,9 @@ export async function runGrade(
   }
   if (options.report !== undefined) await refuseUnwritable(options.report, "--report");
   const pages = pagesOf(assignments, options.report);
+  for (const page of pages.values()) await refuseUnwritableFile(page);
+  // A program that no longer runs gets no page, and its earlier one would contradict the table.
+  for (const page of pages.values()) await rm(page, { force: true });
   using signals = catchSignals({ terminal });
   terminal.say(
     `Grading ${counted(assignments.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,

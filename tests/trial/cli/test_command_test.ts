@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { shellWords } from "../../../src/core/host/shell_quote.ts";
+import { HTML_BEGINNING } from "../../../src/report/html_beginning.ts";
 import { runnerFor } from "../../../src/trial/cli/judged_run.ts";
 import { command as testCommand } from "../../../src/trial/cli/test_command.ts";
 import { seeded } from "../../../src/trial/cli/test_settings.ts";
@@ -199,6 +200,19 @@ pythonTest(
     assert.equal(code, 3);
   },
 );
+
+pythonTest("grading again leaves no old page, and writes over nothing else", async () => {
+  using folder = new TemporaryFolder();
+  const [file, page] = [`${folder}/class.txt`, `${folder}/ada-echo.html`];
+  const words = ["test", "--grade", file, "--report", `${folder}`];
+  Deno.writeTextFileSync(file, "ada echo ./nothing");
+  Deno.writeTextFileSync(page, "mine");
+  await refuses(words, /ada-echo\.html already exists and is not an mpcomm report/);
+  assert.equal(Deno.readTextFileSync(page), "mine");
+  Deno.writeTextFileSync(page, HTML_BEGINNING);
+  assert.equal((await runToEnd(words)).code, 3);
+  assert.throws(() => Deno.statSync(page), Deno.errors.NotFound);
+});
 
 pythonTest("a crash kills a node's daemons, too", async () => {
   if (Deno.build.os !== "linux") return;
