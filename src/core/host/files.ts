@@ -1,5 +1,6 @@
 /**
- * Reads small files named by users, overwrites others, and explains file errors.
+ * Reads small files named by users, overwrites others, makes temporary folders, and explains file
+ * errors.
  *
  * @module
  */
@@ -14,6 +15,16 @@ export function fileReason(error: unknown): string {
   if (error instanceof PermissionDenied || error instanceof NotCapable) return "no permission";
   if (!(error instanceof Error)) return String(error);
   return error.message.replace(/ \(os error \d+\).*$/s, "").toLowerCase();
+}
+
+/** @throws {Error} naming the place, which Deno's error doesn't. */
+export function makeTemporaryFolder(prefix = "mpcomm-"): string {
+  try {
+    return Deno.makeTempDirSync({ prefix });
+  } catch (error) {
+    const place = Deno.env.get("TMPDIR") ?? "the usual place";
+    throw new Error(`Cannot make a temporary folder in ${place} (TMPDIR): ${fileReason(error)}`);
+  }
 }
 
 /** The names of standard input. Deno opens them only for programs that may do everything. */

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { makeTemporaryFolder } from "../../core/host/files.ts";
 import { handOverFolder, isRelayed } from "../../core/cli/lab_relay.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { BUILD } from "../../core/cli/version.ts";
@@ -184,7 +185,7 @@ export class SavedRuns {
 /** Writes the logs of a run: here, or on the lab's machine. */
 async function writeLogs(...[out, order, ...run]: Parameters<typeof writeRun>): Promise<void> {
   if (!isRelayed()) return void await writeRun(out, order, ...run);
-  const folder = await Deno.makeTempDir({ prefix: "mpcomm-" });
+  const folder = makeTemporaryFolder();
   try {
     await handOverFolder(await writeRun(folder, order, ...run), order, FACTS_FILE);
   } finally {

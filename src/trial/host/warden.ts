@@ -15,6 +15,7 @@
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Readable, Writable } from "node:stream";
+import { makeTemporaryFolder } from "../../core/host/files.ts";
 import {
   LIST_PROCESSES,
   parseProcesses,
@@ -69,7 +70,7 @@ export class Warden implements AsyncDisposable {
 
   /** @param onList Is called when the families have been brought up to date. */
   constructor(onList: () => void) {
-    this.folder = Deno.makeTempDirSync({ prefix: "mpcomm-nodes-" });
+    this.folder = makeTemporaryFolder("mpcomm-nodes-");
     this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "mpcomm-warden", this.folder, this.#id], {
       detached: true,
       stdio: ["pipe", "pipe", "ignore"],

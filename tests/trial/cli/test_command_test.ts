@@ -258,6 +258,15 @@ pythonTest("a machine that can't start the nodes is no fault of the program", as
   assert.equal(code, 1);
 });
 
+Deno.test("a folder for temporary files that is missing is named", async () => {
+  using folder = new TemporaryFolder();
+  const { code, stderr } = await runToEnd(["test", "echo", "--", "cat"], {
+    env: { TMPDIR: `${folder}/gone` },
+  });
+  assert.match(stderr, /Cannot make a temporary folder in \S+\/gone \(TMPDIR\): no such file/);
+  assert.equal(code, 1);
+});
+
 pythonTest("a missing program is named also where stdout and stderr are the same", async () => {
   using folder = new TemporaryFolder();
   Deno.writeTextFileSync(`${folder}/class.txt`, "name;email;command\nada;a@b.c;./nothing\nben;;");

@@ -7,6 +7,7 @@
 import { join } from "node:path";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { CommandError } from "../../../core/host/find_command.ts";
+import { makeTemporaryFolder } from "../../../core/host/files.ts";
 import { selfCommand } from "../../../core/host/self_command.ts";
 import {
   type EndedMessage,
@@ -71,7 +72,7 @@ export class GuardConnection {
    * @throws {Error} if it doesn't come.
    */
   static async open(place: GuardPlace): Promise<GuardConnection | null> {
-    const folder = await Deno.makeTempDir({ prefix: "mpcomm-" });
+    const folder = makeTemporaryFolder();
     try {
       const path = join(folder, "guard");
       using listener = Deno.listen({ transport: "unix", path });
