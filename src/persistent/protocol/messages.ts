@@ -59,6 +59,15 @@ export interface ReconnectRequest extends SessionRequest {
   readonly type: "reconnect";
 }
 
+/** Multicasts a message. */
+export interface MsendRequest extends RequestInSession {
+  readonly type: "msend";
+  readonly payload: Uint8Array;
+  /** Whether it has waited in a participant's queue, and may be repeated at any later time. The answer
+   * to a member's latest such request is remembered for as long as it is a member. */
+  readonly queued?: boolean;
+}
+
 /** What a participant may ask of the coordinator. */
 export type Request =
   | RegisterRequest
@@ -67,8 +76,7 @@ export type Request =
   | ({ readonly type: "disconnect" } & RequestInSession)
   /** End the membership. */
   | ({ readonly type: "deregister" } & RequestInSession)
-  /** Multicasts a message. */
-  | ({ readonly type: "msend"; readonly payload: Uint8Array } & RequestInSession);
+  | MsendRequest;
 
 /** What the coordinator knows about the requester.
  *

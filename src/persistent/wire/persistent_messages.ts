@@ -176,7 +176,13 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
   reconnect: { request, id: memberId, address, takeOver: flag },
   disconnect: { request, id: memberId, session: optional(session) },
   deregister: { request, id: memberId, session: optional(session) },
-  msend: { request, id: memberId, session: optional(session), payload: bytes(MAX_TEXT_BYTES) },
+  msend: {
+    request,
+    id: memberId,
+    session: optional(session),
+    payload: bytes(MAX_TEXT_BYTES),
+    queued: optional(boolean),
+  },
   status: {},
 });
 
