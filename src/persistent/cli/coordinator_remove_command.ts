@@ -39,7 +39,7 @@ export const command: Command<CoordinatorRemoveOptions> = {
   async run(options, terminal) {
     const { id, coordinator } = options;
     const door = await openDoor(options, terminal);
-    const { removeMember } = await import("./coordinator_story.ts");
+    const { removeMember } = await import("./ask_coordinator.ts");
     if (!await removeMember(coordinator, id, door, terminal)) return 1;
     terminal.event({ event: "ok", command: "remove", id });
     terminal.say(`${id} is no longer a member`);

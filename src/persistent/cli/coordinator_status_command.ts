@@ -34,7 +34,7 @@ export const command: Command<CoordinatorStatusOptions> = {
     "coordinator status --coordinator 10.0.0.5:5000 --json": "one JSON object",
   },
   async run(options, terminal) {
-    const { runCoordinatorStatus } = await import("./coordinator_story.ts");
+    const { runCoordinatorStatus } = await import("./ask_coordinator.ts");
     return await runCoordinatorStatus(options, terminal);
   },
 };

@@ -1,21 +1,16 @@
 /**
- * What a coordinator tells people and programs, and what `mpcomm coordinator status` does.
+ * What a coordinator tells people and programs.
  *
  * @module
  */
 
-import { openDoor } from "../../core/cli/secret_option.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { formatSeconds } from "../../core/cli/values/numbers.ts";
 import { describeRefusals } from "../../core/cli/warnings.ts";
-import type { Door } from "../../core/host/door.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
 import { formatTable } from "../../report/table.ts";
-import type { Address } from "../../core/protocol/address.ts";
-import { CoordinatorClient, newRequestId, shownState } from "../host/coordinator_client.ts";
+import { shownState } from "../host/coordinator_client.ts";
 import type { CoordinatorEvent, CoordinatorStatus } from "../host/coordinator_host.ts";
-import type { MemberId } from "../protocol/messages.ts";
-import type { CoordinatorStatusOptions } from "./coordinator_status_command.ts";
 
 /** What became of a member by its request. */
 const CHANGES = {
@@ -93,34 +88,4 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
 
 function perSecond(rate: number): string {
   return rate < 10 ? rate.toFixed(1) : String(Math.round(rate));
-}
-
-/** Removes a member whose process has ended; returns whether it could. */
-export async function removeMember(
-  coordinator: Address,
-  id: MemberId,
-  door: Door,
-  terminal: Terminal,
-): Promise<boolean> {
-  const request = newRequestId();
-  const reply = await new CoordinatorClient(coordinator, door)
-    .ask({ type: "deregister", request, id }, { patienceMs: PATIENCE_MS });
-  if (reply.type === "ok") return true;
-  terminal.error(reply.reason.replace(/: register first$/, ""));
-  return false;
-}
-
-/** A coordinator that doesn't answer within this time isn't there. */
-const PATIENCE_MS = 3000;
-
-/** Asks a coordinator, and prints its status; returns the exit code. */
-export async function runCoordinatorStatus(
-  options: CoordinatorStatusOptions,
-  terminal: Terminal,
-): Promise<number> {
-  const door = await openDoor(options, terminal);
-  const client = new CoordinatorClient(options.coordinator, door);
-  const status = await client.status({ patienceMs: PATIENCE_MS });
-  reportStatus(status, terminal);
-  return 0;
 }

@@ -1,0 +1,44 @@
+/**
+ * What `mpcomm coordinator status` and `mpcomm coordinator remove` do.
+ *
+ * @module
+ */
+
+import { openDoor } from "../../core/cli/secret_option.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import type { Door } from "../../core/host/door.ts";
+import type { Address } from "../../core/protocol/address.ts";
+import { CoordinatorClient, newRequestId } from "../host/coordinator_client.ts";
+import type { MemberId } from "../protocol/messages.ts";
+import type { CoordinatorStatusOptions } from "./coordinator_status_command.ts";
+import { reportStatus } from "./coordinator_story.ts";
+
+/** Removes a member whose process has ended; returns whether it could. */
+export async function removeMember(
+  coordinator: Address,
+  id: MemberId,
+  door: Door,
+  terminal: Terminal,
+): Promise<boolean> {
+  const request = newRequestId();
+  const reply = await new CoordinatorClient(coordinator, door)
+    .ask({ type: "deregister", request, id }, { patienceMs: PATIENCE_MS });
+  if (reply.type === "ok") return true;
+  terminal.error(reply.reason.replace(/: register first$/, ""));
+  return false;
+}
+
+/** A coordinator that doesn't answer within this time isn't there. */
+const PATIENCE_MS = 3000;
+
+/** Asks a coordinator, and prints its status; returns the exit code. */
+export async function runCoordinatorStatus(
+  options: CoordinatorStatusOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const door = await openDoor(options, terminal);
+  const client = new CoordinatorClient(options.coordinator, door);
+  const status = await client.status({ patienceMs: PATIENCE_MS });
+  reportStatus(status, terminal);
+  return 0;
+}
