@@ -7,7 +7,7 @@
 import { openDoor } from "../../core/cli/secret_option.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { Door } from "../../core/host/door.ts";
-import type { Address } from "../../core/protocol/address.ts";
+import type { Coordinators } from "../host/coordinator_choice.ts";
 import { CoordinatorClient, newRequestId } from "../host/coordinator_client.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { CoordinatorStatusOptions } from "./coordinator_status_command.ts";
@@ -15,14 +15,14 @@ import { reportStatus } from "./coordinator_story.ts";
 
 /** Removes a member whose process has ended; returns whether it could. */
 export async function removeMember(
-  coordinator: Address,
+  coordinator: Coordinators,
   id: MemberId,
   door: Door,
   terminal: Terminal,
 ): Promise<boolean> {
   const request = newRequestId();
   const reply = await new CoordinatorClient(coordinator, door)
-    .ask({ type: "deregister", request, id }, { patienceMs: PATIENCE_MS });
+    .ask({ type: "deregister", request, id }, { patienceMs: patienceFor(coordinator) });
   if (reply.type === "ok") return true;
   terminal.error(reply.reason.replace(/: register first$/, ""));
   return false;
@@ -31,6 +31,10 @@ export async function removeMember(
 /** A coordinator that doesn't answer within this time isn't there. */
 const PATIENCE_MS = 3000;
 
+function patienceFor(coordinators: Coordinators): number {
+  return PATIENCE_MS * [coordinators].flat().length;
+}
+
 /** Asks a coordinator, and prints its status; returns the exit code. */
 export async function runCoordinatorStatus(
   options: CoordinatorStatusOptions,
@@ -38,7 +42,7 @@ export async function runCoordinatorStatus(
 ): Promise<number> {
   const door = await openDoor(options, terminal);
   const client = new CoordinatorClient(options.coordinator, door);
-  const status = await client.status({ patienceMs: PATIENCE_MS });
+  const status = await client.status({ patienceMs: patienceFor(options.coordinator) });
   reportStatus(status, terminal);
   return 0;
 }

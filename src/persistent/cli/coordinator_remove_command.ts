@@ -11,13 +11,17 @@ import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
 import { outputOptions, required } from "../../core/cli/options.ts";
 import { openDoor, secretOptions } from "../../core/cli/secret_option.ts";
-import { connectAddress } from "../../core/cli/values/address.ts";
+import { connectAddresses } from "../../core/cli/values/address.ts";
 import { memberId } from "./persistent_config.ts";
 
 const parser = merge(
   object("Arguments", { id: argument(memberId(), { description: [text("The member's ID")] }) }),
   object("Options", {
-    coordinator: required("--coordinator", connectAddress(), "The coordinator"),
+    coordinator: required(
+      "--coordinator",
+      connectAddresses(),
+      "The coordinator, or several with commas between them",
+    ),
   }),
   secretOptions,
   outputOptions,

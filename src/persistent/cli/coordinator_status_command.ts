@@ -9,11 +9,15 @@ import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { outputOptions, required } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
-import { connectAddress } from "../../core/cli/values/address.ts";
+import { connectAddresses } from "../../core/cli/values/address.ts";
 
 const parser = merge(
   object("Options", {
-    coordinator: required("--coordinator", connectAddress(), "The coordinator to ask"),
+    coordinator: required(
+      "--coordinator",
+      connectAddresses(),
+      "The coordinator to ask, or several with commas between them",
+    ),
   }),
   secretOptions,
   outputOptions,

@@ -6,8 +6,8 @@
  */
 
 import { Buffer } from "node:buffer";
-import type { Address } from "../../core/protocol/address.ts";
 import type { Door } from "../../core/host/door.ts";
+import type { Coordinators } from "../host/coordinator_choice.ts";
 import { newRequestId } from "../host/coordinator_client.ts";
 import { MAX_TEXT_BYTES } from "../protocol/messages.ts";
 import { RequestStream } from "../host/request_stream.ts";
@@ -21,7 +21,7 @@ const PROGRESS_MS = 200;
 /** Who sends, and to where. */
 export interface MsendOptions {
   readonly id: string;
-  readonly coordinator: Address;
+  readonly coordinator: Coordinators;
   /** Give up after this time without an acknowledgement, in milliseconds. */
   readonly patienceMs: number;
   /** Seals what is sent, if the group is closed. */

@@ -18,7 +18,7 @@ import { duration } from "../../core/cli/values/quantities.ts";
 import { memberId } from "./persistent_config.ts";
 import { anyText, valueParser } from "../../core/cli/values/value_parser.ts";
 import { completePath, file, parsePath } from "../../core/cli/values/path.ts";
-import { connectAddress, listenAddress } from "../../core/cli/values/address.ts";
+import { connectAddresses, listenAddress } from "../../core/cli/values/address.ts";
 
 const CONFIG = valueParser({
   metavar: "CONFIG",
@@ -48,7 +48,11 @@ const parser = merge(
   object("Options", {
     id: maybe("--id", memberId(), "The participant's ID, unique in the group"),
     log: maybe("--log", file(), "The file to log messages to; an existing log is continued"),
-    coordinator: maybe("--coordinator", connectAddress(), "The coordinator"),
+    coordinator: maybe(
+      "--coordinator",
+      connectAddresses(),
+      "The coordinator, or several with commas between them",
+    ),
     listen: maybe(
       "--listen",
       listenAddress(),
@@ -100,8 +104,8 @@ export const command: Command<ParticipantOptions> = {
     "the same sequence for all members.",
     "Start it with join, each time: the first time, it becomes a member; after that, it " +
     "continues where its log ends. If the coordinator can't be reached yet, join waits.",
-    "CONFIG has three lines: the ID, the log file, and the coordinator's HOST PORT. --id, " +
-    "--log and --coordinator override it.",
+    "CONFIG has three lines: the ID, the log file, and the coordinator's HOST PORT (or " +
+    "several, with commas between them). --id, --log and --coordinator override it.",
     "Commands, one per line: join [port], disconnect, deregister, msend [message], status, " +
     "quit. join does either register [port] or reconnect [port], which are commands too. Each " +
     "command gets one answer, either ok or why it failed. Without a port, any free one is " +

@@ -21,7 +21,11 @@ import type { ValueParser } from "@optique/core/valueparser";
 import { quote, refuseDamaged } from "../../core/cli/quote.ts";
 import { type Entry, FileKind } from "../../core/cli/typed_files/file_kind.ts";
 import { readSettings } from "../../core/cli/typed_files/typed_file.ts";
-import { parseAddress, parseTypedAddress } from "../../core/cli/values/address.ts";
+import {
+  parseAddress,
+  parseTypedAddress,
+  parseTypedAddresses,
+} from "../../core/cli/values/address.ts";
 import { parseSeconds } from "../../core/cli/values/numbers.ts";
 import { parsePath } from "../../core/cli/values/path.ts";
 import { valueParser } from "../../core/cli/values/value_parser.ts";
@@ -72,7 +76,14 @@ const PARTICIPANT = new FileKind({
       ...["file", "file name", "messages"],
     ],
     coordinator: [
-      ...["coordinator address", "coordinator host port", "host", "address", "server address"],
+      ...[
+        "coordinators",
+        "coordinator address",
+        "coordinator host port",
+        "host",
+        "address",
+        "server address",
+      ],
       ...[...HOST_WORDS, ...COORDINATOR_WORDS],
     ],
     port: ["coordinator port", "server port"],
@@ -93,7 +104,8 @@ export interface ParticipantConfig {
   readonly id: string;
   /** As it is written: from the folder in which the program is started. */
   readonly log: string;
-  readonly coordinator: Address;
+  /** One or several. */
+  readonly coordinator: readonly Address[];
 }
 
 /**
@@ -156,7 +168,7 @@ export async function parseParticipantConfig(
       path,
       "coordinator",
       "the coordinator's HOST PORT",
-      (text) => parseTypedAddress(withPort(text, config.find("port"))),
+      (text) => parseTypedAddresses(withPort(text, config.find("port"))),
     ),
   };
 }

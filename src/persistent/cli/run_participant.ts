@@ -11,7 +11,7 @@ import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import type { Door } from "../../core/host/door.ts";
 import { isOwnHost } from "../../core/host/own_addresses.ts";
-import type { Address } from "../../core/protocol/address.ts";
+import { type Address, isLoopback } from "../../core/protocol/address.ts";
 import { ParticipantHost, type ParticipantHostOptions } from "../host/participant_host.ts";
 import { PATIENCE_MS } from "../host/coordinator_client.ts";
 import { msendLines } from "./msend_lines.ts";
@@ -86,8 +86,9 @@ function warnOfAddress(
 ): void {
   warnIfExposed(host, door, terminal);
   // A coordinator on this machine reaches all its addresses, and may be called by the machine's name.
-  if (listen === undefined && advertise === undefined || isOwnHost(coordinator.host)) return;
-  warnIfUnreachable(advertise?.host ?? host, coordinator, terminal);
+  const remote = coordinator.find(({ host }) => !isLoopback(host) && !isOwnHost(host));
+  if (listen === undefined && advertise === undefined || remote === undefined) return;
+  warnIfUnreachable(advertise?.host ?? host, remote, terminal);
 }
 
 /** What the config file says, and the options that win over it. */
@@ -103,7 +104,7 @@ async function configOf(options: ParticipantOptions): Promise<ParticipantConfig>
   return {
     id: id ?? file?.id ?? "",
     log: log ?? file?.log ?? "",
-    coordinator: coordinator ?? file?.coordinator ?? { host: "", port: 0 },
+    coordinator: coordinator ?? file?.coordinator ?? [],
   };
 }
 

@@ -2,7 +2,7 @@
  * Requests to a coordinator, one connection each.
  *
  * An unanswered request is resent with the same ID until there is an answer or patience runs out;
- * the coordinator does it only once.
+ * the coordinator does it only once. Several coordinators are tried in rounds, with a pause between.
  *
  * @module
  */
@@ -10,13 +10,22 @@
 import { addAbortListener } from "node:events";
 import { Backoff } from "../protocol/backoff.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
+import { type Address, isLoopback } from "../../core/protocol/address.ts";
 import {
   type CoordinatorReply,
   type CoordinatorRequest,
   type CoordinatorStatus,
   decodeCoordinatorReply,
 } from "../wire/persistent_messages.ts";
+import {
+  CoordinatorChoice,
+  type Coordinators,
+  Failures,
+  Misunderstanding,
+  NoAnswer,
+  NoLeader,
+} from "./coordinator_choice.ts";
+import { outwardHosts } from "../../core/host/own_addresses.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Door } from "../../core/host/door.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
@@ -29,13 +38,13 @@ export interface AskOptions {
    *
    * @default {10000} */
   readonly patienceMs?: number;
-  /** Whether to try only once.
+  /** Whether to try each coordinator only once.
    *
    * @default {false} */
   readonly isOnce?: boolean;
   /** Gives up when aborted. */
   readonly signal?: AbortSignal;
-  /** Told once why the first attempt failed, while retrying. */
+  /** Told once why the first attempt at each coordinator failed, while retrying. */
   readonly onTrouble?: (reason: string) => void;
 }
 
@@ -58,19 +67,19 @@ export function shownState(
   return offlineMs === null ? state : "offline";
 }
 
-/** The coordinator's answer makes no sense: another attempt would be no better. */
-class Misunderstanding extends Error {}
+/** What to do on a connection to the coordinator at an address. */
+type Act<T> = (connection: TcpConnection, address: Address) => Promise<T>;
 
 /** Asks a coordinator. */
 export class CoordinatorClient {
-  readonly #address: Address;
+  readonly #choice: CoordinatorChoice;
   readonly #door: Door | undefined;
 
-  /** For the one at this address; sends nothing yet.
+  /** For the one at this address, or any of several; sends nothing yet.
    *
    * @param door Seals what is said, if the group is closed. */
-  constructor(address: Address, door?: Door) {
-    this.#address = address;
+  constructor(coordinators: Coordinators | CoordinatorChoice, door?: Door) {
+    this.#choice = CoordinatorChoice.of(coordinators);
     this.#door = door;
   }
 
@@ -80,72 +89,103 @@ export class CoordinatorClient {
    * @throws {Error} in one line, if there is no answer, or on abort. Then the request may or may
    * not have been done.
    */
-  async ask(request: Request, options: AskOptions = {}): Promise<Reply> {
-    const reply = await this.#until(options, (connection) => this.#exchange(connection, request));
-    if (reply.type === "status" || reply.request !== request.request && reply.type === "ok") {
-      throw this.#strange("it answered a different request");
-    }
-    // The coordinator could not read the request: its answer is to this one.
-    return { ...reply, request: request.request };
+  ask(request: Request, options: AskOptions = {}): Promise<Reply> {
+    return this.#until(options, async (connection, address) => {
+      const reply = await exchange(connection, address, request);
+      if (reply.type === "status" || reply.request !== request.request && reply.type === "ok") {
+        throw new Misunderstanding(address, "it answered a different request");
+      }
+      // The coordinator could not read the request: its answer is to this one.
+      return { ...reply, request: request.request };
+    });
   }
 
   /**
    * Asks for the coordinator's status.
    *
-   * @throws {Error} in one line, if there is no answer.
+   * @throws {Error} in one line, if there is no answer, or no coordinator leads.
    */
-  async status(options: AskOptions = {}): Promise<CoordinatorStatus> {
-    const reply = await this.#until(
-      options,
-      (connection) => this.#exchange(connection, { type: "status" }),
-    );
-    if (reply.type === "status") {
-      const { type: _type, ...status } = reply;
-      return status;
-    }
-    throw this.#strange(reply.type === "error" ? reply.reason : "it answered a different request");
+  status(options: AskOptions = {}): Promise<CoordinatorStatus> {
+    return this.#until(options, async (connection, address) => {
+      const reply = await exchange(connection, address, { type: "status" });
+      if (reply.type === "ok") {
+        throw new Misunderstanding(address, "it answered a different request");
+      }
+      if (reply.type === "status") {
+        const { type: _type, ...status } = reply;
+        return status;
+      }
+      const isLeaderless = reply.request === "" && /\blead(?:s|er|ing)?\b/i.test(reply.reason);
+      throw isLeaderless ? new NoLeader(reply.reason) : new Misunderstanding(address, reply.reason);
+    });
   }
 
   /**
-   * This machine's address on the way to the coordinator, and so one where the coordinator may
-   * reach this machine.
+   * This machine's address on the way to the coordinators, and so one where all of them may reach
+   * this machine.
    *
-   * @throws {Error} in one line, if the coordinator can't be reached.
+   * @throws {Error} in one line, if none can be reached.
    */
   async localHost(options: AskOptions = {}): Promise<string> {
-    return await this.#until(options, (connection) => Promise.resolve(connection.local.host));
+    const { round, addresses } = this.#choice;
+    const remote = round.filter(({ host }) => !isLoopback(host));
+    if (remote.length === 0) return round[0]!.host;
+    const host = await this.#until(options, localHostOf);
+    if (!isLoopback(host) || addresses.length === 1) return host;
+    // That one is on this machine, but any of the others may come to lead.
+    let isAnyAway = false;
+    for (const address of remote) {
+      const other = await this.#attempt(
+        address,
+        this.#choice.silenceMs(PATIENCE_MS),
+        options.signal,
+        localHostOf,
+      )
+        .catch(() => null);
+      if (other !== null && !isLoopback(other)) return other;
+      isAnyAway ||= other === null;
+    }
+    return isAnyAway ? outwardHosts()[0] ?? host : host;
   }
 
   /** Connects and does something, repeatedly until it succeeds. */
   async #until<T>(
     { patienceMs = PATIENCE_MS, isOnce = false, signal, onTrouble }: AskOptions,
-    act: (connection: TcpConnection) => Promise<T>,
+    act: Act<T>,
   ): Promise<T> {
     const end = performance.now() + patienceMs;
+    const silenceMs = Math.min(ANSWER_MS, this.#choice.silenceMs(patienceMs));
     const backoff = new Backoff();
-    for (let attempt = 1;; attempt++) {
-      try {
-        return await this.#attempt(Math.max(1, end - performance.now()), signal, act);
-      } catch (error) {
-        const retryAt = isOnce ? Infinity : backoff.after(performance.now());
-        if (signal?.aborted) throw signal.reason;
-        if (error instanceof Misunderstanding) {
-          throw await foundInstead("coordinator", this.#address, error, this.#door);
+    const failures = new Failures(this.#choice);
+    for (let round = 1;; round++) {
+      for (const address of this.#choice.round) {
+        const deadlineMs = Math.ceil(Math.max(1, Math.min(silenceMs, end - performance.now())));
+        try {
+          const result = await this.#attempt(address, deadlineMs, signal, act);
+          this.#choice.stayWith(address);
+          return result;
+        } catch (error) {
+          if (signal?.aborted) throw signal.reason;
+          this.#choice.leave(address);
+          failures.add(address, error as Error);
         }
-        if (retryAt >= end) throw error;
-        if (attempt === 1) onTrouble?.((error as Error).message);
-        await pause(retryAt - performance.now(), signal);
+        if (performance.now() >= end) break;
       }
+      if (failures.isHopeless) throw await this.#explain(failures.error);
+      const retryAt = isOnce ? Infinity : backoff.after(performance.now());
+      if (retryAt >= end) throw failures.error;
+      if (round === 1) onTrouble?.(failures.error.message);
+      await pause(retryAt - performance.now(), signal);
     }
   }
 
   async #attempt<T>(
-    remainingMs: number,
+    address: Address,
+    deadlineMs: number,
     signal: AbortSignal | undefined,
-    act: (connection: TcpConnection) => Promise<T>,
+    act: Act<T>,
   ): Promise<T> {
-    const deadlineMs = Math.ceil(Math.min(ANSWER_MS, remainingMs));
-    using connection = await connectTcp("coordinator", this.#address, {
+    using connection = await connectTcp("coordinator", address, {
       timeoutMs: deadlineMs,
       deadlineMs,
       isServer: true,
@@ -153,36 +193,34 @@ export class CoordinatorClient {
       ...(signal === undefined ? {} : { signal }),
     });
     using _stop = signal && addAbortListener(signal, () => connection.close());
-    return await act(connection);
+    return await act(connection, address);
   }
 
-  async #exchange(
-    connection: TcpConnection,
-    request: CoordinatorRequest,
-  ): Promise<CoordinatorReply> {
-    void connection.send(request);
-    const message = await connection.receive();
-    if (message !== undefined) return this.#decode(message);
-    const reason = connection.ending ?? "no answer";
-    if (connection.malformed) throw this.#strange(reason);
-    throw new Error(`No answer from the coordinator at ${this.#name} (${reason})`);
+  /** Says what listens instead of a single coordinator. */
+  async #explain(error: Error): Promise<Error> {
+    const [only, ...others] = this.#choice.addresses;
+    return others.length > 0 ? error : await foundInstead("coordinator", only!, error, this.#door);
   }
+}
 
-  #decode(message: unknown): CoordinatorReply {
-    try {
-      return decodeCoordinatorReply(message);
-    } catch (error) {
-      throw this.#strange((error as Error).message);
-    }
+function localHostOf(connection: TcpConnection): Promise<string> {
+  return Promise.resolve(connection.local.host);
+}
+
+async function exchange(
+  connection: TcpConnection,
+  address: Address,
+  request: CoordinatorRequest,
+): Promise<CoordinatorReply> {
+  void connection.send(request);
+  const message = await connection.receive();
+  if (message === undefined) {
+    const why = connection.ending ?? "no answer";
+    throw connection.malformed ? new Misunderstanding(address, why) : new NoAnswer(address, why);
   }
-
-  #strange(reason: string): Error {
-    return new Misunderstanding(
-      `${this.#name} isn't a coordinator, or runs another version: ${reason}`,
-    );
-  }
-
-  get #name(): string {
-    return formatAddress(this.#address);
+  try {
+    return decodeCoordinatorReply(message);
+  } catch (error) {
+    throw new Misunderstanding(address, (error as Error).message);
   }
 }

@@ -12,13 +12,9 @@ import type { Door } from "../../core/host/door.ts";
 import { type Command, Participant } from "../protocol/participant.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import {
-  type Address,
-  formatAddress,
-  isLoopback,
-  isUnspecified,
-} from "../../core/protocol/address.ts";
+import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
 import type { CoordinatorStatus } from "../wire/persistent_messages.ts";
+import { CoordinatorChoice, type Coordinators } from "./coordinator_choice.ts";
 import { CoordinatorClient, newRequestId } from "./coordinator_client.ts";
 import { DeliveryPort } from "./delivery_port.ts";
 import {
@@ -44,7 +40,7 @@ export type {
   ParticipantStatus,
 };
 
-/** How long `status` waits for the coordinator. */
+/** How long `status` waits for each coordinator. */
 const STATUS_MS: Millis = 2000;
 
 /** The coordinator tries to connect at least every two seconds. If it hasn't for this long, ask
@@ -64,7 +60,7 @@ export interface ParticipantHostOptions {
   readonly id: MemberId;
   /** Its log, created if missing. */
   readonly log: string;
-  readonly coordinator: Address;
+  readonly coordinator: Coordinators;
   /** Where to listen; port 0 for any. By default any port of the address used to reach the
    * coordinator. */
   readonly listen?: Address;
@@ -98,6 +94,7 @@ type Start = Extract<Command, { readonly address: Address }>;
 /** A participant. Its commands must not overlap, except for `msend`. */
 export class ParticipantHost {
   readonly #options: ParticipantHostOptions;
+  readonly #choice: CoordinatorChoice;
   readonly #client: CoordinatorClient;
   readonly #log: ParticipantLog;
   readonly #participant: Participant;
@@ -129,7 +126,8 @@ export class ParticipantHost {
 
   private constructor(options: ParticipantHostOptions, log: ParticipantLog) {
     this.#options = options;
-    this.#client = new CoordinatorClient(options.coordinator, options.door);
+    this.#choice = CoordinatorChoice.of(options.coordinator);
+    this.#client = new CoordinatorClient(this.#choice, options.door);
     this.#log = log;
     this.#participant = new Participant(options.id, log.state);
     this.#state = this.#participant.state;
@@ -226,7 +224,8 @@ export class ParticipantHost {
   async status(): Promise<ParticipantStatus> {
     const { signal } = this.#stopping;
     const { changes } = this.#participant;
-    const coordinator = await this.#client.status({ patienceMs: STATUS_MS, isOnce: true, signal })
+    const patienceMs = STATUS_MS * this.#choice.addresses.length;
+    const coordinator = await this.#client.status({ patienceMs, isOnce: true, signal })
       .catch(() => null);
     if (coordinator !== null) {
       const member = coordinator.members.find(({ id }) => id === this.#options.id);
@@ -341,9 +340,8 @@ export class ParticipantHost {
   }
 
   async #ownAddress(): Promise<Address> {
-    const { listen, coordinator } = this.#options;
+    const { listen } = this.#options;
     if (listen !== undefined) return listen;
-    if (isLoopback(coordinator.host)) return { host: coordinator.host, port: 0 };
     const patience = this.#patience(this.#options.startPatienceMs);
     return { host: await this.#client.localHost(patience), port: 0 };
   }
@@ -379,7 +377,7 @@ export class ParticipantHost {
   async #send(request: Request, patienceMs: Millis | undefined): Promise<Reply> {
     const patience = this.#patience(patienceMs);
     if (request.type !== "msend") return await this.#client.ask(request, patience);
-    const stream = this.#stream ??= new RequestStream(this.#options.coordinator, {
+    const stream = this.#stream ??= new RequestStream(this.#choice, {
       ...patience,
       door: this.#options.door,
     });

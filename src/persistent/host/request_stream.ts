@@ -2,7 +2,8 @@
  * Requests to a coordinator over a kept connection, many at a time.
  *
  * Answers come in the order of the requests. When the connection breaks, unanswered requests are
- * resent on a new one, in order and with the same IDs: the coordinator does each only once.
+ * resent on a new one, in order and with the same IDs: the coordinator does each only once. If
+ * there are several coordinators, the new connection goes to the next.
  *
  * @module
  */
@@ -10,8 +11,15 @@
 import { addAbortListener } from "node:events";
 import { Backoff } from "../protocol/backoff.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
+import type { Address } from "../../core/protocol/address.ts";
 import { decodeCoordinatorReply } from "../wire/persistent_messages.ts";
+import {
+  CoordinatorChoice,
+  type Coordinators,
+  Failures,
+  Misunderstanding,
+  NoAnswer,
+} from "./coordinator_choice.ts";
 import { PATIENCE_MS } from "./coordinator_client.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Door } from "../../core/host/door.ts";
@@ -28,6 +36,9 @@ const WINDOW_BYTES = 4 * 1024 * 1024;
  * connection by then would silently drop the next one. */
 const IDLE_MS = 10_000;
 
+/** How long a connection may take to open. */
+const CONNECT_MS = 5000;
+
 /** How a stream works. */
 export interface RequestStreamOptions {
   /** Seals what is said, if the group is closed. */
@@ -36,7 +47,7 @@ export interface RequestStreamOptions {
    *
    * @default {10000} */
   readonly patienceMs?: number;
-  /** Told why the connection broke, while retrying: once until there is an answer again. */
+  /** Told why no connection holds, while retrying: once until there is an answer again. */
   readonly onTrouble?: (reason: string) => void;
 }
 
@@ -49,7 +60,7 @@ interface Waiting {
 
 /** A stream of requests. */
 export class RequestStream {
-  readonly #address: Address;
+  readonly #choice: CoordinatorChoice;
   readonly #options: RequestStreamOptions;
   readonly #patienceMs: number;
   readonly #closing = new AbortController();
@@ -63,9 +74,9 @@ export class RequestStream {
   /** When the last answer came, or the wait for one began. */
   #movedAt = 0;
 
-  /** A stream to the coordinator at this address. It connects when there is data to send. */
-  constructor(address: Address, options: RequestStreamOptions = {}) {
-    this.#address = address;
+  /** A stream to the coordinator at this address, or to any of several. It connects when there is data to send. */
+  constructor(coordinators: Coordinators | CoordinatorChoice, options: RequestStreamOptions = {}) {
+    this.#choice = CoordinatorChoice.of(coordinators);
     this.#options = options;
     this.#patienceMs = options.patienceMs ?? PATIENCE_MS;
   }
@@ -111,26 +122,32 @@ export class RequestStream {
     return this.#waiting.size >= WINDOW_REQUESTS || this.#waitingBytes >= WINDOW_BYTES;
   }
 
-  /** Whether the coordinator hangs, which only shows while a request is pending. */
-  get #isLate(): boolean {
-    return this.#waiting.size > 0 && performance.now() - this.#movedAt >= this.#patienceMs;
-  }
-
   /** Keeps a connection, replacing it as long as there is something to ask. */
   async #run(): Promise<void> {
     const backoff = new Backoff();
+    const failures = new Failures(this.#choice);
     let toldAt = -1;
+    let failed = 0;
     for (;;) {
-      const reason = await this.#converse(() => backoff.reset())
-        .catch((error: Error) => error.message);
+      const address = this.#choice.round[0]!;
+      const error = await this.#converse(address, () => {
+        this.#choice.stayWith(address);
+        backoff.reset();
+        failures.clear();
+        failed = 0;
+      }).catch((error: Error) => error);
       if (this.#failure !== null || this.#waiting.size === 0) break;
-      if (reason === null) continue;
-      const retryAt = backoff.after(performance.now());
-      if (retryAt - this.#movedAt > this.#patienceMs) {
-        this.#fail(new Error(reason));
+      if (error === null) continue;
+      this.#choice.leave(address);
+      failures.add(address, error);
+      const isRoundOver = ++failed % this.#choice.addresses.length === 0;
+      const retryAt = isRoundOver ? backoff.after(performance.now()) : performance.now();
+      if (failures.isHopeless || retryAt - this.#movedAt > this.#patienceMs) {
+        this.#fail(failures.error);
         break;
       }
-      if (toldAt !== this.#movedAt) this.#options.onTrouble?.(reason);
+      if (!isRoundOver) continue;
+      if (toldAt !== this.#movedAt) this.#options.onTrouble?.(failures.error.message);
       toldAt = this.#movedAt;
       await pause(retryAt - performance.now(), this.#closing.signal);
     }
@@ -139,40 +156,53 @@ export class RequestStream {
 
   /** Sends what is pending on a new connection, and hears answers until it breaks. Returns why; null
    * if there was nothing more to say. */
-  async #converse(onAnswer: () => void): Promise<string | null> {
+  async #converse(address: Address, onFirstAnswer: () => void): Promise<Error | null> {
     const { signal } = this.#closing;
-    using connection = await connectTcp("coordinator", this.#address, {
+    const silenceMs = this.#choice.silenceMs(this.#patienceMs);
+    using connection = await connectTcp("coordinator", address, {
       ...{ signal, isServer: true, door: this.#options.door },
+      timeoutMs: Math.min(CONNECT_MS, silenceMs),
     });
     using _stop = addAbortListener(signal, () => connection.close());
-    let isLate = false;
+    const openedAt = performance.now();
+    let lateMs: number | null = null;
     let isIdle = false;
     const watch = setInterval(() => {
-      isLate = this.#isLate;
+      lateMs = this.#lateness(openedAt, silenceMs);
       isIdle = this.#waiting.size === 0 && performance.now() - this.#movedAt >= IDLE_MS;
       if (isIdle) this.#connection = null;
-      if (isLate || isIdle) connection.close();
-    }, Math.min(IDLE_MS, Math.max(1, this.#patienceMs / 8)));
+      if (lateMs !== null || isIdle) connection.close();
+    }, Math.min(IDLE_MS, Math.max(1, Math.min(this.#patienceMs, silenceMs) / 8)));
     try {
       this.#connection = connection;
       for (const { request } of this.#waiting.values()) void connection.send(request);
-      for (;;) {
+      for (let isFirst = true;; isFirst = false) {
         const message = await connection.receive();
         if (message === undefined) break;
+        this.#answer(message, address);
         this.#movedAt = performance.now();
-        onAnswer();
-        this.#answer(message);
+        if (isFirst) onFirstAnswer();
       }
     } finally {
       this.#connection = null;
       clearInterval(watch);
     }
     if (isIdle) return null;
-    const why = isLate ? `no answer within ${this.#patienceMs} ms` : connection.ending;
-    return `No answer from the coordinator at ${formatAddress(this.#address)} (${why})`;
+    const why = lateMs === null ? connection.ending : `no answer within ${lateMs} ms`;
+    return new NoAnswer(address, why ?? "no answer");
   }
 
-  #answer(message: unknown): void {
+  /** The limit that the coordinator has exceeded if it hangs, which only shows while a request is
+   * pending; otherwise null. */
+  #lateness(openedAt: number, silenceMs: number): number | null {
+    if (this.#waiting.size === 0) return null;
+    const now = performance.now();
+    if (now - Math.max(openedAt, this.#movedAt) >= silenceMs) return silenceMs;
+    return now - this.#movedAt >= this.#patienceMs ? this.#patienceMs : null;
+  }
+
+  /** @throws {Misunderstanding} If this isn't the answer that is due. */
+  #answer(message: unknown, address: Address): void {
     try {
       const reply = decodeCoordinatorReply(message);
       const [first] = this.#waiting.values();
@@ -188,9 +218,7 @@ export class RequestStream {
       first.answer.resolve({ ...reply, request });
       if (!this.#isFull) this.#letGo();
     } catch (error) {
-      const name = formatAddress(this.#address);
-      const { message: reason } = error as Error;
-      this.#fail(new Error(`${name} isn't a coordinator, or runs another version: ${reason}`));
+      throw new Misunderstanding(address, (error as Error).message);
     }
   }
 

@@ -53,7 +53,7 @@ Deno.test("a config file means the same in whatever form people write it", () =>
     const path = `${folder}/p.conf`;
     for (const text of PARTICIPANT) {
       await Deno.writeTextFile(path, text);
-      const coordinator = { host: "10.0.0.1", port: 6600 };
+      const coordinator = [{ host: "10.0.0.1", port: 6600 }];
       const config = await loadParticipantConfig(path).catch(String);
       assert.deepEqual(config, { id: "7", log: "7-log.txt", coordinator }, text);
     }
@@ -68,6 +68,23 @@ Deno.test("a config file means the same in whatever form people write it", () =>
       assert.deepEqual(config, { listen: { host: "0.0.0.0", port: 6600 }, tdMs: 2000 }, text);
     }
   }));
+
+Deno.test("a participant's file may name several coordinators", async () => {
+  const coordinator = [{ host: "10.0.0.1", port: 6600 }, { host: "::1", port: 6601 }];
+  for (
+    const text of [
+      "7\nl\n10.0.0.1:6600,[::1]:6601\n",
+      "7\nl\n10.0.0.1 6600, ::1 6601\n",
+      "7\nl\n10.0.0.1:6600\n[::1]:6601\n",
+      "7 l 10.0.0.1:6600,[::1]:6601",
+      "id=7\nlog=l\ncoordinators=10.0.0.1:6600; [::1]:6601; 10.0.0.1:6600",
+      '{"id": 7, "log": "l", "coordinator": ["10.0.0.1:6600", "[::1]:6601"]}',
+    ]
+  ) {
+    const config = await parseParticipantConfig(text, "f").catch(String);
+    assert.deepEqual(config, { id: "7", log: "l", coordinator }, text);
+  }
+});
 
 /** What is wrong with a participant's file, and the message for it. */
 const REFUSED: Readonly<Record<string, string>> = {

@@ -2,6 +2,10 @@ import assert from "node:assert/strict";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
 import type { Request } from "../../../src/persistent/protocol/messages.ts";
+import { outwardHosts } from "../../../src/core/host/own_addresses.ts";
+import { type Address, formatAddress } from "../../../src/core/protocol/address.ts";
+import { freePort } from "../../free_ports.ts";
+import { PersistentGroup } from "../cli/persistent_group.ts";
 import { type Answerer, FakeCoordinator, ok, SILENCE } from "./fake_coordinator.ts";
 
 const BUSY: Answerer = (request, number) => number === 1 ? null : ok(request, number);
@@ -175,4 +179,82 @@ Deno.test("a stream without requests needs no coordinator, and finds it again", 
   assert.deepEqual(requestsOf(second), ["y"]);
   assert.ok(troubles.length <= 1, "it may have noticed only when it sent");
   await stream.close();
+});
+
+/** An address where nobody listens. */
+function nowhere(): Address {
+  return { host: "127.0.0.1", port: freePort() };
+}
+
+/** Both ways to ask, each with a function that ends it. */
+function askers(addresses: readonly Address[], patienceMs: number) {
+  const client = new CoordinatorClient(addresses);
+  const stream = new RequestStream(addresses, { patienceMs });
+  return [
+    { ask: (request: Request) => client.ask(request, { patienceMs }), close: () => {} },
+    { ask: (request: Request) => stream.send(request), close: () => stream.close() },
+  ];
+}
+
+Deno.test("a request goes from coordinator to coordinator, and the next to the one that answered", async () => {
+  await using closing = await FakeCoordinator.start(() => null);
+  await using strange = await FakeCoordinator.start(() => "hello");
+  await using silent = await FakeCoordinator.start(() => SILENCE);
+  await using good = await FakeCoordinator.start((request) => ok(request));
+  const addresses = [nowhere(), closing.address, strange.address, silent.address, good.address];
+  await Promise.all(
+    askers(addresses, 7500).map(async ({ ask, close }) => {
+      for (const name of ["x", "y"]) {
+        assert.deepEqual(await ask(msend(name)), ok({ request: name }));
+      }
+      await close();
+    }),
+  );
+  for (const each of [closing, strange, silent]) assert.deepEqual(requestsOf(each), ["x", "x"]);
+  assert.deepEqual(requestsOf(good).sort(), ["x", "x", "y", "y"]);
+});
+
+Deno.test("a stream goes on at the next coordinator with what has no answer", async () => {
+  await using one = await FakeCoordinator.start((request, n) => n === 3 ? null : ok(request));
+  await using other = await FakeCoordinator.start((request) => ok(request));
+  const stream = new RequestStream([one.address, other.address], { onTrouble: assert.fail });
+  await Promise.all(["1", "2", "3", "4"].map((name) => stream.send(msend(name))));
+  assert.deepEqual(requestsOf(other), ["3", "4"]);
+  await stream.close();
+});
+
+Deno.test("if no coordinator answers, each is named with its reason", async () => {
+  await using closing = await FakeCoordinator.start(() => null);
+  const addresses = [nowhere(), closing.address];
+  const [one, other] = addresses.map(formatAddress);
+  const message =
+    `No coordinator answers at ${one} (connection refused), ${other} (closed by the other side)`;
+  await assert.rejects(new CoordinatorClient(addresses).status({ isOnce: true }), { message });
+  assert.equal(closing.requests.length, 1);
+  for (const { ask, close } of askers(addresses, 600)) {
+    await assert.rejects(ask(msend("x")), /^Error: No coordinator answers at .*\), .*\)$/);
+    await close();
+  }
+});
+
+Deno.test("that no coordinator leads is shown as it was said, unless another one knows better", async () => {
+  const reason = "No coordinator leads: the store can't be reached";
+  await using lost = await FakeCoordinator.start(() => ({ type: "error", request: "", reason }));
+  for (const addresses of [lost.address, [lost.address, nowhere()]]) {
+    const asked = new CoordinatorClient(addresses).status({ isOnce: true });
+    await assert.rejects(asked, { message: reason });
+  }
+  await using group = await PersistentGroup.start();
+  assert.equal((await new CoordinatorClient([lost.address, group.address]).status()).lastSeq, 0);
+});
+
+Deno.test("the own address is one that coordinators on other machines can reach", async () => {
+  await using near = await FakeCoordinator.start(() => null);
+  assert.equal(await new CoordinatorClient([nowhere(), near.address]).localHost(), "127.0.0.1");
+  const [host] = outwardHosts();
+  if (host === undefined) return;
+  using listener = Deno.listen({ hostname: host, port: 0 });
+  for (const port of [listener.addr.port, freePort()]) {
+    assert.equal(await new CoordinatorClient([near.address, { host, port }]).localHost(), host);
+  }
 });

@@ -66,6 +66,42 @@ export function parseTypedAddress(text: string, portMin = 1): Address {
   return parseAddress(isBareIpv6 ? `[${host}]:${port}` : `${host}:${port}`, portMin);
 }
 
+/**
+ * Reads one address or several from a file, each in any form of {@linkcode parseTypedAddress}.
+ *
+ * @throws {SyntaxError} as {@linkcode parseAddress}.
+ */
+export function parseTypedAddresses(text: string): Address[] {
+  const each: string[][] = [[]];
+  for (const word of text.split(/[\s,;]+/).filter((word) => word !== "")) {
+    const hasPort = /(?:^|:)\d+\/?$/.test(each.at(-1)!.at(-1) ?? "");
+    if (hasPort && !/^:?\d*$/.test(word)) each.push([]);
+    each.at(-1)!.push(word);
+  }
+  if (each.length === 1) return [parseTypedAddress(text)];
+  return distinct(each.map((words) => parseTypedAddress(words.join(" "))));
+}
+
+/** A value parser for one address to connect to, or several with commas between them. */
+export function connectAddresses(): ValueParser<"sync", readonly Address[]> {
+  return valueParser<readonly Address[]>({
+    metavar: "HOST:PORT",
+    example: "127.0.0.1:5678",
+    parse(text) {
+      const parts = text.includes(",") ? text.split(",").map((part) => part.trim()) : [text];
+      if (parts.length > 1 && parts.includes("")) {
+        throw new SyntaxError(`${quote(text)} lacks an address: expected HOST:PORT,HOST:PORT`);
+      }
+      return distinct(parts.map((part) => parseAddress(part, 1)));
+    },
+    format: (addresses) => addresses.map(formatAddress).join(","),
+  });
+}
+
+function distinct(addresses: readonly Address[]): Address[] {
+  return [...new Map(addresses.map((address) => [formatAddress(address), address])).values()];
+}
+
 /** A value parser for an address to listen on: port 0 means any. */
 export function listenAddress(): ValueParser<"sync", Address> {
   return addressParser(0);
