@@ -107,9 +107,11 @@ export const command: Command<ParticipantOptions> = {
     "CONFIG has three lines: the ID, the log file, and the coordinator's HOST PORT (or " +
     "several, with commas between them). --id, --log and --coordinator override it.",
     "Commands, one per line: join [port], disconnect, deregister, msend [message], status, " +
-    "quit. join does either register [port] or reconnect [port], which are commands too. Each " +
+    "help, quit. join does either register [port] or reconnect [port], which are commands too. Each " +
     "command gets one answer, either ok or why it failed. Without a port, any free one is " +
     "used. The message is everything after msend and one space.",
+    "While a member is offline, msend puts the message into a queue on disk, beside the log. " +
+    "After join, the queue goes out first, in order, and each message once.",
     "quit, Ctrl-C, and Ctrl-D in a terminal disconnect and exit. The end of a script on stdin " +
     "ends the process only if the participant isn't online; otherwise it keeps logging " +
     "messages until it is told to stop.",
@@ -117,8 +119,8 @@ export const command: Command<ParticipantOptions> = {
     "process keeps online; it needs no log. The bytes of each line are sent as they are, " +
     "without the line break (LF or CR LF).",
     "Without a terminal, stdout has lines of NUMBER SENDER: TEXT, and the answers. With " +
-    "--json, stdout has the events ready, listening, connected, unconnected, message, ok, " +
-    "error, changed and warning.",
+    "--json, stdout has the events ready, listening, connected, unconnected, message, sent, " +
+    "ok, error, changed and warning.",
   ],
   parser,
   examples: {

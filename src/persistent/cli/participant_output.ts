@@ -9,9 +9,11 @@ import type {
   Gap,
   Message,
   ParticipantEvent,
+  ParticipantHost,
   ParticipantStatus,
 } from "../host/participant_host.ts";
 import { shownState } from "../host/coordinator_client.ts";
+import { describeQueued } from "../host/participant_news.ts";
 import { printableAscii } from "../../core/host/line_buffer.ts";
 import { printable } from "../../core/cli/quote.ts";
 import { SessionOutput } from "../../core/cli/terminal/session_output.ts";
@@ -27,14 +29,26 @@ export class ParticipantOutput extends SessionOutput {
   #log = "";
 
   /** Says what it begins with. */
-  ready(state: string, logged: number, log: string, taken: string | null): void {
-    this.event({ event: "ready", id: this.self, state, logged });
+  ready(
+    { state, lastSeq: logged, queued, logTaken: taken }: Pick<
+      ParticipantHost,
+      "state" | "lastSeq" | "queued" | "logTaken"
+    >,
+    log: string,
+  ): void {
+    this.event({ event: "ready", id: this.self, state, logged, queued });
     this.#log = log;
     if (taken !== null) return this.terminal.error(`--log: ${taken}`);
     const story = state === "offline"
       ? `${this.self} has ${describeLogged(logged)} in ${log}; join continues there`
       : "this log belongs to no member; type join to begin";
     this.terminal.notice(printable(story));
+    this.remindOfQueue(queued);
+  }
+
+  /** Says how many messages wait for the next `join`, if any do. */
+  remindOfQueue(queued: number): void {
+    if (queued > 0) this.notice(`${describeQueued(queued)} will go out after join`);
   }
 
   /** Reports an event. */
@@ -44,6 +58,12 @@ export class ParticipantOutput extends SessionOutput {
         if (this.interactive) this.#message(event.message);
         else this.#print(event.message);
         return;
+      case "sent": {
+        const { seq, payload, waiting } = event;
+        this.event({ event: "sent", seq, text: this.#decoder.decode(payload), waiting });
+        this.terminal.say(`message ${seq} is stored, from the queue`);
+        return;
+      }
       case "listening":
         this.event({ event: "listening", address: formatAddress(event.address) });
         return;
@@ -94,7 +114,7 @@ export class ParticipantOutput extends SessionOutput {
 
   /** Answers `status`. */
   status(status: ParticipantStatus): void {
-    const { state, address, connected, logged, coordinator } = status;
+    const { state, address, connected, logged, queued, coordinator } = status;
     const where = address === null ? null : formatAddress(address);
     this.ok("status", describeStatus(this.self, status), {
       id: this.self,
@@ -102,6 +122,7 @@ export class ParticipantOutput extends SessionOutput {
       address: where,
       connected,
       logged,
+      queued,
       coordinator: coordinator === null ? null : {
         ...coordinator,
         members: coordinator.members.map((member) => ({
@@ -152,11 +173,12 @@ function describeLogged(logged: number): string {
 }
 
 function describeStatus(id: string, status: ParticipantStatus): string {
-  const { state, address, connected, logged, coordinator } = status;
+  const { state, address, connected, logged, queued, coordinator } = status;
   const where = address === null ? "" : `, listening at ${formatAddress(address)}`;
   const link = state !== "online" || connected ? "" : ", not connected to the coordinator";
   const log = logged === 0 ? "no messages logged" : `logged up to message ${logged}`;
-  const own = `${id} is ${state}${where}${link}; ${log}`;
+  const queue = queued === 0 ? "" : `; ${describeQueued(queued)} to send`;
+  const own = `${id} is ${state}${where}${link}; ${log}${queue}`;
   if (coordinator === null) return `${own}; the coordinator doesn't answer`;
   const { lastSeq, tdMs, members } = coordinator;
   const online = members.filter((member) => shownState(member) === "online").length;

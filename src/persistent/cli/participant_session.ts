@@ -26,6 +26,8 @@ const PORT_MAX = 65_535;
 export type ParticipantPort = Pick<
   ParticipantHost,
   | "state"
+  | "queued"
+  | "sendQueued"
   | "join"
   | "register"
   | "reconnect"
@@ -38,14 +40,37 @@ export type ParticipantPort = Pick<
 
 /** What people and scripts tell a participant to do. */
 export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new SessionCommands({
-  join: { takes: "[port]", run: (session, rest) => session.listen("join", rest) },
-  register: { takes: "[port]", run: (session, rest) => session.listen("register", rest) },
-  deregister: { run: (session) => session.deregister() },
-  disconnect: { run: (session) => session.disconnect() },
-  reconnect: { takes: "[port]", run: (session, rest) => session.listen("reconnect", rest) },
-  msend: { takes: "[message]", run: (session, rest) => session.msend(rest) },
-  status: { run: (session) => session.status() },
-  quit: { run: (session) => session.goodbye() },
+  join: {
+    takes: "[port]",
+    does: "become a member, or come back",
+    run: (session, rest) => session.listen("join", rest),
+  },
+  register: {
+    takes: "[port]",
+    does: "start a new membership",
+    run: (session, rest) => session.listen("register", rest),
+  },
+  deregister: { does: "end the membership", run: (session) => session.deregister() },
+  disconnect: {
+    does: "go offline; messages are kept as long as td allows",
+    run: (session) => session.disconnect(),
+  },
+  reconnect: {
+    takes: "[port]",
+    does: "come back, and get what was missed",
+    run: (session, rest) => session.listen("reconnect", rest),
+  },
+  msend: {
+    takes: "[message]",
+    does: "multicast a message; while offline, queue it",
+    run: (session, rest) => session.msend(rest),
+  },
+  status: {
+    does: "show the state, and what the coordinator says",
+    run: (session) => session.status(),
+  },
+  help: { does: "show the commands", run: ({ output }) => output.help(PARTICIPANT_COMMANDS) },
+  quit: { does: "disconnect if online, and exit", run: (session) => session.leave() },
 });
 
 /** Does commands. */
@@ -121,6 +146,7 @@ export class ParticipantSession {
     const story = (seq: number) =>
       `${command}ed, listening at ${this.#address}; you will get the messages after ${seq}`;
     this.#answer(command, outcome, story);
+    if (outcome.ok && this.#port.queued > 0 && !this.#hasEnded) await this.#port.sendQueued();
   }
 
   /** Ends the membership. */
@@ -143,7 +169,15 @@ export class ParticipantSession {
     if (payload.length > MAX_TEXT_BYTES) {
       throw new UsageError(`a message has at most ${MAX_TEXT_BYTES} bytes`);
     }
-    this.#answer("msend", await this.#port.msend(payload), (seq) => `message ${seq} is stored`);
+    const outcome = await this.#port.msend(payload);
+    if (!("waiting" in outcome)) {
+      return this.#answer("msend", outcome, (seq) => `message ${seq} is stored`);
+    }
+    const { waiting } = outcome;
+    const story = `queued; it goes out after join${
+      waiting === 1 ? "" : `, as the last of ${waiting}`
+    }`;
+    this.output.ok("msend", story, { queued: true, waiting });
   }
 
   /** Shows the participant's status. */
@@ -151,22 +185,29 @@ export class ParticipantSession {
     this.output.status(await this.#port.status());
   }
 
-  /** Says goodbye, so that the coordinator knows when the member went offline. */
-  async goodbye(): Promise<void> {
+  /** Says goodbye after a last attempt to send what is queued. */
+  async leave(): Promise<void> {
+    const isBehind = this.#port.state === "online" && this.#port.queued > 0;
+    await this.goodbye(isBehind ? await this.#port.sendQueued() : null);
+  }
+
+  /** Says goodbye, so that the coordinator knows when the member went offline.
+   *
+   * @param failure What is to be answered instead of ok. */
+  async goodbye(failure: string | null = null): Promise<void> {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     if (this.#port.state === "online") {
       const outcome = await this.#port.disconnect(GOODBYE_MS);
       // If it has turned out not to be a member, it needn't say goodbye.
       if (!outcome.ok && this.#port.state === "online") {
-        this.output.refuse(
-          "quit",
-          `the coordinator wasn't told that ${this.output.self} is leaving: ${outcome.reason}`,
-        );
-        return this.#quit.resolve();
+        failure ??=
+          `the coordinator wasn't told that ${this.output.self} is leaving: ${outcome.reason}`;
       }
     }
-    this.output.ok("quit", "goodbye");
+    this.output.remindOfQueue(this.#port.queued);
+    if (failure === null) this.output.ok("quit", "goodbye");
+    else this.output.refuse("quit", failure);
     this.#quit.resolve();
   }
 

@@ -42,11 +42,10 @@ export async function runParticipant(
     session?.follow(event);
   });
   session = new ParticipantSession(host, output);
-  const { repairedBytes } = host;
-  if (repairedBytes > 0) {
-    terminal.warn(`${config.log}: removed an incomplete last line of ${repairedBytes} bytes`);
+  for (const { path, bytes } of host.repairs) {
+    terminal.warn(`${path}: removed an incomplete last line of ${bytes} bytes`);
   }
-  output.ready(host.state, host.lastSeq, config.log, host.logTaken);
+  output.ready(host, config.log);
   serve(terminal, door, PARTICIPANT_METRICS, () => host);
   const inputEnded = Promise.withResolvers<void>();
   let code = 0;

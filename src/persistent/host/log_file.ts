@@ -12,6 +12,7 @@
 import { fileReason } from "../../core/host/files.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { LogState } from "../protocol/participant.ts";
+import { isNamed, syncFolder } from "./named_file.ts";
 import { formatRemarkLine, type LogTail, readLogTail } from "./participant_log_line.ts";
 
 /** How often in a row the file may be replaced during a write. */
@@ -119,9 +120,8 @@ export class LogFile {
     try {
       while (written < bytes.length) written += await file.write(bytes.subarray(written));
       await file.syncData();
-      const [own, named] = await Promise.all([file.stat(), this.#named()]);
-      const isNamed = named !== null && named.ino === own.ino && named.dev === own.dev;
-      if (isNamed && own.size >= this.#length + written) {
+      const own = await file.stat();
+      if (own.size >= this.#length + written && await isNamed(own, this.#path)) {
         this.#length = own.size;
         return true;
       }
@@ -132,15 +132,6 @@ export class LogFile {
     await undo(file, written);
     this.close();
     return false;
-  }
-
-  async #named(): Promise<Deno.FileInfo | null> {
-    try {
-      return await Deno.stat(this.#path);
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) return null;
-      throw error;
-    }
   }
 
   /** Opens what is under the name now. Returns what must be written first. */
@@ -204,16 +195,6 @@ async function examine(file: Deno.FsFile, path: string, id: MemberId) {
   }
   if (isFree) return { size, mode, tail };
   throw new TakenError(refuse("another process is using it").message, tail);
-}
-
-/** A new file survives a crash of the machine only if its folder is on disk too. */
-async function syncFolder(path: string): Promise<void> {
-  try {
-    using folder = await Deno.open(path.replace(/[^/\\]*$/, "") || ".");
-    await folder.sync();
-  } catch {
-    // Some systems can't open folders, and needn't.
-  }
 }
 
 function join(one: Uint8Array, other: Uint8Array): Uint8Array {

@@ -2,31 +2,35 @@
  * A participant of a persistent multicast: its protocol on real sockets, a real clock and a file.
  *
  * It listens before it asks to register or reconnect, writes incoming messages to its log, and
- * acknowledges them once on disk. Its port is closed with the session.
+ * acknowledges them once on disk. Its port is closed with the session. What it multicasts while
+ * offline waits in a queue, which goes out first when it is online again.
  *
  * @module
  */
 
-import type { LinkEnd, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { LinkEnd, MemberId, Message, Reply } from "../protocol/messages.ts";
 import { type Command, Participant } from "../protocol/participant.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
 import type { CoordinatorStatus } from "../wire/persistent_messages.ts";
-import { CoordinatorChoice, type Coordinators } from "./coordinator_choice.ts";
-import { CoordinatorClient, newRequestId } from "./coordinator_client.ts";
+import { newRequestId } from "./coordinator_client.ts";
 import { DeliveryPort } from "./delivery_port.ts";
 import {
   type CommandOutcome,
+  describeQueued,
   type Gap,
   gapBetween,
+  type MsendOutcome,
   type ParticipantEvent,
   type ParticipantStatus,
 } from "./participant_news.ts";
 import { ParticipantLog } from "./participant_log.ts";
 import { pause } from "../../core/host/pause.ts";
-import { RequestStream } from "./request_stream.ts";
+import type { ParticipantHostOptions } from "./participant_options.ts";
+import { ParticipantRequests } from "./participant_requests.ts";
+import { QueueFile } from "./queue_file.ts";
+import { QueueSender } from "./queue_sender.ts";
 
 export type {
   CommandName,
@@ -36,12 +40,10 @@ export type {
   MemberId,
   Message,
   ParticipantEvent,
+  ParticipantHostOptions,
   ParticipantState,
   ParticipantStatus,
 };
-
-/** How long `status` waits for each coordinator. */
-const STATUS_MS: Millis = 2000;
 
 /** The coordinator tries to connect at least every two seconds. If it hasn't for this long, ask
  * whether it still knows this member. */
@@ -55,53 +57,18 @@ const ASK_AGAIN_MS: Millis = 250;
 /** How often `join` tries to get the log, if another process has it. */
 const CLAIM_MS: Millis = 1000;
 
-/** How a participant takes part. */
-export interface ParticipantHostOptions {
-  readonly id: MemberId;
-  /** Its log, created if missing. */
-  readonly log: string;
-  readonly coordinator: Coordinators;
-  /** Where to listen; port 0 for any. By default any port of the address used to reach the
-   * coordinator. */
-  readonly listen?: Address;
-  /** Where the coordinator should connect, if not to where it listens. Port 0 is that port. */
-  readonly advertise?: Address;
-  /** Whether it may replace another process with the same ID. */
-  readonly takeOver: boolean;
-  /** How long to try to reach the coordinator per command, in milliseconds. */
-  readonly patienceMs: Millis;
-  /** The same for the commands that go online.
-   *
-   * @default {patienceMs} */
-  readonly startPatienceMs?: Millis;
-  /** How long to be online but unconnected before asking the coordinator how it sees this member,
-   * in milliseconds.
-   *
-   * @default {5000} */
-  readonly unconnectedMs?: Millis;
-  /** How long the coordinator may be silent before it counts as gone, in milliseconds.
-   *
-   * @default {10000} */
-  readonly silentMs?: Millis;
-  /** Lets in who may take part; everybody by default. */
-  readonly door?: Door | undefined;
-  readonly onEvent: (event: ParticipantEvent) => void;
-}
-
 /** A command that goes online. */
 type Start = Extract<Command, { readonly address: Address }>;
 
 /** A participant. Its commands must not overlap, except for `msend`. */
 export class ParticipantHost {
   readonly #options: ParticipantHostOptions;
-  readonly #choice: CoordinatorChoice;
-  readonly #client: CoordinatorClient;
+  readonly #requests: ParticipantRequests;
   readonly #log: ParticipantLog;
   readonly #participant: Participant;
-  #stopping = new AbortController();
   readonly #port: DeliveryPort;
-  /** A kept connection for `msend`; other commands use their own. */
-  #stream: RequestStream | null = null;
+  readonly #queue: QueueFile;
+  readonly #sender: QueueSender;
   #isCommanded = false;
   /** Whether the user knows that the current command can't reach the coordinator. */
   #isTroubleTold = false;
@@ -115,19 +82,37 @@ export class ParticipantHost {
   #address: Address | null = null;
   #closed: Promise<void> | null = null;
 
+  /** The files from which a line was cut off that a crash had torn. */
+  readonly repairs: { readonly path: string; readonly bytes: number }[] = [];
+
   /**
-   * Opens the log. Before a command, nothing is asked of the coordinator and no port is opened.
+   * Opens the log and its queue. Before a command, nothing is asked of the coordinator and no port is opened.
    *
-   * @throws {Error} in one line that names the log, if it can't be used.
+   * @throws {Error} in one line that names the file, if one can't be used.
    */
   static async open(options: ParticipantHostOptions): Promise<ParticipantHost> {
-    return new ParticipantHost(options, await ParticipantLog.open(options.log, options.id));
+    const log = await ParticipantLog.open(options.log, options.id);
+    const host = new ParticipantHost(options, log);
+    try {
+      if (log.repairedBytes > 0) host.repairs.push({ path: options.log, bytes: log.repairedBytes });
+      const bytes = log.taken === null ? await host.#queue.load() : 0;
+      if (bytes > 0) host.repairs.push({ path: host.#queue.path, bytes });
+      return host;
+    } catch (error) {
+      await log.close();
+      throw error;
+    }
   }
 
   private constructor(options: ParticipantHostOptions, log: ParticipantLog) {
     this.#options = options;
-    this.#choice = CoordinatorChoice.of(options.coordinator);
-    this.#client = new CoordinatorClient(this.#choice, options.door);
+    this.#requests = new ParticipantRequests(options, (reason) => this.#complain(reason));
+    this.#queue = new QueueFile(options.log, options.id);
+    this.#sender = new QueueSender(this.#queue, {
+      refusal: () => this.#participant.refusal("msend"),
+      send: ({ request, payload }) => this.#multicast({ type: "msend", payload, queued: request }),
+      onEvent: options.onEvent,
+    });
     this.#log = log;
     this.#participant = new Participant(options.id, log.state);
     this.#state = this.#participant.state;
@@ -171,9 +156,9 @@ export class ParticipantHost {
     return this.#log.taken;
   }
 
-  /** Bytes of a torn line that were cut off the log. */
-  get repairedBytes(): number {
-    return this.#log.repairedBytes;
+  /** How many messages wait in its queue. */
+  get queued(): number {
+    return this.#queue.messages.length;
   }
 
   /**
@@ -203,30 +188,42 @@ export class ParticipantHost {
     return this.#exclusively("disconnect", () => this.#ask({ type: "disconnect" }, patienceMs));
   }
 
-  /** Ends the membership and frees the port. */
-  deregister(): Promise<CommandOutcome> {
-    return this.#exclusively("deregister", () => this.#ask({ type: "deregister" }));
+  /** Ends the membership and frees the port. Refused while that would lose queued messages. */
+  async deregister(): Promise<CommandOutcome> {
+    if (this.queued > 0 && this.#participant.refusal("deregister") === null) {
+      const reason = this.state === "online"
+        ? await this.sendQueued()
+        : `${
+          describeQueued(this.queued)
+        } would be lost: join first, or quit and delete ${this.#queue.path}`;
+      if (reason !== null) return { ok: false, reason };
+    }
+    return await this.#exclusively("deregister", () => this.#ask({ type: "deregister" }));
   }
 
-  /** Multicasts. Resolves when the coordinator has acknowledged it: then it is stored.
+  /** Multicasts, after all that is queued. Resolves when the coordinator has acknowledged it: then it
+   * is stored. While offline, resolves when it is in the queue, on disk.
    *
    * @param payload At most `MAX_TEXT_BYTES`. */
-  async msend(payload: Uint8Array): Promise<CommandOutcome> {
-    const reason = this.#participant.refusal("msend");
+  async msend(payload: Uint8Array): Promise<MsendOutcome> {
+    if (this.#participant.queues) return await this.#enqueue(payload);
+    const left = this.queued > 0 && this.state === "online" ? await this.sendQueued() : null;
+    const reason = left ?? this.#participant.refusal("msend");
     if (reason !== null) return { ok: false, reason };
-    const outcome = await this.#ask({ type: "msend", payload });
-    await this.#settle(null);
-    return outcome;
+    return await this.#multicast({ type: "msend", payload });
+  }
+
+  /** Waits for the queue, which goes out by itself once it is online. Returns why some messages are
+   * left, or null. */
+  sendQueued(): Promise<string | null> {
+    return this.#sender.flush();
   }
 
   /** Its status, and the coordinator's; waits a little for that. If the coordinator has forgotten
    * it, or put it offline, its state changes too. */
   async status(): Promise<ParticipantStatus> {
-    const { signal } = this.#stopping;
     const { changes } = this.#participant;
-    const patienceMs = STATUS_MS * this.#choice.addresses.length;
-    const coordinator = await this.#client.status({ patienceMs, isOnce: true, signal })
-      .catch(() => null);
+    const coordinator = await this.#requests.status();
     if (coordinator !== null) {
       const member = coordinator.members.find(({ id }) => id === this.#options.id);
       const isElsewhere = member?.state === "online" && this.#address !== null &&
@@ -239,15 +236,15 @@ export class ParticipantHost {
       address: this.#port.address,
       connected: this.#port.isConnected,
       logged: this.lastSeq,
+      queued: this.queued,
       coordinator,
     };
   }
 
   /** Abandons the current command. It may or may not have been done. */
   giveUp(): void {
-    this.#stopping.abort(new Error("given up"));
-    this.#stopping = new AbortController();
-    void this.#dropStream();
+    void this.#sender.stop();
+    this.#requests.giveUp();
   }
 
   /** Ends at once, without telling the coordinator: this member then counts as offline since its
@@ -261,7 +258,7 @@ export class ParticipantHost {
   async #begin(type: Start["type"], port: number | undefined): Promise<CommandOutcome> {
     const reason = await this.#claimLog(type === "join");
     if (reason !== null) return { ok: false, reason };
-    return await this.#exclusively(type, async () => {
+    const outcome = await this.#exclusively(type, async () => {
       const { takeOver } = this.#options;
       let address: Address;
       try {
@@ -273,11 +270,25 @@ export class ParticipantHost {
       const start = { type, address, takeOver };
       return type === "join" ? await this.#join(start) : await this.#ask(start);
     });
+    if (outcome.ok && this.queued > 0) void this.#sender.flush();
+    return outcome;
   }
 
-  /** Claims the log if another process had it. Returns why that failed, or null. */
+  async #enqueue(payload: Uint8Array): Promise<MsendOutcome> {
+    const reason = this.#log.taken ??
+      await this.#queue.add(newRequestId(), payload).catch((error: Error) => error.message);
+    return reason === null ? { ok: true, waiting: this.queued } : { ok: false, reason };
+  }
+
+  async #multicast(command: Command): Promise<CommandOutcome> {
+    const outcome = await this.#ask(command);
+    await this.#settle(null);
+    return outcome;
+  }
+
+  /** Claims the log and its queue if another process had them. Returns why that failed, or null. */
   async #claimLog(isPatient: boolean): Promise<string | null> {
-    const { signal } = this.#stopping;
+    const { signal } = this.#requests;
     let isTold = false;
     while (this.#log.taken !== null) {
       try {
@@ -292,11 +303,11 @@ export class ParticipantHost {
         await pause(CLAIM_MS, signal);
       }
     }
-    return null;
+    return await this.#queue.load().then(() => null, (error: Error) => error.message);
   }
 
   async #join(start: Start): Promise<CommandOutcome> {
-    const { signal } = this.#stopping;
+    const { signal } = this.#requests;
     for (const end = performance.now() + TAKEN_MS;;) {
       const outcome = await this.#ask(start);
       if (outcome.ok || signal.aborted) return outcome;
@@ -330,20 +341,13 @@ export class ParticipantHost {
 
   /** Opens the port. Returns the address for the coordinator. */
   async #listen(port: number | undefined): Promise<Address> {
-    const { advertise } = this.#options;
-    const { host, port: usual } = await this.#ownAddress();
+    const { listen, advertise } = this.#options;
+    const { host, port: usual } = listen ?? { host: await this.#requests.localHost(), port: 0 };
     const address = await this.#port.listen({ host, port: port ?? usual });
     this.#options.onEvent({ type: "listening", address });
     return advertise === undefined
       ? address
       : { host: advertise.host, port: advertise.port || address.port };
-  }
-
-  async #ownAddress(): Promise<Address> {
-    const { listen } = this.#options;
-    if (listen !== undefined) return listen;
-    const patience = this.#patience(this.#options.startPatienceMs);
-    return { host: await this.#client.localHost(patience), port: 0 };
   }
 
   async #ask(
@@ -354,7 +358,7 @@ export class ParticipantHost {
     const { state } = this.#log;
     let reply: Reply;
     try {
-      reply = await this.#send(request, patienceMs);
+      reply = await this.#requests.send(request, patienceMs);
     } catch (error) {
       this.#participant.unanswered(request.request);
       return { ok: false, reason: (error as Error).message };
@@ -368,25 +372,19 @@ export class ParticipantHost {
     if (!("address" in request)) return { ok: true, seq: reply.seq };
     const gap = gapBetween(state, reply, type === "register");
     if (gap !== null) this.#options.onEvent({ type: "gap", gap });
+    if (type === "register" || reply.store !== state.store) this.#warnOfDoubt();
     return {
       ok: true,
       seq: reply.store === state.store ? Math.max(reply.seq, state.logged) : reply.seq,
     };
   }
 
-  async #send(request: Request, patienceMs: Millis | undefined): Promise<Reply> {
-    const patience = this.#patience(patienceMs);
-    if (request.type !== "msend") return await this.#client.ask(request, patience);
-    const stream = this.#stream ??= new RequestStream(this.#choice, {
-      ...patience,
-      door: this.#options.door,
-    });
-    try {
-      return await stream.send(request);
-    } catch (error) {
-      if (this.#stream === stream) this.#stream = null; // It has failed for good.
-      throw error;
-    }
+  /** A new membership has begun, and the coordinator may have forgotten its answers in the old one. */
+  #warnOfDoubt(): void {
+    if (!this.#queue.messages[0]?.isTried) return;
+    const reason = "the first queued message was under way when the earlier membership ended; it " +
+      "is sent again, and others may get it twice";
+    this.#options.onEvent({ type: "warning", reason });
   }
 
   /** What the log must know when this process restarts. */
@@ -394,14 +392,6 @@ export class ParticipantHost {
     if (command === "deregister") this.#log.end();
     else if (command !== "disconnect") this.#log.begin(store, seq);
     await this.#log.flush();
-  }
-
-  #patience(patienceMs = this.#options.patienceMs) {
-    return {
-      patienceMs,
-      signal: this.#stopping.signal,
-      onTrouble: (reason: string) => this.#complain(reason),
-    };
   }
 
   /** Once per command, however many requests and attempts it takes. */
@@ -421,14 +411,8 @@ export class ParticipantHost {
     }
     this.#watch();
     if (this.#participant.isListening || this.#port.address === null) return;
-    await Promise.all([this.#port.close(), this.#dropStream()]);
+    await Promise.all([this.#port.close(), this.#requests.dropStream()]);
     await this.#log.flush();
-  }
-
-  async #dropStream(): Promise<void> {
-    const stream = this.#stream;
-    this.#stream = null;
-    await stream?.close();
   }
 
   /** Has the coordinator asked if it doesn't connect. */
@@ -468,7 +452,8 @@ export class ParticipantHost {
     this.#isClosing = true;
     this.#watch();
     this.giveUp();
-    await this.#port.close();
+    await Promise.all([this.#port.close(), this.#sender.stop()]);
+    await this.#queue.close();
     await this.#log.close();
   }
 }

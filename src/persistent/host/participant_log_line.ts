@@ -101,9 +101,10 @@ export function formatPayload(payload: Uint8Array): string {
 
 /** Reverses {@linkcode formatPayload}. */
 export function parsePayload(text: string): Uint8Array {
+  if (!text.includes("\\")) return encoder.encode(text);
   const long: Readonly<Record<string, string>> = { "\\": "\\", t: "\t", n: "\n", r: "\r" };
   const bytes: number[] = [];
-  for (const [piece, hex, short] of text.matchAll(/\\(?:x([0-9a-f]{2})|([\\tnr]))|[^\\]+/g)) {
+  for (const [piece, hex, short] of text.matchAll(/\\(?:x([0-9a-f]{2})|([\\tnr]))|[^\\]+|\\/g)) {
     if (hex !== undefined) bytes.push(parseInt(hex, 16));
     else for (const byte of encoder.encode(short && long[short] || piece)) bytes.push(byte);
   }
@@ -254,7 +255,8 @@ function headAt(known: Uint8Array, start: number): Uint8Array {
   return end < 0 ? head : head.subarray(0, end);
 }
 
-async function readRange(file: LogBytes, from: number, to: number) {
+/** The bytes between two positions, as far as the file has them. */
+export async function readRange(file: LogBytes, from: number, to: number) {
   const bytes = new Uint8Array(Math.max(0, to - from));
   await file.seek(from, Deno.SeekMode.Start);
   for (let at = 0; at < bytes.length;) {

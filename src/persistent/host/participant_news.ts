@@ -31,6 +31,13 @@ export type ParticipantEvent =
   | { readonly type: "listening"; readonly address: Address }
   /** A message is in the log and on disk. */
   | { readonly type: "message"; readonly message: Message }
+  /** A queued message is stored under this number, and so many still wait. */
+  | {
+    readonly type: "sent";
+    readonly seq: number;
+    readonly payload: Uint8Array;
+    readonly waiting: number;
+  }
   /** The coordinator has connected; messages can come. */
   | { readonly type: "connected" }
   /** The coordinator is gone; it will return by itself. */
@@ -49,6 +56,9 @@ export type CommandOutcome =
     readonly standing?: Standing | undefined;
   };
 
+/** The outcome of `msend`, which may also be queued: then so many messages wait. */
+export type MsendOutcome = CommandOutcome | { readonly ok: true; readonly waiting: number };
+
 /** Its status, and the coordinator's. */
 export interface ParticipantStatus {
   readonly state: ParticipantState;
@@ -58,6 +68,8 @@ export interface ParticipantStatus {
   readonly connected: boolean;
   /** The latest message number in its log. */
   readonly logged: number;
+  /** How many messages wait in its queue. */
+  readonly queued: number;
   /** Null if the coordinator doesn't answer. */
   readonly coordinator: CoordinatorStatus | null;
 }
@@ -72,4 +84,9 @@ export function gapBetween(
   if (store === null) return seq === 0 ? null : { type: "new log", last: seq };
   if (store !== now) return { type: "other store" };
   return seq <= logged ? null : { type: "missed", first: logged + 1, last: seq, isNewMember };
+}
+
+/** `1 queued message`, `2 queued messages`. */
+export function describeQueued(count: number): string {
+  return `${count} queued ${count === 1 ? "message" : "messages"}`;
 }

@@ -6,7 +6,7 @@
  * `logged`, and then sends the `acknowledgement`: so acknowledged messages are on disk, and
  * repeated ones aren't written again.
  *
- * - Getters: `state`, `isListening`, `deadline`.
+ * - Getters: `state`, `isListening`, `queues`, `deadline`.
  * - User commands: `command`, and its outcome: `answered` or `unanswered`.
  * - Status: `changes` when asking for it, `told` when it is answered.
  * - Delivery connections: `open`, `deliver`, `linkClosed`.
@@ -40,7 +40,12 @@ export type Command =
     readonly takeOver: boolean;
   }
   | { readonly type: "disconnect" | "deregister" }
-  | { readonly type: "msend"; readonly payload: Uint8Array };
+  | {
+    readonly type: "msend";
+    readonly payload: Uint8Array;
+    /** The request ID that it got when it was queued, if it was. */
+    readonly queued?: string;
+  };
 
 /** What the log says at the start. */
 export interface LogState {
@@ -101,6 +106,8 @@ export class Participant {
   #link: number | null = null;
   /** The coordinator has asked for another session, and not for this one since. */
   #isMistaken = false;
+  /** Another process has taken its place, and it hasn't been online since. */
+  #isReplaced = false;
   #acknowledged = -1;
   #acknowledgeAt: Millis = Infinity;
 
@@ -132,6 +139,12 @@ export class Participant {
     return LISTENING.has(this.#state);
   }
 
+  /** Whether `msend` goes to the queue. Not after another process has taken over: a script that goes on
+   * here must learn that its messages won't go out. */
+  get queues(): boolean {
+    return "queues" in COMMAND_TABLE[this.#state].msend && !this.#isReplaced;
+  }
+
   /** When to ask for the next `acknowledgement`. */
   get deadline(): Millis {
     return this.#link === null ? Infinity : this.#acknowledgeAt;
@@ -139,13 +152,14 @@ export class Participant {
 
   // --- commands
 
-  /** Why a command would be refused now, as a sentence; null if it wouldn't. */
+  /** Why a command can't be sent to the coordinator now, as a sentence; null if it can. */
   refusal(command: CommandName): string | null {
     const row = COMMAND_TABLE[this.#state][command];
     if ("refused" in row && this.#state === "unregistered" && this.#store === null) {
       // The coordinator may well have a member of this ID, with another log.
       return "This log doesn't belong to a member yet: join first";
     }
+    if ("queues" in row) return `${this.#id} is offline: join first`;
     return "refused" in row ? `${this.#id} is ${row.refused}` : null;
   }
 
@@ -157,10 +171,12 @@ export class Participant {
    */
   command(command: Command, request: string): Request {
     const row = COMMAND_TABLE[this.#state][command.type];
-    assert("waits" in row, "a command is only given where it isn't refused");
+    assert("waits" in row && !row.queues, "a command is only given where it isn't refused");
     const head = { request, id: this.#id };
     if (command.type === "msend") {
-      return { type: "msend", ...head, ...this.#inSession(), payload: command.payload };
+      const { payload, queued } = command;
+      const msend = { type: "msend", ...head, ...this.#inSession(), payload } as const;
+      return queued === undefined ? msend : { ...msend, request: queued, queued: true };
     }
     this.#before = this.#state;
     this.#changes++;
@@ -218,6 +234,7 @@ export class Participant {
     const before = this.#state;
     if (standing === "unknown") this.#enter("unregistered");
     if (standing === "replaced") this.#enter("offline");
+    this.#isReplaced ||= standing === "replaced";
     if (standing === "offline" && this.#state === "online") this.#enter("offline");
     if (this.#state !== before) PERSISTENT_LANDMARKS.toldOtherwise.pass();
   }
@@ -225,6 +242,7 @@ export class Participant {
   #enter(state: ParticipantState): void {
     this.#changes++;
     this.#state = state;
+    if (state === "online") this.#isReplaced = false;
     if (!this.isListening) this.#link = null;
   }
 
@@ -293,6 +311,7 @@ export class Participant {
     this.#link = null;
     const isOver = why === "replaced" || why === "left";
     if (isOver && this.#state === "online") this.#enter("offline");
+    this.#isReplaced ||= why === "replaced" && this.#state === "offline";
   }
 }
 

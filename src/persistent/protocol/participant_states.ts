@@ -34,9 +34,12 @@ export const COMMANDS = [
 export type CommandName = (typeof COMMANDS)[number];
 
 /** What a command does: either sends a request and enters this state until it is answered, or is
- * refused for this reason. */
+ * refused for this reason. A command that `queues` sends nothing for now. */
 export type CommandRow = Readonly<
-  Record<CommandName, { readonly waits: ParticipantState } | { readonly refused: string }>
+  Record<
+    CommandName,
+    { readonly waits: ParticipantState; readonly queues?: true } | { readonly refused: string }
+  >
 >;
 
 const refused = (reason: string) => ({ refused: reason });
@@ -74,7 +77,7 @@ export const COMMAND_TABLE: Readonly<Record<ParticipantState, CommandRow>> = {
     deregister: waits("deregistering"),
     disconnect: refused("already offline"),
     reconnect: waits("reconnecting"),
-    msend: refused("offline: join first"),
+    msend: { waits: "offline", queues: true },
   },
   reconnecting: BUSY,
   deregistering: BUSY,

@@ -12,7 +12,14 @@ import { FakeStreams } from "../../core/cli/fake_streams.ts";
 
 const UTF_8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
-const STATUS = { state: "offline", address: null, connected: false, logged: 0, coordinator: null };
+const STATUS = {
+  state: "offline",
+  address: null,
+  connected: false,
+  logged: 0,
+  queued: 0,
+  coordinator: null,
+};
 
 /** A session whose participant notes what it is told, and refuses all of it unless `more` does better. */
 function makeSession(more: Partial<ParticipantPort> = {}) {
@@ -23,6 +30,7 @@ function makeSession(more: Partial<ParticipantPort> = {}) {
   };
   const port = {
     state: "unregistered",
+    queued: 0,
     join: note("join"),
     register: note("register"),
     reconnect: note("reconnect"),
@@ -85,10 +93,18 @@ Deno.test("an unknown command is answered with what may be meant", async () => {
     'recconect: no command "recconect": did you mean reconnect?',
   );
   assert.match(
-    await refusalOf("hello"),
-    /^hello: no command "hello": use join \[port\], .*, quit$/,
+    await refusalOf("morning"),
+    /^morning: no command "morning": use join \[port\], .*, quit$/,
   );
   assert.equal(await refusalOf("quit now"), "quit: quit takes nothing after it");
+});
+
+Deno.test("help says what each command does", async () => {
+  const { session, streams } = makeSession();
+  await session.feed("help");
+  assert.deepEqual(streams.events, [{ event: "ok", command: "help" }]);
+  assert.match(streams.err, /^join \[port\] +become a member[^]*^quit +disconnect/m);
+  assert.doesNotMatch(streams.err, /undefined/);
 });
 
 Deno.test("that the coordinator is back is said once, and only after it was gone", () => {

@@ -84,7 +84,6 @@ Deno.test("a command at the wrong time is answered with why not, and nothing is 
   await refuses("reconnect", /^a is already online: disconnect first$/);
   await tell(a, "disconnect");
   await refuses("disconnect", /^a is already offline$/);
-  await refuses("msend late", /^a is offline: join first$/);
   await tell(a, "deregister");
   for (const line of ["msend gone", "disconnect", "reconnect", "deregister"]) {
     await refuses(line, /^a is deregistered: join first$/);

@@ -111,6 +111,9 @@ for (const state of PARTICIPANT_STATES) {
         assert.equal(participant.refusal(command), `A is ${row.refused}`);
         assert.throws(() => give(participant, command), /isn't refused/);
         assert.equal(participant.state, state);
+      } else if (row.queues) {
+        assert.ok(participant.queues);
+        assert.throws(() => give(participant, command), /isn't refused/);
       } else {
         assert.equal(participant.refusal(command), null);
         give(participant, command);
@@ -140,6 +143,16 @@ for (const [state, next] of Object.entries(OK_TABLE) as [ParticipantState, Parti
     assert.equal(unanswered.isListening, LISTENING.has(before));
   });
 }
+
+Deno.test("who was replaced queues nothing until it has been online again", () => {
+  const { participant } = online();
+  participant.told("replaced", participant.changes);
+  assert.deepEqual([participant.state, participant.queues], ["offline", false]);
+  for (const command of ["reconnect", "disconnect"] as const) {
+    ok(participant, give(participant, command));
+  }
+  assert.ok(participant.queues);
+});
 
 Deno.test("a process whose log says that it is a member begins offline", () => {
   assert.equal(new Participant("A", MEMBER).state, "offline");
