@@ -13,30 +13,34 @@
  * ```
  *
  * Writes wait in memory for their commit, and then go into the file in one transaction. Rows no
- * longer needed are deleted a few at a time, with each commit and in idle moments; the space is
- * reused, and returned to the file system when more than half of the file is empty.
+ * longer needed are deleted some at a time, between commits; the space is reused, and returned to the
+ * file system when more than half of the file is empty.
  *
  * @module
  */
 
-import type { DatabaseSync, SQLInputValue } from "node:sqlite";
-import type { MemberRecord, MessageLog } from "../protocol/message_log.ts";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { AnswerIndex, ANSWERS_KEPT } from "../protocol/answer_index.ts";
+import { LOAD_BYTES, LOAD_MESSAGES, LoadedMessages, upTo } from "../protocol/loaded_messages.ts";
+import type { Answer, MemberRecord, MessageLog } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
-import { AnswerIndex, ANSWERS_KEPT } from "./answer_index.ts";
-import { MessagePages, upTo } from "./message_pages.ts";
+import { pagesOf } from "../protocol/recent_messages.ts";
+import {
+  decodeAnswers,
+  decodeMessages,
+  encodeAnswers,
+  encodeMessages,
+} from "../wire/stored_data.ts";
 import type { ClockNote } from "./machine_time.ts";
 import { openStoreFile, storeError } from "./sqlite_schema.ts";
-import { boundsOf, prepareStatements, type Statements } from "./sqlite_queries.ts";
+import { prepareStatements, type Statements } from "./sqlite_queries.ts";
 
-/** Each commit deletes at least this many rows, if there are any to delete, and twice as many as it
- * adds, so that deleting keeps up. */
-const PRUNED_AT_LEAST = 32;
+/** A row has at most this many messages. */
+const ROW_MESSAGES = 1024;
 
-/** How many rows to delete in one idle moment. */
-const PRUNED_IDLE = 256;
-
-/** How many answers to read from the file at once. */
-const ANSWERS_LOADED = 4096;
+/** How much of a table one step of cleaning deletes at most: more than a disk takes between two. */
+const CLEANED_ROWS = 1024;
+const CLEANED_BYTES = 8 * 1024 * 1024;
 
 /** How much space to return at a time, and how much must be empty, in pages of 4 KiB. */
 const VACUUM_PAGES = 256;
@@ -48,23 +52,18 @@ export interface StoreOptions {
    *
    * @default {false} */
   readonly fresh?: boolean;
-  /** The most answers to remember: a power of two. Each takes 20 bytes of memory.
+  /** The most answers to remember: a power of two. Each takes 32 bytes of memory.
    *
    * @default {1048576} */
   readonly answersKept?: number;
 }
 
-/** An answer that was given. */
-interface Answer {
+/** A row of messages or answers. */
+interface Row {
+  /** The number of the last one in it, and its time. */
+  readonly last: number;
   readonly at: number;
-  readonly request: string;
-  readonly seq: number;
-}
-
-/** What to delete, up to and including these. */
-interface Excess {
-  readonly seq: number;
-  readonly answer: number;
+  readonly page: Uint8Array;
 }
 
 /** A store in one SQLite file. */
@@ -78,22 +77,23 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   readonly #index: AnswerIndex;
   readonly #answersKept: number;
   readonly #members = new Map<MemberId, MemberRecord>();
-  /** The first and last in the file; first = last + 1 if it is empty. */
+  /** The first and last that are kept; first = last + 1 if there is none. */
   #firstSeq = 1;
   #lastSeq = 0;
   #lastAt = 0;
-  #firstAnswer = 1;
   #lastAnswer = 0;
-  /** The open batch. */
+  /** The open batch. Its answers are in the index already. */
   #messages: Message[] = [];
   #answers: Answer[] = [];
-  #seqs = new Map<string, number>();
-  #changes = new Map<MemberId, MemberRecord | null>();
+  #answeredAt = 0;
+  readonly #changes = new Map<MemberId, MemberRecord | null>();
   /** What can be deleted. */
   #prunable = 0;
   #answersBefore = 0;
   #failure: string | null = null;
-  readonly #pages = new MessagePages();
+  readonly #loaded = new LoadedMessages();
+  /** What `firstSince` has found last: a status asks the same for each member. */
+  #found = { at: NaN, seq: 0 };
 
   /**
    * Opens or creates the store at `path`; `:memory:` means one that ends with the process.
@@ -123,7 +123,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.store = (db.prepare("SELECT id FROM store").get() as { id: string }).id;
     this.#loadMembers();
     this.#loadMessages();
-    this.#loadAnswers();
+    for (const { request, seq } of this.answers()) this.#index.add(request, seq);
+    this.#lastAnswer = (this.#statements.lastAnswer.get() as { last: number | null }).last ?? 0;
   }
 
   /** The latest message's number, including the open batch; 0 before the first. */
@@ -141,7 +142,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     return this.#failure;
   }
 
-  /** How many messages are in the file. */
+  /** How many messages somebody may still need. */
   get kept(): number {
     return this.#lastSeq - this.#firstSeq + 1;
   }
@@ -175,8 +176,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   /** Gives the store a new name, at once.
    *
    * @throws {Error} in one line that names the file, if that fails. */
-  rename(): void {
-    const name = crypto.randomUUID();
+  rename(name: string = crypto.randomUUID()): void {
     this.#transact(() => this.#db.prepare("UPDATE store SET id = ?").run(name));
     this.store = name;
   }
@@ -187,10 +187,16 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.remember(request, message.seq, message.at);
   }
 
+  /** Adds messages whose answers are added separately, or forgotten. */
+  appendAll(messages: readonly Message[]): void {
+    for (const message of messages) this.#messages.push(message);
+  }
+
   /** Keeps the answer to a request. */
   remember(request: string, seq: number, at: number): void {
-    this.#answers.push({ at, request, seq });
-    this.#seqs.set(request, seq);
+    this.#answers.push({ request, seq });
+    this.#answeredAt = at;
+    this.#index.add(request, seq);
   }
 
   /** Adds a member, or replaces its record. */
@@ -218,41 +224,56 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   commit(): void {
     const messages = this.#messages;
     const answers = this.#answers;
-    const changes = this.#changes;
+    const changes = this.#changes.size === 0 ? [] : [...this.#changes];
+    if (messages.length + answers.length + changes.length === 0) return;
     this.#messages = [];
     this.#answers = [];
-    this.#seqs = new Map();
-    this.#changes = new Map();
-    if (answers.length === 0 && changes.size === 0) return;
-    const excess = this.#excess(Math.max(PRUNED_AT_LEAST, 2 * answers.length));
-    this.#transact(() => {
-      this.#insert(messages, answers);
-      for (const [id, record] of changes) this.#write(id, record);
-      this.#delete(excess);
-    });
-    for (const { request } of answers) this.#index.add(++this.#lastAnswer, request);
+    if (changes.length > 0) this.#changes.clear();
+    try {
+      this.#transact(() => {
+        this.#insert(messages, answers);
+        for (const [id, record] of changes) this.#write(id, record);
+      });
+    } catch (error) {
+      this.#index.cutBack(this.#index.count - answers.length);
+      throw error;
+    }
+    this.#lastAnswer += answers.length;
     for (const [id, record] of changes) {
       if (record === null) this.#members.delete(id);
       else this.#members.set(id, record);
     }
-    this.#lastSeq = messages.at(-1)?.seq ?? this.#lastSeq;
-    this.#lastAt = messages.at(-1)?.at ?? this.#lastAt;
-    this.#forget(excess);
+    if (messages.length === 0) return;
+    if (this.#lastSeq === 0) this.#firstSeq = messages[0]!.seq;
+    this.#lastSeq = messages.at(-1)!.seq;
+    this.#lastAt = messages.at(-1)!.at;
   }
 
   /**
-   * Deletes some unneeded rows, or returns some empty space. For idle moments: it takes some
-   * milliseconds.
+   * Deletes some unneeded rows, or returns some empty space. It takes some milliseconds.
    *
    * @returns whether there is more to do.
    * @throws {Error} in one line that names the file, as {@linkcode commit}.
    */
   clean(): boolean {
-    const excess = this.#excess(PRUNED_IDLE);
-    const isDue = excess.seq >= this.#firstSeq || excess.answer >= this.#firstAnswer;
-    if (!isDue) return this.#giveBack();
-    this.#transact(() => this.#delete(excess));
-    this.#forget(excess);
+    const { oldMessages, oldAnswers, deleteMessages, deleteAnswers } = this.#statements;
+    const prunable = Math.min(this.#prunable, this.#lastSeq - 1);
+    const tooMany = this.#lastAnswer - this.#answersKept;
+    const seq = this.#excess(oldMessages, ({ last }) => last <= prunable);
+    const answer = this.#excess(
+      oldAnswers,
+      ({ last, at }) => last <= tooMany || at < this.#answersBefore,
+    );
+    if (seq === 0 && answer === 0) {
+      // The rest shares a row with messages that are needed.
+      this.#firstSeq = Math.max(this.#firstSeq, prunable + 1);
+      return this.#giveBack();
+    }
+    this.#transact(() => {
+      deleteMessages.run(seq);
+      deleteAnswers.run(answer);
+    });
+    this.#firstSeq = Math.max(this.#firstSeq, seq + 1);
     return true;
   }
 
@@ -270,49 +291,63 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   /** The number that answered a request; undefined if there was none, or if it is forgotten. */
   seqOfRequest(request: string): number | undefined {
-    const open = this.#seqs.get(request);
-    if (open !== undefined) return open;
-    let seq: number | undefined;
-    this.#index.find(request, (answer) => {
-      if (answer < this.#firstAnswer) return false;
-      const row = this.#look(() => this.#statements.answer.get(answer)) as unknown as Answer;
-      if (row.request !== request) return false;
-      seq = row.seq;
-      return true;
-    });
-    return seq;
+    return this.#index.find(request);
+  }
+
+  /** The answers in the file, oldest first. */
+  *answers(): Generator<Answer> {
+    for (const { page } of rowsOf(this.#statements.answers)) {
+      yield* this.#look(() => decodeAnswers(page));
+    }
   }
 
   /** Messages above `after`, in order, from the first one kept. Others may get the same array. */
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[] {
     const from = Math.max(after, this.#firstSeq - 1);
-    if (from >= this.#lastSeq) return upTo(this.#messages, after, maxMessages, maxBytes).messages;
-    return this.#pages.read(
-      from,
-      maxMessages,
-      maxBytes,
-      (most) =>
-        this.#look(() => {
-          const rows = this.#statements.messages.iterate(from, most) as Iterable<unknown>;
-          return upTo(rows as Iterable<Message>, from, most, maxBytes);
-        }),
-    );
+    if (from >= this.#lastSeq) return upTo(this.#messages, after, maxMessages, maxBytes);
+    const loaded = this.#loaded.after(from, maxMessages, maxBytes);
+    if (loaded !== null) return loaded;
+    return this.#look(() => {
+      const messages = upTo(this.#messagesAbove(from), from, LOAD_MESSAGES, LOAD_BYTES);
+      if (messages.at(-1)?.seq !== from + messages.length) throw new TypeError("A gap");
+      this.#loaded.add(messages);
+      return this.#loaded.after(from, maxMessages, maxBytes)!;
+    });
+  }
+
+  /** With those before it in its row. */
+  *#messagesAbove(seq: number): Generator<Message> {
+    for (const { last, page } of rowsOf(this.#statements.messages, seq)) {
+      yield* decodeMessages(page, last);
+    }
   }
 
   /** The lowest number of a stored message whose `at` is this time or later; `lastSeq + 1` if there
-   * is none. Found by bisection: times never decrease. */
+   * is none. */
   firstSince(at: number): number {
-    const open = this.#messages.find((message) => message.at >= at)?.seq ?? this.lastSeq + 1;
-    if (this.#lastAt < at) return open;
+    if (this.#lastSeq === 0 || this.#lastAt < at) {
+      return this.#messages.find((message) => message.at >= at)?.seq ?? this.lastSeq + 1;
+    }
+    if (at > 0 && this.#found.at !== at) {
+      this.#found = {
+        at,
+        seq: this.#look(() => this.#find(at)),
+      };
+    }
+    return Math.max(this.#firstSeq, at > 0 ? this.#found.seq : 0);
+  }
+
+  /** Finds the row by bisection: times never decrease. */
+  #find(at: number): number {
     let low = this.#firstSeq;
     let high = this.#lastSeq;
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      const row = this.#look(() => this.#statements.time.get(middle)) as { at: number };
+      const row = this.#statements.time.get(middle) as unknown as Row;
       if (row.at >= at) high = middle;
-      else low = middle + 1;
+      else low = row.last + 1;
     }
-    return low;
+    return this.#messagesAbove(low - 1).find((message) => message.at >= at)!.seq;
   }
 
   /** Reads from the file, whose damage may only show now. */
@@ -338,43 +373,29 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     for (const row of this.#statements.members.all() as unknown as MemberRow[]) {
       const { id, host, port, state, session, cursor, offline_since: offlineSince } = row;
       const address = { host, port };
-      this.#members.set(id, { id, address, state, session, cursor, offlineSince });
+      const queued = row.queued_request === null
+        ? {}
+        : { queued: { request: row.queued_request, seq: row.queued_seq } };
+      this.#members.set(id, { id, address, state, session, cursor, offlineSince, ...queued });
     }
   }
 
   #loadMessages(): void {
-    const bounds = boundsOf(this.#db, "seq", "messages");
-    if (bounds === null) return;
-    this.#firstSeq = bounds.first;
-    this.#lastSeq = bounds.last;
-    this.#lastAt = (this.#statements.time.get(bounds.last) as { at: number }).at;
-  }
-
-  #loadAnswers(): void {
-    const bounds = boundsOf(this.#db, "n", "answers");
-    if (bounds === null) return;
-    this.#firstAnswer = bounds.first;
-    this.#lastAnswer = bounds.last;
-    // Row by row, a million would take some seconds.
-    const select = this.#db.prepare(
-      "SELECT json_group_array(request) AS requests FROM " +
-        "(SELECT request FROM answers WHERE n >= ? AND n < ? ORDER BY n)",
-    );
-    for (let from = bounds.first; from <= bounds.last; from += ANSWERS_LOADED) {
-      const { requests } = select.get(from, from + ANSWERS_LOADED) as { requests: string };
-      let n = from;
-      for (const request of JSON.parse(requests) as string[]) this.#index.add(n++, request);
-    }
+    const row = this.#statements.lastMessage.get() as unknown as Row | undefined;
+    if (row === undefined) return;
+    this.#lastSeq = row.last;
+    this.#lastAt = row.at;
+    this.#firstSeq = this.#messagesAbove(0).find(() => true)!.seq;
   }
 
   #insert(messages: readonly Message[], answers: readonly Answer[]): void {
-    const rows: SQLInputValue[] = [];
-    for (const { seq, at, sender, payload } of messages) rows.push(seq, at, sender, payload);
-    this.#statements.insertMessages.run(rows);
-    const answered: SQLInputValue[] = [];
-    let n = this.#lastAnswer;
-    for (const { at, request, seq } of answers) answered.push(++n, at, request, seq);
-    this.#statements.insertAnswers.run(answered);
+    const { insertMessages, insertAnswers } = this.#statements;
+    for (const page of pagesOf(messages, ROW_MESSAGES)) {
+      const { seq, at } = page.messages.at(-1)!;
+      insertMessages.run(seq, at, encodeMessages(page.messages));
+    }
+    if (answers.length === 0) return;
+    insertAnswers.run(this.#lastAnswer + answers.length, this.#answeredAt, encodeAnswers(answers));
   }
 
   #write(id: MemberId, record: MemberRecord | null): void {
@@ -382,37 +403,25 @@ export class SqliteMessageLog implements MessageLog, Disposable {
       this.#statements.removeMember.run(id);
       return;
     }
-    const { address: { host, port }, state, session, cursor, offlineSince } = record;
-    this.#statements.saveMember.run(id, host, port, state, session, cursor, offlineSince);
+    const { address: { host, port }, state, session, cursor, offlineSince, queued } = record;
+    this.#statements.saveMember.run(
+      ...[id, host, port, state, session, cursor, offlineSince],
+      ...[queued?.request ?? null, queued?.seq ?? null],
+    );
   }
 
-  /** What to delete: at most this many rows of each table. */
-  #excess(maxRows: number): Excess {
-    const seq = Math.min(this.#prunable, this.#lastSeq - 1, this.#firstSeq + maxRows - 1);
-    return { seq, answer: this.#excessAnswers(maxRows) };
-  }
-
-  /** Forgets answers that are old enough, or too many; the latest stays, as with messages. */
-  #excessAnswers(maxRows: number): number {
-    const end = Math.min(this.#lastAnswer, this.#firstAnswer + maxRows);
-    const tooMany = Math.min(this.#lastAnswer - this.#answersKept, end - 1);
-    if (this.#answersBefore === 0) return tooMany;
-    const row = this.#statements.firstAnswer.get(
-      this.#firstAnswer,
-      end,
-      this.#answersBefore,
-    ) as { n: number } | undefined;
-    return Math.max(tooMany, (row?.n ?? end) - 1);
-  }
-
-  #delete({ seq, answer }: Excess): void {
-    if (seq >= this.#firstSeq) this.#statements.deleteMessages.run(seq);
-    if (answer >= this.#firstAnswer) this.#statements.deleteAnswers.run(answer);
-  }
-
-  #forget({ seq, answer }: Excess): void {
-    this.#firstSeq = Math.max(this.#firstSeq, seq + 1);
-    this.#firstAnswer = Math.max(this.#firstAnswer, answer + 1);
+  /** The last number in the rows that one step deletes of a table; 0 if there are none. */
+  #excess(oldest: StatementSync, isNeedless: (row: Omit<Row, "page">) => boolean): number {
+    return this.#look(() => {
+      let last = 0;
+      let bytes = 0;
+      for (const row of rowsOf<Row & { readonly bytes: number }>(oldest, CLEANED_ROWS)) {
+        if (bytes >= CLEANED_BYTES || !isNeedless(row)) break;
+        last = row.last;
+        bytes += row.bytes;
+      }
+      return last;
+    });
   }
 
   /** Shrinks the file by a step if it is large and mostly empty. Returns whether it still is. */
@@ -445,6 +454,11 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 }
 
+/** The rows that a statement selects, one at a time. */
+function rowsOf<T = Row>(statement: StatementSync, ...values: number[]): Iterable<T> {
+  return statement.iterate(...values) as Iterable<unknown> as Iterable<T>;
+}
+
 /** Identifies the file that has a name now; null if there is none. */
 function fileUnder(path: string): string | null {
   try {
@@ -457,7 +471,7 @@ function fileUnder(path: string): string | null {
 
 /** Discards everything; the store gets a new name. */
 function empty(db: DatabaseSync): void {
-  db.exec("BEGIN; DELETE FROM messages; DELETE FROM answers; DELETE FROM members");
+  db.exec("BEGIN; DELETE FROM message_pages; DELETE FROM answer_pages; DELETE FROM members");
   db.prepare("UPDATE store SET id = ?").run(crypto.randomUUID());
   db.exec("COMMIT");
 }
@@ -466,4 +480,6 @@ interface MemberRow extends Pick<MemberRecord, "id" | "state" | "session" | "cur
   readonly host: string;
   readonly port: number;
   readonly offline_since: number | null;
+  readonly queued_request: string | null;
+  readonly queued_seq: number;
 }

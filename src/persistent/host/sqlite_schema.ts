@@ -7,13 +7,17 @@
 
 import { DatabaseSync } from "node:sqlite";
 import { fileReason } from "../../core/host/files.ts";
+import { LOAD_BYTES, upTo } from "../protocol/loaded_messages.ts";
+import type { Answer } from "../protocol/message_log.ts";
+import type { Message } from "../protocol/messages.ts";
+import { encodeAnswers, encodeMessages } from "../wire/stored_data.ts";
 
 /** The path that means a store which ends with the process. */
 export const IN_MEMORY = ":memory:";
 
 /** "mpcm", in the file's header, where `file` and we look for it. */
 const APPLICATION_ID = 0x6d70_636d;
-const FORMAT_VERSION = 1;
+const FORMAT_VERSION = 2;
 
 /** Where a SQLite file's header has its identifying fields. */
 const HEADER = { bytes: 100, version: 60, application: 68 } as const;
@@ -35,20 +39,32 @@ const FAILURES: readonly (readonly [said: RegExp, reason: string])[] = [
 
 const SCHEMA = `
   CREATE TABLE store (id TEXT NOT NULL) STRICT;
-  CREATE TABLE messages (
-    seq INTEGER PRIMARY KEY, at INTEGER NOT NULL, sender TEXT NOT NULL, payload BLOB NOT NULL
-  ) STRICT;
-  CREATE TABLE answers (
-    n INTEGER PRIMARY KEY, at INTEGER NOT NULL, request TEXT NOT NULL, seq INTEGER NOT NULL
-  ) STRICT;
   CREATE TABLE members (
     id TEXT PRIMARY KEY, host TEXT NOT NULL, port INTEGER NOT NULL, state TEXT NOT NULL,
     session TEXT NOT NULL, cursor INTEGER NOT NULL, offline_since INTEGER
   ) STRICT, WITHOUT ROWID;
 `;
 
+/** What format 2 has added. A row holds what one commit brought, since a row for each message would
+ * cost more than all else that is done with it. Rows are known by the number and the time of their
+ * last message or answer. */
+const SCHEMA_2 = `
+  CREATE TABLE message_pages (
+    seq INTEGER PRIMARY KEY, at INTEGER NOT NULL, messages BLOB NOT NULL
+  ) STRICT;
+  CREATE TABLE answer_pages (
+    n INTEGER PRIMARY KEY, at INTEGER NOT NULL, answers BLOB NOT NULL
+  ) STRICT;
+  ALTER TABLE members ADD COLUMN queued_request TEXT;
+  ALTER TABLE members ADD COLUMN queued_seq INTEGER;
+  PRAGMA user_version = ${FORMAT_VERSION};
+`;
+
+/** How many messages or answers of format 1 become one row at most. */
+const MIGRATED_ROWS = 256;
+
 /**
- * Opens or creates the store at `path`. A commit is durable when it returns.
+ * Opens or creates the store at `path`, and migrates one of an earlier format. A commit is durable when it returns.
  *
  * @throws {Error} in one line that names the file: it is not such a store, or damaged, or in use by
  * another process, or can't be read or written. It is then unchanged.
@@ -65,7 +81,8 @@ export function openStoreFile(path: string): DatabaseSync {
     db.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
     // On macOS, fsync leaves data in the drive's cache. Elsewhere these do nothing.
     db.exec("PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON");
-    db.exec("PRAGMA journal_size_limit = 16777216; PRAGMA cache_size = -16384");
+    db.exec("PRAGMA journal_size_limit = 16777216; PRAGMA cache_size = -4096");
+    migrate(db);
     return db;
   } catch (error) {
     db?.close();
@@ -77,7 +94,10 @@ export function openStoreFile(path: string): DatabaseSync {
 export function storeError(error: unknown, path: string): Error {
   if (error instanceof StoreError) return error;
   const [said] = (error as Error).message.split("\n");
-  const reason = FAILURES.find(([pattern]) => pattern.test(said!))?.[1] ?? said!;
+  const isUnreadable = error instanceof SyntaxError || error instanceof TypeError;
+  const reason = isUnreadable
+    ? "the store is damaged"
+    : FAILURES.find(([pattern]) => pattern.test(said!))?.[1] ?? said!;
   return new StoreError(`${path}: ${reason}`, { cause: error });
 }
 
@@ -112,7 +132,8 @@ function isStore(path: string): boolean {
   if (view.getUint32(HEADER.application) !== APPLICATION_ID) {
     throw new StoreError(`${path}: the database of another program`);
   }
-  if (view.getUint32(HEADER.version) !== FORMAT_VERSION) {
+  const version = view.getUint32(HEADER.version);
+  if (version < 1 || version > FORMAT_VERSION) {
     throw new StoreError(`${path}: made by another version of mpcomm`);
   }
   return true;
@@ -133,11 +154,42 @@ function refuseMissingFolder(path: string): void {
 function lockAndCreate(db: DatabaseSync): void {
   db.exec("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE");
   if (db.prepare("SELECT 1 FROM sqlite_schema").get() === undefined) {
-    db.exec(`PRAGMA application_id = ${APPLICATION_ID}; PRAGMA user_version = ${FORMAT_VERSION}`);
-    db.exec(SCHEMA);
+    db.exec(`PRAGMA application_id = ${APPLICATION_ID}`);
+    db.exec(SCHEMA + SCHEMA_2);
     db.prepare("INSERT INTO store VALUES (?)").run(crypto.randomUUID());
   }
   db.exec("COMMIT");
+}
+
+/** From format 1, which had a row for each message and answer. It is one transaction, so whatever
+ * interrupts it leaves the store as it was. */
+function migrate(db: DatabaseSync): void {
+  // The header in the file may be older than the one in the write-ahead log.
+  if (db.prepare("PRAGMA user_version").get()!.user_version !== 1) return;
+  db.exec(`BEGIN; ${SCHEMA_2}`);
+  const selectMessages = db.prepare(`SELECT * FROM messages ORDER BY seq LIMIT ${MIGRATED_ROWS}`);
+  const selectAnswers = db.prepare(`SELECT * FROM answers ORDER BY n LIMIT ${MIGRATED_ROWS}`);
+  const insertMessages = db.prepare("INSERT INTO message_pages VALUES (?, ?, ?)");
+  const insertAnswers = db.prepare("INSERT INTO answer_pages VALUES (?, ?, ?)");
+  // Old rows go at once, so that the new ones get their space.
+  const deleteMessages = db.prepare("DELETE FROM messages WHERE seq <= ?");
+  const deleteAnswers = db.prepare("DELETE FROM answers WHERE n <= ?");
+  for (;;) {
+    const rows = selectMessages.iterate() as Iterable<unknown> as Iterable<Message>;
+    const messages = upTo(rows, 0, MIGRATED_ROWS, LOAD_BYTES);
+    const last = messages.at(-1);
+    if (last === undefined) break;
+    insertMessages.run(last.seq, last.at, encodeMessages(messages));
+    deleteMessages.run(last.seq);
+  }
+  for (;;) {
+    const answers = selectAnswers.all() as unknown as (Answer & { n: number; at: number })[];
+    const last = answers.at(-1);
+    if (last === undefined) break;
+    insertAnswers.run(last.n, last.at, encodeAnswers(answers));
+    deleteAnswers.run(last.n);
+  }
+  db.exec("DROP TABLE messages; DROP TABLE answers; COMMIT; PRAGMA wal_checkpoint(TRUNCATE)");
 }
 
 function checkContents(db: DatabaseSync, path: string): void {

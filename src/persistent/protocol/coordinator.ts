@@ -9,6 +9,7 @@
  *
  * - Getters: `deadline`, `delivered`, `members`.
  * - Network input: `request`, `linkOpened`, `linkFailed`, `acknowledged`, `linkClosed`.
+ * - The store: `messagesLoaded`.
  * - Time: `tick` when the deadline is reached, before `endTurn`; `clockSetAhead`.
  *
  * Times are milliseconds since the epoch, on a clock that never goes back during a run. It may jump
@@ -28,7 +29,7 @@ import { MembershipRules } from "./membership_rules.ts";
 import { Presence } from "./presence.ts";
 import { Pushes, type PushOptions } from "./pushes.ts";
 import { type Member, Roster } from "./roster.ts";
-import type { MemberId, Message, Reply, Request } from "./messages.ts";
+import type { MemberId, Message, MsendRequest, Reply, Request } from "./messages.ts";
 import { cursorAfterReturn, latestTime, prunable, SteadyClock } from "./td_rule.ts";
 
 /** A delivery connection without so many signs of life is closed and reopened. */
@@ -78,12 +79,26 @@ export interface MemberView {
   readonly offlineMs: Millis | null;
 }
 
+/** What a host needs of a coordinator, whether that has its store to itself or not. */
+export type CoordinatorCore = Pick<
+  Coordinator,
+  | "deadline"
+  | "delivered"
+  | "members"
+  | "request"
+  | "linkOpened"
+  | "linkFailed"
+  | "acknowledged"
+  | "linkClosed"
+  | "tick"
+  | "endTurn"
+>;
+
 /** An answer that waits for the batch. */
 interface HeldReply {
   readonly connection: number;
   readonly reply: Reply;
-  /** The request's key, if it is answered with its outcome. */
-  readonly key: string;
+  readonly request: Request;
 }
 
 /** The coordinator. */
@@ -195,12 +210,21 @@ export class Coordinator {
   /** Takes a request; it is answered when the turn ends. */
   request(connection: number, request: Request, now: Millis): void {
     const key = requestKey(request);
-    const seq = this.#log.seqOfRequest(key);
+    const seq = this.#answerTo(request, key);
     if (seq !== undefined) PERSISTENT_LANDMARKS.answeredAgain.pass();
     const reply = seq === undefined
       ? this.#perform(request, key, this.#presence.time(now))
       : this.#ok(request.request, seq);
-    this.#replies.push({ connection, reply, key });
+    this.#replies.push({ connection, reply, request });
+  }
+
+  /** The number that has answered a request before, if any. */
+  #answerTo(request: Request, key: string): number | undefined {
+    if (request.type === "msend" && request.queued) {
+      const queued = this.#roster.get(request.id)?.record?.queued;
+      if (queued?.request === request.request) return queued.seq;
+    }
+    return this.#log.seqOfRequest(key);
   }
 
   #perform(request: Request, key: string, now: Millis): Reply {
@@ -213,11 +237,13 @@ export class Coordinator {
     return this.#ok(request.request, seq);
   }
 
-  #append({ id, payload }: { id: MemberId; payload: Uint8Array }, key: string, at: Millis): number {
-    const message = { seq: this.#log.lastSeq + 1, at, sender: id, payload };
+  #append({ request, id, payload, queued }: MsendRequest, key: string, at: Millis): number {
+    const seq = this.#log.lastSeq + 1;
+    const message = { seq, at, sender: id, payload };
     this.#log.append(message, key);
     this.#batch.push(message);
-    return message.seq;
+    if (queued) this.#roster.save(this.#roster.get(id)!, { queued: { request, seq } });
+    return seq;
   }
 
   #ok(request: string, seq: number): Reply {
@@ -255,6 +281,11 @@ export class Coordinator {
   /** A delivery connection ended. */
   linkClosed(link: number, now: Millis): void {
     this.#links.closed(link, now);
+  }
+
+  /** The store has fetched messages that it didn't have at hand. */
+  messagesLoaded(): void {
+    for (const member of this.#links.members()) this.#pushes.wake(member);
   }
 
   // --- time
@@ -323,6 +354,7 @@ export class Coordinator {
    * and nothing has changed. */
   endTurn(now: Millis): void {
     const failure = this.#isBatchOpen || this.#roster.isChanged ? this.#commit() : null;
+    const changed = failure === null ? this.#roster.commit() : this.#roster.rollBack();
     const replies = this.#replies;
     this.#replies = [];
     for (const held of replies) {
@@ -331,7 +363,6 @@ export class Coordinator {
         failure === null ? held.reply : this.#failed(held, failure),
       );
     }
-    const changed = failure === null ? this.#roster.commit() : this.#roster.rollBack();
     this.#links.settle(changed);
     this.#links.retry(now);
     this.#pushes.push(now);
@@ -354,8 +385,9 @@ export class Coordinator {
   }
 
   /** A request that was already answered earlier stays done. */
-  #failed({ reply, key }: HeldReply, failure: string): Reply {
-    if (reply.type === "error" || this.#log.seqOfRequest(key) !== undefined) return reply;
+  #failed({ reply, request }: HeldReply, failure: string): Reply {
+    const isDone = this.#answerTo(request, requestKey(request)) !== undefined;
+    if (reply.type === "error" || isDone) return reply;
     return { type: "error", request: reply.request, reason: `Not stored: ${failure}` };
   }
 }

@@ -133,8 +133,9 @@ export class MembershipRules {
   /** Begins a session that gets the messages above `cursor`. */
   #begin(request: RegisterRequest | ReconnectRequest, cursor: number, now: Millis): number {
     const { id, address, request: session } = request;
+    const before = this.#roster.get(id)?.record;
     this.#roster.begin(
-      { id, address, state: "online", session, cursor, offlineSince: null },
+      { ...before, id, address, state: "online", session, cursor, offlineSince: null },
       now,
     );
     return cursor;

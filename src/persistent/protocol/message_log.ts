@@ -23,6 +23,14 @@ export interface MemberRecord {
    * if its process seems to have died, since its last acknowledgement. Null while it seems to be
    * alive. */
   readonly offlineSince: number | null;
+  /** Its latest request that came from a queue, and the number that answered it. */
+  readonly queued?: Answer | undefined;
+}
+
+/** A request, and the number that answered it. */
+export interface Answer {
+  readonly request: string;
+  readonly seq: number;
 }
 
 /** A store of messages, members and answered requests, for one coordinator at a time. All writes go
@@ -36,7 +44,7 @@ export interface MessageLog {
   /** The latest message's time, likewise; 0 before the first. */
   readonly lastAt: number;
 
-  /** Gives the store a new name, at once.
+  /** Gives the store a new name: at once, or with the open batch.
    *
    * @throws {Error} If that fails. */
   rename(): void;
@@ -51,10 +59,11 @@ export interface MessageLog {
   seqOfRequest(request: string): number | undefined;
 
   /** Messages above `after`, in order and without gaps, from the first one kept. At most this many
-   * messages and payload bytes, but at least one message if there is any. */
+   * messages and payload bytes, but at least one message if there is any. A store on other
+   * machines may have none at hand: it fetches them, and `Coordinator.messagesLoaded` follows. */
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[];
   /** The lowest number of a stored message whose `at` is this time or later; `lastSeq + 1` if there
-   * is none. */
+   * is none. A store on other machines may say a lower number, unless it has looked up this time. */
   firstSince(at: number): number;
 
   /** All members. */

@@ -22,6 +22,24 @@ export interface Page {
   readonly bytes: number;
 }
 
+/** Cuts messages into pages of at most so many. */
+export function pagesOf(messages: readonly Message[], pageMessages: number): Page[] {
+  const pages: Page[] = [];
+  let bytes = 0;
+  let begin = 0;
+  for (let i = 0; i < messages.length; i++) {
+    const { length } = messages[i]!.payload;
+    if (i > begin && (i - begin >= pageMessages || bytes + length > PAGE_BYTES)) {
+      pages.push({ messages: messages.slice(begin, i), bytes });
+      begin = i;
+      bytes = 0;
+    }
+    bytes += length;
+  }
+  if (begin < messages.length) pages.push({ messages: messages.slice(begin), bytes });
+  return pages;
+}
+
 /** The latest messages. Older ones are in the store. */
 export class RecentMessages {
   /** In order, without gaps. Those below `#begin` are gone; the array is compacted now and then. */
@@ -45,19 +63,12 @@ export class RecentMessages {
 
   /** Adds messages that are on disk. */
   add(messages: readonly Message[]): void {
-    const { pageMessages } = this.#limits;
-    let bytes = 0;
-    let begin = 0;
-    for (let i = 0; i < messages.length; i++) {
-      const { length } = messages[i]!.payload;
-      if (i > begin && (i - begin >= pageMessages || bytes + length > PAGE_BYTES)) {
-        this.#addPage(messages.slice(begin, i), bytes);
-        begin = i;
-        bytes = 0;
-      }
-      bytes += length;
+    for (const page of pagesOf(messages, this.#limits.pageMessages)) {
+      this.#pages.push(page);
+      this.#messages += page.messages.length;
+      this.#bytes += page.bytes;
+      this.#lastSeq = page.messages.at(-1)!.seq;
     }
-    if (begin < messages.length) this.#addPage(messages.slice(begin), bytes);
     this.#forget();
   }
 
@@ -67,13 +78,6 @@ export class RecentMessages {
     if (page === null) return null;
     const first = page.messages[0]!.seq;
     return first === seq + 1 ? page.messages : page.messages.slice(seq + 1 - first);
-  }
-
-  #addPage(messages: readonly Message[], bytes: number): void {
-    this.#pages.push({ messages, bytes });
-    this.#messages += messages.length;
-    this.#bytes += bytes;
-    this.#lastSeq = messages.at(-1)!.seq;
   }
 
   #forget(): void {

@@ -20,9 +20,7 @@
 
 import { type Refusals, refusals } from "../../core/wire/refusals.ts";
 import {
-  isMemberId,
   type LinkEnd,
-  MAX_ID,
   MAX_MEMBERS,
   MAX_REQUEST,
   MAX_TEXT_BYTES,
@@ -49,6 +47,7 @@ import {
   record,
   text,
 } from "../../core/wire/validation.ts";
+import { memberId, messagesOf } from "./message_columns.ts";
 
 /** The highest message number, and the latest time. */
 const MAX_COUNT = Number.MAX_SAFE_INTEGER;
@@ -141,12 +140,6 @@ export type DeliveryReply =
 
 // --- checks
 
-const memberId: Check<MemberId> = (value, field) => {
-  if (typeof value === "string" && isMemberId(value)) return value;
-  throw new TypeError(
-    `Field ${field} must be 1 to ${MAX_ID} characters without spaces and control characters`,
-  );
-};
 const request: Check<string> = text(1, MAX_REQUEST);
 const session = request;
 const seq = integer(0, MAX_COUNT);
@@ -259,24 +252,5 @@ const decodeColumns = messages<Open | DeliverColumns | Close | Alive>({
 export function decodeDeliveryMessage(value: unknown): DeliveryMessage {
   const decoded = decodeColumns(value);
   if (decoded.type !== "deliver") return decoded;
-  return { type: "deliver", messages: rows(decoded.first, decoded.messages) };
-}
-
-const time = integer(0, MAX_COUNT);
-const payload = bytes(MAX_TEXT_BYTES);
-
-function rows(first: number, columns: readonly unknown[]): Message[] {
-  const result: Message[] = [];
-  // Neighbours often share a sender, whose characters are then checked once.
-  let sender = "";
-  for (let i = 0; i < columns.length; i += 3) {
-    if (columns[i + 1] !== sender) sender = memberId(columns[i + 1], `messages[${i + 1}]`);
-    result.push({
-      seq: first + i / 3,
-      at: time(columns[i], `messages[${i}]`),
-      sender,
-      payload: payload(columns[i + 2], `messages[${i + 2}]`),
-    });
-  }
-  return result;
+  return { type: "deliver", messages: messagesOf(decoded.first, decoded.messages) };
 }

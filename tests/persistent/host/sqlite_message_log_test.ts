@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
+import { gunzipSync } from "node:zlib";
 import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
 import type { MemberRecord } from "../../../src/persistent/protocol/message_log.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -130,12 +131,10 @@ withStore("the first message since a time, in the file and in the open batch", (
 withStore("pruned messages and answers go away, and the numbers go on", (path) => {
   {
     using log = SqliteMessageLog.open(path);
-    store(log, 1000, 2000);
+    for (const count of [899, 1, 100]) store(log, count, 2000);
     log.prune(1000, 1000 + 10 * 900);
     while (log.clean());
     assert.equal(log.kept, 1, "the latest says where to go on");
-    assert.equal(log.seqOfRequest("ada 899"), undefined);
-    assert.equal(log.seqOfRequest("ada 900"), 900);
     assert.deepEqual(seqs(log, 0), [1000]);
     assert.equal(log.firstSince(0), 1000);
   }
@@ -144,6 +143,8 @@ withStore("pruned messages and answers go away, and the numbers go on", (path) =
   assert.equal(log.seqOfRequest("ada 899"), undefined);
   assert.equal(log.seqOfRequest("ada 900"), 900);
   store(log, 1);
+  log.prune(999, 0);
+  while (log.clean());
   assert.deepEqual(seqs(log, 0, 10), [1000, 1001]);
 });
 
@@ -153,6 +154,7 @@ withStore("pruning keeps pace with a constant stream, in a file that doesn't gro
   for (let turn = 0; turn < 200; turn++) {
     store(log, 100, 500);
     log.prune(log.lastSeq - 500, 0);
+    log.clean();
     if (turn === 40) sizeBytes = fileBytes(path);
   }
   assert.ok(log.kept < 1500, `${log.kept} messages are kept`);
@@ -173,6 +175,58 @@ withStore("a file that has become mostly empty is shortened", (path) => {
   }
   const { size } = Deno.statSync(path);
   assert.ok(size < 20_000_000, `${size} bytes are left`);
+});
+
+/** A copy of a store that the code of commit b6ae84b wrote. */
+function copyFormat1(path: string): void {
+  const packed = Deno.readFileSync(new URL("store_of_format_1.db.gz", import.meta.url));
+  Deno.writeFileSync(path, gunzipSync(packed));
+}
+
+withStore("one of format 1 is migrated whole, once, and goes on", (path) => {
+  copyFormat1(path);
+  for (const lastSeq of [700, 701]) {
+    using log = SqliteMessageLog.open(path);
+    assert.equal(log.store, "1311281e-9cd7-478c-8a89-10c437aed13e");
+    assert.deepEqual([log.lastSeq, log.kept], [lastSeq, lastSeq - 3]);
+    assert.deepEqual([...log.members()], [
+      ADA,
+      { ...ADA, id: "ben", state: "offline", offlineSince: 1234 },
+    ]);
+    assert.equal(log.seqOfRequest("ada x"), 7);
+    for (let seq = 4; seq <= 700; seq++) {
+      const payload = new Uint8Array(seq === 400 ? 1_000_000 : seq % 7).fill(seq);
+      const at = 1000 + 10 * seq;
+      assert.deepEqual(log.read(seq - 1, 1, 0), [{ seq, at, sender: "ada", payload }]);
+      assert.equal(log.firstSince(at - 9), seq);
+      assert.equal(log.seqOfRequest(`ada ${seq}`), seq);
+    }
+    store(log, 1);
+  }
+});
+
+withStore("a migration that fails halfway leaves format 1 as it was", (path) => {
+  copyFormat1(path);
+  const change = (sql: string) => {
+    using db = new DatabaseSync(path);
+    db.exec(sql);
+  };
+  change("CREATE TRIGGER t BEFORE DELETE ON answers BEGIN SELECT RAISE(FAIL, 'no room'); END");
+  assert.throws(() => SqliteMessageLog.open(path), /store\.db: no room$/);
+  change("DROP TRIGGER t; SELECT seq, payload FROM messages");
+  using log = SqliteMessageLog.open(path);
+  assert.deepEqual([log.lastSeq, log.kept], [700, 697]);
+});
+
+withStore("a member's latest queued request is there after it is opened again", (path) => {
+  const record = { ...ADA, queued: { request: "q-1", seq: 5 } };
+  {
+    using log = SqliteMessageLog.open(path);
+    log.saveMember(record);
+    log.commit();
+  }
+  using log = SqliteMessageLog.open(path);
+  assert.deepEqual([...log.members()], [record]);
 });
 
 withStore("a second process is refused while the first one has it", (path) => {
@@ -238,6 +292,7 @@ withStore("nothing is stored in a file that was moved away, until it is back", (
   assert.throws(() => store(log, 1), /store\.db: moved or deleted; put it back/);
   Deno.writeTextFileSync(path, "");
   assert.throws(() => store(log, 1), /moved or deleted/);
+  assert.equal(log.seqOfRequest("ada 2"), undefined);
   Deno.renameSync(`${path}.old`, path);
   store(log, 1);
   assert.equal(log.lastSeq, 2);
@@ -267,7 +322,7 @@ function makeForeign(path: string): void {
 function makeLater(path: string): void {
   SqliteMessageLog.open(path).close();
   const db = new DatabaseSync(path);
-  db.exec("PRAGMA journal_mode = DELETE; PRAGMA user_version = 2");
+  db.exec("PRAGMA journal_mode = DELETE; PRAGMA user_version = 3");
   db.close();
 }
 

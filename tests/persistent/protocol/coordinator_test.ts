@@ -762,3 +762,30 @@ Deno.test("status says what waits for whom", () => {
     },
   ]);
 });
+
+Deno.test("a queued message is stored once, however much later it is repeated", () => {
+  const host = new CoordinatorHost({ tdMs: 3_600_000 });
+  const send = (request: string) => {
+    const payload = new Uint8Array();
+    host.coordinator.request(
+      0,
+      { type: "msend", request, id: "a", payload, queued: true },
+      host.now,
+    );
+    host.endTurn();
+    return host.replies.get(0)!;
+  };
+  host.join("a");
+  host.log.failure = "the disk is full";
+  assert.equal(send("q1").type, "error");
+  host.log.failure = null;
+  const first = send("q1");
+  assert.equal(first.type, "ok");
+  host.grant({ type: "disconnect", id: "a" });
+  host.wait(600_000);
+  assert.equal(host.log.seqOfRequest("a q1"), undefined, "other answers are forgotten by now");
+  host.restart();
+  host.join("a", "reconnect");
+  assert.deepEqual(send("q1"), first);
+  assert.equal(host.log.lastSeq, 1);
+});

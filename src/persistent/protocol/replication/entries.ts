@@ -1,0 +1,97 @@
+/**
+ * What a replicated store consists of: a stream of entries, and one checkpoint beside it.
+ *
+ * An entry is what a coordinator made durable in one step. Entries never change, and each one is
+ * appended on the condition that the stream ends where its author thinks it does. So whoever appends
+ * has seen everything before: that alone keeps two coordinators from contradicting each other.
+ *
+ * @module
+ */
+
+import type { Address } from "../../../core/protocol/address.ts";
+import type { Millis } from "../../../core/protocol/process.ts";
+import type { Answer, MemberRecord } from "../message_log.ts";
+import type { MemberId, Message } from "../messages.ts";
+
+/** Where the store stands after an entry. None of these numbers ever decreases. */
+export interface Mark {
+  /** The entry's place in the stream, from 1. */
+  readonly index: number;
+  /** The latest message's number and time; 0 before the first. */
+  readonly lastSeq: number;
+  readonly lastAt: Millis;
+  /** The group's time when it was written. */
+  readonly time: Millis;
+  /** How many requests have been answered. */
+  readonly answered: number;
+  /** Messages up to this number aren't needed any more. */
+  readonly prunedUpTo: number;
+}
+
+/** The coordinator that appends entries, and delivers messages. */
+export interface Leader {
+  /** Identifies its process. */
+  readonly name: string;
+  /** Where other coordinators pass requests on to. */
+  readonly address: Address;
+  readonly tdMs: Millis;
+}
+
+/** One step. */
+export interface Entry extends Mark {
+  /** Identifies its author's time as the leader. A term has one entry for an index. */
+  readonly term: string;
+  /** The last one has the number `lastSeq`. */
+  readonly messages: readonly Message[];
+  readonly answers: readonly Answer[];
+  /** New records; and members that are gone. No member is in both. */
+  readonly members: readonly MemberRecord[];
+  readonly removed: readonly MemberId[];
+  /** The store's new name, if it gets one. */
+  readonly store: string | null;
+  /** Only in the first entry of a term. */
+  readonly leader: Leader | null;
+}
+
+/** What the entries up to a mark amount to, once their answers aren't needed any more. Of them, only
+ * those with messages that somebody may need must stay in the stream. */
+export interface Checkpoint extends Mark {
+  readonly term: string;
+  /** Identifies the store; empty until a migration has filled it. */
+  readonly store: string;
+  readonly leader: Leader | null;
+  readonly members: readonly MemberRecord[];
+}
+
+/** What a coordinator says when another one asks whether it still leads. */
+export interface Pong {
+  /** Its term; null if it doesn't lead. */
+  readonly term: string | null;
+  /** Its latest entry. */
+  readonly index: number;
+  /** The group's time. */
+  readonly time: Millis;
+}
+
+/** Before the first entry. */
+export const BEGINNING: Mark = {
+  index: 0,
+  lastSeq: 0,
+  lastAt: 0,
+  time: 0,
+  answered: 0,
+  prunedUpTo: 0,
+};
+
+/** The mark alone, so that keeping it keeps no messages. */
+export function markOf({ index, lastSeq, lastAt, time, answered, prunedUpTo }: Mark): Mark {
+  return { index, lastSeq, lastAt, time, answered, prunedUpTo };
+}
+
+/** An entry that follows a mark and changes nothing. */
+export function emptyEntry(before: Mark, term: string, time: Millis): Entry {
+  return {
+    ...{ ...markOf(before), index: before.index + 1, time: Math.max(before.time, time), term },
+    ...{ messages: [], answers: [], members: [], removed: [], store: null, leader: null },
+  };
+}

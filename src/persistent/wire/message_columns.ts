@@ -1,0 +1,54 @@
+/**
+ * Messages as one flat array, on the wire and in stores: for each its time, its sender and its payload.
+ *
+ * @module
+ */
+
+import { bytes, type Check, integer } from "../../core/wire/validation.ts";
+import {
+  isMemberId,
+  MAX_ID,
+  MAX_TEXT_BYTES,
+  type MemberId,
+  type Message,
+} from "../protocol/messages.ts";
+
+/** Checks a member's ID. */
+export const memberId: Check<MemberId> = (value, field) => {
+  if (typeof value === "string" && isMemberId(value)) return value;
+  throw new TypeError(
+    `Field ${field} must be 1 to ${MAX_ID} characters without spaces and control characters`,
+  );
+};
+
+const time = integer(0, Number.MAX_SAFE_INTEGER);
+const payload = bytes(MAX_TEXT_BYTES);
+
+/** The columns of messages. */
+export function columnsOf(messages: readonly Message[]): unknown[] {
+  const columns: unknown[] = [];
+  for (const { at, sender, payload } of messages) columns.push(at, sender, payload);
+  return columns;
+}
+
+/** The messages in decoded columns, numbered from `first`.
+ *
+ * @throws {TypeError} naming the element that is wrong. */
+export function messagesOf(first: number, columns: readonly unknown[]): Message[] {
+  const result: Message[] = [];
+  // Neighbours often share a sender, whose characters are then checked once.
+  let sender: MemberId | undefined;
+  let i = 0;
+  try {
+    while (i < columns.length) {
+      const at = time(columns[i], "");
+      if (columns[++i] !== sender || sender === undefined) sender = memberId(columns[i], "");
+      result.push({ seq: first + result.length, at, sender, payload: payload(columns[++i], "") });
+      i++;
+    }
+  } catch (error) {
+    // Only now, since the names of all elements would cost more than to check them.
+    throw new TypeError((error as Error).message.replace("Field ", `Field messages[${i}]`));
+  }
+  return result;
+}

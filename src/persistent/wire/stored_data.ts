@@ -1,0 +1,148 @@
+/**
+ * What stores keep, as msgpack: pages of messages and of answers in a file (format 2), and the entries
+ * and the checkpoint of a replicated store (format 1). Also what its coordinators tell each other.
+ *
+ * Messages and answers are columns in one flat array, so they cost no map each.
+ *
+ * @module
+ */
+
+import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
+import {
+  address,
+  array,
+  type Check,
+  integer,
+  nullable,
+  number,
+  oneOf,
+  optional,
+  record,
+  type Shape,
+  text,
+  wrong,
+} from "../../core/wire/validation.ts";
+import type { Answer, MemberRecord } from "../protocol/message_log.ts";
+import { MAX_MEMBERS, MAX_REQUEST, type Message } from "../protocol/messages.ts";
+import type { Checkpoint, Entry, Leader, Mark, Pong } from "../protocol/replication/entries.ts";
+import { columnsOf, memberId, messagesOf } from "./message_columns.ts";
+
+const count = integer(0, Number.MAX_SAFE_INTEGER);
+const time = number(0, Number.MAX_SAFE_INTEGER);
+const request = text(1, MAX_REQUEST);
+const name = text(0, 64);
+
+/** Encodes messages. The result is valid until anything else is encoded. */
+export function encodeMessages(messages: readonly Message[]): Uint8Array {
+  return encodeValue(columnsOf(messages));
+}
+
+/** Decodes messages, of which the last has this number. Payloads are views into `bytes`.
+ *
+ * @throws {SyntaxError | TypeError} If they are damaged. */
+export function decodeMessages(bytes: Uint8Array, lastSeq: number): Message[] {
+  return messagesUpTo(columns(3)(decodeValue(bytes), "messages"), lastSeq);
+}
+
+/** Encodes answers. The result is valid until anything else is encoded. */
+export function encodeAnswers(answers: readonly Answer[]): Uint8Array {
+  return encodeValue(answerColumns(answers));
+}
+
+/** Decodes answers.
+ *
+ * @throws {SyntaxError | TypeError} If they are damaged. */
+export function decodeAnswers(bytes: Uint8Array): Answer[] {
+  return answers(decodeValue(bytes), "answers");
+}
+
+/** Encodes an entry, in memory of its own. */
+export function encodeEntry(entry: Entry): Uint8Array {
+  const { messages, answers } = entry;
+  return encodeValue({ ...entry, messages: columnsOf(messages), answers: answerColumns(answers) })
+    .slice();
+}
+
+/** Decodes an entry. Payloads are views into `bytes`.
+ *
+ * @throws {SyntaxError | TypeError} If it is something else. */
+export function decodeEntry(bytes: Uint8Array): Entry {
+  const decoded = entry(decodeValue(bytes), "entry");
+  return { ...decoded, messages: messagesUpTo(decoded.messages, decoded.lastSeq) };
+}
+
+/** Encodes a checkpoint or a pong, in memory of its own. */
+export function encodePlain(value: Checkpoint | Pong): Uint8Array {
+  return encodeValue(value).slice();
+}
+
+/** Decodes a checkpoint.
+ *
+ * @throws {SyntaxError | TypeError} If it is something else. */
+export function decodeCheckpoint(bytes: Uint8Array): Checkpoint {
+  return checkpoint(decodeValue(bytes), "checkpoint");
+}
+
+/** Decodes a pong.
+ *
+ * @throws {SyntaxError | TypeError} If it is something else. */
+export function decodePong(bytes: Uint8Array): Pong {
+  return pong(decodeValue(bytes), "pong");
+}
+
+function messagesUpTo(values: readonly unknown[], lastSeq: number): Message[] {
+  return messagesOf(lastSeq - values.length / 3 + 1, values);
+}
+
+function answerColumns(answers: readonly Answer[]): unknown[] {
+  const values: unknown[] = [];
+  for (const { request, seq } of answers) values.push(request, seq);
+  return values;
+}
+
+function columns(width: number): Check<readonly unknown[]> {
+  return (value, field) => {
+    if (Array.isArray(value) && value.length % width === 0) return value;
+    throw wrong(field, `an array of ${width} elements for each`);
+  };
+}
+
+const answers: Check<Answer[]> = (value, field) => {
+  const values = columns(2)(value, field);
+  const result: Answer[] = [];
+  for (let i = 0; i < values.length; i += 2) {
+    const request = values[i];
+    if (typeof request !== "string") throw wrong(field, "requests and numbers");
+    result.push({ request, seq: count(values[i + 1], field) });
+  }
+  return result;
+};
+
+const member = record<MemberRecord>({
+  id: memberId,
+  address,
+  state: oneOf(["online", "offline"]),
+  session: request,
+  cursor: count,
+  offlineSince: nullable(count),
+  queued: optional(record<Answer>({ request, seq: count })),
+});
+
+const MARK: Shape<Mark> = {
+  ...{ index: count, lastSeq: count, lastAt: count },
+  ...{ time: count, answered: count, prunedUpTo: count },
+};
+
+const leader = nullable(record<Leader>({ name, address, tdMs: time }));
+
+const entry = record<Omit<Entry, "messages"> & { readonly messages: readonly unknown[] }>({
+  ...{ ...MARK, term: name, messages: columns(3), answers },
+  ...{ members: array(member, Infinity), removed: array(memberId, Infinity) },
+  ...{ store: nullable(name), leader },
+});
+
+const checkpoint = record<Checkpoint>({
+  ...{ ...MARK, term: name, store: name, leader, members: array(member, MAX_MEMBERS) },
+});
+
+const pong = record<Pong>({ term: nullable(name), index: count, time });

@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { Random } from "../../../src/core/protocol/random.ts";
+import { AnswerIndex } from "../../../src/persistent/protocol/answer_index.ts";
+
+Deno.test("an index knows the latest answers, and none that were taken back", () => {
+  const random = new Random([1]);
+  const index = new AnswerIndex(16, 7);
+  /** What was added and not taken back; null where a later one has overwritten it. */
+  const added: (string | null)[] = [];
+  const gone: string[] = [];
+  for (let n = 1; n < 3000; n++) {
+    index.add(`ada ${n}`, n);
+    added.push(`ada ${n}`);
+    if (added.length > 16) gone.push(...added.splice(-17, 1, null).filter((one) => one !== null));
+    if (random.chance(0.1)) {
+      const count = Math.max(0, added.length - random.below(random.chance(0.1) ? 30 : 5));
+      gone.push(...added.splice(count).filter((one) => one !== null));
+      index.cutBack(count);
+    }
+    for (const request of added.slice(-16)) {
+      if (request !== null) assert.equal(index.find(request), Number(request.slice(4)));
+    }
+    for (const request of gone.slice(-40)) assert.equal(index.find(request), undefined);
+  }
+});
+
+Deno.test("no request is taken for a similar one", () => {
+  const index = new AnswerIndex(2 ** 18, 0);
+  const name = (n: number) => `${n % 3} 66d8c408-d1f1-49f6-b91a-f200a935dcbb-${n}`;
+  for (let n = 1; n <= 2 ** 18; n++) {
+    assert.equal(index.find(name(n)), undefined);
+    index.add(name(n), n);
+  }
+  for (let n = 1; n <= 2 ** 18; n++) assert.equal(index.find(name(n)), n);
+  assert.equal(index.find(`${name(1)}\0`), undefined);
+});
