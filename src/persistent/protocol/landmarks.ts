@@ -36,3 +36,15 @@ export const PERSISTENT_LANDMARKS = {
   linkReplaced: new Landmark("a participant got a new connection while it had one"),
   toldOtherwise: new Landmark("a participant learned that the coordinator sees it differently"),
 } as const satisfies Readonly<Record<string, Landmark>>;
+
+/** Places in the coordinators of a replicated store. */
+export const REPLICATION_LANDMARKS = {
+  raceLost: new Landmark("a coordinator tried to take over, and another one had written first"),
+  leaderReplaced: new Landmark("a leader found out that another coordinator had taken over"),
+  leaderGaveUp: new Landmark("a leader couldn't reach the stream, and gave up"),
+  appendedUnheard: new Landmark("an entry turned out to be stored although its answer was lost"),
+  batchCut: new Landmark("a batch was cut into several entries"),
+  bisected: new Landmark("an entry was searched for in the stream"),
+  purged: new Landmark("entries were deleted from the stream"),
+  readAnew: new Landmark("a coordinator was so far behind that it began at the checkpoint"),
+} as const satisfies Readonly<Record<string, Landmark>>;

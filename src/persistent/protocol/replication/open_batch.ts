@@ -1,0 +1,124 @@
+/**
+ * A leader's open batch, cut into entries that the servers take.
+ *
+ * Most batches are one entry. A larger one is cut between two requests, so if its leader dies halfway,
+ * the stream has what a shorter batch would have left.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../../core/protocol/process.ts";
+import type { Answer, MemberRecord } from "../message_log.ts";
+import { MAX_ID, MAX_REQUEST, type MemberId, type Message } from "../messages.ts";
+import { emptyEntry, type Entry, type Mark } from "./entries.ts";
+import { MAX_ENTRY_BYTES } from "./limits.ts";
+
+/** The most that these take when they are encoded, besides their texts and payloads. */
+const HEAD_BYTES = 200;
+const ITEM_BYTES = 32;
+
+/** The most that a UTF-16 unit takes. */
+const UNIT_BYTES = 3;
+
+/** The most that an answer takes. */
+const ANSWER_BYTES = ITEM_BYTES + UNIT_BYTES * (MAX_ID + MAX_REQUEST);
+
+/** What goes into one entry. */
+interface Part {
+  readonly messages: Message[];
+  readonly answers: Answer[];
+  /** Null for a member that is gone. */
+  readonly changes: Map<MemberId, MemberRecord | null>;
+  bytes: number;
+}
+
+/** What has been written since the latest commit. */
+export class OpenBatch {
+  /** The store's new name, if it gets one. */
+  store: string | null = null;
+  prunedUpTo = 0;
+  /** In order. */
+  readonly messages: Message[] = [];
+  readonly #seqs = new Map<string, number>();
+  readonly #parts: Part[] = [emptyPart()];
+  readonly #entryBytes: number;
+
+  /** @param entryBytes An entry takes no further message beyond this size. */
+  constructor(entryBytes: number) {
+    this.#entryBytes = entryBytes;
+  }
+
+  /** Whether it is more than one entry. */
+  get isLarge(): boolean {
+    return this.#parts.length > 1;
+  }
+
+  /** Whether it changes anything after this mark. */
+  changes({ prunedUpTo }: Mark): boolean {
+    return this.#parts[0]!.bytes > HEAD_BYTES || this.store !== null ||
+      this.prunedUpTo > prunedUpTo;
+  }
+
+  /** Adds a message, the answer to a request. */
+  append(message: Message, request: string): void {
+    const bytes = ITEM_BYTES + UNIT_BYTES * message.sender.length + message.payload.length;
+    this.#partFor(bytes, this.#entryBytes).messages.push(message);
+    this.messages.push(message);
+    this.remember(request, message.seq);
+  }
+
+  /** Adds an answer, to the entry that has what its request has changed. */
+  remember(request: string, seq: number): void {
+    const part = this.#parts.at(-1)!;
+    part.answers.push({ request, seq });
+    part.bytes += ITEM_BYTES + UNIT_BYTES * request.length;
+    this.#seqs.set(request, seq);
+  }
+
+  /** Replaces a member's record; null removes it. */
+  change(id: MemberId, record: MemberRecord | null): void {
+    const units = id.length + (record?.session.length ?? 0) + (record?.queued?.request.length ?? 0);
+    const bytes = 2 * ITEM_BYTES + UNIT_BYTES * units + (record?.address.host.length ?? 0);
+    this.#partFor(bytes, MAX_ENTRY_BYTES - ANSWER_BYTES).changes.set(id, record);
+  }
+
+  /** The number that has answered a request in this batch, if any. */
+  seqOfRequest(request: string): number | undefined {
+    return this.#seqs.get(request);
+  }
+
+  /** Its entries, which follow a mark: at least one. Messages are pruned by the last, which has the
+   * cursors that allow it. */
+  entries(before: Mark, term: string, time: Millis): Entry[] {
+    return this.#parts.map((part) => {
+      const { messages, answers, changes } = part;
+      const isLast = part === this.#parts.at(-1);
+      const entry: Entry = {
+        ...emptyEntry(before, term, time),
+        lastSeq: before.lastSeq + messages.length,
+        lastAt: messages.at(-1)?.at ?? before.lastAt,
+        answered: before.answered + answers.length,
+        prunedUpTo: Math.max(before.prunedUpTo, isLast ? this.prunedUpTo : 0),
+        ...{ messages, answers, store: part === this.#parts[0] ? this.store : null },
+        members: [...changes.values()].filter((record) => record !== null),
+        removed: [...changes.keys()].filter((id) => changes.get(id) === null),
+      };
+      before = entry;
+      return entry;
+    });
+  }
+
+  /** The part that takes so many more bytes: a new one, if the last would exceed a limit. */
+  #partFor(bytes: number, limitBytes: number): Part {
+    let part = this.#parts.at(-1)!;
+    if (part.bytes > HEAD_BYTES && part.bytes + bytes > limitBytes) {
+      this.#parts.push(part = emptyPart());
+    }
+    part.bytes += bytes;
+    return part;
+  }
+}
+
+function emptyPart(): Part {
+  return { messages: [], answers: [], changes: new Map(), bytes: HEAD_BYTES };
+}

@@ -1,0 +1,124 @@
+/**
+ * How a coordinator talks to the servers of a replicated store, and stays pure: a task is a generator
+ * that yields calls, and is resumed with their outcomes.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../../core/protocol/process.ts";
+import type { Checkpoint, Entry, Pong } from "./entries.ts";
+
+/** What can be asked, and how it is answered. Whatever is read may be out of date, and a call that
+ * has failed may still take effect, at any later time. */
+export interface Calls {
+  /** Appends an entry if the stream ends just before its index. False if it seems to end elsewhere. */
+  append: { readonly words: { readonly entry: Entry }; readonly outcome: boolean };
+  /** Reads an entry; null if the server that answers doesn't have it. */
+  get: { readonly words: { readonly index: number }; readonly outcome: Entry | null };
+  /** Where the stream begins and ends. */
+  bounds: { readonly words: unknown; readonly outcome: Bounds };
+  /** Deletes the entries before an index. */
+  purge: { readonly words: { readonly before: number }; readonly outcome: null };
+  /** Reads the checkpoint; null if there is none. */
+  getCheckpoint: { readonly words: unknown; readonly outcome: StoredCheckpoint | null };
+  /** Replaces the checkpoint of this revision, 0 for none. False if there is another one. */
+  putCheckpoint: { readonly words: StoredCheckpoint; readonly outcome: boolean };
+  /** Asks another coordinator. Null if the servers have no connection to it. */
+  ping: { readonly words: { readonly name: string }; readonly outcome: Pong | null };
+  /** Waits. */
+  pause: { readonly words: { readonly ms: Millis }; readonly outcome: null };
+}
+
+/** The first and last index. In an empty stream, `first` isn't above `last + 1`. */
+export interface Bounds {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** A checkpoint, and a number that is different for each one that is written. */
+export interface StoredCheckpoint {
+  readonly checkpoint: Checkpoint;
+  readonly revision: number;
+}
+
+/** One call. */
+export type Call = { [Type in keyof Calls]: { readonly type: Type } & Calls[Type]["words"] }[
+  keyof Calls
+];
+
+/** The outcome of a call that got no answer in time, or an error. Its message is a sentence for
+ * users. */
+export class StreamFailure extends Error {}
+
+/** Work that yields calls which may run side by side, and ends with a `T`. */
+export type Task<T> = Generator<readonly Call[], T, readonly unknown[]>;
+
+/** Makes a call. */
+export function* attempt<Type extends keyof Calls>(
+  type: Type,
+  words: Calls[Type]["words"] & object,
+): Task<Calls[Type]["outcome"] | StreamFailure> {
+  const [outcome] = yield [{ type, ...words } as Call];
+  return outcome as Calls[Type]["outcome"] | StreamFailure;
+}
+
+/** Makes a call.
+ *
+ * @throws {StreamFailure} If it fails. */
+export function* call<Type extends keyof Calls>(
+  type: Type,
+  words: Calls[Type]["words"] & object,
+): Task<Calls[Type]["outcome"]> {
+  const outcome = yield* attempt(type, words);
+  if (outcome instanceof StreamFailure) throw outcome;
+  return outcome;
+}
+
+/** Does a task. Returns why it failed, or null. */
+export function* failureOf(task: Task<unknown>): Task<string | null> {
+  try {
+    yield* task;
+    return null;
+  } catch (error) {
+    if (error instanceof StreamFailure) return error.message;
+    throw error;
+  }
+}
+
+/** A task that waits for outcomes. */
+interface Waiting {
+  readonly task: Task<void>;
+  readonly outcomes: unknown[];
+  missing: number;
+}
+
+/** Runs tasks. */
+export class Tasks {
+  readonly #send: (number: number, call: Call) => void;
+  readonly #waiting = new Map<number, readonly [Waiting, slot: number]>();
+  #calls = 0;
+
+  /** @param send Makes a call. It ends in exactly one `answered`, later. */
+  constructor(send: (number: number, call: Call) => void) {
+    this.#send = send;
+  }
+
+  /** Runs a task until it needs an outcome. */
+  run(task: Task<void>, outcomes: readonly unknown[] = []): void {
+    const { done, value: calls } = task.next(outcomes);
+    if (done) return;
+    const waiting = { task, outcomes: new Array(calls.length), missing: calls.length };
+    for (const [slot, call] of calls.entries()) {
+      this.#waiting.set(++this.#calls, [waiting, slot]);
+      this.#send(this.#calls, call);
+    }
+  }
+
+  /** A call has this outcome. */
+  answered(number: number, outcome: unknown): void {
+    const [waiting, slot] = this.#waiting.get(number)!;
+    this.#waiting.delete(number);
+    waiting.outcomes[slot] = outcome;
+    if (--waiting.missing === 0) this.run(waiting.task, waiting.outcomes);
+  }
+}

@@ -1,0 +1,222 @@
+/**
+ * A coordinator's time as the leader of a replicated store: the same coordinator as with a file, behind
+ * a queue.
+ *
+ * Input waits until a turn begins. The turn hands it to the coordinator, has the batch appended to
+ * the stream, and only then lets the coordinator answer and act. So to the coordinator, the servers
+ * look like a slow disk; and the end of a term, like the end of its process.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../../core/protocol/process.ts";
+import type { Coordinator, CoordinatorCore, MemberView } from "../coordinator.ts";
+import { REPLICATION_LANDMARKS } from "../landmarks.ts";
+import type { MemberId, Request } from "../messages.ts";
+import type { EntryStream, StreamWorld } from "./entry_stream.ts";
+import type { Ledger } from "./ledger.ts";
+import type { ReplicatedLog } from "./replicated_log.ts";
+import { call, failureOf, type Task } from "./tasks.ts";
+
+/** What a term needs of its coordinator. */
+export interface TermWorld extends StreamWorld {
+  readonly tdMs: Millis;
+  readonly ledger: Ledger;
+  readonly stream: EntryStream;
+  readonly log: ReplicatedLog;
+  /** Takes a reading of the host's clock. Returns the group's time. */
+  time(now?: Millis): Millis;
+  /** Runs a task beside the others. */
+  run(task: Task<void>): void;
+  /** The term is over. */
+  end(): void;
+}
+
+/** Something for the coordinator. */
+interface Input {
+  /** Fetches what the coordinator will ask its store. */
+  readonly prepare?: (time: Millis) => Task<void>;
+  readonly handle: (time: Millis) => void;
+}
+
+/** A term. Its host calls `endTurn` after any input, and when the deadline is reached. */
+export class Term implements CoordinatorCore {
+  readonly #world: TermWorld;
+  readonly #core: Coordinator;
+  #inputs: Input[] = [];
+  /** Who waits for the proof that this coordinator still leads. */
+  #confirmations: (() => void)[] = [];
+  /** Whether the next turn must write an entry, even an empty one. */
+  #isForced = false;
+  #isInTurn = false;
+  #isLoading = false;
+  #isOver = false;
+
+  /** @param core Has the world's log as its store, and the group's time as its clock. */
+  constructor(world: TermWorld, core: Coordinator) {
+    this.#world = world;
+    this.#core = core;
+    world.run(this.#keepUp());
+  }
+
+  /** The store's name and numbers. */
+  get log(): Pick<ReplicatedLog, "store" | "lastSeq" | "kept"> {
+    return this.#world.log;
+  }
+
+  /** When `endTurn` must be called next, on the host's clock. Infinity while the servers are awaited:
+   * their answer changes it. */
+  get deadline(): Millis {
+    if (this.#isInTurn || this.#isOver) return Infinity;
+    const now = this.#world.now();
+    if (this.#inputs.length > 0 || this.#isForced) return now;
+    return now + this.#core.deadline - this.#world.time();
+  }
+
+  get delivered(): number {
+    return this.#core.delivered;
+  }
+
+  members(now: Millis): MemberView[] {
+    return this.#core.members(this.#world.time(now));
+  }
+
+  // --- input
+
+  /** Even a refusal waits for an entry: a leader that has been replaced would give wrong ones. */
+  request(connection: number, request: Request): void {
+    const handle = (time: Millis) => {
+      this.#isForced = true;
+      this.#core.request(connection, request, time);
+    };
+    const isReturn = request.type === "register" || request.type === "reconnect";
+    this.#inputs.push(isReturn ? { prepare: this.#lookUpTd, handle } : { handle });
+  }
+
+  /** Calls back between two turns, when what this coordinator knows is proven to be the latest; never,
+   * if it isn't. */
+  confirm(onConfirmed: () => void): void {
+    this.#inputs.push({
+      prepare: this.#lookUpTd,
+      handle: () => {
+        this.#isForced = true;
+        this.#confirmations.push(onConfirmed);
+      },
+    });
+  }
+
+  linkOpened(
+    link: number,
+    id: MemberId,
+    session: string,
+    logged: number,
+    _now: Millis,
+    at?: Millis,
+  ): void {
+    const handle = (time: Millis) => this.#core.linkOpened(link, id, session, logged, time, at);
+    // The coordinator compares the time of the participant's last message with its own.
+    const prepare = () => this.#world.log.load(logged - 1);
+    this.#inputs.push(at === undefined ? { handle } : { prepare, handle });
+  }
+
+  linkFailed(id: MemberId, session: string, _now: Millis, isGone?: boolean): void {
+    this.#inputs.push({ handle: (time) => this.#core.linkFailed(id, session, time, isGone) });
+  }
+
+  acknowledged(link: number, seq: number): void {
+    this.#inputs.push({ handle: (time) => this.#core.acknowledged(link, seq, time) });
+  }
+
+  linkClosed(link: number): void {
+    this.#inputs.push({ handle: (time) => this.#core.linkClosed(link, time) });
+  }
+
+  readonly #lookUpTd = (time: Millis): Task<void> => {
+    return this.#world.log.lookUp(Math.floor(time) - Math.floor(this.#world.tdMs));
+  };
+
+  // --- turns
+
+  tick(): void {
+    // A turn does that, after the input that has waited.
+  }
+
+  /** Begins a turn, unless one is under way. */
+  endTurn(now: Millis): void {
+    this.#world.time(now);
+    if (this.#isInTurn || this.#isOver) return;
+    this.#isInTurn = true;
+    this.#world.run(this.#turnOrEnd());
+  }
+
+  *#turnOrEnd(): Task<void> {
+    const failure = yield* failureOf(this.#turn());
+    this.#isInTurn = false;
+    if (failure !== null) {
+      REPLICATION_LANDMARKS.leaderGaveUp.pass();
+      this.#world.trouble(failure);
+      this.#isOver = true;
+    }
+    if (this.#isOver) this.#world.end();
+  }
+
+  *#turn(): Task<void> {
+    const { log, ledger } = this.#world;
+    // With what comes meanwhile: signs of life that wait must not be taken for silence.
+    for (const { prepare, handle } of this.#inputs) {
+      const time = this.#world.time();
+      if (prepare !== undefined) yield* prepare(time);
+      handle(time);
+    }
+    this.#inputs = [];
+    this.#core.tick(this.#world.time());
+    const isForced = this.#isForced;
+    this.#isForced = false;
+    const { index } = ledger.mark;
+    if (!(yield* log.write(Math.floor(this.#world.time()), isForced))) {
+      REPLICATION_LANDMARKS.leaderReplaced.pass();
+      this.#isOver = true;
+      return;
+    }
+    if (ledger.mark.index > index) this.#world.trouble(null);
+    this.#core.endTurn(this.#world.time());
+    for (const onConfirmed of this.#confirmations.splice(0)) onConfirmed();
+    if (log.wanted.size > 0 && !this.#isLoading) this.#world.run(this.#load());
+  }
+
+  // --- beside the turns
+
+  /** Fetches messages for whoever has waited longest. The next turn sends them. */
+  *#load(): Task<void> {
+    const { log, limits } = this.#world;
+    this.#isLoading = true;
+    const [after] = log.wanted;
+    const failure = yield* failureOf(log.load(after!));
+    if (failure !== null && !this.#isOver) {
+      this.#world.trouble(failure);
+      yield* call("pause", { ms: limits.silenceMs });
+    }
+    log.wanted.delete(after!);
+    this.#isLoading = false;
+    this.#inputs.push({ handle: () => this.#core.messagesLoaded() });
+  }
+
+  *#keepUp(): Task<void> {
+    for (;;) {
+      yield* call("pause", { ms: this.#world.limits.upkeepMs });
+      if (this.#isOver) return;
+      // If the servers don't answer, the next turn finds out, and waits for them.
+      if ((yield* failureOf(this.#lookAfterStream())) !== null) this.#isForced = true;
+    }
+  }
+
+  *#lookAfterStream(): Task<void> {
+    const { stream, ledger, log } = this.#world;
+    const { index } = ledger.mark;
+    const { first, last } = yield* stream.bounds();
+    // An idle leader wouldn't notice otherwise that it has been replaced.
+    if (last < index || last > ledger.mark.index) this.#isForced = true;
+    if (log.kept > 1) yield* this.#lookUpTd(ledger.mark.lastAt); // What pruning goes by.
+    yield* log.clean(first);
+  }
+}
