@@ -67,6 +67,10 @@ export const COMMANDS: CommandTable = {
     brief: "Take part in a persistent multicast, and catch up",
     load: () => import("./src/persistent/cli/participant_command.ts"),
   },
+  "log": {
+    brief: "Print the messages in a participant's log",
+    load: () => import("./src/persistent/cli/log_command.ts"),
+  },
   "tokenring": {
     brief: "Pass a token around, and run commands under its lock",
     load: () => import("./src/token_ring/cli/tokenring_command.ts"),

@@ -12,6 +12,7 @@ import { CoordinatorClient, newRequestId } from "../host/coordinator_client.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { CoordinatorStatusOptions } from "./coordinator_status_command.ts";
 import { reportStatus } from "./coordinator_story.ts";
+import { watchStatus } from "./watch_status.ts";
 
 /** Removes a member whose process has ended; returns whether it could. */
 export async function removeMember(
@@ -31,6 +32,9 @@ export async function removeMember(
 /** A coordinator that doesn't answer within this time isn't there. */
 const PATIENCE_MS = 3000;
 
+/** How often `--watch` asks by default. */
+const INTERVAL_MS = 1000;
+
 function patienceFor(coordinators: Coordinators): number {
   return PATIENCE_MS * [coordinators].flat().length;
 }
@@ -42,7 +46,11 @@ export async function runCoordinatorStatus(
 ): Promise<number> {
   const door = await openDoor(options, terminal);
   const client = new CoordinatorClient(options.coordinator, door);
-  const status = await client.status({ patienceMs: patienceFor(options.coordinator) });
-  reportStatus(status, terminal);
+  const patienceMs = patienceFor(options.coordinator);
+  if (options.watch) {
+    const ask = (signal: AbortSignal) => client.status({ patienceMs, isOnce: true, signal });
+    return await watchStatus(ask, options.interval ?? INTERVAL_MS, terminal);
+  }
+  reportStatus(await client.status({ patienceMs }), terminal);
   return 0;
 }

@@ -7,9 +7,11 @@
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
-import { outputOptions, required } from "../../core/cli/options.ts";
+import { maybe, outputOptions, required, toggle } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
 import { connectAddresses } from "../../core/cli/values/address.ts";
+import { duration } from "../../core/cli/values/quantities.ts";
+import { UsageError } from "../../core/cli/exit_codes.ts";
 
 const parser = merge(
   object("Options", {
@@ -17,6 +19,12 @@ const parser = merge(
       "--coordinator",
       connectAddresses(),
       "The coordinator to ask, or several with commas between them",
+    ),
+    watch: toggle(["--watch"], "Keep asking until Ctrl-C"),
+    interval: maybe(
+      "--interval",
+      duration({ minMs: 100, maxMs: 3_600_000 }),
+      "How often --watch asks (default: 1s)",
     ),
   }),
   secretOptions,
@@ -31,11 +39,19 @@ export const command: Command<CoordinatorStatusOptions> = {
   description: [
     "Lists the members of a persistent multicast: who is online, and how many messages are " +
     "waiting for each of them. With --json, it prints one event, status.",
+    "With --watch, a terminal shows the latest status in place; a pipe gets one after the other, " +
+    "and --json an event for each. While no coordinator answers, it says so and keeps asking.",
   ],
   parser,
   examples: {
     "coordinator status --coordinator 127.0.0.1:5000": "a table for people",
     "coordinator status --coordinator 10.0.0.5:5000 --json": "one JSON object",
+    "coordinator status --coordinator 127.0.0.1:5000 --watch": "a table that stays up to date",
+  },
+  check({ watch, interval }) {
+    if (interval !== undefined && !watch) {
+      throw new UsageError("--interval: only works with --watch");
+    }
   },
   async run(options, terminal) {
     const { runCoordinatorStatus } = await import("./ask_coordinator.ts");

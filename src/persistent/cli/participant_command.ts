@@ -14,7 +14,7 @@ import { secretOptions } from "../../core/cli/secret_option.ts";
 import { serviceOptions } from "../../core/cli/service.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { quote } from "../../core/cli/quote.ts";
-import { duration } from "../../core/cli/values/quantities.ts";
+import { duration, formatByteSize, parseByteSize } from "../../core/cli/values/quantities.ts";
 import { memberId } from "./persistent_config.ts";
 import { anyText, valueParser } from "../../core/cli/values/value_parser.ts";
 import { completePath, file, parsePath } from "../../core/cli/values/path.ts";
@@ -37,6 +37,20 @@ const ACTION = valueParser({
   complete: () => ["msend"],
 });
 
+const PART_BYTES = { min: 1024, max: 1024 * 2 ** 30 };
+
+const ROTATION = valueParser<number | "daily">({
+  metavar: "WHEN",
+  example: "daily",
+  parse(text) {
+    if (text === "daily") return text;
+    if (/^\d/.test(text)) return parseByteSize(text, PART_BYTES);
+    throw new SyntaxError(`expected daily, or a size such as 100MiB, got ${quote(text)}`);
+  },
+  format: (when) => when === "daily" ? when : formatByteSize(when),
+  complete: () => ["daily"],
+});
+
 /** For people who type commands after the options. */
 export const USE_EXEC = "commands go into --exec, as in --exec 'join; msend hello'";
 
@@ -48,6 +62,12 @@ const parser = merge(
   object("Options", {
     id: maybe("--id", memberId(), "The participant's ID, unique in the group"),
     log: maybe("--log", file(), "The file to log messages to; an existing log is continued"),
+    rotate: maybe(
+      "--rotate",
+      ROTATION,
+      "Begin a new log file daily (UTC), or at a size such as 100MiB; the earlier ones stay " +
+        "beside it, and mpcomm log reads them all",
+    ),
     coordinator: maybe(
       "--coordinator",
       connectAddresses(),
@@ -129,7 +149,7 @@ export const command: Command<ParticipantOptions> = {
     "participant a.conf msend --stdin": "meanwhile, multicast the lines of stdin",
   },
   check(options) {
-    const { config, action, stdin, exec, metrics } = options;
+    const { config, action, stdin } = options;
     if (action !== undefined && action !== "msend") {
       throw new UsageError(`${quote(action)}: ${USE_EXEC}`);
     }
@@ -138,11 +158,9 @@ export const command: Command<ParticipantOptions> = {
     if (stdin && !isSending) {
       throw new UsageError("--stdin: only works with msend, as in msend --stdin");
     }
-    if (isSending && exec !== undefined) {
-      throw new UsageError("--exec: can't be used with msend --stdin");
-    }
-    if (isSending && metrics !== undefined) {
-      throw new UsageError("--metrics: can't be used with msend --stdin");
+    for (const name of ["exec", "metrics", "rotate"] as const) {
+      if (!isSending || options[name] === undefined) continue;
+      throw new UsageError(`--${name}: can't be used with msend --stdin`);
     }
     if (config !== undefined && !(isSending && action === undefined)) return;
     for (const name of ["id", "log", "coordinator"] as const) {

@@ -108,7 +108,7 @@ async function configOf(options: ParticipantOptions): Promise<ParticipantConfig>
 }
 
 async function openHost(
-  { log, listen, advertise, takeOver, timeout }: ParticipantOptions,
+  { log, listen, advertise, takeOver, timeout, rotate }: ParticipantOptions,
   config: ParticipantConfig,
   door: Door,
   onEvent: ParticipantHostOptions["onEvent"],
@@ -119,6 +119,7 @@ async function openHost(
       ...(listen === undefined ? {} : { listen }),
       ...(advertise === undefined ? {} : { advertise }),
       takeOver,
+      rotate,
       door,
       patienceMs: timeout ?? PATIENCE_MS,
       startPatienceMs: timeout ?? Infinity,

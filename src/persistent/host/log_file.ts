@@ -4,7 +4,7 @@
  * Other programs may move, delete or empty it at any time, as `logrotate` does. So each write is
  * followed by a check. If another file has the name, or the file has become shorter, the write is
  * undone and repeated in the file that has the name, after a remark that says where this part of
- * the log begins.
+ * the log begins. It can also rotate itself (`log_parts.ts`).
  *
  * @module
  */
@@ -12,11 +12,15 @@
 import { fileReason } from "../../core/host/files.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { LogState } from "../protocol/participant.ts";
+import { isRotationDue, rotate, type Rotation, undoRotation } from "./log_parts.ts";
 import { isNamed, syncFolder } from "./named_file.ts";
 import { formatRemarkLine, type LogTail, readLogTail } from "./participant_log_line.ts";
 
 /** How often in a row the file may be replaced during a write. */
 const REPLACEMENTS_MAX = 5;
+
+/** How long a log just grows after a failed rotation, in milliseconds. */
+const ROTATE_AGAIN_MS = 60_000;
 
 const encoder = new TextEncoder();
 
@@ -35,44 +39,42 @@ class TakenError extends Error {
 export class LogFile {
   readonly #path: string;
   readonly #id: MemberId;
+  readonly #rotation: Rotation | undefined;
   /** Null after it was replaced, until the one in its place can be used. */
-  #file: Deno.FsFile | null;
+  #file: Deno.FsFile | null = null;
   /** Bytes that are on disk. */
-  #length: number;
+  #length = 0;
+  /** When they last changed, in milliseconds since the epoch. */
+  #writtenAt = 0;
   /** Permissions for a file that replaces it. */
-  #mode: number | null;
+  #mode: number | null = null;
   /** Why it can't be used: another process had it when it was opened. */
   #taken: string | null = null;
+  /** When a rotation last failed; null if the latest didn't. */
+  #failedAt: number | null = null;
+  /** Told why it can't be rotated, once until it can again. */
+  onUnrotated: (reason: string) => void = () => {};
 
   /**
    * Opens a member's log, or creates it. If another process has it, it can be claimed later.
    *
    * @throws {Error} in one line that names the file, if it can't be written, or is something else.
    */
-  static async open(path: string, id: MemberId) {
+  static async open(path: string, id: MemberId, rotation?: Rotation) {
+    const file = new LogFile(path, id, rotation);
     try {
-      const { file, tail, size, mode } = await takeOver(path, id, null);
-      return { file: new LogFile(path, id, file, tail.length, mode), size, tail };
+      return { file, ...await file.#takeOver() };
     } catch (error) {
       if (!(error instanceof TakenError)) throw error;
-      const file = new LogFile(path, id, null, 0, null);
       file.#taken = error.message;
       return { file, size: error.tail.length, tail: error.tail };
     }
   }
 
-  private constructor(
-    path: string,
-    id: MemberId,
-    file: Deno.FsFile | null,
-    length: number,
-    mode: number | null,
-  ) {
+  private constructor(path: string, id: MemberId, rotation: Rotation | undefined) {
     this.#path = path;
     this.#id = id;
-    this.#file = file;
-    this.#length = length;
-    this.#mode = mode;
+    this.#rotation = rotation;
   }
 
   /** Why it can't be used; null if it can. */
@@ -84,10 +86,7 @@ export class LogFile {
    *
    * @throws {Error} in one line that names the file, if that isn't possible. */
   async claim(): Promise<LogState> {
-    const { file, tail, mode } = await takeOver(this.#path, this.#id, null);
-    this.#file = file;
-    this.#length = tail.length;
-    this.#mode = mode;
+    const { tail } = await this.#takeOver();
     this.#taken = null;
     return tail.state;
   }
@@ -99,6 +98,7 @@ export class LogFile {
    * @throws {Error} in one line that names the file, if that fails. Then nothing was appended.
    */
   async append(lines: Uint8Array, before: LogState): Promise<void> {
+    if (this.#isRotationDue(lines.length) && await this.#rotate(lines, before)) return;
     for (let i = 0; i < REPLACEMENTS_MAX; i++) {
       const head = this.#file === null ? await this.#reopen(before) : "";
       const bytes = head === "" ? lines : join(encoder.encode(head), lines);
@@ -123,6 +123,7 @@ export class LogFile {
       const own = await file.stat();
       if (own.size >= this.#length + written && await isNamed(own, this.#path)) {
         this.#length = own.size;
+        this.#writtenAt = Date.now();
         return true;
       }
     } catch (error) {
@@ -134,14 +135,58 @@ export class LogFile {
     return false;
   }
 
-  /** Opens what is under the name now. Returns what must be written first. */
-  async #reopen({ store, logged, isMember }: LogState): Promise<string> {
-    const { file, tail } = await takeOver(this.#path, this.#id, this.#mode);
+  #isRotationDue(moreBytes: number): boolean {
+    if (this.#rotation === undefined || this.#file === null) return false;
+    if (this.#failedAt !== null && performance.now() - this.#failedAt < ROTATE_AGAIN_MS) {
+      return false;
+    }
+    const file = { length: this.#length, writtenAt: this.#writtenAt };
+    return isRotationDue(this.#rotation, file, moreBytes, Date.now());
+  }
+
+  /** Begins a new file with these lines. Returns false if they are still to be written. */
+  async #rotate(lines: Uint8Array, before: LogState): Promise<boolean> {
+    const bytes = join(encoder.encode(this.#head(before)), lines);
+    try {
+      const own = await this.#file!.stat();
+      // Another program may just have rotated it.
+      if (own.size < this.#length || !await isNamed(own, this.#path)) return false;
+      const file = await rotate(this.#path, { mode: own.mode, writtenAt: this.#writtenAt }, bytes);
+      this.close();
+      this.#file = file;
+    } catch (error) {
+      if (this.#failedAt === null) {
+        this.onUnrotated(`Cannot rotate ${this.#path}: ${fileReason(error)}`);
+      }
+      this.#failedAt = performance.now();
+      return false;
+    }
+    this.#length = bytes.length;
+    this.#writtenAt = Date.now();
+    this.#failedAt = null;
+    return true;
+  }
+
+  async #takeOver(): Promise<{ readonly size: number; readonly tail: LogTail }> {
+    const { file, info, tail } = await takeOver(this.#path, this.#id, this.#mode);
     this.#file = file;
     this.#length = tail.length;
-    const { state } = tail;
-    const isSame = state.store === store && state.logged === logged && state.isMember === isMember;
-    if (isSame || store === null) return "";
+    this.#writtenAt = info.mtime?.getTime() ?? Date.now();
+    this.#mode ??= info.mode;
+    return { size: info.size, tail };
+  }
+
+  /** Opens what is under the name now. Returns what must be written first. */
+  async #reopen(before: LogState): Promise<string> {
+    const { store, logged, isMember } = (await this.#takeOver()).tail.state;
+    const isSame = before.store === store && before.logged === logged &&
+      before.isMember === isMember;
+    return isSame ? "" : this.#head(before);
+  }
+
+  /** The remarks with which a file continues a log. */
+  #head({ store, logged, isMember }: LogState): string {
+    if (store === null) return "";
     const head = formatRemarkLine({ type: "store", store, after: logged, id: this.#id });
     return isMember ? head : head + formatRemarkLine({ type: "deregistered" });
   }
@@ -161,15 +206,23 @@ async function undo(file: Deno.FsFile, bytes: number): Promise<void> {
  *
  * @throws {Error} naming the file, if it can't be used. */
 async function takeOver(path: string, id: MemberId, mode: number | null) {
-  const file = await openFile(path, mode);
-  try {
-    const { size, mode, tail } = await examine(file, path, id);
-    await file.truncate(tail.length);
-    if (size === 0) await syncFolder(path);
-    return { file, size, mode, tail };
-  } catch (error) {
+  for (let attempt = 1;; attempt++) {
+    const file = await openFile(path, mode);
+    try {
+      const { info, tail } = await examine(file, path, id);
+      // The process that had it may have rotated it, and so let go of it, since it was opened here.
+      if (attempt === REPLACEMENTS_MAX || await isNamed(info, path)) {
+        await undoRotation(path, info);
+        // Only if need be: the time of its last change says to which day it belongs.
+        if (tail.length < info.size) await file.truncate(tail.length);
+        if (info.size === 0) await syncFolder(path);
+        return { file, info, tail };
+      }
+    } catch (error) {
+      file.close();
+      throw error;
+    }
     file.close();
-    throw error;
   }
 }
 
@@ -183,17 +236,17 @@ async function openFile(path: string, mode: number | null): Promise<Deno.FsFile>
 }
 
 async function examine(file: Deno.FsFile, path: string, id: MemberId) {
-  const { size, isFile, mode } = await file.stat();
   const refuse = (reason: string) => new Error(`Cannot use ${path}: ${reason}`);
-  if (!isFile) throw refuse("it is not a regular file");
+  if (!(await file.stat()).isFile) throw refuse("it is not a regular file");
   const isFree = await file.tryLock(true);
-  const tail: LogTail = await readLogTail(file, size).catch((error) => {
+  const info = await file.stat();
+  const tail: LogTail = await readLogTail(file, info.size).catch((error) => {
     throw refuse(error instanceof SyntaxError ? error.message : fileReason(error));
   });
   if (tail.id !== null && tail.id !== id) {
     throw refuse(`it is the log of ${tail.id}, not of ${id}`);
   }
-  if (isFree) return { size, mode, tail };
+  if (isFree) return { info, tail };
   throw new TakenError(refuse("another process is using it").message, tail);
 }
 

@@ -91,7 +91,7 @@ export class ParticipantHost {
    * @throws {Error} in one line that names the file, if one can't be used.
    */
   static async open(options: ParticipantHostOptions): Promise<ParticipantHost> {
-    const log = await ParticipantLog.open(options.log, options.id);
+    const log = await ParticipantLog.open(options.log, options.id, options.rotate);
     const host = new ParticipantHost(options, log);
     try {
       if (log.repairedBytes > 0) host.repairs.push({ path: options.log, bytes: log.repairedBytes });

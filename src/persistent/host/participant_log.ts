@@ -13,6 +13,7 @@ import { pause } from "../../core/host/pause.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import type { LogState } from "../protocol/participant.ts";
 import { LogFile } from "./log_file.ts";
+import type { Rotation } from "./log_parts.ts";
 import { formatRemarkLine, MessageLineWriter, type Remark } from "./participant_log_line.ts";
 
 /** How long to wait after a failed write, in milliseconds. */
@@ -23,7 +24,7 @@ export interface LogEvents {
   /** These messages are on disk. They aren't current if the log has since begun with another store:
    * then their numbers mean nothing any more. */
   readonly onLogged: (messages: readonly Message[], isCurrent: boolean) => void;
-  /** Writing fails for now, and will be retried; a sentence without its full stop. */
+  /** Writing or rotating fails for now, and will be retried; a sentence without its full stop. */
   readonly onTrouble: (reason: string) => void;
 }
 
@@ -70,8 +71,8 @@ export class ParticipantLog {
    *
    * @throws {Error} in one line that names the file, if it can't be written, or is something else.
    */
-  static async open(path: string, id: MemberId): Promise<ParticipantLog> {
-    const { file, size, tail } = await LogFile.open(path, id);
+  static async open(path: string, id: MemberId, rotation?: Rotation): Promise<ParticipantLog> {
+    const { file, size, tail } = await LogFile.open(path, id, rotation);
     return new ParticipantLog(id, file, tail.state, size - tail.length);
   }
 
@@ -102,6 +103,7 @@ export class ParticipantLog {
   /** Sets the listener. */
   follow(events: LogEvents): void {
     this.#events = events;
+    this.#file.onUnrotated = (reason) => events.onTrouble(`${reason}; it goes on in the same file`);
   }
 
   /** It is a member, and will get this store's messages above `after`. Writes nothing if the log

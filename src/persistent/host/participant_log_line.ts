@@ -78,6 +78,16 @@ export class MessageLineWriter {
   }
 }
 
+/** Parses a message's line, less its break; null if it is none. */
+export function parseMessageLine(line: string): Message | null {
+  // Some editors remove the tab before an empty text.
+  const [, seq, time = "", sender, text = ""] =
+    /^(\d{1,15})\t([\d+-]+T[\d:.]+Z)\t([^\t]+)(?:\t([^]*))?$/.exec(line) ?? [];
+  const at = Date.parse(time);
+  if (sender === undefined || Number.isNaN(at)) return null;
+  return { seq: Number(seq), at, sender, payload: parsePayload(text) };
+}
+
 /** A remark's line, with its line break. */
 export function formatRemarkLine(remark: Remark): string {
   if (remark.type === "deregistered") return "# deregistered\n";
@@ -161,7 +171,7 @@ const CHUNK_BYTES = 64 * 1024;
 const HEAD_BYTES = 400;
 
 /** The most a machine crash can leave unwritten: everything unacknowledged, escaped. */
-const UNSAFE_BYTES = 5 * 1024 * 1024;
+export const UNSAFE_BYTES = 5 * 1024 * 1024;
 
 const NEWLINE = 10;
 

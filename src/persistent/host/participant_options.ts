@@ -9,6 +9,7 @@ import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { Coordinators } from "./coordinator_choice.ts";
+import type { Rotation } from "./log_parts.ts";
 import type { ParticipantEvent } from "./participant_news.ts";
 
 /** How a participant takes part. */
@@ -16,6 +17,8 @@ export interface ParticipantHostOptions {
   readonly id: MemberId;
   /** Its log, created if missing. */
   readonly log: string;
+  /** When the log begins a new file; never by default. */
+  readonly rotate?: Rotation | undefined;
   readonly coordinator: Coordinators;
   /** Where to listen; port 0 for any. By default any port of the address used to reach the
    * coordinator. */

@@ -19,6 +19,7 @@ const SUGGESTIONS: readonly (readonly [words: readonly string[], texts: readonly
     "member",
     "coordinator",
     "participant",
+    "log",
     "tokenring",
     "gossip",
     "simulate",

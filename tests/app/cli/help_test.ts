@@ -48,6 +48,7 @@ const SERVICES = new Set([
 /** What the help of a command lists beside the options on record. */
 const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "coordinator remove": ["--coordinator HOST:PORT"],
+  "coordinator status": ["--watch", "--interval DURATION"],
   "lab": ["--check", "--wait SECONDS", "--warm-up RUNS", ...FAULTS],
   "compare": ["--warm-up RUNS", ...FAULTS],
   "member": [
@@ -188,7 +189,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   ],
   "report": ["DIR"],
   "coordinator": ["CONFIG"],
-  "participant": ["CONFIG"],
+  "participant": ["CONFIG", "--rotate WHEN"],
   "tokenring": ["ACTION", "COMMAND"],
   "help": ["TOPIC"],
   "completion": ["SHELL"],

@@ -8,7 +8,7 @@
 import { displayWidth } from "../../../src/core/cli/terminal/text_layout.ts";
 
 // deno-lint-ignore no-control-regex
-const TOKEN = /\x1b\[([0-9;]*)([A-Za-z])|[\r\n]|[^\x1b\r\n]/gu;
+const TOKEN = /\x1b\[([?0-9;]*)([A-Za-z])|[\r\n]|[^\x1b\r\n]/gu;
 
 /** Rows that grow downwards; nothing scrolls away. */
 export class Screen {
@@ -17,6 +17,7 @@ export class Screen {
   readonly #columns: number;
   #row = 0;
   #column = 0;
+  #wraps = true;
 
   /** A screen of so many columns. */
   constructor(columns = 80) {
@@ -51,7 +52,8 @@ export class Screen {
 
   #control(command: string, count: number, token: string): void {
     if (command === "m") return;
-    if (command === "A") this.#row = Math.max(0, this.#row - count);
+    if (token.slice(2, -1) === "?7") this.#wraps = command === "h";
+    else if (command === "A") this.#row = Math.max(0, this.#row - count);
     else if (command === "C") this.#column = Math.min(this.#columns - 1, this.#column + count);
     else if (command === "K") this.#rows[this.#row]!.length = this.#column;
     else if (command === "J") {
@@ -69,7 +71,10 @@ export class Screen {
 
   #put(character: string): void {
     const width = displayWidth(character);
-    if (this.#column + width > this.#columns) this.#breakLine();
+    if (this.#column + width > this.#columns) {
+      if (this.#wraps) this.#breakLine();
+      else this.#column = this.#columns - width;
+    }
     const row = this.#rows[this.#row]!;
     while (row.length < this.#column) row.push(" ");
     row[this.#column] = character;

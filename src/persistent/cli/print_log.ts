@@ -1,0 +1,106 @@
+/**
+ * What `mpcomm log` does.
+ *
+ * @module
+ */
+
+import { Buffer, isUtf8 } from "node:buffer";
+import { UsageError } from "../../core/cli/exit_codes.ts";
+import { printable } from "../../core/cli/quote.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { type LogEntry, readLog, UnreadableLog } from "../host/log_reader.ts";
+import type { Message } from "../protocol/messages.ts";
+
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** Prints a log as fast as it is read; returns the exit code. */
+export async function printLog(path: string, terminal: Terminal): Promise<number> {
+  const { closed } = terminal;
+  const printer = new LogPrinter(terminal);
+  try {
+    for await (const entries of readLog(path)) {
+      printer.print(entries);
+      await terminal.room(closed);
+      if (closed.aborted) break;
+    }
+  } catch (error) {
+    throw error instanceof UnreadableLog ? new UsageError(error.message) : error;
+  }
+  return 0;
+}
+
+/** Prints the same for a log in parts as for one in a single file. */
+class LogPrinter {
+  readonly #terminal: Terminal;
+  #lines = "";
+  #store: string | null = null;
+  /** The number after which the next message is expected. */
+  #last: number | null = null;
+  #isMember = true;
+
+  constructor(terminal: Terminal) {
+    this.#terminal = terminal;
+  }
+
+  print(entries: readonly LogEntry[]): void {
+    for (const entry of entries) {
+      if (entry.type === "message") this.#message(entry.message);
+      else if (entry.type === "store") this.#begin(entry);
+      else if (entry.type === "deregistered") this.#end();
+      else this.#warn(`${entry.path}:${entry.line}: left out an incomplete last line`);
+    }
+    this.#flush();
+  }
+
+  #message({ seq, at, sender, payload }: Message): void {
+    this.#reach(seq - 1);
+    this.#last = seq;
+    const text = decoder.decode(payload);
+    if (this.#terminal.json) {
+      const exact = isUtf8(payload) ? {} : { base64: Buffer.from(payload).toString("base64") };
+      this.#event({ event: "message", seq, sender, text, at, ...exact });
+    } else {
+      this.#lines += `${seq} ${new Date(at).toISOString()} ${printable(`${sender}: ${text}`)}\n`;
+    }
+  }
+
+  #begin({ store, after, id, isHead }: LogEntry & { readonly type: "store" }): void {
+    if (isHead && store === this.#store && after === this.#last) return;
+    if (store === this.#store && this.#isMember) this.#reach(after);
+    else if (this.#store !== null && store !== this.#store) {
+      this.#warn("the messages from here on are from another store, with numbers of its own");
+    }
+    this.#store = store;
+    this.#last = after;
+    this.#isMember = true;
+    this.#event({ event: "store", store, after, id });
+  }
+
+  #end(): void {
+    if (this.#isMember) this.#event({ event: "deregistered" });
+    this.#isMember = false;
+  }
+
+  /** What follows comes after this number. */
+  #reach(seq: number): void {
+    if (this.#last === null || seq <= this.#last) return;
+    const first = this.#last + 1;
+    this.#warn(`the log lacks ${first === seq ? `message ${seq}` : `messages ${first} to ${seq}`}`);
+  }
+
+  #warn(reason: string): void {
+    this.#event({ event: "warning", reason });
+    this.#flush();
+    this.#terminal.warn(reason);
+  }
+
+  /** JSON itself leaves some characters as they are that a terminal would obey. */
+  #event(object: Readonly<Record<string, unknown>>): void {
+    if (this.#terminal.json) this.#lines += `${printable(JSON.stringify(object))}\n`;
+  }
+
+  #flush(): void {
+    this.#terminal.write(this.#lines);
+    this.#lines = "";
+  }
+}

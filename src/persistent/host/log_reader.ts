@@ -1,0 +1,177 @@
+/**
+ * Reads a participant's log from its beginning, with its earlier parts, in constant memory. It takes
+ * no lock, so the log may be written and rotated meanwhile.
+ *
+ * @module
+ */
+
+import { Buffer } from "node:buffer";
+import { fileReason, openToRead } from "../../core/host/files.ts";
+import { MAX_TEXT_BYTES, type Message } from "../protocol/messages.ts";
+import { listParts } from "./log_parts.ts";
+import { isNamed } from "./named_file.ts";
+import {
+  parseMessageLine,
+  parseRemarkLine,
+  type Remark,
+  UNSAFE_BYTES,
+} from "./participant_log_line.ts";
+
+/** What is found in a log. */
+export type LogEntry =
+  | { readonly type: "message"; readonly message: Message }
+  /** `isHead`: it begins a file, where it may only repeat how the file before ended. */
+  | Remark & { readonly isHead: boolean }
+  /** The file ends in what a crash has left of a write, or in one that is under way. */
+  | { readonly type: "torn"; readonly path: string; readonly line: number };
+
+/** A log can't be read; the message is one line that names the file. */
+export class UnreadableLog extends Error {}
+
+const CHUNK_BYTES = 64 * 1024;
+
+/** Each byte of a text may take four, and the other columns are short. */
+const LINE_BYTES_MAX = 4 * MAX_TEXT_BYTES + 1024;
+
+const NEWLINE = 10;
+const FOREIGN = "it isn't the log of a participant";
+
+/** How other files begin, in Latin-1. */
+const SIGNATURES: readonly (readonly [start: string, reason: string])[] = [
+  ["\xff\xfe", "it was saved in UTF-16: save it in UTF-8"],
+  ["\xfe\xff", "it was saved in UTF-16: save it in UTF-8"],
+  ["\x1f\x8b", "it is compressed: unpack it first"],
+  ["SQLite format 3", "it is a database, such as a coordinator's store, not a participant's log"],
+  ["# mpcomm queue ", "it is the queue of a participant, not its log"],
+];
+
+const utf8 = new TextDecoder("utf-8", { fatal: true });
+
+type Source = Awaited<ReturnType<typeof openToRead>>;
+
+/**
+ * The entries of a log, some at a time.
+ *
+ * @throws {UnreadableLog} After all entries before the trouble.
+ */
+export async function* readLog(path: string): AsyncGenerator<readonly LogEntry[]> {
+  // Opened first: whatever becomes a part after that is this file, or later than it.
+  const opened = await open(path).catch((error: UnreadableLog) => error);
+  using current = opened instanceof UnreadableLog ? null : opened;
+  const parts = await partsBefore(path, current);
+  const isMissing = opened instanceof UnreadableLog && opened.cause instanceof Deno.errors.NotFound;
+  if (current === null && !(isMissing && parts.length > 0)) throw opened;
+  for (const part of parts) {
+    using file = await open(part);
+    yield* readFile(file, part);
+  }
+  if (current !== null) yield* readFile(current, path);
+}
+
+async function open(path: string): Promise<Source> {
+  try {
+    return await openToRead(path);
+  } catch (error) {
+    throw new UnreadableLog(`${path}: ${fileReason(error)}`, { cause: error });
+  }
+}
+
+async function partsBefore(path: string, current: Source | null): Promise<readonly string[]> {
+  const own = current instanceof Deno.FsFile ? await current.stat() : null;
+  if (current !== null && !own?.isFile) return [];
+  const parts = await listParts(path).catch(() => []); // Then a participant can't rotate there either.
+  if (own === null) return parts;
+  for (const [i, part] of parts.entries()) if (await isNamed(own, part)) return parts.slice(0, i);
+  return parts;
+}
+
+async function* readFile(file: Source, path: string): AsyncGenerator<readonly LogEntry[]> {
+  const lines = new LogLines(path);
+  const chunk = new Uint8Array(CHUNK_BYTES);
+  for (let count: number | null = 0; count !== null;) {
+    count = await file.read(chunk).catch((error) => {
+      throw new UnreadableLog(`${path}: ${fileReason(error)}`);
+    });
+    const entries: LogEntry[] = [];
+    try {
+      if (count === null) lines.end(entries);
+      else lines.push(chunk.subarray(0, count), entries);
+    } catch (error) {
+      yield entries;
+      throw error;
+    }
+    yield entries;
+  }
+}
+
+/** Turns the bytes of one file into entries. */
+class LogLines {
+  readonly #path: string;
+  /** The line that has begun. */
+  #rest: Buffer = Buffer.alloc(0);
+  #line = 1;
+  #hasEntries = false;
+  /** Bytes since the first zero, which a machine's crash leaves of what wasn't on disk yet. The
+   * participant gets all that follows again. */
+  #unsafeBytes = 0;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  push(bytes: Uint8Array, entries: LogEntry[]): void {
+    const zero = this.#unsafeBytes > 0 ? 0 : bytes.indexOf(0);
+    const known = Buffer.concat([this.#rest, zero < 0 ? bytes : bytes.subarray(0, zero)]);
+    if (this.#line === 1) this.#refuseOthers(known);
+    let start = 0;
+    for (let end; (end = known.indexOf(NEWLINE, start)) >= 0; start = end + 1, this.#line++) {
+      const entry = this.#parse(known.subarray(start, end));
+      if (entry === null) continue;
+      entries.push(entry);
+      this.#hasEntries = true;
+    }
+    this.#rest = known.subarray(start);
+    if (zero >= 0) this.#unsafeBytes += bytes.length - zero;
+    if (this.#rest.length > LINE_BYTES_MAX) throw this.#damage("it is too long");
+    if (this.#unsafeBytes > UNSAFE_BYTES) throw this.#damage("it has zero bytes");
+  }
+
+  end(entries: LogEntry[]): void {
+    const rest = this.#rest.toString().trim();
+    const isBegun = "# store ".startsWith(rest.slice(0, 8)) || /^\d+\t\d{4}-/.test(rest);
+    if (!this.#hasEntries && (!isBegun || this.#line > 1)) throw this.#damage(FOREIGN);
+    if (rest === "" && this.#unsafeBytes === 0) return;
+    entries.push({ type: "torn", path: this.#path, line: this.#line });
+  }
+
+  #refuseOthers(head: Buffer): void {
+    const text = head.toString("latin1", 0, 32);
+    const [, reason] = SIGNATURES.find(([start]) => text.startsWith(start)) ?? [];
+    if (reason !== undefined) throw new UnreadableLog(`${this.#path}: ${reason}`);
+  }
+
+  #parse(bytes: Uint8Array): LogEntry | null {
+    const text = this.#decode(bytes).replace(/\r$/, "");
+    if (text.trim() === "") return null;
+    if (text.startsWith("#")) {
+      const remark = parseRemarkLine(text.trimEnd());
+      return remark && { ...remark, isHead: !this.#hasEntries };
+    }
+    const message = parseMessageLine(text);
+    if (message !== null) return { type: "message", message };
+    throw this.#damage("expected number, time, sender and text, with tabs between them");
+  }
+
+  #decode(bytes: Uint8Array): string {
+    try {
+      return utf8.decode(bytes);
+    } catch {
+      throw this.#damage("it isn't UTF-8: save the file in that encoding");
+    }
+  }
+
+  #damage(reason: string): UnreadableLog {
+    if (!this.#hasEntries) return new UnreadableLog(`${this.#path}: ${FOREIGN}`);
+    return new UnreadableLog(`${this.#path}:${this.#line}: the line is damaged: ${reason}`);
+  }
+}
