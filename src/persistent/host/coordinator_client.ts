@@ -67,6 +67,9 @@ export function shownState(
   return offlineMs === null ? state : "offline";
 }
 
+/** An answer in a coordinator's words, but not one that fits: it is no other kind of server. */
+class WrongAnswer extends Misunderstanding {}
+
 /** What to do on a connection to the coordinator at an address. */
 type Act<T> = (connection: TcpConnection, address: Address) => Promise<T>;
 
@@ -93,7 +96,7 @@ export class CoordinatorClient {
     return this.#until(options, async (connection, address) => {
       const reply = await exchange(connection, address, request);
       if (reply.type === "status" || reply.request !== request.request && reply.type === "ok") {
-        throw new Misunderstanding(address, "it answered a different request");
+        throw new WrongAnswer(address, "it answered a different request");
       }
       // The coordinator could not read the request: its answer is to this one.
       return { ...reply, request: request.request };
@@ -109,14 +112,14 @@ export class CoordinatorClient {
     return this.#until(options, async (connection, address) => {
       const reply = await exchange(connection, address, { type: "status" });
       if (reply.type === "ok") {
-        throw new Misunderstanding(address, "it answered a different request");
+        throw new WrongAnswer(address, "it answered a different request");
       }
       if (reply.type === "status") {
         const { type: _type, ...status } = reply;
         return status;
       }
       const isLeaderless = reply.request === "" && /\blead(?:s|er|ing)?\b/i.test(reply.reason);
-      throw isLeaderless ? new NoLeader(reply.reason) : new Misunderstanding(address, reply.reason);
+      throw isLeaderless ? new NoLeader(reply.reason) : new WrongAnswer(address, reply.reason);
     });
   }
 
@@ -199,7 +202,8 @@ export class CoordinatorClient {
   /** Says what listens instead of a single coordinator. */
   async #explain(error: Error): Promise<Error> {
     const [only, ...others] = this.#choice.addresses;
-    return others.length > 0 ? error : await foundInstead("coordinator", only!, error, this.#door);
+    if (others.length > 0 || error instanceof WrongAnswer) return error;
+    return await foundInstead("coordinator", only!, error, this.#door);
   }
 }
 
