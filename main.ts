@@ -63,6 +63,10 @@ export const COMMANDS: CommandTable = {
     brief: "Take out a member that won't come back",
     load: () => import("./src/persistent/cli/coordinator_remove_command.ts"),
   },
+  "coordinator migrate": {
+    brief: "Copy its store from a file to NATS JetStream, or back",
+    load: () => import("./src/persistent/cli/coordinator_migrate_command.ts"),
+  },
   "participant": {
     brief: "Take part in a persistent multicast, and catch up",
     load: () => import("./src/persistent/cli/participant_command.ts"),

@@ -21,7 +21,7 @@ export interface Metric<State> {
 export type Metrics<State> = Readonly<Record<string, Metric<State>>>;
 
 /** A metric that only grows, until the process ends. */
-export function counter<State>(help: string, read: (state: State) => number): Metric<State> {
+export function counter<State>(help: string, read: (state: State) => number | null): Metric<State> {
   return { type: "counter", help, label: null, read };
 }
 

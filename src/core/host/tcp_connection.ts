@@ -186,12 +186,23 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
    * @throws {Error} if a receive is already pending: a connection has one reader.
    */
   async receive(): Promise<unknown> {
-    if (this.#receiving) throw new Error("The connection is already being read");
-    this.#receiving = true;
+    const body = await this.#next(false);
+    return body === undefined ? undefined : this.decode(body);
+  }
+
+  /** Like {@linkcode receive}, but all whole frames that have arrived, at least one: undecoded, with
+   * their headers, in memory of their own. */
+  receiveFrames(): Promise<Uint8Array | undefined> {
+    return this.#next(true);
+  }
+
+  /** Decodes a message that came here. If that fails, the connection ends, and it is undefined. */
+  decode(body: Uint8Array): unknown {
     try {
-      return await this.#nextMessage();
-    } finally {
-      this.#receiving = false;
+      return decodeValue(body);
+    } catch (error) {
+      this.#violate(error);
+      return undefined;
     }
   }
 
@@ -268,19 +279,28 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     this.close();
   }
 
-  async #nextMessage(): Promise<unknown> {
-    let body = this.#nextFrame();
-    if (body === undefined && this.#ending === null) {
+  async #next(isAll: boolean): Promise<Uint8Array | undefined> {
+    if (this.#receiving) throw new Error("The connection is already being read");
+    let bytes = this.#nextFrame(isAll);
+    if (bytes === undefined && this.#ending === null) {
       const withinMs = this.#messageDeadlineMs;
-      const deadline = this.#deadline(withinMs, `no message came within ${withinMs} ms`);
-      while (body === undefined && this.#ending === null) {
-        deadline.moved(await this.#readMore());
-        body = this.#nextFrame();
+      const deadline = this.#deadline(withinMs, "no message came");
+      this.#receiving = true;
+      try {
+        while (bytes === undefined && this.#ending === null) {
+          const count = await this.#conn.read(this.#readBuffer);
+          this.#take(count);
+          deadline?.moved(count ?? 0);
+          bytes = this.#nextFrame(isAll);
+        }
+      } catch (error) {
+        this.#shut(briefly(error));
       }
-      deadline.stop();
+      this.#receiving = false;
+      deadline?.stop();
     }
     this.#messageDeadlineMs = this.#deadlineMs;
-    return body === undefined ? undefined : this.#decode(body);
+    return bytes;
   }
 
   #takeAll(take: (body: Uint8Array) => void): void {
@@ -295,10 +315,10 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   }
 
   /** A frame already received. None after {@linkcode reject} and {@linkcode close}. */
-  #nextFrame(): Uint8Array | undefined {
+  #nextFrame(isAll = false): Uint8Array | undefined {
     if (this.#closed || this.#malformed) return undefined;
     try {
-      const body = this.#reader.read();
+      const body = isAll ? this.#reader.readAll() : this.#reader.read();
       if (body !== undefined) this.#hasSpoken = true;
       return body;
     } catch (error) {
@@ -307,29 +327,11 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     }
   }
 
-  #decode(body: Uint8Array): unknown {
-    try {
-      return decodeValue(body);
-    } catch (error) {
-      this.#violate(error);
-      return undefined;
-    }
-  }
-
-  /** Returns the byte count. */
-  async #readMore(): Promise<number> {
-    try {
-      const count = await this.#conn.read(this.#readBuffer);
-      if (count !== null) {
-        this.#reader.push(this.#readBuffer.subarray(0, count));
-        if (count === FIRST_READ_BUFFER_BYTES) this.#readBuffer = new Uint8Array(READ_BUFFER_BYTES);
-        return count;
-      }
-      this.#ended();
-    } catch (error) {
-      this.#shut(briefly(error));
-    }
-    return 0;
+  /** Takes what a read has brought. */
+  #take(count: number | null): void {
+    if (count === null) return this.#ended();
+    this.#reader.push(this.#readBuffer.subarray(0, count));
+    if (count === FIRST_READ_BUFFER_BYTES) this.#readBuffer = new Uint8Array(READ_BUFFER_BYTES);
   }
 
   #ended(): void {
@@ -361,14 +363,11 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   }
 
   async #writeAll(bytes: Uint8Array): Promise<boolean> {
-    const deadline = this.#deadline(
-      this.#deadlineMs,
-      `it read nothing within ${this.#deadlineMs} ms`,
-    );
+    const deadline = this.#deadline(this.#deadlineMs, "it read nothing");
     try {
       for (let written = 0; written < bytes.length;) {
-        const count = await this.#conn.write(bytes.subarray(written));
-        deadline.moved(count);
+        const count = await this.#conn.write(written === 0 ? bytes : bytes.subarray(written));
+        deadline?.moved(count);
         written += count;
       }
       return true;
@@ -376,12 +375,13 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
       this.#shut(briefly(error));
       return false;
     } finally {
-      deadline.stop();
+      deadline?.stop();
     }
   }
 
-  #deadline(withinMs: number, reason: string): PacedDeadline {
-    return new PacedDeadline(withinMs, () => this.#shut(reason));
+  #deadline(withinMs: number, failure: string): PacedDeadline | null {
+    if (withinMs === Infinity) return null;
+    return new PacedDeadline(withinMs, () => this.#shut(`${failure} within ${withinMs} ms`));
   }
 
   #shut(reason: string): void {

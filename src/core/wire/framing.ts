@@ -71,6 +71,16 @@ export function readFrameLength(bytes: Uint8Array, at = 0): number {
   return word >>> 0;
 }
 
+/** The messages in whole frames, as views. */
+export function bodiesOf(frames: Uint8Array): Uint8Array[] {
+  const bodies: Uint8Array[] = [];
+  for (let at = 0; at < frames.length; at += HEADER_BYTES + bodies.at(-1)!.length) {
+    const begin = at + HEADER_BYTES;
+    bodies.push(frames.subarray(begin, begin + readFrameLength(frames, at)));
+  }
+  return bodies;
+}
+
 /**
  * Splits a byte stream into frames, however the stream was fragmented.
  *
@@ -113,7 +123,26 @@ export class FrameReader {
    *   can't be found then, so every later call throws the same.
    */
   read(): Uint8Array | undefined {
-    if (this.pendingBytes < HEADER_BYTES) return undefined;
+    if (!this.#hasFrame()) return undefined;
+    const from = this.#start + HEADER_BYTES;
+    return this.#take(from, from + this.#announcedLength());
+  }
+
+  /** Like {@linkcode read}, but all whole frames that are there, with their headers. */
+  readAll(): Uint8Array | undefined {
+    if (!this.#hasFrame()) return undefined;
+    let end = this.#start;
+    while (end + HEADER_BYTES <= this.#end) {
+      const length = readFrameLength(this.#buffer, end);
+      const isWhole = end + HEADER_BYTES + length <= this.#end;
+      if (length === 0 || length > this.#maxFrameBytes || !isWhole) break;
+      end += HEADER_BYTES + length;
+    }
+    return this.#take(this.#start, end);
+  }
+
+  #hasFrame(): boolean {
+    if (this.pendingBytes < HEADER_BYTES) return false;
     const length = this.#announcedLength();
     if (length === 0) throw new RangeError("A frame announces 0 bytes");
     if (length > this.#maxFrameBytes) {
@@ -121,12 +150,14 @@ export class FrameReader {
         `A frame announces ${length} bytes, but the limit is ${this.#maxFrameBytes}`,
       );
     }
-    if (this.pendingBytes < HEADER_BYTES + length) return undefined;
-    const from = this.#start + HEADER_BYTES;
-    this.#start = from + length;
-    const body = this.#buffer.slice(from, this.#start);
-    if (this.#start === this.#end) this.#rewind();
-    return body;
+    return this.pendingBytes >= HEADER_BYTES + length;
+  }
+
+  #take(from: number, end: number): Uint8Array {
+    const bytes = this.#buffer.slice(from, end);
+    this.#start = end;
+    if (end === this.#end) this.#rewind();
+    return bytes;
   }
 
   #announcedLength(): number {

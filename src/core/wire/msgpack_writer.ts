@@ -5,6 +5,11 @@
  * @module
  */
 
+/** Up to this length, a loop copies bytes faster than the call that does it. */
+const LOOP_BYTES = 16;
+
+const encoder = new TextEncoder();
+
 /** A buffer that is written from its beginning on, again and again. */
 export class MsgpackWriter {
   readonly buffer: Uint8Array<ArrayBuffer>;
@@ -28,6 +33,17 @@ export class MsgpackWriter {
       this.view.setUint16(this.length + 1, length);
       this.length += 3;
     }
+  }
+
+  /** Begins a map of fewer than 16 entries. */
+  map(length: number): void {
+    this.buffer[this.length++] = 0x80 | length;
+  }
+
+  /** A whole number from 0, as the library writes it: beyond 32 bits as a float of equal value. */
+  number(value: number): void {
+    if (value > 0xffff_ffff) this.float(value);
+    else this.uint(value);
   }
 
   uint(value: number): void {
@@ -93,9 +109,26 @@ export class MsgpackWriter {
     this.raw(utf8);
   }
 
+  /** A string of fewer than 256 bytes. */
+  text(text: string): void {
+    const { length } = text;
+    const head = length < 32 ? 1 : 2;
+    const at = this.length + head;
+    for (let i = 0; i < length; i++) {
+      const code = text.charCodeAt(i);
+      if (code >= 0x80) return this.string(encoder.encode(text));
+      this.buffer[at + i] = code;
+    }
+    this.buffer[at - head] = length < 32 ? 0xa0 | length : 0xd9;
+    if (head === 2) this.buffer[at - 1] = length;
+    this.length = at + length;
+  }
+
   /** Copies bytes as they are. */
   raw(bytes: Uint8Array): void {
-    this.buffer.set(bytes, this.length);
+    const { buffer, length: at } = this;
+    if (bytes.length > LOOP_BYTES || at + bytes.length > buffer.length) buffer.set(bytes, at);
+    else for (let i = 0; i < bytes.length; i++) buffer[at + i] = bytes[i]!;
     this.length += bytes.length;
   }
 }

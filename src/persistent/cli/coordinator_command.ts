@@ -12,8 +12,10 @@ import { secretOptions } from "../../core/cli/secret_option.ts";
 import { serviceOptions } from "../../core/cli/service.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { file } from "../../core/cli/values/path.ts";
-import { listenAddress } from "../../core/cli/values/address.ts";
+import { connectAddresses, listenAddress } from "../../core/cli/values/address.ts";
 import { seconds } from "../../core/cli/values/numbers.ts";
+import { word } from "../../core/cli/values/words.ts";
+import { storePlace } from "./store_option.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -24,12 +26,33 @@ const parser = merge(
     td: maybe("--td", seconds(), "The persistence threshold in seconds, such as 60, 0.5 or 2m"),
     store: defaulted(
       "--store",
-      file(),
+      storePlace(),
       "coordinator.db",
-      "The file that stores messages and members, created if it doesn't exist; :memory: " +
-        "stores them in memory only",
+      "Where messages and members are stored: a file, created if it doesn't exist; " +
+        "nats://HOST:PORT,HOST:PORT,HOST:PORT for NATS JetStream, which several coordinators " +
+        "can share; or :memory:",
+    ),
+    acknowledge: maybe(
+      "--acknowledge",
+      word({ metavar: "LEVEL", noun: "level", known: ["disk", "majority"] }),
+      "Refuse to run unless an acknowledged message is on disk, or at least at a majority of " +
+        "the NATS servers (default: take what the store does, and say what that is)",
     ),
     fresh: toggle(["--fresh"], "Delete all members and messages from the store first"),
+  }),
+  object("With NATS", {
+    monitor: maybe(
+      "--monitor",
+      connectAddresses(),
+      "The servers' monitoring endpoints, with commas between them; they tell whether a " +
+        "server syncs (default: each server's port plus 4000)",
+    ),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "Where the other coordinators reach this one; port 0 stands for the port that it listens " +
+        "on (default: the address of --listen, or for 0.0.0.0 the one that the servers see)",
+    ),
   }),
   secretOptions,
   serviceOptions,
@@ -52,13 +75,20 @@ export const command: Command<CoordinatorOptions> = {
     "it missed; one that comes back later gets only what was sent in the last td seconds.",
     "CONFIG has two lines: the port (or HOST:PORT; a port alone is open to other machines too), " +
     "and td in seconds. Options override it.",
-    "Acknowledged messages are on disk. The store is one SQLite file, which only one " +
-    "coordinator can use at a time; after a restart, it continues where it left off. Messages " +
+    "By default the store is one SQLite file, which only one coordinator can use at a time. " +
+    "Acknowledged messages are on disk; after a restart, the coordinator continues where it left off. Messages " +
     "that no member needs any more are deleted. With --store :memory:, everything is lost " +
     "when the process ends.",
-    "Commands, one per line: status, remove ID (a member that won't come back), quit. The end of " +
-    "stdin doesn't stop the coordinator. With --json, stdout has the events listening, member, " +
-    "link, store, status and warning.",
+    "With --store nats://..., any number of coordinators serve the same group, and it goes on " +
+    "while one of them and more than half of the NATS servers run. One leads, and the others " +
+    "pass requests on to it; give participants the addresses of all. Acknowledged messages " +
+    "are on disk only if the servers run with sync_interval: always, which the coordinator " +
+    "finds out and says. /NAME at the end of the URL names the group. A login goes into the " +
+    "URL, or into the variables NATS_USER and NATS_PASSWORD, or NATS_TOKEN; tls:// insists on " +
+    "TLS, and NATS_CA names the file of a private authority.",
+    "Commands, one per line: status, remove ID (a member that won't come back), help, quit. The " +
+    "end of stdin doesn't stop the coordinator. With --json, stdout has the events listening, " +
+    "member, link, store, role, acknowledgement, status and warning.",
   ],
   parser,
   examples: {
@@ -66,6 +96,8 @@ export const command: Command<CoordinatorOptions> = {
     "coordinator c.conf --store group.db --fresh": "from a file, with an empty group",
     "coordinator --listen 0.0.0.0:5000 --td 2 --store :memory: --json":
       "for a test, with other machines",
+    "coordinator c.conf --store nats://10.0.0.1,10.0.0.2,10.0.0.3 --acknowledge disk":
+      "one of several",
   },
   check({ config, listen, td }) {
     if (config !== undefined) return;

@@ -4,13 +4,18 @@
  * @module
  */
 
+import { printable } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { formatSeconds } from "../../core/cli/values/numbers.ts";
 import { describeRefusals } from "../../core/cli/warnings.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
 import { formatTable } from "../../report/table.ts";
 import { shownState } from "../host/coordinator_client.ts";
-import type { CoordinatorEvent, CoordinatorStatus } from "../host/coordinator_host.ts";
+import type {
+  Acknowledgement,
+  CoordinatorEvent,
+  CoordinatorStatus,
+} from "../host/coordinator_news.ts";
 
 /** What became of a member by its request. */
 const CHANGES = {
@@ -20,9 +25,28 @@ const CHANGES = {
   deregister: ["deregistered", "is no longer a member"],
 } as const;
 
-/** Says what happened. */
-export function reportEvent(event: CoordinatorEvent, terminal: Terminal): void {
+/** Says what happened to a coordinator with this td. */
+export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Terminal): void {
   switch (event.type) {
+    case "leading":
+      terminal.event({ event: "role", role: "leader", leader: null });
+      return terminal.say("This coordinator leads");
+    case "following": {
+      const leader = formatAddress(event.leader);
+      terminal.event({ event: "role", role: "follower", leader });
+      terminal.say(`The coordinator at ${leader} leads; this one passes requests on to it`);
+      if (event.tdMs === tdMs) return;
+      const reason = `the leader has td ${formatSeconds(event.tdMs)} s, and this coordinator ` +
+        `${formatSeconds(tdMs)} s: that of whoever leads counts`;
+      terminal.event({ event: "warning", reason });
+      return terminal.warn(reason);
+    }
+    case "leaderless":
+      terminal.event({ event: "role", role: "follower", leader: null });
+      return terminal.say("No coordinator is known to lead");
+    case "acknowledgement":
+      terminal.event({ event: "acknowledgement", ...event.acknowledgement });
+      return tellAcknowledgement(event.acknowledgement, terminal);
     case "connected":
       terminal.event({ event: "link", id: event.id, state: "connected" });
       terminal.say(`${event.id} is connected`);
@@ -51,6 +75,30 @@ export function reportEvent(event: CoordinatorEvent, terminal: Terminal): void {
   }
 }
 
+/** What an acknowledgement means, as a sentence without its capital. */
+export function describeAcknowledgement({ means, servers, why }: Acknowledgement): string {
+  if (means === "memory") return "acknowledged messages are in the coordinator's memory only";
+  if (servers === undefined) return "acknowledged messages are on disk";
+  const { length } = servers;
+  const where = length === 1
+    ? "the only server"
+    : `${Math.floor(length / 2) + 1} or more of ${length} servers`;
+  return means === "disk"
+    ? `acknowledged messages are on disk at ${where}`
+    : `acknowledged messages are at ${where}, where a power cut may lose them: ${why}`;
+}
+
+/** Says so, as a warning unless they are on disk. */
+export function tellAcknowledgement(acknowledgement: Acknowledgement, terminal: Terminal): void {
+  const sentence = describeAcknowledgement(acknowledgement);
+  if (acknowledgement.means === "disk") terminal.say(capitalized(sentence));
+  else terminal.warn(sentence);
+}
+
+function capitalized(sentence: string): string {
+  return sentence[0]!.toUpperCase() + sentence.slice(1);
+}
+
 /** Prints how the coordinator and its members are. */
 export function reportStatus(status: CoordinatorStatus, terminal: Terminal): void {
   terminal.event({
@@ -62,12 +110,20 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
       address: formatAddress(member.address),
     })),
   });
-  const { tdMs, lastSeq, kept, rates, members } = status;
+  const { tdMs, lastSeq, kept, rates, members, acknowledgement, leader } = status;
+  const means = acknowledgement === undefined ? "" : `; acknowledged: ${acknowledgement.means}`;
   terminal.result(
     `td ${formatSeconds(tdMs)} s; messages: ${lastSeq} so far, ${kept} kept; per second: ` +
       `${perSecond(rates.storedPerSecond)} stored, ` +
-      `${perSecond(rates.deliveredPerSecond)} delivered`,
+      `${perSecond(rates.deliveredPerSecond)} delivered${means}`,
   );
+  if (acknowledgement?.servers !== undefined) {
+    const servers = acknowledgement.servers.map(({ name, state }) => `${name} (${state})`);
+    terminal.result(printable(capitalized(describeAcknowledgement(acknowledgement))));
+    terminal.result(
+      printable(`The coordinator at ${leader} leads; servers: ${servers.join(", ")}`),
+    );
+  }
   const refused = describeRefusals(status.refused);
   if (refused !== null) terminal.result(`Connections ${refused}`);
   if (members.length === 0) return terminal.result("No participant is registered");

@@ -7,44 +7,51 @@
 import { SERVER_METRICS } from "../../core/cli/common_metrics.ts";
 import { counter, each, gauge, type Metrics } from "../../core/host/metrics.ts";
 import { shownState } from "../host/coordinator_client.ts";
-import type { CoordinatorFigures } from "../host/coordinator_host.ts";
+import type { CoordinatorFigures } from "../host/coordinator_news.ts";
 import type { ParticipantHost } from "../host/participant_host.ts";
 
 const STATES = ["online", "offline"] as const;
 
-/** What a coordinator knows of its members, and has stored for them. */
+/** What a coordinator knows of its members, and has stored for them. Of several, only the leader says
+ * that. */
 export const COORDINATOR_METRICS: Metrics<CoordinatorFigures> = {
   ...SERVER_METRICS,
+  mpcomm_coordinator_leading: gauge(
+    "1 unless another coordinator of a replicated store leads, or none does",
+    ({ status }) => Number(status !== null),
+  ),
   mpcomm_coordinator_members: each(
     "state",
     "gauge",
     "Members by their state",
-    ({ members }) =>
-      STATES.map((state) => [
+    ({ status }) =>
+      status === null ? [] : STATES.map((state) => [
         state,
-        members.filter((member) => shownState(member) === state).length,
+        status.members.filter((member) => shownState(member) === state).length,
       ]),
   ),
   mpcomm_coordinator_backlog_messages: each(
     "state",
     "gauge",
     "Messages that wait for the member in this state that lacks most",
-    ({ members }) =>
-      STATES.map((state) => [
+    ({ status }) =>
+      status === null ? [] : STATES.map((state) => [
         state,
         Math.max(
           0,
-          ...members.filter((member) => shownState(member) === state).map(({ backlog }) => backlog),
+          ...status.members.filter((member) => shownState(member) === state).map(({ backlog }) =>
+            backlog
+          ),
         ),
       ]),
   ),
   mpcomm_coordinator_kept_messages: gauge(
     "Messages in the store that a member may still need",
-    ({ kept }) => kept,
+    ({ status }) => status?.kept ?? null,
   ),
   mpcomm_coordinator_stored_messages_total: counter(
     "Messages stored since the store was made; also the number of the latest one",
-    ({ lastSeq }) => lastSeq,
+    ({ status }) => status?.lastSeq ?? null,
   ),
   mpcomm_coordinator_delivered_messages_total: counter(
     "Messages acknowledged by members, once for each",

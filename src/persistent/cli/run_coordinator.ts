@@ -15,14 +15,31 @@ import { formatSeconds } from "../../core/cli/values/numbers.ts";
 import type { Door } from "../../core/host/door.ts";
 import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
 import { CoordinatorHost } from "../host/coordinator_host.ts";
+import { CoordinatorClient } from "../host/coordinator_client.ts";
+import type {
+  Acknowledgement,
+  CoordinatorEvent,
+  CoordinatorStatus,
+  RunningCoordinator,
+} from "../host/coordinator_news.ts";
 import { SqliteMessageLog } from "../host/sqlite_message_log.ts";
 import { IN_MEMORY } from "../host/sqlite_schema.ts";
+import { ACKNOWLEDGEMENTS } from "../protocol/messages.ts";
 import type { CoordinatorOptions } from "./coordinator_command.ts";
 import { removeMember } from "./ask_coordinator.ts";
-import { reportEvent, reportStatus } from "./coordinator_story.ts";
+import {
+  describeAcknowledgement,
+  reportEvent,
+  reportStatus,
+  tellAcknowledgement,
+} from "./coordinator_story.ts";
+import type { Surroundings } from "./open_replica.ts";
+import { formatNatsPlace, parseNatsPlace } from "./store_option.ts";
 import { type CoordinatorConfig, loadCoordinatorConfig } from "./persistent_config.ts";
 import { COORDINATOR_METRICS } from "./persistent_metrics.ts";
 import { tellReach, warnIfExposed, warnOfMalformed } from "../../core/cli/warnings.ts";
+
+const COMMANDS = "Commands: status, remove ID (a member that won't come back), help, quit";
 
 /** Runs the coordinator until it is told to stop; returns the exit code. */
 export async function runCoordinator(
@@ -30,24 +47,35 @@ export async function runCoordinator(
   terminal: Terminal,
 ): Promise<number> {
   using signals = catchSignals({ terminal });
-  const { listen, tdMs } = await configOf(options);
+  const config = await configOf(options);
+  const place = parseNatsPlace("--store", options.store);
   const door = await openDoor(options, terminal);
-  const log = openStore(options);
-  const host = await CoordinatorHost.listen(listen, {
-    tdMs,
-    log,
-    door,
-    onEvent: (event) => reportEvent(event, terminal),
-  });
+  const check = (acknowledgement: Acknowledgement) => demand(options, acknowledgement);
+  const failed = Promise.withResolvers<never>();
+  const onEvent = (event: CoordinatorEvent) => {
+    reportEvent(event, config.tdMs, terminal);
+    try {
+      if (event.type === "acknowledgement") check(event.acknowledgement);
+    } catch (error) {
+      failed.reject(new Error((error as Error).message));
+    }
+  };
+  const surroundings = { config, door, terminal, stop: signals.stop, onEvent, check };
+  const host = place === null
+    ? await openFile(options, surroundings)
+    : await (await import("./open_replica.ts")).openReplica(place, options, surroundings);
+  if (host === null) return signals.exitCode(0);
   try {
-    greet(host, options.store, door, terminal);
+    greet(host, place === null ? options.store : formatNatsPlace(place), config, terminal);
+    warnIfExposed(host.address.host, door, terminal);
+    if ("begin" in host) host.begin();
     serve(terminal, door, COORDINATOR_METRICS, () => host.figures);
     const quit = followCommands(host, door, terminal, signals.stop);
-    await Promise.race([signals.untilStopped(), quit, host.failed]);
+    await Promise.race([signals.untilStopped(), quit, host.failed, failed.promise]);
   } finally {
     await host.close();
   }
-  warnOfMalformed(host.counters.malformed, terminal);
+  warnOfMalformed(host.figures.malformed, terminal);
   return signals.exitCode(0);
 }
 
@@ -62,35 +90,61 @@ async function configOf({ config, listen, td }: CoordinatorOptions): Promise<Coo
   return { listen: (listen ?? fromFile?.listen)!, tdMs: (td ?? fromFile?.tdMs)! };
 }
 
-function openStore({ store, fresh }: CoordinatorOptions): SqliteMessageLog {
+/** @throws {UsageError} if an acknowledgement means less than was asked for. */
+function demand({ acknowledge }: CoordinatorOptions, acknowledgement: Acknowledgement): void {
+  const levels: readonly (string | undefined)[] = ACKNOWLEDGEMENTS;
+  if (levels.indexOf(acknowledgement.means) >= levels.indexOf(acknowledge)) return;
+  throw new UsageError(
+    `--acknowledge: ${acknowledge} was asked for, but ${describeAcknowledgement(acknowledgement)}`,
+  );
+}
+
+async function openFile(
+  { store, fresh, monitor, advertise }: CoordinatorOptions,
+  { config: { listen, tdMs }, door, onEvent, check }: Surroundings,
+): Promise<CoordinatorHost> {
+  if (monitor !== undefined || advertise !== undefined) {
+    const option = monitor === undefined ? "--advertise" : "--monitor";
+    throw new UsageError(`${option}: only works with --store nats://HOST:PORT`);
+  }
+  if (store === IN_MEMORY) check({ means: "memory" });
+  let log: SqliteMessageLog;
   try {
-    return SqliteMessageLog.open(store, { fresh });
+    log = SqliteMessageLog.open(store, { fresh });
   } catch (error) {
     throw new UsageError(`--store: ${(error as Error).message}`);
   }
+  return await CoordinatorHost.listen(listen, { tdMs, log, door, onEvent });
 }
 
-function greet(host: CoordinatorHost, store: string, door: Door, terminal: Terminal): void {
+function greet(
+  host: RunningCoordinator,
+  store: string,
+  { tdMs }: CoordinatorConfig,
+  terminal: Terminal,
+): void {
   const address = formatAddress(host.address);
-  const { tdMs, kept, members } = host.status();
+  const { acknowledgement, figures: { status } } = host;
   const place = store === IN_MEMORY ? "memory" : store;
-  terminal.event({ event: "listening", address, td: tdMs / 1000, store });
+  const contents = status === null
+    ? ""
+    : ` (members: ${status.members.length}, messages kept: ${status.kept})`;
+  terminal.event({ event: "listening", address, td: tdMs / 1000, store, acknowledgement });
   terminal.say(
-    `Coordinator at ${address}, td ${formatSeconds(tdMs)} s, store ${place} ` +
-      `(members: ${members.length}, messages kept: ${kept}); Ctrl-C stops it`,
+    `Coordinator at ${address}, td ${formatSeconds(tdMs)} s, store ${place}${contents}; ` +
+      "Ctrl-C stops it",
   );
   if (store === IN_MEMORY) {
     terminal.warn(
       "nothing is stored on disk: members and messages are lost when this process ends",
     );
-  }
+  } else if (acknowledgement.servers !== undefined) tellAcknowledgement(acknowledgement, terminal);
   tellReach(host.address, terminal);
-  warnIfExposed(host.address.host, door, terminal);
 }
 
 /** Obeys commands until `quit`; never resolves if stdin ends before that. */
 async function followCommands(
-  host: CoordinatorHost,
+  host: RunningCoordinator,
   door: Door,
   terminal: Terminal,
   stop: AbortSignal,
@@ -103,16 +157,25 @@ async function followCommands(
       const command = line.trim();
       const [, id] = /^remove\s+(\S+)$/.exec(command) ?? [];
       if (command === "quit") return;
-      if (command === "status") reportStatus(host.status(), terminal);
-      else if (id !== undefined) {
-        await removeMember(reachable(host.address), id, door, terminal)
-          .catch((error) => terminal.error(error.message));
-      } else if (command !== "") {
-        terminal.error(`unknown command ${quote(command)}: status, remove ID or quit`);
+      try {
+        if (command === "status") reportStatus(await statusOf(host, door), terminal);
+        else if (command === "help") terminal.notice(COMMANDS);
+        else if (id !== undefined) await removeMember(reachable(host.address), id, door, terminal);
+        else if (command !== "") {
+          terminal.error(`unknown command ${quote(command)}: status, remove ID or quit`);
+        }
+      } catch (error) {
+        terminal.error((error as Error).message);
       }
     }
   }
   await new Promise(() => {});
+}
+
+/** One of several asks like any client, so that the leader answers. */
+async function statusOf(host: RunningCoordinator, door: Door): Promise<CoordinatorStatus> {
+  if (host instanceof CoordinatorHost) return host.status();
+  return await new CoordinatorClient(reachable(host.address), door).status({ isOnce: true });
 }
 
 /** The address at which this machine itself reaches the coordinator. */

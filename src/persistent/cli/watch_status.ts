@@ -11,7 +11,7 @@ import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { wrapWords } from "../../core/cli/terminal/text_layout.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import type { CoordinatorStatus } from "../host/coordinator_host.ts";
+import type { CoordinatorStatus } from "../host/coordinator_news.ts";
 import { reportStatus } from "./coordinator_story.ts";
 
 /** Where the answers go. */

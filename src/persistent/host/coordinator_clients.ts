@@ -13,12 +13,17 @@ import {
   type CoordinatorStatus,
   decodeCoordinatorRequest,
 } from "../wire/persistent_messages.ts";
+import { MsendReader, ReplyFrames } from "../wire/request_frames.ts";
 import type { Door } from "../../core/host/door.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
-import { type ServerCounters, TcpServer } from "../../core/host/tcp_server.ts";
+import { type ConnectionHandler, TcpServer } from "../../core/host/tcp_server.ts";
+import { HEADER_BYTES, readFrameLength } from "../../core/wire/framing.ts";
 
 /** With this many unread answers, a client's requests aren't read until it has read them. */
 const UNREAD_ANSWERS = 2048;
+
+/** With this many bytes of unanswered requests, no client is read until its own are answered. */
+const WAITING_BYTES = 4 * 1024 * 1024;
 
 /** A new connection is closed if it brings no request within this time. Later, silence is
  * normal. */
@@ -31,150 +36,204 @@ const MAX_CONNECTIONS = 2048;
 export interface RequestHandler {
   /** Takes a request, to be answered by {@linkcode CoordinatorClients.reply}. */
   request(connection: number, request: Request): void;
-  /** Answers all requests taken. */
-  answerAll(): void;
-  /** The current status. */
-  status(): CoordinatorStatus;
+  /** All that one read has brought is taken.
+   *
+   * @param isAlone No other client seems to be about to ask, so it is no use waiting for one. */
+  taken(isAlone: boolean): void;
+  /** The current status; null if this coordinator turns out not to lead any more. */
+  confirmedStatus(): Promise<CoordinatorStatus | null>;
   /** A request was granted. */
   granted(request: Request): void;
-  /** It can't go on. */
-  fail(error: unknown): void;
 }
 
 /** A connection that brings requests. */
 interface Client {
+  readonly number: number;
   readonly connection: TcpConnection;
   /** Unanswered requests, except `msend`, in order. */
   readonly changes: Request[];
-  /** How many are unanswered. */
+  /** How many are unanswered, and the bytes read since none was. */
   waiting: number;
+  waitingBytes: number;
   /** Called when none are left. */
   onAnswered: (() => void) | null;
-  /** Whether the other side took the latest answer. */
+  /** Answers since it last had read all, and whether it took the latest one. */
+  unread: number;
   taken: Promise<boolean>;
+}
+
+/**
+ * Listens for request connections on `address`, port 0 for any.
+ *
+ * @throws {Error} in one line that names the address, if that isn't possible.
+ */
+export function listenForRequests(
+  address: Address,
+  serve: ConnectionHandler,
+  door: Door | undefined,
+  onError: (error: unknown) => void,
+): Promise<TcpServer> {
+  const limits = { maxConnections: MAX_CONNECTIONS, firstDeadlineMs: FIRST_REQUEST_MS };
+  return TcpServer.listen(address, serve, { ...limits, door, onError });
 }
 
 /** The connections that bring requests. */
 export class CoordinatorClients {
   readonly #handler: RequestHandler;
   readonly #clients = new Map<number, Client>();
-  #server!: TcpServer;
+  readonly #msend = new MsendReader();
+  readonly #replies = new ReplyFrames();
+  /** Whose answers those are; null if there are none. */
+  #answering: Client | null = null;
+  /** Whose requests were read last. */
+  #latest: Client | null = null;
+  #waitingBytes = 0;
   #clientsMade = 0;
   #isClosed = false;
 
-  /**
-   * Listens on `address`, port 0 for any.
-   *
-   * @throws {Error} in one line that names the address, if that isn't possible.
-   */
-  static async listen(
-    address: Address,
-    handler: RequestHandler,
-    door?: Door,
-  ): Promise<CoordinatorClients> {
-    const clients = new CoordinatorClients(handler);
-    clients.#server = await TcpServer.listen(address, (connection) => clients.#serve(connection), {
-      maxConnections: MAX_CONNECTIONS,
-      firstDeadlineMs: FIRST_REQUEST_MS,
-      door,
-      onError: (error) => handler.fail(error),
-    });
-    return clients;
-  }
-
-  private constructor(handler: RequestHandler) {
+  constructor(handler: RequestHandler) {
     this.#handler = handler;
   }
 
-  /** Where it listens, with the actual port. */
-  get address(): Address {
-    return this.#server.address;
-  }
-
-  /** What the connections brought. */
-  get counters(): Readonly<ServerCounters> {
-    return this.#server.counters;
-  }
-
-  /** Answers the oldest unanswered request on a connection. */
+  /** Answers the oldest unanswered request on a connection, by the next `flush`. */
   reply(connection: number, reply: Reply): void {
     const client = this.#clients.get(connection);
     if (client === undefined) return; // It didn't wait.
-    client.taken = client.connection.send(reply);
-    if (client.changes[0]?.request === reply.request) {
-      const request = client.changes.shift()!;
-      if (reply.type === "ok") this.#handler.granted(request);
-    }
-    if (--client.waiting === 0) client.onAnswered?.();
+    if (client !== this.#answering || this.#replies.isFull) this.flush();
+    this.#answering = client;
+    this.#replies.add(reply);
+    client.waiting--;
+    client.unread++;
+    if (client.changes[0]?.request !== reply.request) return;
+    const request = client.changes.shift()!;
+    if (reply.type === "ok") this.#handler.granted(request);
   }
 
-  /** Sends the pending answers, stops listening and closes all connections. */
+  /** Sends the answers. */
+  flush(): void {
+    const client = this.#answering;
+    if (client === null) return;
+    this.#answering = null;
+    client.taken = client.connection.sendFrame(this.#replies.take());
+    if (client.waiting === 0) this.#release(client);
+  }
+
+  /** Sends the answers that have been given, and closes all connections. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.all([...this.#clients.values()].map(({ connection }) => connection.finish()));
-    await this.#server.close();
+    const clients = [...this.#clients.values()];
+    for (const client of clients) this.#release(client);
+    await Promise.all(clients.map(({ connection }) => connection.finish()));
   }
 
-  async #serve(connection: TcpConnection): Promise<void> {
-    const number = ++this.#clientsMade;
+  /** Answers a connection's requests until it ends.
+   *
+   * @param first Frames that have been received already. */
+  async serve(connection: TcpConnection, first?: Uint8Array): Promise<void> {
     const client: Client = {
-      connection,
-      changes: [],
-      waiting: 0,
-      onAnswered: null,
-      taken: Promise.resolve(true),
+      ...{ number: ++this.#clientsMade, connection, changes: [], onAnswered: null },
+      ...{ waiting: 0, waitingBytes: 0, unread: 0, taken: Promise.resolve(true) },
     };
-    this.#clients.set(number, client);
+    this.#clients.set(client.number, client);
     try {
-      for (let count = 1;; count++) {
-        const message = await connection.receive();
-        if (message === undefined || this.#isClosed) break;
-        if (!this.#take(number, client, message)) return await connection.reject("malformed");
-        if (count % UNREAD_ANSWERS === 0) await client.taken;
+      for (;; first = undefined) {
+        const frames = first ?? await connection.receiveFrames();
+        if (frames === undefined || this.#isClosed) break;
+        for (let at = 0; (at = this.#takeMsends(client, frames, at)) < frames.length;) {
+          const end = at + HEADER_BYTES + readFrameLength(frames, at);
+          const message = connection.decode(frames.subarray(at + HEADER_BYTES, end));
+          const request = message === undefined ? null : typed(message, connection.remote.host);
+          if (request === null || !this.#takeRequest(client, request)) {
+            if (!await this.#answerOther(client, request)) return;
+          }
+          at = end;
+        }
+        this.#note(client, frames.length);
+        if (this.#waitingBytes > WAITING_BYTES) await this.#answered(client);
+        if (client.unread < UNREAD_ANSWERS) continue;
+        client.unread = 0;
+        await client.taken;
       }
-      await answered(client);
+      await this.#answered(client);
     } finally {
-      this.#clients.delete(number);
+      this.#release(client);
+      this.#clients.delete(client.number);
     }
   }
 
-  /** Returns false if the message makes no sense. Answers keep the requests' order. */
-  #take(number: number, client: Client, message: unknown): boolean {
-    let request: CoordinatorRequest;
-    try {
-      request = decodeCoordinatorRequest(message);
-    } catch (error) {
-      this.#handler.answerAll();
-      const { message: reason } = error as Error;
-      const reply: CoordinatorReply = { type: "error", request: requestOf(message), reason };
-      client.taken = client.connection.send(reply);
-      return false;
+  /** Takes the usual requests from an offset on. Returns where another one begins, or the end. */
+  #takeMsends(client: Client, frames: Uint8Array, at: number): number {
+    while (at < frames.length) {
+      const end = at + HEADER_BYTES + readFrameLength(frames, at);
+      const request = this.#msend.read(frames, at + HEADER_BYTES, end);
+      if (request === null) break;
+      this.#takeRequest(client, request);
+      at = end;
     }
-    if (request.type === "status") {
-      this.#handler.answerAll();
-      const reply: CoordinatorReply = { type: "status", ...this.#handler.status() };
-      client.taken = client.connection.send(reply);
-      return true;
-    }
+    return at;
+  }
+
+  /** Returns false if it is no request for the protocol. */
+  #takeRequest(client: Client, request: CoordinatorRequest | CoordinatorReply): boolean {
+    if (!("id" in request)) return false;
     client.waiting++;
     if (request.type !== "msend") client.changes.push(request);
-    if (request.type === "register" || request.type === "reconnect") {
-      request = { ...request, address: reachable(request.address, client.connection.remote.host) };
-    }
-    this.#handler.request(number, request);
+    this.#handler.request(client.number, request);
     return true;
+  }
+
+  /** Answers `status`, or what makes no sense, after all before it. Returns whether to go on. */
+  async #answerOther(client: Client, request: CoordinatorRequest | CoordinatorReply | null) {
+    const { connection } = client;
+    this.#handler.taken(true);
+    await this.#answered(client);
+    if (request?.type === "status") {
+      const status = await this.#handler.confirmedStatus();
+      if (status !== null) client.taken = connection.send({ type: "status", ...status });
+      client.unread++;
+      return status !== null;
+    }
+    if (request !== null) void connection.send(request);
+    await connection.reject("malformed");
+    return false;
+  }
+
+  #note(client: Client, bytes: number): void {
+    if (client.waiting === 0) return;
+    client.waitingBytes += bytes;
+    this.#waitingBytes += bytes;
+    const isAlone = client === this.#latest || this.#clients.size === 1;
+    this.#latest = client;
+    this.#handler.taken(isAlone);
+  }
+
+  /** Resolves when all its requests are answered, or never will be. */
+  #answered(client: Client): Promise<void> {
+    if (client.waiting === 0 || this.#isClosed) return Promise.resolve();
+    return new Promise((resolve) => client.onAnswered = resolve);
+  }
+
+  #release(client: Client): void {
+    this.#waitingBytes -= client.waitingBytes;
+    client.waitingBytes = 0;
+    client.onAnswered?.();
+    client.onAnswered = null;
   }
 }
 
-/** Resolves when all requests are answered. */
-function answered(client: Client): Promise<void> {
-  if (client.waiting === 0) return Promise.resolve();
-  return new Promise((resolve) => client.onAnswered = resolve);
-}
-
-/** The address, with the host the request came from if it names none. */
-function reachable(address: Address, observedHost: string): Address {
-  return isUnspecified(address.host) ? { host: observedHost, port: address.port } : address;
+/** A request, whose address has the host that it came from if it names none; or the error to answer
+ * with. */
+export function typed(
+  message: unknown,
+  observedHost: string,
+): CoordinatorRequest | CoordinatorReply & { readonly type: "error" } {
+  try {
+    const request = decodeCoordinatorRequest(message);
+    if (!("address" in request) || !isUnspecified(request.address.host)) return request;
+    return { ...request, address: { host: observedHost, port: request.address.port } };
+  } catch (error) {
+    return { type: "error", request: requestOf(message), reason: (error as Error).message };
+  }
 }
 
 /** The request's ID, if it can be read from a malformed request; otherwise "". */

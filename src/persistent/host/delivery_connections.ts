@@ -25,6 +25,9 @@ const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 /** How often to send `alive` to participants that understand it. */
 const SIGN_OF_LIFE_MS = 1000;
 
+/** Whom a connection is for, and above which number messages will come. */
+type Opening = Pick<Open, "id" | "session" | "after">;
+
 /** The participant that had the session is gone. */
 class Gone extends Error {}
 
@@ -44,7 +47,11 @@ export interface DeliveryHandler {
 export class DeliveryConnections {
   readonly #handler: DeliveryHandler;
   readonly #door: Door | undefined;
-  readonly #links = new Map<number, TcpConnection>();
+  readonly #store: () => string;
+  readonly #links = new Map<
+    number,
+    { readonly id: MemberId; readonly connection: TcpConnection }
+  >();
   readonly #frames = new DeliverFrames();
   /** All members at the same position get the same array, encoded only once. */
   readonly #encoded = new WeakMap<readonly Message[], Uint8Array[]>();
@@ -57,15 +64,17 @@ export class DeliveryConnections {
 
   /** Connects to nobody yet.
    *
+   * @param store Returns the store's name.
    * @param door Seals the connections, if the group is closed. */
-  constructor(handler: DeliveryHandler, door?: Door) {
+  constructor(handler: DeliveryHandler, store: () => string, door?: Door) {
+    this.#store = store;
     this.#handler = handler;
     this.#door = door;
   }
 
   /** Connects to a participant and says `open`. Ends in one call of `linkOpened` or
    * `linkFailed`. */
-  connect(address: Address, open: Open): void {
+  connect(address: Address, open: Opening): void {
     const running: Promise<void> = this.#run(address, open).finally(() =>
       this.#running.delete(running)
     );
@@ -74,7 +83,7 @@ export class DeliveryConnections {
 
   /** Sends messages on a connection, unless it is closed. */
   deliver(link: number, messages: readonly Message[]): void {
-    const connection = this.#links.get(link);
+    const connection = this.#links.get(link)?.connection;
     if (connection === undefined) return;
     let frames = this.#encoded.get(messages);
     if (frames === undefined) {
@@ -84,24 +93,25 @@ export class DeliveryConnections {
     for (const frame of frames) void connection.sendFrame(frame);
   }
 
-  /** Closes a connection, saying why. */
-  closeLink(link: number, why: LinkEnd): void {
-    const connection = this.#links.get(link);
-    if (connection === undefined) return;
+  /** Closes a connection, saying why. Returns whom it led to, unless it was closed before. */
+  closeLink(link: number, why: LinkEnd): MemberId | undefined {
+    const { id, connection } = this.#links.get(link) ?? {};
+    if (connection === undefined) return undefined;
     this.#links.delete(link);
     void connection.send({ type: "close", why } satisfies DeliveryMessage);
     void connection.finish();
+    return id;
   }
 
   /** Closes all connections without a word: participants expect the coordinator back. */
   async close(): Promise<void> {
     clearInterval(this.#pulse);
     this.#giveUp.abort(new Error("The coordinator is stopping"));
-    for (const connection of this.#links.values()) connection.close();
+    for (const { connection } of this.#links.values()) connection.close();
     await Promise.all(this.#running);
   }
 
-  async #run(address: Address, open: Open): Promise<void> {
+  async #run(address: Address, open: Opening): Promise<void> {
     const { id, session } = open;
     let connection: TcpConnection | undefined;
     let link: number;
@@ -115,7 +125,7 @@ export class DeliveryConnections {
       const { logged, at } = await this.#open(connection, open);
       this.#giveUp.signal.throwIfAborted();
       link = ++this.#linksMade;
-      this.#links.set(link, connection);
+      this.#links.set(link, { id, connection });
       this.#handler.linkOpened(link, id, session, logged, at);
     } catch (error) {
       connection?.close();
@@ -133,8 +143,9 @@ export class DeliveryConnections {
   }
 
   /** Returns how the participant answers. */
-  async #open(connection: TcpConnection, open: Open) {
-    void connection.send(open satisfies DeliveryMessage);
+  async #open(connection: TcpConnection, open: Opening) {
+    const store = this.#store();
+    void connection.send({ type: "open", store, ...open, alive: true } satisfies DeliveryMessage);
     const close = () => connection.close();
     const timer = setTimeout(close, OPENING_MS);
     this.#giveUp.signal.addEventListener("abort", close);

@@ -8,6 +8,7 @@
  * @module
  */
 
+import { WallClock } from "../../core/host/wall_clock.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 
 /** A moment, by both clocks. */
@@ -31,9 +32,45 @@ export function setAheadMs(before: ClockNote, after: ClockNote): Millis {
   return aheadMs > 2 * ROUNDING_MS ? aheadMs + ROUNDING_MS : 0;
 }
 
-/** This moment. */
-export function noteClock(at: Millis, boot: string): ClockNote {
-  return { at, upMs: Deno.osUptime() * 1000, boot };
+/** The time of day, which tells when it has jumped. */
+export class MachineClock {
+  readonly #clock = new WallClock();
+  readonly #boot: string;
+  /** When it last jumped, or was first followed. */
+  #note: ClockNote | null = null;
+  /** How far it had jumped when it was last read. */
+  #jumpedMs: Millis = 0;
+  #onNote: (note: ClockNote, setAheadMs: Millis) => void = () => {};
+
+  /** @param boot What {@linkcode readBoot} says. */
+  constructor(boot: string) {
+    this.#boot = boot;
+  }
+
+  /** Calls back at once, and after each jump before the new time is told: with that moment, and with
+   * how far the clock was set ahead since the previous one.
+   *
+   * @param before The last moment that an earlier process has noted, if any. */
+  follow(before: ClockNote | null, onNote: (note: ClockNote, setAheadMs: Millis) => void): void {
+    this.#note = before;
+    this.#onNote = onNote;
+    this.#tell(this.#clock.now());
+  }
+
+  /** Milliseconds since the epoch. They never go back. */
+  now(): Millis {
+    const now = this.#clock.now();
+    if (this.#clock.aheadMs !== this.#jumpedMs) this.#tell(now);
+    return now;
+  }
+
+  #tell(at: Millis): void {
+    const note = { at, upMs: Deno.osUptime() * 1000, boot: this.#boot };
+    const aheadMs = setAheadMs(this.#note ?? note, note);
+    this.#jumpedMs = this.#clock.aheadMs;
+    this.#note = note;
+    this.#onNote(note, aheadMs);
+  }
 }
 
 /** Linux, then macOS. This takes a shell, because Deno reads files in `/proc` only with all

@@ -32,7 +32,7 @@ import {
   encodeMessages,
 } from "../wire/stored_data.ts";
 import type { ClockNote } from "./machine_time.ts";
-import { openStoreFile, storeError } from "./sqlite_schema.ts";
+import { IN_MEMORY, openStoreFile, storeError } from "./sqlite_schema.ts";
 import { prepareStatements, type Statements } from "./sqlite_queries.ts";
 
 /** A row has at most this many messages. */
@@ -135,6 +135,11 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   /** The latest message's time, likewise. */
   get lastAt(): number {
     return this.#messages.at(-1)?.at ?? this.#lastAt;
+  }
+
+  /** Whether it ends with the process. */
+  get isInMemory(): boolean {
+    return this.#path === IN_MEMORY;
   }
 
   /** Why the latest write to the file failed; null if it didn't. */

@@ -5,12 +5,14 @@
  * @module
  */
 
+import { rm } from "node:fs/promises";
 import { DatabaseSync } from "node:sqlite";
 import { fileReason } from "../../core/host/files.ts";
 import { LOAD_BYTES, upTo } from "../protocol/loaded_messages.ts";
 import type { Answer } from "../protocol/message_log.ts";
 import type { Message } from "../protocol/messages.ts";
 import { encodeAnswers, encodeMessages } from "../wire/stored_data.ts";
+import { syncFolder } from "./named_file.ts";
 
 /** The path that means a store which ends with the process. */
 export const IN_MEMORY = ":memory:";
@@ -87,6 +89,18 @@ export function openStoreFile(path: string): DatabaseSync {
   } catch (error) {
     db?.close();
     throw storeError(error, path);
+  }
+}
+
+/** Gives a closed store the name of another one, durably. A write-ahead log of the other would be taken
+ * for its own. */
+export async function replaceStoreFile(path: string, draft: string): Promise<void> {
+  try {
+    await rm(`${path}-wal`, { force: true });
+    await Deno.rename(draft, path);
+    await syncFolder(path);
+  } catch (error) {
+    throw new StoreError(`${path}: ${fileReason(error)}`);
   }
 }
 

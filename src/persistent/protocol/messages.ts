@@ -19,6 +19,11 @@ export const MAX_TEXT_BYTES = 1024 * 1024 - 1024;
 /** The most members registered at the same time. */
 export const MAX_MEMBERS = 1000;
 
+/** What an acknowledgement can mean, from the least to the most: the message is in the coordinator's
+ * memory; more than half of the servers have it, but maybe not on disk; it is on disk, at more than
+ * half of the servers if there are any. */
+export const ACKNOWLEDGEMENTS = ["memory", "majority", "disk"] as const;
+
 /** A member's name: 1 to `MAX_ID` characters, no white space or control characters. */
 export type MemberId = string;
 

@@ -45,23 +45,17 @@ export class DeliverFrames {
   #frame(messages: readonly Message[], from: number, end: number): Uint8Array {
     this.#out.length = 4;
     this.#out.raw(HEAD);
-    this.#number(messages[from]!.seq);
+    this.#out.number(messages[from]!.seq);
     this.#out.string(MESSAGES);
     this.#out.array(3 * (end - from));
     for (let i = from; i < end; i++) {
       const { at, sender, payload } = messages[i]!;
-      this.#number(at);
+      this.#out.number(at);
       this.#string(sender);
       this.#out.binary(payload);
     }
     this.#out.view.setUint32(0, this.#out.length - 4);
     return this.#out.buffer.slice(0, this.#out.length);
-  }
-
-  /** Up to 32 bits as an integer, beyond that as a float of equal value. */
-  #number(value: number): void {
-    if (value > 0xffff_ffff) this.#out.float(value);
-    else this.#out.uint(value);
   }
 
   #string(value: string): void {

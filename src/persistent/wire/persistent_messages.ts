@@ -20,6 +20,7 @@
 
 import { type Refusals, refusals } from "../../core/wire/refusals.ts";
 import {
+  ACKNOWLEDGEMENTS,
   type LinkEnd,
   MAX_MEMBERS,
   MAX_REQUEST,
@@ -65,6 +66,23 @@ export interface Rates {
   readonly deliveredPerSecond: number;
 }
 
+/** A server that has a replicated store. */
+export interface ServerView {
+  readonly name: string;
+  readonly state: "leader" | "follower" | "away";
+  /** Whether it has on disk what it confirms; null if that is unknown. */
+  readonly syncs: boolean | null;
+}
+
+/** What an acknowledgement means. */
+export interface Acknowledgement {
+  readonly means: (typeof ACKNOWLEDGEMENTS)[number];
+  /** Those of a replicated store. */
+  readonly servers?: readonly ServerView[] | undefined;
+  /** Why it doesn't mean `disk` there. */
+  readonly why?: string | undefined;
+}
+
 /** A coordinator's status. */
 export interface CoordinatorStatus {
   /** Identifies the store: a fresh one has another. */
@@ -82,6 +100,10 @@ export interface CoordinatorStatus {
   readonly members: readonly MemberView[];
   /** What it hasn't let in. */
   readonly refused?: Refusals | undefined;
+  /** Earlier versions don't say it. */
+  readonly acknowledgement?: Acknowledgement | undefined;
+  /** With a replicated store: `HOST:PORT` of the coordinator that leads, whose status this is. */
+  readonly leader?: string | undefined;
 }
 
 /** Every reply of a coordinator. An error's `request` is empty if the request itself could not be
@@ -211,6 +233,19 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
       MAX_MEMBERS,
     ),
     refused: refusals,
+    acknowledgement: optional(record<Acknowledgement>({
+      means: oneOf(ACKNOWLEDGEMENTS),
+      servers: optional(array(
+        record<ServerView>({
+          name: text(0, 1000),
+          state: oneOf(["leader", "follower", "away"]),
+          syncs: nullable(boolean),
+        }),
+        64,
+      )),
+      why: optional(text(0, 10_000)),
+    })),
+    leader: optional(text(1, 300)),
   },
 });
 

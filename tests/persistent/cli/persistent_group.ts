@@ -7,7 +7,7 @@
 
 import assert from "node:assert/strict";
 import type { Request } from "../../../src/persistent/protocol/messages.ts";
-import type { Address } from "../../../src/core/protocol/address.ts";
+import { type Address, formatAddress } from "../../../src/core/protocol/address.ts";
 import type { CoordinatorStatus } from "../../../src/persistent/wire/persistent_messages.ts";
 import { Door } from "../../../src/core/host/door.ts";
 import { readSecretFile } from "../../../src/core/host/secret_file.ts";
@@ -34,6 +34,8 @@ export type Wish = Request extends infer R ? R extends Request ? Omit<R, "reques
 export class PersistentGroup extends Programs {
   /** The coordinator's. */
   readonly address: Address = { host: "127.0.0.1", port: freePort() };
+  /** Those of all coordinators. */
+  readonly addresses: readonly Address[] = [this.address];
   /** Only those who have it can take part; null if anybody can. */
   secretFile: string | null = null;
   readonly #tdSeconds: number;
@@ -53,18 +55,23 @@ export class PersistentGroup extends Programs {
   /** The same for members with a secret only. */
   static async startClosed(): Promise<PersistentGroup> {
     const group = new PersistentGroup(3600);
-    group.secretFile = `${group.folder}/group.key`;
-    const { stdout } = await runHere(["secret"]);
-    await Deno.writeTextFile(group.secretFile, stdout, { mode: 0o600 });
-    group.#door = new Door(await readSecretFile(group.secretFile), assert.fail);
+    await group.makeSecret();
     return await group.#begin(RunningProcess.start);
   }
 
-  private constructor(tdSeconds: number) {
+  protected constructor(tdSeconds: number) {
     super();
     this.#tdSeconds = tdSeconds;
     // The participants say goodbye to it.
-    this.defer(() => this.#coordinator[Symbol.asyncDispose]());
+    this.defer(async () => await this.#coordinator?.[Symbol.asyncDispose]());
+  }
+
+  /** Closes the group for whoever starts from now on. */
+  async makeSecret(): Promise<void> {
+    this.secretFile = `${this.folder}/group.key`;
+    const { stdout } = await runHere(["secret"]);
+    await Deno.writeTextFile(this.secretFile, stdout, { mode: 0o600 });
+    this.#door = new Door(await readSecretFile(this.secretFile), assert.fail);
   }
 
   /** The coordinator that runs, or ran last. */
@@ -72,9 +79,9 @@ export class PersistentGroup extends Programs {
     return this.#coordinator;
   }
 
-  /** The coordinator's address, as it is written. */
+  /** The coordinator's address, or those of all, as it is written. */
   get place(): string {
-    return `${this.address.host}:${this.address.port}`;
+    return this.addresses.map(formatAddress).join(",");
   }
 
   /** Ends the coordinator's process by force. */
@@ -93,7 +100,7 @@ export class PersistentGroup extends Programs {
    * otherwise. */
   words(id: string, ...args: string[]): string[] {
     const log = args.includes("--log") ? [] : ["--log", this.logPath(id)];
-    return ["participant", "--id", id, "--coordinator", this.place, ...log, ...this.#key, ...args];
+    return ["participant", "--id", id, "--coordinator", this.place, ...log, ...this.key, ...args];
   }
 
   /** Starts a participant. */
@@ -144,7 +151,7 @@ export class PersistentGroup extends Programs {
 
   /** What the coordinator says. */
   async status(): Promise<CoordinatorStatus> {
-    return await new CoordinatorClient(this.address, this.#door).status();
+    return await new CoordinatorClient(this.addresses, this.#door).status({ patienceMs: BOUND_MS });
   }
 
   /** Resolves when the coordinator's status is as it should be: one answer after the other is looked
@@ -164,7 +171,7 @@ export class PersistentGroup extends Programs {
     );
   }
 
-  get #key(): string[] {
+  protected get key(): string[] {
     return this.secretFile === null ? [] : ["--secret-file", this.secretFile];
   }
 
@@ -172,7 +179,7 @@ export class PersistentGroup extends Programs {
   async #begin(start: (args: readonly string[]) => Program): Promise<this> {
     this.#coordinator = start([
       ...["coordinator", "--listen", this.place, "--td", String(this.#tdSeconds)],
-      ...["--store", `${this.folder}/messages.db`, "--json", "--quiet", ...this.#key],
+      ...["--store", `${this.folder}/messages.db`, "--json", "--quiet", ...this.key],
     ]);
     await this.#coordinator.event("listening");
     return this;

@@ -54,8 +54,7 @@ export async function disturbUnderLoad(
   for (const id of IDS) participants.set(id, group.startProcess(id, "--exec", "join"));
   await Promise.all([...participants.values()].map((one) => one.event("connected")));
   await Promise.all([...participants.values()].map((one) => one.event("ok")));
-  const load = new Load(group, random);
-  await using _ = { [Symbol.asyncDispose]: () => load.close() };
+  await using load = new Load(group, IDS, random);
   const counts = { coordinatorKills: 0, participantKills: 0, stops: 0 };
   for (let i = 0; i < rounds; i++) {
     await load.more(1 + random.below(ACKNOWLEDGEMENTS_MAX));
@@ -89,12 +88,13 @@ export async function disturbUnderLoad(
   const last = load.last;
   await Promise.all(IDS.map((id) => group.logged(id, participants.get(id)!, last)));
   await group.caughtUp(...IDS);
-  judge(group, load.acknowledged);
+  judge(group, IDS, load.acknowledged);
   return { ...counts, acknowledged: load.acknowledged.size };
 }
 
 /** Sends without a pause, in the names of all. */
-class Load {
+export class Load implements AsyncDisposable {
+  readonly #ids: readonly string[];
   readonly #stream: RequestStream;
   readonly #random: Random;
   readonly #prefix = crypto.randomUUID();
@@ -103,11 +103,14 @@ class Load {
   #isFinished = false;
   #enough = Infinity;
   #wake: () => void = () => {};
+  #answeredAt = performance.now();
+  #longestPauseMs = 0;
   /** The acknowledged texts, and their numbers. */
   readonly acknowledged = new Map<string, number>();
 
-  constructor(group: PersistentGroup, random: Random) {
-    this.#stream = new RequestStream(group.address, { patienceMs: 60_000 });
+  constructor(group: PersistentGroup, ids: readonly string[], random: Random) {
+    this.#ids = ids;
+    this.#stream = new RequestStream(group.addresses, { patienceMs: 120_000 });
     this.#random = new Random([random.below(1 << 30)]);
     this.#sending = Promise.all(Array.from({ length: WINDOW }, () => this.#send()));
     this.#sending.catch(() => {}); // Whoever waits for more is told of it.
@@ -116,6 +119,13 @@ class Load {
   /** The highest number of a message that was acknowledged. */
   get last(): number {
     return this.acknowledged.values().reduce((last, seq) => Math.max(last, seq), 0);
+  }
+
+  /** The longest time between two acknowledgements since the last call. */
+  takeLongestPause(): number {
+    const ms = this.#longestPauseMs;
+    this.#longestPauseMs = 0;
+    return ms;
   }
 
   /** Resolves after so many more acknowledgements. */
@@ -131,7 +141,7 @@ class Load {
   }
 
   /** Gives up. */
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.#isFinished = true;
     await this.#stream.close();
   }
@@ -142,25 +152,33 @@ class Load {
       const number = ++this.#sent;
       const text = `${number} ${"x".repeat(this.#random.below(200))}`;
       const reply = await this.#stream.send({
-        ...{ type: "msend", request: `${this.#prefix}-${number}`, id: IDS[number % IDS.length]! },
+        ...{ type: "msend", request: `${this.#prefix}-${number}` },
+        id: this.#ids[number % this.#ids.length]!,
         payload: new TextEncoder().encode(text),
       });
       assert.ok(reply.type === "ok", JSON.stringify(reply));
       this.acknowledged.set(text, reply.seq);
+      this.#longestPauseMs = Math.max(this.#longestPauseMs, performance.now() - this.#answeredAt);
+      this.#answeredAt = performance.now();
       if (this.acknowledged.size >= this.#enough) this.#wake();
     }
   }
 }
 
-function judge(group: PersistentGroup, acknowledged: ReadonlyMap<string, number>): void {
-  const [log, ...others] = IDS.map((id) => group.log(id));
+/** Asserts that all logs are the same, and have every acknowledged message once. */
+export function judge(
+  group: PersistentGroup,
+  ids: readonly string[],
+  acknowledged: ReadonlyMap<string, number>,
+): void {
+  const [log, ...others] = ids.map((id) => group.log(id));
   log!.forEach(({ seq }, i) => assert.equal(seq, i + 1, "from the first on, without a gap"));
   for (const other of others) assert.deepEqual(other, log);
   const seqs = new Map(log!.map(({ text, seq }) => [text, seq]));
   assert.equal(seqs.size, log!.length, "nothing was stored twice");
   for (const [text, seq] of acknowledged) assert.equal(seqs.get(text), seq, text);
   for (const { text, sender } of log!) {
-    assert.equal(sender, IDS[Number(text.split(" ")[0]) % IDS.length]);
+    assert.equal(sender, ids[Number(text.split(" ")[0]) % ids.length]);
   }
 }
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import {
-  type CoordinatorEvent,
   CoordinatorHost,
   type CoordinatorHostOptions,
 } from "../../../src/persistent/host/coordinator_host.ts";
+import type { CoordinatorEvent } from "../../../src/persistent/host/coordinator_news.ts";
 import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
 import { connectTcp } from "../../../src/core/host/tcp_client.ts";
 import type { TcpConnection } from "../../../src/core/host/tcp_connection.ts";
@@ -80,6 +80,8 @@ Deno.test("a coordinator brings each message to all who are online, the sender i
   assert.equal((await world.msend("ben", "two")).seq, 2);
   await ada.has(["one", "two"]);
   await ben.has(["one", "two"]);
+  // His acknowledgement takes another connection, which the next request might overtake.
+  while (world.host.status().members[1]!.backlog > 0) await world.ask({ type: "status" });
   await world.ok({ type: "disconnect", id: "ben", session });
   await ben.until(() => ben.closes.length > 0);
   assert.deepEqual(ben.closes, ["left"]);

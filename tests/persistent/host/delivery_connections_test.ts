@@ -9,14 +9,14 @@ Deno.test("a coordinator that stops doesn't wait for participants that are just 
   const connections = new DeliveryConnections({
     linkOpened: () => opened++,
     ...{ linkFailed() {}, acknowledged() {}, linkClosed() {} },
-  });
+  }, () => "store");
   const participant = await TcpServer.listen({ host: "127.0.0.1", port: 0 }, async (connection) => {
     const { id, session } = await connection.receive() as Open;
     connections.close().then(closed.resolve, closed.reject);
     await connection.send({ type: "opened", id, session, logged: 0 });
     await connection.receive();
   });
-  connections.connect(participant.address, { type: "open", id: "ann", session: "s" } as Open);
+  connections.connect(participant.address, { id: "ann", session: "s", after: 0 });
   await closed.promise;
   assert.equal(opened, 0);
   await participant.close();

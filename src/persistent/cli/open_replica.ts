@@ -1,0 +1,142 @@
+/**
+ * How `mpcomm coordinator` starts with a replicated store: it waits for the servers, makes the stream,
+ * and finds out what an acknowledgement means before it gives any.
+ *
+ * @module
+ */
+
+import { UsageError } from "../../core/cli/exit_codes.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import type { Door } from "../../core/host/door.ts";
+import { outwardHosts } from "../../core/host/own_addresses.ts";
+import { pause } from "../../core/host/pause.ts";
+import {
+  type Address,
+  formatAddress,
+  isLoopback,
+  isUnspecified,
+} from "../../core/protocol/address.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+import type { Acknowledgement, CoordinatorEvent } from "../host/coordinator_news.ts";
+import { JetStream, type NatsPlace, Unusable } from "../host/replication/jet_stream.ts";
+import { Disturbed, ReplicatedStore } from "../host/replication/migration.ts";
+import { ReplicaHost } from "../host/replication/replica_host.ts";
+import { isUncertain, SyncWatch } from "../host/replication/sync_watch.ts";
+import type { CoordinatorOptions } from "./coordinator_command.ts";
+import type { CoordinatorConfig } from "./persistent_config.ts";
+import { formatNatsPlace } from "./store_option.ts";
+
+/** NATS' manual has the monitoring endpoint at 8222 for a server at 4222. */
+const MONITOR_OFFSET = 4000;
+
+/** The pause before the servers are asked again. */
+const RETRY_MS: Millis = 250;
+
+/** How long the servers may count one that has just ended as present. */
+const UNCERTAIN_MS: Millis = 6000;
+
+/** What a coordinator needs besides its options. */
+export interface Surroundings {
+  readonly config: CoordinatorConfig;
+  readonly door: Door;
+  readonly terminal: Terminal;
+  readonly stop: AbortSignal;
+  readonly onEvent: (event: CoordinatorEvent) => void;
+  /** Throws if an acknowledgement means too little. */
+  readonly check: (acknowledgement: Acknowledgement) => void;
+}
+
+/** Listens, once the servers are there. Null if it is told to stop before. */
+export async function openReplica(
+  place: NatsPlace,
+  options: CoordinatorOptions,
+  { config, door, terminal, stop, onEvent, check }: Surroundings,
+): Promise<ReplicaHost | null> {
+  let told = "";
+  const patiently = async <T>(act: () => Promise<T>): Promise<T | null> => {
+    for (; !stop.aborted; await pause(RETRY_MS, stop)) {
+      try {
+        return await atServers("--store", place, act);
+      } catch (error) {
+        if (error instanceof UsageError) throw error;
+        const { message } = error as Error;
+        if (message !== told) terminal.warn(`${told = message}; trying again`);
+      }
+    }
+    return null;
+  };
+  const jetStream = await patiently(() => JetStream.connect(place));
+  if (jetStream === null) return null;
+  await using undo = new AsyncDisposableStack();
+  undo.defer(() => jetStream.close());
+  if (options.fresh) await patiently(() => empty(jetStream));
+  await patiently(() => jetStream.create());
+  const watch = new SyncWatch(jetStream, options.monitor ?? usualMonitors(place));
+  let acknowledgement = await patiently(() => watch.look());
+  const end = performance.now() + (options.acknowledge === "disk" ? UNCERTAIN_MS : 0);
+  while (acknowledgement !== null && isUncertain(acknowledgement) && performance.now() < end) {
+    await pause(RETRY_MS, stop);
+    acknowledgement = await patiently(() => watch.look());
+  }
+  if (acknowledgement === null) return null;
+  check(acknowledgement);
+  const isLocal = place.servers.every(({ host }) => isLoopback(host));
+  if (door.seal !== null && !jetStream.isEncrypted && !isLocal) {
+    terminal.warn("the secret doesn't seal what goes to the NATS servers: give them TLS");
+  }
+  const advertise = (listening: Address) =>
+    advertised(listening, options.advertise, jetStream.server?.client_ip);
+  const host = await ReplicaHost.listen(config.listen, {
+    ...{ tdMs: config.tdMs, jetStream, watch, acknowledgement, advertise, door, onEvent },
+  });
+  undo.move();
+  return host;
+}
+
+/** Does something with the servers; errors name them. */
+export async function atServers<T>(
+  option: string,
+  place: NatsPlace,
+  act: () => Promise<T>,
+): Promise<T> {
+  try {
+    return await act();
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    const message = `${formatNatsPlace(place)}: ${(error as Error).message}`;
+    throw error instanceof Unusable ? new UsageError(`${option}: ${message}`) : new Error(message);
+  }
+}
+
+/** @throws {UsageError} if a coordinator serves the store. */
+export async function refuseIfLed(option: string, store: ReplicatedStore): Promise<void> {
+  const leader = await store.leader();
+  if (leader === null) return;
+  throw new UsageError(
+    `${option}: the coordinator at ${formatAddress(leader.address)} is using this store: ` +
+      "stop all of its coordinators first",
+  );
+}
+
+/** A store that can't be read any more has no leader. */
+async function empty(jetStream: JetStream): Promise<void> {
+  await refuseIfLed("--fresh", new ReplicatedStore(jetStream)).catch((error) => {
+    if (!(error instanceof Disturbed)) throw error;
+  });
+  await jetStream.destroy();
+}
+
+function usualMonitors({ servers }: NatsPlace): Address[] {
+  return servers.map(({ host, port }) => ({ host, port: port + MONITOR_OFFSET }))
+    .filter(({ port }) => port < 2 ** 16);
+}
+
+/** Where other coordinators reach this one.
+ *
+ * @param seen This machine's address, as a server sees it. */
+function advertised(listening: Address, given: Address | undefined, seen = ""): Address {
+  if (given !== undefined) return { host: given.host, port: given.port || listening.port };
+  if (!isUnspecified(listening.host)) return listening;
+  const host = seen !== "" && !isLoopback(seen) ? seen : outwardHosts()[0] ?? "127.0.0.1";
+  return { host, port: listening.port };
+}

@@ -1,0 +1,80 @@
+/**
+ * How a coordinator that doesn't lead serves a client: it passes the requests on to the leader, and the
+ * answers back. So clients needn't know who leads, nor that there are several.
+ *
+ * @module
+ */
+
+import type { Door } from "../../../core/host/door.ts";
+import { connectTcp } from "../../../core/host/tcp_client.ts";
+import type { TcpConnection } from "../../../core/host/tcp_connection.ts";
+import type { Address } from "../../../core/protocol/address.ts";
+import { bodiesOf, frameOf } from "../../../core/wire/framing.ts";
+import { encodeValue } from "../../../core/wire/msgpack.ts";
+import { MsendReader } from "../../wire/request_frames.ts";
+import { typed } from "../coordinator_clients.ts";
+
+/** How long the leader has to accept a connection. */
+const CONNECT_MS = 2000;
+
+/**
+ * Relays until either side ends, or the signal aborts. A client that has only closed its sending
+ * direction still gets its answers.
+ *
+ * @param first What the client has sent so far.
+ * @throws {Error} in one line, if the leader can't be reached. Nothing has been passed on then.
+ */
+export async function relay(
+  client: TcpConnection,
+  first: Uint8Array,
+  address: Address,
+  { door, signal }: { readonly door: Door | undefined; readonly signal: AbortSignal },
+): Promise<void> {
+  using leader = await connectTcp("leading coordinator", address, {
+    ...{ door, signal, timeoutMs: CONNECT_MS },
+  });
+  const stop = () => leader.close();
+  signal.addEventListener("abort", stop);
+  if (signal.aborted) stop();
+  let unanswered = 0;
+  let isAsking = true;
+  const passRequests = async () => {
+    const msend = new MsendReader();
+    for (
+      let frames: Uint8Array | undefined = first;
+      frames;
+      frames = await client.receiveFrames()
+    ) {
+      let sent = Promise.resolve(true);
+      for (const body of bodiesOf(frames)) {
+        const isUsual = msend.read(body, 0, body.length) !== null;
+        const passed = isUsual ? body : withObservedHost(body, client);
+        if (passed === null) break;
+        unanswered++;
+        sent = leader.sendFrame(frameOf(passed));
+      }
+      if (!await sent) return;
+    }
+    isAsking = false;
+    if (unanswered === 0 || !client.isClosedThere) stop();
+  };
+  const asking = passRequests();
+  while (isAsking || unanswered > 0) {
+    const frames = await leader.receiveFrames();
+    if (frames === undefined || !await client.sendFrame(frames)) break;
+    unanswered -= bodiesOf(frames).length;
+  }
+  signal.removeEventListener("abort", stop);
+  stop();
+  await client.finish();
+  await asking;
+}
+
+/** A request as the leader must get it, which doesn't see where it came from. Null if it isn't even
+ * msgpack: that ends the client's connection. */
+function withObservedHost(body: Uint8Array, client: TcpConnection): Uint8Array | null {
+  const message = client.decode(body);
+  if (message === undefined) return null;
+  const request = typed(message, client.remote.host);
+  return "address" in request ? encodeValue(request) : body;
+}

@@ -1,0 +1,127 @@
+/**
+ * Finds out what an acknowledgement of JetStream means, and keeps finding out.
+ *
+ * It is on disk only if each server that has the stream runs with `sync_interval: always`. No client
+ * is told that. A server's monitoring endpoint is: `/varz` has `jetstream.config.sync_always`, from
+ * 2.10 on, where the setting exists.
+ *
+ * @module
+ */
+
+import type { StreamInfo } from "@nats-io/jetstream";
+import { type Address, formatAddress } from "../../../core/protocol/address.ts";
+import type { Millis } from "../../../core/protocol/process.ts";
+import type { Acknowledgement, ServerView } from "../../wire/persistent_messages.ts";
+import type { JetStream } from "./jet_stream.ts";
+
+/** How long a monitoring endpoint may take. */
+const ANSWER_MS: Millis = 1000;
+
+/** The stream's leader hears from the others every second. */
+const AWAY_NANOSECONDS = 3e9;
+
+/** The part of `/varz` that is used here. */
+interface Varz {
+  readonly server_name?: string;
+  readonly version?: string;
+  readonly cluster?: { readonly name?: string };
+  readonly jetstream?: { readonly config?: { readonly sync_always?: boolean } };
+}
+
+/** What is known of a server. */
+interface Known {
+  readonly version: string;
+  readonly syncs: boolean;
+}
+
+/** What the servers do with what they confirm. */
+export class SyncWatch {
+  readonly #jetStream: JetStream;
+  readonly #monitors: readonly Address[];
+  /** By name. It is kept while a server is away, or its endpoint doesn't answer. */
+  readonly #known = new Map<string, Known>();
+
+  /** @param monitors Where the servers' monitoring endpoints may be. */
+  constructor(jetStream: JetStream, monitors: readonly Address[]) {
+    this.#jetStream = jetStream;
+    this.#monitors = monitors;
+  }
+
+  /** Asks the servers. One that is away confirms nothing, so it needn't be known until it is back.
+   *
+   * @throws {Unusable | Error} in one line, if they can't say who has the stream. */
+  async look(): Promise<Acknowledgement> {
+    const { server } = this.#jetStream;
+    const [info, ...answers] = await Promise.all([
+      this.#jetStream.describe(),
+      ...this.#monitors.map(askMonitor),
+    ]);
+    if (info === null) throw new Error("the stream has been deleted");
+    if (server === undefined || server.cluster && !info.cluster?.leader) {
+      throw new Error("the servers haven't elected a leader for the stream");
+    }
+    if (!canSync(server.version)) this.#known.set(server.server_name, { ...server, syncs: false });
+    for (const varz of answers) {
+      const { server_name: name, version = "", cluster, jetstream } = varz ?? {};
+      if (name === undefined || (cluster?.name ?? "") !== (server.cluster ?? "")) continue;
+      this.#known.set(name, { version, syncs: jetstream?.config?.sync_always === true });
+    }
+    const servers = holdersOf(info, server.server_name)
+      .map((holder) => ({ ...holder, syncs: this.#known.get(holder.name)?.syncs ?? null }));
+    const why = this.#whyNotOnDisk(servers.filter(({ state }) => state !== "away"));
+    return why === null ? { means: "disk", servers } : { means: "majority", servers, why };
+  }
+
+  #whyNotOnDisk(servers: readonly ServerView[]): string | null {
+    const lazy = servers.find(({ syncs }) => syncs === false);
+    if (lazy !== undefined) {
+      const { version } = this.#known.get(lazy.name)!;
+      return canSync(version)
+        ? `${lazy.name} runs without sync_interval: always`
+        : `${lazy.name} is NATS ${version}, and only 2.10 and later have sync_interval: always`;
+    }
+    const unknown = servers.find(({ syncs }) => syncs === null);
+    if (unknown === undefined) return null;
+    const tried = this.#monitors.map(formatAddress).join(", ");
+    return `whether ${unknown.name} syncs is unknown: its monitoring endpoint isn't at ${tried}`;
+  }
+}
+
+/** Whether it may mean more than is known. */
+export function isUncertain({ means, servers = [] }: Acknowledgement): boolean {
+  return means !== "disk" &&
+    servers.every(({ state, syncs }) => state === "away" || syncs !== false);
+}
+
+/** The servers that have the stream, by name. */
+function holdersOf({ cluster }: StreamInfo, own: string): Omit<ServerView, "syncs">[] {
+  const others = (cluster?.replicas ?? []).map(({ name, current, offline, active }) => {
+    // In a quiet stream, one that has ended stays current. One that was never heard has no time.
+    const isAway = offline || active > AWAY_NANOSECONDS || !active && !current;
+    return { name, state: isAway ? "away" : "follower" } as const;
+  });
+  return [{ name: cluster?.leader || own, state: "leader" } as const, ...others]
+    .sort((one, other) => one.name < other.name ? -1 : 1);
+}
+
+function canSync(version: string): boolean {
+  const [major = 0, minor = 0] = version.split(".").map(Number);
+  return major > 2 || minor >= 10;
+}
+
+/** Null if there is no such endpoint. A proxy that the environment names is not asked. */
+async function askMonitor(address: Address): Promise<Varz | null> {
+  using client = Deno.createHttpClient({
+    proxy: { transport: "tcp", hostname: address.host, port: address.port },
+  });
+  const giveUp = new AbortController();
+  const timer = setTimeout(() => giveUp.abort(), ANSWER_MS);
+  try {
+    const url = `http://${formatAddress(address)}/varz`;
+    return await (await fetch(url, { client, signal: giveUp.signal, redirect: "error" })).json();
+  } catch {
+    return null;
+  } finally {
+    clearTimeout(timer);
+  }
+}

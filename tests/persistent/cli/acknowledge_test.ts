@@ -1,0 +1,92 @@
+import assert from "node:assert/strict";
+import { formatAddress } from "../../../src/core/protocol/address.ts";
+import { runHere, startHere } from "../../core/cli/run_here.ts";
+import { RunningProcess, runToEnd } from "../../core/cli/processes.ts";
+import { freePort } from "../../free_ports.ts";
+import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
+import { ReplicatedGroup } from "./replicated_group.ts";
+
+const COORDINATOR = ["coordinator", "--listen", "127.0.0.1:0", "--td", "60"];
+const WITH_SERVER = { ignore: NATS_SERVER === null };
+
+Deno.test("a store in memory is refused where more is asked for", async () => {
+  for (const level of ["disk", "majority"]) {
+    const words = [...COORDINATOR, "--store", ":memory:", "--acknowledge", level];
+    const { code, stderr } = await runHere(words);
+    assert.equal(code, 2);
+    assert.match(stderr, new RegExp(`--acknowledge: ${level} was asked for, but .* memory only`));
+  }
+});
+
+Deno.test("servers that don't sync are named, and refused for disk", WITH_SERVER, async () => {
+  await using cluster = await NatsCluster.start({ size: 1, syncs: false });
+  const why = CAN_SYNC ? /n1 runs without sync_interval: always/ : /n1 is NATS 2\.9\.\d+, and only/;
+  const refused = await runToEnd([...COORDINATOR, ...cluster.words(), "--acknowledge", "disk"]);
+  assert.equal(refused.code, 2);
+  assert.match(refused.stderr, why);
+  await using group = new ReplicatedGroup([...cluster.words(), "--acknowledge", "majority"], 1);
+  await (await group.startCoordinator(0)).complaint(why);
+  assert.equal((await group.status()).acknowledgement!.means, "majority");
+  const { stdout } = await runHere(["coordinator", "status", "--coordinator", group.place]);
+  assert.match(stdout, /at the only server, where a power cut may lose them: n1 /);
+});
+
+Deno.test("a server isn't taken to sync without its word", { ignore: !CAN_SYNC }, async () => {
+  await using cluster = await NatsCluster.start({ size: 1 });
+  const monitor = `127.0.0.1:${freePort()}`;
+  await using group = new ReplicatedGroup(["--store", cluster.url(), "--monitor", monitor], 1);
+  await group.startCoordinator(0);
+  assert.deepEqual((await group.status()).acknowledgement, {
+    means: "majority",
+    servers: [{ name: "n1", state: "leader", syncs: null }],
+    why: `whether n1 syncs is unknown: its monitoring endpoint isn't at ${monitor}`,
+  });
+});
+
+Deno.test("disk is demanded of every server that is there", { ignore: !CAN_SYNC }, async () => {
+  await using cluster = await NatsCluster.start();
+  await using group = new ReplicatedGroup([...cluster.words(), "--acknowledge", "disk"], 1);
+  await (await group.startCoordinator(0)).complaint(/are on disk at 2 or more of 3 servers/);
+  const { servers } = (await group.status()).acknowledgement!;
+  const follower = servers!.findIndex(({ state }) => state === "follower");
+  await Promise.all([group.kill(0), cluster.killServer(follower)]);
+  const coordinator = await group.startCoordinator(0);
+  assert.equal((await group.status()).acknowledgement!.means, "disk");
+  await cluster.startServer(follower, { syncs: false });
+  const { code, stderr } = await coordinator.end();
+  assert.equal(code, 1);
+  assert.match(stderr, /disk was asked for, but .* runs without sync_interval: always\n$/);
+});
+
+Deno.test(
+  "a login is taken from the URL or the environment, and never shown",
+  WITH_SERVER,
+  async () => {
+    const more = 'authorization { user: ada, password: "s3,cr/et@" }';
+    await using cluster = await NatsCluster.start({ size: 1, more });
+    const server = formatAddress(cluster.addresses[0]!);
+    const words = (
+      login: string,
+    ) => [...COORDINATOR, "--json", "--store", `nats://${login}${server}`];
+    const refused = await runToEnd(words("ada:wrong@"));
+    assert.equal(refused.code, 2);
+    assert.match(refused.stderr, /refuses the user, password or token/);
+    assert.doesNotMatch(refused.stderr, /wrong/);
+    const env = { NATS_USER: "ada", NATS_PASSWORD: "s3,cr/et@" };
+    for (const [login, options] of [["ada:s3,cr/et@@", {}], ["", { env }]] as const) {
+      await using coordinator = RunningProcess.start(words(login), options);
+      await coordinator.event("role");
+      assert.doesNotMatch(coordinator.stdout + coordinator.stderr, /s3/);
+    }
+  },
+);
+
+Deno.test("a coordinator waits for its servers, until it is told to stop", async () => {
+  await using coordinator = startHere([
+    ...COORDINATOR,
+    "--store",
+    `nats://127.0.0.1:${freePort()}`,
+  ]);
+  await coordinator.complaint(/no NATS server answers .*; trying again/);
+  assert.equal((await coordinator.stop()).code, 143);
+});

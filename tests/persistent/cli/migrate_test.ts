@@ -1,0 +1,166 @@
+import assert from "node:assert/strict";
+import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
+import { JetStream } from "../../../src/persistent/host/replication/jet_stream.ts";
+import { ReplicatedStore } from "../../../src/persistent/host/replication/migration.ts";
+import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
+import { MAX_TEXT_BYTES } from "../../../src/persistent/protocol/messages.ts";
+import { runToEnd } from "../../core/cli/processes.ts";
+import { runHere } from "../../core/cli/run_here.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
+import { NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
+import { got, tell } from "./persistent_group.ts";
+import { ReplicatedGroup } from "./replicated_group.ts";
+
+function withServer(name: string, test: (cluster: NatsCluster, folder: string) => Promise<void>) {
+  Deno.test(`coordinator migrate: ${name}`, { ignore: NATS_SERVER === null }, async () => {
+    await using cluster = await NatsCluster.start({ size: 1 });
+    using folder = new TemporaryFolder();
+    await test(cluster, `${folder}`);
+  });
+}
+
+function migrate(from: string, to: string, ...more: string[]) {
+  return runToEnd(["coordinator", "migrate", "--from", from, "--to", to, "--json", ...more]);
+}
+
+/** A store with all that one can have. */
+function makeStore(path: string, messages: number): void {
+  using log = SqliteMessageLog.open(path);
+  for (let seq = 1; seq <= messages; seq++) {
+    const payload = new Uint8Array(seq % 4000 === 0 ? MAX_TEXT_BYTES : seq % 50).fill(seq);
+    log.append({ seq, at: 1000 + (seq >> 2), sender: `é${seq % 3}`, payload }, `é ${seq}`);
+    if (seq % 100 === 0) log.commit();
+  }
+  const address = { host: "::1", port: 4000 };
+  const queued = { request: "q", seq: 3 };
+  log.saveMember({ id: "a", address, state: "offline", session: "s", cursor: 0, offlineSince: 5 });
+  log.saveMember(
+    { id: "b", address, state: "online", session: "t", cursor: 0, offlineSince: null, queued },
+  );
+  log.remember("a s", 0, 9000);
+  log.commit();
+  log.prune(300, 0);
+  while (log.clean());
+}
+
+function contentsOf(path: string) {
+  using log = SqliteMessageLog.open(path);
+  const messages = [];
+  for (let page = log.read(0, 999, 1e6); page.length > 0;) {
+    messages.push(...page);
+    page = log.read(page.at(-1)!.seq, 999, 1e6);
+  }
+  const { store, lastSeq, lastAt } = log;
+  return {
+    store,
+    lastSeq,
+    lastAt,
+    messages,
+    members: [...log.members()],
+    answers: [...log.answers()],
+  };
+}
+
+withServer("there and back again, nothing has changed", async (cluster, folder) => {
+  for (const count of [0, 10_000]) {
+    const [path, back, url] = [`${folder}/${count}.db`, `${folder}/back.db`, cluster.url()];
+    makeStore(path, count);
+    const copied = { messages: Math.max(0, count - 300), members: 2, answers: count + 1 };
+    for (const [from, to] of [[path, url], [url, back]] as const) {
+      const { events, stderr } = await migrate(from, to, "--fresh");
+      assert.deepEqual(events, [{ event: "ok", command: "migrate", from, to, ...copied }], stderr);
+    }
+    assert.deepEqual(contentsOf(back), contentsOf(path));
+  }
+});
+
+withServer("participants go on, and nothing is stored twice", async (cluster, folder) => {
+  const file = ["--store", `${folder}/group.db`];
+  await using group = new ReplicatedGroup(file, 1);
+  await group.startCoordinator(0);
+  const [ada, ben] = await group.startAll("ada", "ben");
+  await tell(ben!, "disconnect");
+  const texts = ["one", "two", "three"];
+  const send = (request: string) =>
+    new CoordinatorClient(group.addresses)
+      .ask({ type: "msend", request, id: "ada", payload: new TextEncoder().encode(request) });
+  const first = await send("one");
+  for (const [i, [from, to]] of [[file, cluster.words()], [cluster.words(), file]].entries()) {
+    const busy = await migrate(from![1]!, to![1]!, "--fresh");
+    assert.equal(busy.code, 2);
+    assert.match(busy.stderr, /--from: .* is using this store/);
+    await group.kill(0);
+    assert.equal((await migrate(from![1]!, to![1]!, "--fresh")).code, 0);
+    await group.startCoordinator(0, to);
+    assert.deepEqual(await send("one"), first);
+    await send(texts[i + 1]!);
+    await got(ada!, texts[i + 1]!);
+  }
+  await tell(ben!, "reconnect");
+  await got(ben!, "three");
+  assert.deepEqual(group.texts("ben"), texts);
+  assert.deepEqual(group.log("ada"), group.log("ben"));
+  assert.deepEqual([...ada!.events("warning"), ...ben!.events("warning")], []);
+});
+
+withServer(
+  "a store is replaced only when asked, and nothing else ever",
+  async (cluster, folder) => {
+    const [path, text, url] = [`${folder}/a.db`, `${folder}/notes.txt`, cluster.url()];
+    makeStore(path, 10);
+    Deno.writeTextFileSync(text, "notes");
+    const refused = async (pattern: RegExp, ...words: [string, string, ...string[]]) => {
+      const { code, stderr } = await migrate(...words);
+      assert.equal(code, 2, stderr);
+      assert.match(stderr, pattern);
+    };
+    await refused(/--from: there is no store at nats:/, url, `${folder}/b.db`);
+    await refused(/--from: .*none\.db: no such store/, `${folder}/none.db`, url);
+    assert.equal((await migrate(path, url)).code, 0);
+    await refused(/--to: there is a store at nats:.* already/, path, url);
+    await refused(/--to: there is a store at .*a\.db already/, url, path);
+    await refused(/--to: .*notes\.txt: not a coordinator's store/, url, text, "--fresh");
+    assert.deepEqual([...Deno.readDirSync(folder)].map(({ name }) => name).sort(), [
+      "a.db",
+      "notes.txt",
+    ]);
+  },
+);
+
+withServer("half a copy serves nobody, and is made again", async (cluster, folder) => {
+  const path = `${folder}/a.db`;
+  makeStore(path, 10_000);
+  const jetStream = await JetStream.connect({
+    ...{ servers: cluster.addresses, name: "mpcomm", isTls: false },
+  });
+  {
+    using log = SqliteMessageLog.open(path);
+    const stop = new AbortController();
+    const how = { signal: stop.signal, onProgress: () => stop.abort() };
+    await assert.rejects(new ReplicatedStore(jetStream).fill(log, how));
+    await jetStream.close();
+  }
+  await using group = new ReplicatedGroup(cluster.words(), 1);
+  const coordinator = await group.startCoordinator(0);
+  await coordinator.complaint(/a migration to it hasn't finished/);
+  assert.deepEqual(coordinator.events("role"), []);
+  await group.kill(0);
+  assert.equal((await migrate(path, cluster.url())).code, 0);
+  await group.startCoordinator(0);
+  assert.equal((await group.status()).lastSeq, 10_000);
+});
+
+Deno.test("coordinator migrate needs a file on one side and servers on the other", async () => {
+  for (const [from, to] of [["a.db", "b.db"], ["nats://a", "nats://b"], [":memory:", "nats://b"]]) {
+    const { code, stderr } = await runHere([
+      "coordinator",
+      "migrate",
+      "--from",
+      from!,
+      "--to",
+      to!,
+    ]);
+    assert.equal(code, 2);
+    assert.match(stderr, /one of --from and --to must be a file/);
+  }
+});

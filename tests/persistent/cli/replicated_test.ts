@@ -1,0 +1,174 @@
+import assert from "node:assert/strict";
+import { connectTcp } from "../../../src/core/host/tcp_client.ts";
+import { formatAddress } from "../../../src/core/protocol/address.ts";
+import { encodeFrame } from "../../../src/core/wire/framing.ts";
+import { decodeValue } from "../../../src/core/wire/msgpack.ts";
+import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
+import { MAX_TEXT_BYTES } from "../../../src/persistent/protocol/messages.ts";
+import { runHere } from "../../core/cli/run_here.ts";
+import { effort } from "../../effort.ts";
+import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
+import { got, tell } from "./persistent_group.ts";
+import { ReplicatedGroup } from "./replicated_group.ts";
+import { killReplicated } from "./replicated_kills.ts";
+
+/** Runs a test with one server: what coordinators do among themselves needs no more. */
+function withServer(name: string, test: (cluster: NatsCluster) => Promise<void>): void {
+  Deno.test(`several coordinators: ${name}`, { ignore: NATS_SERVER === null }, async () => {
+    await using cluster = await NatsCluster.start({ size: 1 });
+    await test(cluster);
+  });
+}
+
+function msend(request: string, id: string, text: string) {
+  return { type: "msend", request, id, payload: new TextEncoder().encode(text) } as const;
+}
+
+withServer(
+  "each takes requests, and another goes on when the leader is killed",
+  async (cluster) => {
+    await using group = await ReplicatedGroup.startOn(cluster);
+    const [ada, ben] = await group.startAll("ada", "ben");
+    await tell(ben!, "disconnect");
+    const ask = (i: number, request: string) =>
+      new CoordinatorClient(group.addresses[i]!).ask(msend(request, "ada", request));
+    const answers = [await ask(0, "one"), await ask(1, "two"), await ask(2, "three")];
+    for (let round = 0; round < 2; round++) await group.kill(await group.leader());
+    const last = await group.leader();
+    assert.deepEqual(await ask(last, "two"), answers[1], "a repeated request is done once");
+    await tell(ada!, "msend four");
+    await tell(ben!, "reconnect");
+    await Promise.all([got(ada!, "four"), got(ben!, "four")]);
+    assert.deepEqual(group.texts("ben"), ["one", "two", "three", "four"]);
+    assert.deepEqual(group.log("ada"), group.log("ben"));
+  },
+);
+
+withServer("a leader that was stopped answers nothing from what it knew", async (cluster) => {
+  await using group = await ReplicatedGroup.startOn(cluster, 2);
+  const old = await group.leader();
+  const stopped = group.coordinators[old]!;
+  stopped.kill("SIGSTOP");
+  await group.coordinators[1 - old]!.event("role", ({ role }) => role === "leader");
+  const [ada] = await group.startAll("ada");
+  // It doesn't know Ada, and would refuse her.
+  const answer = new CoordinatorClient(group.addresses[old]!)
+    .ask(msend("r", "ada", "hello"), { patienceMs: 300_000 });
+  stopped.kill("SIGCONT");
+  assert.equal((await answer).type, "ok");
+  await got(ada!, "hello");
+  await stopped.event("role", ({ leader }) => leader === formatAddress(group.addresses[1 - old]!));
+});
+
+withServer("the td rule holds for messages that only the stream has", async (cluster) => {
+  await using group = await ReplicatedGroup.startOn(cluster, 1, 1);
+  const [ada, ben] = await group.startAll("ada", "ben");
+  await tell(ben!, "disconnect");
+  let seq = 0;
+  // For longer than td, in many entries.
+  do await got(ada!, String((await tell(ada!, `msend ${++seq}`)).seq)); while (
+    group.log("ada").at(-1)!.at - group.log("ada")[0]!.at < 1500
+  );
+  await group.kill(0);
+  await (await group.startCoordinator(0)).event("role");
+  const before = await tell(ada!, "msend before");
+  const { after } = await tell(ben!, "reconnect");
+  const end = await tell(ada!, "msend after");
+  await Promise.all([got(ada!, "after"), got(ben!, "after")]);
+  const log = group.log("ada");
+  const timeOf = (seq: unknown) => log[Number(seq) - 1]!.at;
+  assert.ok(timeOf(after) < timeOf(end.seq) - 1000, "nothing younger than td is left out");
+  assert.ok(timeOf(Number(after) + 1) >= timeOf(before.seq) - 1000, "nothing older comes");
+  assert.deepEqual(group.log("ben"), log.slice(Number(after)));
+});
+
+withServer("the largest messages go through a follower, and outlive all", async (cluster) => {
+  await using group = await ReplicatedGroup.startOn(cluster, 2);
+  const id = "€".repeat(64);
+  const [member] = await group.startAll(id);
+  await tell(member!, "disconnect");
+  const [ada] = await group.startAll("ada");
+  const follower = new CoordinatorClient(group.addresses[1 - await group.leader()]!);
+  const texts = ["a", "b", "c"].map((letter) => letter.repeat(MAX_TEXT_BYTES));
+  for (const text of texts) {
+    assert.equal((await follower.ask(msend("€".repeat(63) + text[0], "ada", text))).type, "ok");
+  }
+  await got(ada!, texts[2]!);
+  await Promise.all([group.kill(0), group.kill(1)]);
+  await group.startCoordinator(0);
+  await tell(member!, "reconnect");
+  await got(member!, texts[2]!);
+  assert.ok(group.texts(id).every((text, i) => text === texts[i]));
+});
+
+withServer("a follower treats a client as the leader does", async (cluster) => {
+  await using group = await ReplicatedGroup.startOn(cluster, 2);
+  const address = group.addresses[1 - await group.leader()]!;
+  // It names no host, and says no more after its request.
+  using conn = await Deno.connect({ hostname: address.host, port: address.port });
+  const register = { type: "register", request: "r", id: "a", address: { host: "::", port: 9 } };
+  await conn.write(encodeFrame(register));
+  await conn.closeWrite();
+  const bytes = new Uint8Array(await new Response(conn.readable).arrayBuffer());
+  assert.equal((decodeValue(bytes.subarray(4)) as { type: string }).type, "ok");
+  assert.deepEqual((await group.status()).members[0]!.address, { host: "127.0.0.1", port: 9 });
+
+  using connection = await connectTcp("coordinator", address);
+  await connection.send({ type: "msend", request: "m", id: "a" });
+  assert.match((await connection.receive() as { reason: string }).reason, /Field payload/);
+  assert.equal(await connection.receive(), undefined);
+});
+
+withServer("a closed group is closed at each of them", async (cluster) => {
+  await using group = new ReplicatedGroup(cluster.words(), 2);
+  await group.makeSecret();
+  await (await group.startCoordinator(1)).event("role");
+  await (await group.startCoordinator(0)).event("role");
+  const [ada] = await group.startAll("ada");
+  await tell(ada!, "msend hello");
+  await got(ada!, "hello");
+  const stranger = await runHere(["coordinator", "status", "--coordinator", group.place]);
+  assert.equal(stranger.code, 1);
+});
+
+withServer("without servers nothing is acknowledged, and status says why", async (cluster) => {
+  await using group = await ReplicatedGroup.startOn(cluster, 2);
+  const [ada] = await group.startProcesses("ada");
+  const follower = 1 - await group.leader();
+  await cluster.killServer(0);
+  const answer = new CoordinatorClient(group.addresses)
+    .ask(msend("r", "ada", "hello"), { patienceMs: 300_000 });
+  await group.coordinators[follower]!.event("store", ({ works }) => works === false);
+  const place = formatAddress(group.addresses[follower]!);
+  const { code, stderr } = await runHere(["coordinator", "status", "--coordinator", place]);
+  assert.equal(code, 1);
+  assert.match(stderr, /No coordinator leads at the moment: the (servers|connection)/);
+  assert.deepEqual(group.texts("ada"), []);
+  await cluster.startServer(0);
+  assert.equal((await answer).type, "ok");
+  await got(ada!, "hello");
+});
+
+withServer("--fresh empties a store, but not under another coordinator", async (cluster) => {
+  const store = cluster.words();
+  await using group = new ReplicatedGroup(store, 2);
+  await group.startCoordinator(0);
+  await tell((await group.startAll("ada"))[0]!, "disconnect");
+  const refused = await runHere([
+    ...["coordinator", "--listen", "127.0.0.1:0", "--td", "1", "--fresh", ...store],
+  ]);
+  assert.equal(refused.code, 2);
+  assert.match(refused.stderr, /--fresh: the coordinator at 127\S+ is using this store/);
+  await group.kill(0);
+  await group.startCoordinator(0, [...store, "--fresh"]);
+  assert.deepEqual((await group.status()).members, []);
+});
+
+Deno.test(
+  "several coordinators: kill -9 of them, of servers and of participants loses and doubles nothing",
+  { ignore: !CAN_SYNC },
+  async () => {
+    const { acknowledged } = await killReplicated(effort(8), 1);
+    assert.ok(acknowledged > 0);
+  },
+);

@@ -1,0 +1,128 @@
+/**
+ * Real NATS servers on this machine: the `nats-server` on the PATH, or Debian's.
+ *
+ * @module
+ */
+
+import { type Address, formatAddress } from "../../src/core/protocol/address.ts";
+import { Program } from "../core/cli/processes.ts";
+import { freePorts } from "../free_ports.ts";
+
+/** The command and its version; null if there is none. */
+export const NATS_SERVER = await findServer();
+
+/** Whether that one knows `sync_interval`. */
+export const CAN_SYNC = NATS_SERVER !== null && !/^2\.\d\./.test(NATS_SERVER.version);
+
+/** How servers are set up. */
+export interface ClusterOptions {
+  /** One isn't a cluster.
+   *
+   * @default {3} */
+  readonly size?: number;
+  /** @default {CAN_SYNC} */
+  readonly syncs?: boolean;
+  /** More lines of configuration. */
+  readonly more?: string;
+}
+
+/** A server's process. */
+export class ServerProcess extends Program {
+  readonly pid: number;
+
+  constructor(config: string) {
+    const child = new Deno.Command(NATS_SERVER!.command, {
+      ...{ args: ["-c", config], stdin: "piped", stdout: "piped", stderr: "piped" },
+    }).spawn();
+    super(`nats-server -c ${config}`, child, "SIGKILL");
+    this.pid = child.pid;
+  }
+
+  override kill(signal: Deno.Signal): void {
+    this.send(signal);
+  }
+}
+
+/** Servers with JetStream, each with a monitoring endpoint. */
+export class NatsCluster implements AsyncDisposable {
+  readonly addresses: readonly Address[];
+  readonly monitors: readonly Address[];
+  readonly servers: ServerProcess[] = [];
+  readonly #folder: string;
+  readonly #routes: readonly Address[];
+
+  /** Starts them, with their stores in a folder that they remove in the end. They may not have elected
+   * anybody yet. */
+  static async start(options: ClusterOptions = {}, parent?: string): Promise<NatsCluster> {
+    const cluster = new NatsCluster(options.size ?? 3, parent);
+    await Promise.all(cluster.addresses.map((_, i) => cluster.startServer(i, options)));
+    return cluster;
+  }
+
+  private constructor(size: number, dir: string | undefined) {
+    const addresses = () => freePorts(size).map((port) => ({ host: "127.0.0.1", port }));
+    this.#folder = Deno.makeTempDirSync({ prefix: "mpcomm-nats-", ...(dir ? { dir } : {}) });
+    this.addresses = addresses();
+    this.monitors = addresses();
+    this.#routes = addresses();
+  }
+
+  /** The URL of a store here. */
+  url(name = ""): string {
+    return `nats://${this.addresses.map(formatAddress).join(",")}${name && "/"}${name}`;
+  }
+
+  /** The options of a coordinator with this store. */
+  words(name = ""): string[] {
+    return ["--store", this.url(name), "--monitor", this.monitors.map(formatAddress).join(",")];
+  }
+
+  /** Starts a server that doesn't run, with what it had stored. Resolves when it takes connections. */
+  async startServer(
+    i: number,
+    { syncs = CAN_SYNC, more = "" }: ClusterOptions = {},
+  ): Promise<void> {
+    const routes = this.#routes.map((route) => `"nats://${formatAddress(route)}"`);
+    const config = `${this.#folder}/n${i + 1}.conf`;
+    const lines = [
+      `server_name: n${i + 1}`,
+      `listen: "${formatAddress(this.addresses[i]!)}"`,
+      `http: "${formatAddress(this.monitors[i]!)}"`,
+      `jetstream { store_dir: "${this.storeOf(i)}"${syncs ? ", sync_interval: always" : ""} }`,
+      routes.length === 1
+        ? ""
+        : `cluster { name: c, listen: "${formatAddress(this.#routes[i]!)}", routes: [${routes}] }`,
+      more,
+    ];
+    await Deno.writeTextFile(config, lines.join("\n"));
+    this.servers[i] = new ServerProcess(config);
+    await this.servers[i].complaint(/Server is ready/);
+  }
+
+  /** The folder with what a server has stored. */
+  storeOf(i: number): string {
+    return `${this.#folder}/n${i + 1}`;
+  }
+
+  /** Ends a server by force. */
+  async killServer(i: number): Promise<void> {
+    await this.servers[i]![Symbol.asyncDispose]();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.servers.map((_, i) => this.killServer(i)));
+    await Deno.remove(this.#folder, { recursive: true });
+  }
+}
+
+async function findServer() {
+  for (const command of ["nats-server", "/usr/sbin/nats-server"]) {
+    try {
+      const { stdout } = await new Deno.Command(command, { args: ["--version"] }).output();
+      return { command, version: /\d[\d.]+/.exec(new TextDecoder().decode(stdout))?.[0] ?? "" };
+    } catch {
+      // It isn't there.
+    }
+  }
+  return null;
+}

@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { encodeFrame } from "../../../src/core/wire/framing.ts";
+import { decodeValue } from "../../../src/core/wire/msgpack.ts";
+import { decodeCoordinatorRequest } from "../../../src/persistent/wire/persistent_messages.ts";
+import { MsendReader, ReplyFrames } from "../../../src/persistent/wire/request_frames.ts";
+import { effort } from "../../effort.ts";
+
+const name = fc.stringMatching(/^[!-~]{1,64}$/);
+const msend = fc.record({
+  ...{ type: fc.constant("msend"), request: name, id: name, session: name },
+  payload: fc.uint8Array({ maxLength: 300, size: "max" }),
+}, { requiredKeys: ["type", "request", "id", "payload"], noNullPrototype: true });
+
+Deno.test("a usual msend is read by hand, among other bytes", () => {
+  const reader = new MsendReader();
+  fc.assert(fc.property(msend, (request) => {
+    const frame = encodeFrame(request);
+    const bytes = Uint8Array.of(1, ...frame, ...frame).subarray(1);
+    assert.deepEqual(reader.read(bytes, 4, frame.length), request);
+  }));
+});
+
+Deno.test("whatever is read by hand, the library reads the same", () => {
+  const reader = new MsendReader();
+  const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
+  const check = fc.property(
+    msend,
+    changes,
+    fc.integer({ min: -3, max: 3 }),
+    (request, bytes, more) => {
+      const frame = encodeFrame({ ...request, payload: request.payload.subarray(0, 3) });
+      const all = Uint8Array.of(...frame, ...frame.subarray(4));
+      for (const [at, byte] of bytes) all[4 + at % (frame.length - 4)] = byte;
+      const end = frame.length + (bytes.length === 0 ? more : 0);
+      const read = reader.read(all, 4, end);
+      if (read !== null) {
+        assert.deepEqual(read, decodeCoordinatorRequest(decodeValue(all.slice(4, end))));
+      }
+    },
+  );
+  fc.assert(check, { numRuns: effort(3000) });
+});
+
+Deno.test("answers that are written by hand are what the library would write", () => {
+  const text = fc.string({ unit: "grapheme", minLength: 1, maxLength: 8 });
+  const request = fc.oneof(name, text);
+  const reply = fc.oneof(
+    fc.record({ type: fc.constant("ok"), request, seq: fc.maxSafeNat(), store: request }),
+    fc.record({ type: fc.constant("error"), request, reason: text }),
+  );
+  const frames = new ReplyFrames();
+  fc.assert(fc.property(fc.array(reply), (replies) => {
+    const plain = replies.map((one) => ({ ...one }));
+    for (const one of plain) frames.add(one);
+    assert.deepEqual([...frames.take()], plain.flatMap((one) => [...encodeFrame(one)]));
+  }));
+});
