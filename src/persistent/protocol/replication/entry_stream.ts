@@ -82,6 +82,7 @@ export class EntryStream {
 
   /** Reads some entries from `from` on, up to `last` at most. None, if the first has been deleted. */
   *run(from: number, last: number): Task<Entry[]> {
+    if (from > last) return []; // A later leader has deleted all that this one knows of.
     const length = Math.min(this.#runLength, last - from + 1);
     const outcomes = yield Array.from({ length }, (_, i) => ({ type: "get", index: from + i }));
     const entries: Entry[] = [];

@@ -14,14 +14,16 @@ import { emptyEntry, type Entry, type Mark } from "./entries.ts";
 import { MAX_ENTRY_BYTES } from "./limits.ts";
 
 /** The most that these take when they are encoded, besides their texts and payloads. */
-const HEAD_BYTES = 200;
-const ITEM_BYTES = 32;
+const HEAD_BYTES = 285;
+const MESSAGE_BYTES = 16;
+const ANSWER_BYTES = 12;
+const RECORD_BYTES = 132;
 
 /** The most that a UTF-16 unit takes. */
 const UNIT_BYTES = 3;
 
-/** The most that an answer takes. */
-const ANSWER_BYTES = ITEM_BYTES + UNIT_BYTES * (MAX_ID + MAX_REQUEST);
+/** The most that an answer takes with its text: an ID, a space, and a request. */
+const ANSWER_MAX_BYTES = ANSWER_BYTES + UNIT_BYTES * (MAX_ID + MAX_REQUEST) + 1;
 
 /** What goes into one entry. */
 interface Part {
@@ -42,6 +44,8 @@ export class OpenBatch {
   readonly #seqs = new Map<string, number>();
   readonly #parts: Part[] = [emptyPart()];
   readonly #entryBytes: number;
+  /** The latest message's number, until a record is changed. */
+  #justAppended: number | null = null;
 
   /** @param entryBytes An entry takes no further message beyond this size. */
   constructor(entryBytes: number) {
@@ -61,25 +65,31 @@ export class OpenBatch {
 
   /** Adds a message, the answer to a request. */
   append(message: Message, request: string): void {
-    const bytes = ITEM_BYTES + UNIT_BYTES * message.sender.length + message.payload.length;
+    const bytes = MESSAGE_BYTES + bytesOf(message.sender) + message.payload.length;
     this.#partFor(bytes, this.#entryBytes).messages.push(message);
     this.messages.push(message);
     this.remember(request, message.seq);
+    this.#justAppended = message.seq;
   }
 
   /** Adds an answer, to the entry that has what its request has changed. */
   remember(request: string, seq: number): void {
     const part = this.#parts.at(-1)!;
     part.answers.push({ request, seq });
-    part.bytes += ITEM_BYTES + UNIT_BYTES * request.length;
+    part.bytes += ANSWER_BYTES + bytesOf(request);
     this.#seqs.set(request, seq);
   }
 
   /** Replaces a member's record; null removes it. */
   change(id: MemberId, record: MemberRecord | null): void {
-    const units = id.length + (record?.session.length ?? 0) + (record?.queued?.request.length ?? 0);
-    const bytes = 2 * ITEM_BYTES + UNIT_BYTES * units + (record?.address.host.length ?? 0);
-    this.#partFor(bytes, MAX_ENTRY_BYTES - ANSWER_BYTES).changes.set(id, record);
+    const texts = [id, record?.session, record?.queued?.request, record?.address.host];
+    const bytes = texts.reduce((sum, text = "") => sum + bytesOf(text), RECORD_BYTES);
+    // That a message came from a queue belongs to its entry, and no answer follows that needs room.
+    const seq = this.#justAppended;
+    const isOfMessage = seq !== null && record?.queued?.seq === seq;
+    this.#justAppended = null;
+    const limitBytes = MAX_ENTRY_BYTES - (isOfMessage ? 0 : ANSWER_MAX_BYTES);
+    this.#partFor(bytes, limitBytes).changes.set(id, record);
   }
 
   /** The number that has answered a request in this batch, if any. */
@@ -121,4 +131,11 @@ export class OpenBatch {
 
 function emptyPart(): Part {
   return { messages: [], answers: [], changes: new Map(), bytes: HEAD_BYTES };
+}
+
+/** The most that a text takes in UTF-8. */
+function bytesOf(text: string): number {
+  let bytes = text.length;
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) bytes += UNIT_BYTES - 1;
+  return bytes;
 }

@@ -153,6 +153,7 @@ export class Replica {
 
   *#followAndTakeOver(): Task<void> {
     const copy = this.#copy ??= yield* this.#readCheckpoint();
+    if (copy === null) return void (yield* call("pause", { ms: this.#world.limits.retryMs }));
     yield* this.#readToEnd(copy);
     const { term, leader } = copy.ledger;
     if (leader !== null && leader.name !== this.#options.name) {
@@ -212,8 +213,9 @@ export class Replica {
 
   // --- reading
 
-  /** The first coordinator writes the first checkpoint, and names the store after itself. */
-  *#readCheckpoint(): Task<Copy> {
+  /** The first coordinator writes the first checkpoint, and names the store after itself. Null if another
+   * one was faster. */
+  *#readCheckpoint(): Task<Copy | null> {
     const { name, seed } = this.#options;
     const stream = this.#parts.makeStream(this.#world);
     const stored = yield* call("getCheckpoint", {});
@@ -223,15 +225,20 @@ export class Replica {
     if (stored === null) {
       if ((yield* stream.bounds()).last > 0) throw new StreamFailure("its bucket is empty");
       const isFirst = yield* call("putCheckpoint", { checkpoint, revision: 0 });
-      if (!isFirst) return yield* this.#readCheckpoint();
+      if (!isFirst) return null;
     }
     return { ledger: new Ledger(checkpoint, this.#world.limits, seed), stream };
   }
 
+  /** A stream that seems shorter than what was read is usually that of a server that lags. */
   *#readToEnd(copy: Copy): Task<void> {
-    const { last } = yield* copy.stream.bounds();
-    if (last < copy.ledger.mark.index) throw this.#forget();
-    yield* this.#read(copy, last);
+    const { silenceMs, retryMs } = this.#world.limits;
+    for (const since = this.#now;;) {
+      const { last } = yield* copy.stream.bounds();
+      if (last >= copy.ledger.mark.index) return yield* this.#read(copy, last);
+      if (this.#now - since >= silenceMs) throw this.#forget();
+      yield* call("pause", { ms: retryMs });
+    }
   }
 
   *#read({ ledger, stream }: Copy, last: number): Task<void> {
@@ -261,6 +268,7 @@ export class Replica {
     const world: TermWorld = {
       ...{ ...this.#world, tdMs: this.#options.tdMs, ledger, stream, log },
       time: (now) => this.#time(now),
+      isTroubled: () => this.#trouble !== null,
       run: (task) => this.#tasks.run(task),
       end: () => {
         this.#term = null;

@@ -5,6 +5,7 @@
  * @module
  */
 
+import { assert } from "../../../core/protocol/assert.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Checkpoint, Entry, Pong } from "./entries.ts";
 
@@ -107,6 +108,7 @@ export class Tasks {
   run(task: Task<void>, outcomes: readonly unknown[] = []): void {
     const { done, value: calls } = task.next(outcomes);
     if (done) return;
+    assert(calls.length > 0, "a task waits for something");
     const waiting = { task, outcomes: new Array(calls.length), missing: calls.length };
     for (const [slot, call] of calls.entries()) {
       this.#waiting.set(++this.#calls, [waiting, slot]);

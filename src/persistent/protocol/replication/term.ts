@@ -26,6 +26,8 @@ export interface TermWorld extends StreamWorld {
   readonly log: ReplicatedLog;
   /** Takes a reading of the host's clock. Returns the group's time. */
   time(now?: Millis): Millis;
+  /** Whether the host was told that the store can't be used. */
+  isTroubled(): boolean;
   /** Runs a task beside the others. */
   run(task: Task<void>): void;
   /** The term is over. */
@@ -49,6 +51,8 @@ export class Term implements CoordinatorCore {
   /** Whether the next turn must write an entry, even an empty one. */
   #isForced = false;
   #isInTurn = false;
+  /** The group's time when the latest turn began. All of its input is handled at that time. */
+  #turnTime: Millis = 0;
   #isLoading = false;
   #isOver = false;
 
@@ -77,8 +81,11 @@ export class Term implements CoordinatorCore {
     return this.#core.delivered;
   }
 
+  /** During a turn, as of its beginning: a later time would make the coordinator apply the td rule to
+   * another moment than the one that is being looked up. */
   members(now: Millis): MemberView[] {
-    return this.#core.members(this.#world.time(now));
+    const time = this.#world.time(now);
+    return this.#core.members(this.#isInTurn ? this.#turnTime : time);
   }
 
   // --- input
@@ -162,14 +169,16 @@ export class Term implements CoordinatorCore {
 
   *#turn(): Task<void> {
     const { log, ledger } = this.#world;
-    // With what comes meanwhile: signs of life that wait must not be taken for silence.
-    for (const { prepare, handle } of this.#inputs) {
-      const time = this.#world.time();
+    // What comes meanwhile is for the next turn, or this one might never end. Signs of life that wait
+    // aren't taken for silence, since they came after this time.
+    const time = this.#turnTime = this.#world.time();
+    const inputs = this.#inputs;
+    this.#inputs = [];
+    for (const { prepare, handle } of inputs) {
       if (prepare !== undefined) yield* prepare(time);
       handle(time);
     }
-    this.#inputs = [];
-    this.#core.tick(this.#world.time());
+    this.#core.tick(time);
     const isForced = this.#isForced;
     this.#isForced = false;
     const { index } = ledger.mark;
@@ -205,8 +214,9 @@ export class Term implements CoordinatorCore {
     for (;;) {
       yield* call("pause", { ms: this.#world.limits.upkeepMs });
       if (this.#isOver) return;
-      // If the servers don't answer, the next turn finds out, and waits for them.
-      if ((yield* failureOf(this.#lookAfterStream())) !== null) this.#isForced = true;
+      // If the servers don't answer, or didn't, the next turn finds out how they are.
+      const failure = yield* failureOf(this.#lookAfterStream());
+      if (failure !== null || this.#world.isTroubled()) this.#isForced = true;
     }
   }
 
