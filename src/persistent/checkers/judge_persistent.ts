@@ -8,6 +8,7 @@
 import type { Logged, PersistentHistory, Stored } from "../history/persistent_history.ts";
 import { checkPace } from "./pace.ts";
 import { checkTdRule } from "./td_rule.ts";
+import { checkGroupTime, checkLeaders } from "./terms.ts";
 import {
   breach,
   PERSISTENT_PROPERTIES,
@@ -24,6 +25,8 @@ export function judgePersistent(history: PersistentHistory): PersistentViolation
     ...checkLogs(history, stored),
     ...checkTdRule(history, stored),
     checkPace(history),
+    checkLeaders(history),
+    checkGroupTime(history),
   ];
   return PERSISTENT_PROPERTIES.flatMap((property) =>
     found.find((violation) => violation?.property === property) ?? []

@@ -17,6 +17,8 @@ import type { MemberNumber } from "../history/persistent_history.ts";
  * - `place`: only the latest process of a member acts for it.
  * - `pace`: nobody waits for longer than the run's network, disks and faults explain.
  * - `promised`: members have all that the td rule promises.
+ * - `leader`: a coordinator answers nothing that it was asked after another one had taken over.
+ * - `time`: a new leader continues the time of the one that it has heard.
  */
 export const PERSISTENT_PROPERTIES = [
   "durable",
@@ -26,6 +28,8 @@ export const PERSISTENT_PROPERTIES = [
   "promised",
   "place",
   "pace",
+  "leader",
+  "time",
 ] as const;
 
 /** What a persistent multicast promises. */

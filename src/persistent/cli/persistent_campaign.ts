@@ -13,8 +13,8 @@ import { faultPeriodOf } from "../../simulation/cli/shared_knobs.ts";
 import { reportCampaign, type RunDocument } from "../../simulation/cli/simulation_document.ts";
 import { judgePersistent } from "../checkers/judge_persistent.ts";
 import { persistentReport } from "../report/persistent_report.ts";
-import { PERSISTENT_LANDMARKS } from "../protocol/landmarks.ts";
-import { PERSISTENT_BUGS } from "../simulator/persistent_bugs.ts";
+import { PERSISTENT_LANDMARKS, REPLICATION_LANDMARKS } from "../protocol/landmarks.ts";
+import { PERSISTENT_BUGS, type PersistentBug } from "../simulator/persistent_bugs.ts";
 import {
   noPersistentFaultCounts,
   type PersistentSimulationOptions,
@@ -24,6 +24,10 @@ import {
   type PersistentSimulationResult,
 } from "../simulator/persistent_simulation.ts";
 import { drawPersistentRun } from "../simulator/persistent_swarm.ts";
+import {
+  drawReplicatedRun,
+  isDrawnReplicated,
+} from "../simulator/replication/replication_swarm.ts";
 import { PERSISTENT_KNOBS, PERSISTENT_SIZES, plainPersistentRun } from "./persistent_knobs.ts";
 import type { SimulatePersistentOptions } from "./simulate_persistent_command.ts";
 
@@ -31,6 +35,9 @@ import type { SimulatePersistentOptions } from "./simulate_persistent_command.ts
 const MOMENT_MIN_MS = 100;
 /** Delays with an exponential tail hardly ever exceed the mean this many times. */
 const MEANS = 5;
+
+/** How many servers there are, unless an option or a swarm says. */
+const USUAL_SERVERS = 3;
 
 const TIMES = "times, divided by what a message takes on average in that run";
 
@@ -67,10 +74,14 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
       plan: (turned) =>
         planMulticasts({ ...options, swarm: false, ...PERSISTENT_KNOBS.none(), ...turned }),
     },
-    landmarks: Object.values(PERSISTENT_LANDMARKS),
+    landmarks: [...Object.values(PERSISTENT_LANDMARKS), ...Object.values(REPLICATION_LANDMARKS)],
     source: { module: import.meta.url, data: options },
     run(seed) {
-      const base = isSwarm ? drawPersistentRun(seed) : plainPersistentRun(seed);
+      const base = baseRun(
+        seed,
+        isSwarm,
+        hasServers(options, bug) ?? (isSwarm && isDrawnReplicated(seed)),
+      );
       const turned = PERSISTENT_KNOBS.turn(base, options);
       const run = bug === null ? turned : { ...turned, makers: bug.makers };
       if (isSwarm || options["--fault-period"] !== undefined) return run;
@@ -95,6 +106,18 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
       ["failures of participants' disks", faults.diskFailures],
       ["second processes with the same ID", faults.twins],
       ["returns after exactly td", faults.returnsAtTd],
+      ["changes of leader", faults.takeOvers],
+      ["  while the old one still acted", faults.deposed],
+      ["coordinators cut off", faults.isolations],
+      ["crashes of servers", faults.serverCrashes],
+      ["servers stopped or cut off", faults.serverCuts],
+      ["power cuts of all servers", faults.powerCuts],
+      ["elections among servers", faults.elections],
+      ["calls to servers that failed", faults.failedCalls],
+      ["  appends that were stored later", faults.lateAppends],
+      ["appends refused for one that then failed", faults.vainRefusals],
+      ["reads from a server that lagged", faults.staleReads],
+      ["pings that missed a living coordinator", faults.missedPings],
     ],
     isUneventful: ({ returnsAtTd: _, ...faults }) =>
       Object.values(faults).every((times) => times === 0),
@@ -103,6 +126,26 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
 }
 
 serveRuns(planMulticasts);
+
+/** Whether the store is on servers; undefined if nothing says so. */
+function hasServers(
+  { "--coordinators": coordinators, "--servers": servers }: SimulatePersistentOptions,
+  bug: PersistentBug | null,
+): boolean | undefined {
+  if (servers !== undefined || bug?.needsServers) return true;
+  if (coordinators !== undefined) return coordinators > 1;
+  return bug === null ? undefined : false;
+}
+
+/** The run of a seed, before knobs are turned. */
+function baseRun(
+  seed: number,
+  isSwarm: boolean,
+  isReplicated: boolean,
+): PersistentSimulationOptions {
+  if (isSwarm) return isReplicated ? drawReplicatedRun(seed) : drawPersistentRun(seed);
+  return { ...plainPersistentRun(seed), ...(isReplicated ? { servers: USUAL_SERVERS } : {}) };
+}
 
 /** Everything that was wrong with a run; empty if nothing was. */
 export function findPersistentViolations(

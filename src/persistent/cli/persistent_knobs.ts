@@ -23,6 +23,7 @@ import {
   type PersistentSimulationOptions,
 } from "../simulator/persistent_simulation_options.ts";
 import { PERSISTENT_LIVENESS_MS } from "../simulator/persistent_swarm.ts";
+import { REPLICATION_KNOBS } from "./replication_knobs.ts";
 
 /** A little less than the protocol takes. */
 const LARGEST_PAYLOAD_BYTES = 1_000_000;
@@ -217,6 +218,7 @@ export const PERSISTENT_FAULT_KNOBS = {
 export const PERSISTENT_KNOBS = new KnobSet<PersistentSimulationOptions>(
   PERSISTENT_LOAD_KNOBS,
   PERSISTENT_FAULT_KNOBS,
+  REPLICATION_KNOBS,
 );
 
 /** What makes a run smaller the lower it is, and the least that makes sense. */

@@ -21,11 +21,13 @@ import {
   PERSISTENT_LOAD_KNOBS,
   plainPersistentRun,
 } from "./persistent_knobs.ts";
+import { REPLICATION_KNOBS } from "./replication_knobs.ts";
 
 const parser = merge(
   object("Campaign", campaignOptions(PERSISTENT_BUGS)),
   object("Members and load", knobOptions(PERSISTENT_LOAD_KNOBS, plainPersistentRun(0))),
   object("Faults", knobOptions(PERSISTENT_FAULT_KNOBS, plainPersistentRun(0))),
+  object("Several coordinators", knobOptions(REPLICATION_KNOBS, plainPersistentRun(0))),
   outputOptions,
 );
 
@@ -40,6 +42,8 @@ export const command: Command<SimulatePersistentOptions> = {
     "requests, full disks, and clocks that are changed. Every run is judged by the td rule. " +
     "While there are faults, no log may contain anything wrong. After everything has healed, " +
     "every online member must have what it was promised.",
+    "With --coordinators or --servers, and in some runs of a swarm, the store is on servers that " +
+    "crash, lag and lose calls, and coordinators take turns to lead.",
     ...campaignNotes("members"),
   ],
   parser,
@@ -48,6 +52,8 @@ export const command: Command<SimulatePersistentOptions> = {
     "simulate persistent --bug online-before-replay": "see a mistake being caught",
     "simulate persistent --td 2s --coordinator-crashes 20 --clock-step-max 10s --seed 7":
       "a group whose coordinator keeps crashing",
+    "simulate persistent --swarm --coordinators 3 --servers 3 --runs 100":
+      "three coordinators on three servers, under all faults",
   },
   check: checkDelays,
   async run(options, terminal) {

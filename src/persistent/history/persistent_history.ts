@@ -104,6 +104,21 @@ export interface Wait {
   readonly boundMs: Millis;
 }
 
+/** A coordinator's time as the leader of a replicated store. Times are on the observer's clock. */
+export interface TermRecord {
+  /** The coordinator, counted from 1. */
+  readonly leader: number;
+  /** When its first entry was stored: then all earlier terms were over. */
+  readonly storedAt: Millis;
+  /** How far the group's time was ahead of the observer's clock in it. */
+  readonly aheadMs: Millis;
+  /** The term whose time its leader had heard last, as its index among the terms, and how long that
+   * answer took; null if it had heard none. A leader hears its own term at once. */
+  readonly heard: { readonly term: number; readonly roundTripMs: Millis } | null;
+  /** What it answered that had arrived last; null if it answered nothing. */
+  readonly answered: { readonly what: "request" | "status"; readonly arrivedAt: Millis } | null;
+}
+
 /** A run. */
 export interface PersistentHistory {
   /** The names of the members, and then those of further processes with their IDs. Each has a log of its
@@ -120,6 +135,8 @@ export interface PersistentHistory {
   readonly giveUpMs?: Millis;
   /** In chronological order. */
   readonly events: readonly PersistentEvent[];
+  /** In the order of their first entries; left out if one coordinator has a file. */
+  readonly terms?: readonly TermRecord[];
   /** Whether everything had healed at the end, with time enough for everything. */
   readonly isSettled: boolean;
 }

@@ -79,6 +79,12 @@ export const PERSISTENT_MEANINGS: Readonly<Record<string, string>> = {
   liveness: "After the faults end, the run finishes in time",
 };
 
+/** What coordinators that take turns promise besides. */
+export const TERM_MEANINGS: Readonly<Record<string, string>> = {
+  leader: "No coordinator answers what it was asked after another one had taken over",
+  time: "A new leader continues the time that it has heard from an earlier one",
+};
+
 /** What to show of a run. */
 export interface PersistentReportParts extends SimulatedRunParts {
   readonly history: PersistentHistory;
@@ -98,7 +104,7 @@ export function persistentReport(parts: PersistentReportParts): PersistentReport
   );
   const atOnce = delays.filter((delayMs) => delayMs <= momentMs).length;
   return {
-    ...simulatedWorld(parts, endAt, PERSISTENT_MEANINGS),
+    ...simulatedWorld(parts, endAt, meaningsOf(history)),
     members: history.members,
     tdMs: history.tdMs,
     momentMs,
@@ -109,6 +115,12 @@ export function persistentReport(parts: PersistentReportParts): PersistentReport
     atOnce,
     later: delays.length - atOnce,
   };
+}
+
+/** The pace isn't judged where the store is on servers. */
+function meaningsOf({ terms }: PersistentHistory): Readonly<Record<string, string>> {
+  const { pace: _, ...others } = PERSISTENT_MEANINGS;
+  return terms === undefined ? PERSISTENT_MEANINGS : { ...others, ...TERM_MEANINGS };
 }
 
 /** The state after each change. */

@@ -17,6 +17,7 @@ import {
 /** Makes a delivery connection. Whether anybody listens shows when the first words arrive. */
 export function callParticipant(
   world: PersistentSimulation,
+  coordinator: number,
   address: Address,
   end: ConnectionEnd<DeliveryAnswer>,
   onRefused: () => void,
@@ -25,6 +26,7 @@ export function callParticipant(
   const machine = world.machineAt(address);
   const way = {
     machine: machine.number,
+    coordinator,
     isFromCoordinator: true,
     onBreak: (isSilent: boolean) => world.watch.broken(machine.number, isSilent),
   };

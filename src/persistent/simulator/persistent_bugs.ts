@@ -15,6 +15,7 @@ import type { MemberId, Message } from "../protocol/messages.ts";
 import { type OpenAnswer, type OpenWords, Participant } from "../protocol/participant.ts";
 import type { Return } from "../protocol/td_rule.ts";
 import { type PersistentMakers, REAL_PROTOCOLS } from "./persistent_simulation_options.ts";
+import { REPLICATION_BUGS } from "./replication/replication_bugs.ts";
 
 /** A small, wrong variation of the real protocol. */
 export interface PersistentBug {
@@ -26,6 +27,8 @@ export interface PersistentBug {
   readonly caughtBy: string;
   /** Makes processes with the mistake. */
   readonly makers: PersistentMakers;
+  /** Whether it can only be made with a store on servers. */
+  readonly needsServers?: true;
 }
 
 /** The mistakes, each with what the real protocol does at that point and what happens here. */
@@ -196,7 +199,7 @@ const BUGS: readonly PersistentBug[] = [
 
 /** The mistakes in persistent multicast, by name. */
 export const PERSISTENT_BUGS: ReadonlyMap<string, PersistentBug> = new Map(
-  BUGS.map((bug) => [bug.name, bug]),
+  [...BUGS, ...REPLICATION_BUGS].map((bug) => [bug.name, bug]),
 );
 
 // --- changes to the real protocol

@@ -11,6 +11,7 @@
 import type { PersistentEvent, PersistentHistory } from "../history/persistent_history.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import { BrokenInvariant } from "../../core/protocol/assert.ts";
+import type { MemberView } from "../protocol/coordinator.ts";
 import { SILENT_SIGNS } from "../protocol/limits.ts";
 import type { MemberId, Standing } from "../protocol/messages.ts";
 import type { Millis } from "../../core/protocol/process.ts";
@@ -23,7 +24,9 @@ import {
 import { MemberWatch } from "./member_watch.ts";
 import { USUAL_GIVE_UP_MS, USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import { SimulatedInternet } from "./simulated_connection.ts";
-import { COORDINATOR_STEPS, SimulatedCoordinator } from "./simulated_coordinator.ts";
+import type { Coordination } from "./coordination.ts";
+import { LoneCoordination } from "./lone_coordination.ts";
+import { ReplicatedCoordination } from "./replication/replicated_coordination.ts";
 import { SimulatedParticipant } from "./simulated_participant.ts";
 import { SimulatedUser } from "./simulated_user.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
@@ -33,8 +36,7 @@ import { streamOf } from "../../simulation/simulator/streams.ts";
 /** Separate streams of random numbers, so that draws stay independent. */
 const STREAM = { network: 1, workload: 3, coordinator: 4, participant: 5 } as const;
 
-/** The coordinator crashes within this many steps, and a participant within fewer. */
-const CRASH_STEPS = 12;
+/** A participant crashes within this many steps. */
 const PARTICIPANT_CRASH_STEPS = 6;
 
 /** How often to check, after healing, whether all is done. */
@@ -79,7 +81,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   readonly counts = noPersistentFaultCounts();
   readonly net: SimulatedInternet;
   readonly watch: MemberWatch;
-  readonly #coordinator: SimulatedCoordinator;
+  readonly coordination: Coordination;
   /** The participants; behind them, further processes with their IDs. Each has a user. */
   readonly #participants: SimulatedParticipant[] = [];
   readonly #users: SimulatedUser[] = [];
@@ -104,13 +106,13 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     );
     this.watch = new MemberWatch(options, this.net);
     const random = streamOf(options, STREAM.coordinator);
-    this.#coordinator = new SimulatedCoordinator(this, random, makers);
+    const Coordination = options.servers === undefined ? LoneCoordination : ReplicatedCoordination;
+    this.coordination = new Coordination(this, this.random, random);
     for (let p = 0; p < participants; p++) {
       this.#numbers.set(nameOf(p), p);
       this.#addParticipant(nameOf(p), p);
     }
-    this.#coordinator.onCrash = () => this.#restartCoordinator();
-    this.#coordinator.start(0);
+    this.coordination.start();
     for (const user of this.#users) user.start();
     this.#scheduleFaults();
     this.time.after(options.faultPeriodMs, () => this.#heal());
@@ -139,6 +141,11 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     for (const event of events) this.#undone.add(event);
   }
 
+  /** What was taken back has taken effect after all. */
+  redo(event: PersistentEvent): void {
+    this.#undone.delete(event);
+  }
+
   /** A member's number. */
   numberOf(id: MemberId): number {
     return this.#numbers.get(id)!;
@@ -151,19 +158,20 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   /** A participant that listens on this port asks the coordinator how it stands. */
   inquire(
-    { number, id, host }: SimulatedParticipant,
+    { number, coordinator, id, hostName: host }: SimulatedParticipant,
     port: number,
     onAnswer: (standing: Standing) => void,
   ): void {
-    this.time.at(this.net.arrivalMs(number, true), () => {
-      const members = this.#coordinator.isAwake ? this.#coordinator.members : null;
-      if (members === null) return;
+    const ends = { machine: number, coordinator };
+    const answer = (members: readonly MemberView[]) => {
       const member = members.find((member) => member.id === id);
       const { address, state = "unknown" } = member ?? {};
       const isElsewhere = state === "online" && (address?.host !== host || address.port !== port);
       const standing = isElsewhere ? "replaced" : state;
-      this.time.at(this.net.arrivalMs(number, false), () => onAnswer(standing));
-    });
+      this.time.at(this.net.arrivalMs(ends, false), () => onAnswer(standing));
+    };
+    const ask = () => this.coordination.status(coordinator, answer);
+    this.time.at(this.net.arrivalMs(ends, true), ask);
   }
 
   /** The outcome, once it is over. */
@@ -177,6 +185,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       if (event === "stored") stored++;
       else if (event === "logged") logged++;
     }
+    const { terms } = this.coordination;
     return {
       ...this.outcome,
       history: {
@@ -187,6 +196,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
         silenceMs: SILENT_SIGNS * signOfLifeMs,
         giveUpMs: Math.max(tdMs, this.options.giveUpMs ?? USUAL_GIVE_UP_MS),
         events,
+        ...(terms === undefined ? {} : { terms }),
         isSettled: this.isOver && this.isHealed,
       },
       seenAt,
@@ -194,7 +204,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       unsettled: this.#unsettled,
       stored,
       logged,
-      costs: this.watch.costs.costs,
+      // The usual costs are those of a file.
+      costs: terms === undefined ? this.watch.costs.costs : {},
     };
   }
 
@@ -206,13 +217,12 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       this,
       streamOf(this.options, STREAM.participant, number),
       machine,
-      (connection) => this.#coordinator.accept(connection),
     );
     const random = streamOf(this.options, STREAM.workload, number);
     const user = new SimulatedUser(this, random, participant);
     participant.onFallen = () => user.fallen();
     participant.onFuse = () => this.#crash(number);
-    this.#byHost.set(host, participant);
+    this.#byHost.set(participant.hostName, participant);
     this.#participants.push(participant);
     this.#users.push(user);
     this.watch.add(member);
@@ -222,55 +232,32 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   // --- faults
 
+  override schedule(count: number, fault: () => void): void {
+    super.schedule(count, fault);
+  }
+
   #scheduleFaults(): void {
     const { faults } = this.options;
-    this.schedule(faults.coordinatorCrashes, () => this.#crashCoordinator());
-    this.schedule(faults.coordinatorSleeps, () => {
-      if (!this.#coordinator.sleep()) return;
-      this.spans.begin("pause", null);
-      this.time.after(this.random.between(0, faults.sleepMaxMs), () => this.#wakeCoordinator());
-    });
+    this.schedule(faults.coordinatorCrashes, () => this.coordination.crash());
+    this.schedule(faults.coordinatorSleeps, () => this.coordination.sleep());
     this.schedule(faults.participantCrashes, () => this.#crashSome());
     this.schedule(faults.pauses, () => this.#pauseSome());
     this.schedule(faults.cuts, () => this.#cutSome());
     this.schedule(faults.diskFailures, () => this.#failSomeDisk());
     this.schedule(faults.twins, () => this.#startTwin());
-    this.schedule(faults.storeFailures, () => this.#failStore());
+    this.schedule(faults.storeFailures, () => this.coordination.failStore());
   }
 
   /** When something ends that can last so long: no later than everything heals. */
-  #endOf(maxMs: Millis): Millis {
+  endOf(maxMs: Millis): Millis {
     return Math.min(this.options.faultPeriodMs, this.time.nowMs + this.random.between(0, maxMs));
-  }
-
-  #failStore(): void {
-    const { store } = this.#coordinator;
-    if (store.failure !== null) return;
-    store.failure = "the disk is full";
-    this.spans.begin("store", null);
-    this.watch.hold(null);
-    this.time.at(this.#endOf(this.options.faults.storeFailureMaxMs), () => {
-      store.failure = null;
-      this.spans.end("store", null);
-      this.watch.release(null);
-    });
-  }
-
-  /** Between a random two of its steps, or at a moment that matters. */
-  #crashCoordinator(): void {
-    const { random } = this;
-    if (random.chance(0.5)) this.#coordinator.crashAfter(random.below(CRASH_STEPS), null);
-    else {
-      const step = COORDINATOR_STEPS[random.below(COORDINATOR_STEPS.length)]!;
-      this.#coordinator.crashAfter(random.below(2), step);
-    }
   }
 
   /** After a restart there may soon be another crash, of whoever takes part in the recovery. */
   #relapse(): void {
     const { relapseRate } = this.options.faults;
     if (relapseRate === 0 || this.isHealed || !this.random.chance(relapseRate)) return;
-    if (this.random.chance(0.5)) this.#crashCoordinator();
+    if (this.random.chance(0.5)) this.coordination.crash();
     else this.#crashSome();
   }
 
@@ -291,7 +278,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   #cutSome(): void {
     const { number } = this.#some();
     const [isBothWays, isOutward] = [this.random.chance(0.5), this.random.chance(0.5)];
-    const end = this.#endOf(this.options.faults.cutMaxMs);
+    const end = this.endOf(this.options.faults.cutMaxMs);
     this.counts.cuts++;
     this.net.cut(number, {
       toCoordinator: isBothWays || isOutward,
@@ -302,7 +289,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   #failSomeDisk(): void {
     const participant = this.#some();
-    const end = this.#endOf(this.options.faults.diskFailureMaxMs);
+    const end = this.endOf(this.options.faults.diskFailureMaxMs);
     this.counts.diskFailures++;
     participant.failDisk(end, this.options.faults.relapseRate > 0);
     this.#holdUntil(participant.number, end, "store");
@@ -312,27 +299,19 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
   #startTwin(): void {
     const member = this.random.below(this.options.participants);
     const host = `${nameOf(member)}/2`;
-    if (this.#byHost.has(host)) return;
+    if (this.#participants.some((other) => other.host === host)) return;
     this.counts.twins++;
     this.#users[member]!.rivalled();
     this.#addParticipant(host, member).start();
   }
 
-  #wakeCoordinator(): void {
-    this.#coordinator.wake();
-    this.spans.end("pause", null);
-  }
-
-  #restartCoordinator(): void {
-    this.spans.end("pause", null);
+  /** Starts a coordinator that has crashed, after a while: its machine's clock may have been set. */
+  restartCoordinator(start: (clockStepMs: Millis) => void): void {
     const { downMaxMs, clockStepMaxMs } = this.options.faults;
     const isStep = clockStepMaxMs > 0 && this.random.chance(0.5);
     const stepMs = isStep ? this.random.between(-clockStepMaxMs, clockStepMaxMs) : 0;
-    this.spans.begin("crash", null);
     this.#startLater(this.random.between(0, downMaxMs), () => {
-      this.spans.end("crash", null);
-      if (stepMs !== 0) this.spans.note("clock", null);
-      this.#coordinator.start(stepMs);
+      start(stepMs);
       this.#relapse();
     });
   }
@@ -393,8 +372,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   #heal(): void {
     this.isHealed = true;
-    this.#coordinator.heal();
-    this.#wakeCoordinator();
+    this.coordination.heal();
     this.net.heal();
     for (const [p, participant] of this.#participants.entries()) {
       if (this.#isTwin(p)) {
@@ -418,7 +396,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   /** Why the run can't end yet, or null. */
   #whatIsLeft(): string | null {
-    const { members } = this.#coordinator;
+    const { members, unsettled } = this.coordination;
+    if (unsettled !== null) return unsettled;
     if (members === null) return "the coordinator is down";
     for (let p = 0; p < this.options.participants; p++) {
       const { id, state } = this.#participants[p]!;
@@ -430,7 +409,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       if (member.backlog > 0) return `${id} has not acknowledged ${member.backlog} messages`;
     }
     const connected = members.filter(({ connected }) => connected).length;
-    const left = this.#coordinator.openLinks - connected;
+    const left = this.coordination.openLinks - connected;
     return left === 0 ? null : `${left} delivery connections are open that serve nobody`;
   }
 }

@@ -10,9 +10,17 @@ import { COORDINATOR_LIMITS, type CoordinatorLimits } from "../protocol/limits.t
 import type { CoordinatorOutbox } from "../protocol/message_log.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import { type LogState, Participant } from "../protocol/participant.ts";
+import {
+  NO_REPLICATION_FAULTS,
+  noReplicationFaultCounts,
+  type ReplicationFaultCounts,
+  type ReplicationFaults,
+  type ReplicationMakers,
+  type ReplicationOptions,
+} from "./replication/replication_options.ts";
 
 /** Makes the two protocols, or variations of them. */
-export interface PersistentMakers {
+export interface PersistentMakers extends ReplicationMakers {
   makeCoordinator(
     options: CoordinatorOptions,
     outbox: CoordinatorOutbox,
@@ -28,7 +36,7 @@ export const REAL_PROTOCOLS: PersistentMakers = {
 };
 
 /** A run. */
-export interface PersistentSimulationOptions {
+export interface PersistentSimulationOptions extends ReplicationOptions {
   readonly seed: number;
   readonly participants: number;
   /** The persistence threshold. */
@@ -68,7 +76,7 @@ export interface PersistentSimulationOptions {
 }
 
 /** The knobs. All randomness comes from the seed. */
-export interface PersistentFaults {
+export interface PersistentFaults extends ReplicationFaults {
   /** The minimum one-way delay. */
   readonly delayMinMs: Millis;
   /** Mean one-way delay: the minimum plus an exponential tail. A connection keeps the order. */
@@ -139,10 +147,11 @@ export const NO_PERSISTENT_FAULTS: PersistentFaults = Object.freeze({
   diskFailures: 0,
   diskFailureMaxMs: 1000,
   twins: 0,
+  ...NO_REPLICATION_FAULTS,
 });
 
 /** What really went wrong in a run. */
-export interface PersistentFaultCounts {
+export interface PersistentFaultCounts extends ReplicationFaultCounts {
   /** Connections that broke. */
   broken: number;
   /** Those that neither side noticed. */
@@ -187,6 +196,7 @@ export function noPersistentFaultCounts(): PersistentFaultCounts {
     failedCommits: 0,
     clockSteps: 0,
     returnsAtTd: 0,
+    ...noReplicationFaultCounts(),
   };
 }
 

@@ -11,13 +11,14 @@ import type {
   PersistentFaults,
   PersistentSimulationOptions,
 } from "./persistent_simulation_options.ts";
+import { NO_REPLICATION_FAULTS } from "./replication/replication_options.ts";
 import { REQUEST_SIGNS } from "./simulated_participant.ts";
 
 /** Separate from the streams that the run itself uses. */
 const STREAM = 6;
 
 /** Hardly any message takes longer than the mean this many times. */
-const DELAY_MEANS = 20;
+export const DELAY_MEANS = 20;
 
 /** How long after the healing everybody must have everything. */
 export const PERSISTENT_LIVENESS_MS = 60_000;
@@ -85,6 +86,7 @@ function drawFaults(
     diskFailures: some(3, 0.4),
     diskFailureMaxMs: between(1, 2000),
     twins: some(2, 0.2),
+    ...NO_REPLICATION_FAULTS,
   };
 }
 

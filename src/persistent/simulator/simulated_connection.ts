@@ -43,7 +43,7 @@ export type DeliveryConnection = SimulatedConnection<DeliveryAnswer, Delivery>;
 /** A connection from a participant to the coordinator. */
 export type RequestConnection = SimulatedConnection<Reply, Request>;
 
-/** A participant's machine, as its number. The other end of each connection is the coordinator's. */
+/** A participant's machine, as its number. The other end of each connection is a coordinator's. */
 export type MachineNumber = number;
 
 /** In which directions nothing gets through between the coordinator and a participant. */
@@ -61,6 +61,8 @@ export class SimulatedInternet {
   /** Until when each way is cut, by the machine at its end. */
   readonly #toCoordinator: Millis[] = [];
   readonly #fromCoordinator: Millis[] = [];
+  /** Until when each coordinator is cut off from all participants. */
+  readonly #coordinators: Millis[] = [];
   readonly #random: Random;
   #faults: PersistentFaults;
 
@@ -87,12 +89,18 @@ export class SimulatedInternet {
     if (fromCoordinator) this.#fromCoordinator[machine] = until;
   }
 
+  /** Cuts a coordinator off from all participants until then. */
+  cutOff(coordinator: number, until: Millis): void {
+    this.#coordinators[coordinator] = until;
+  }
+
   /** When the next message arrives that is sent now. */
-  arrivalMs(machine: MachineNumber, isToCoordinator: boolean): Millis {
+  arrivalMs({ machine, coordinator }: Ends, isToCoordinator: boolean): Millis {
     const delayMs = this.#delayMs();
     if (delayMs > this.longestMs) this.longestMs = delayMs;
     const cuts = isToCoordinator ? this.#toCoordinator : this.#fromCoordinator;
-    return Math.max(this.time.nowMs, cuts[machine] ?? 0) + delayMs;
+    const cutUntil = Math.max(cuts[machine] ?? 0, this.#coordinators[coordinator] ?? 0);
+    return Math.max(this.time.nowMs, cutUntil) + delayMs;
   }
 
   #delayMs(): Millis {
@@ -129,9 +137,14 @@ interface Side<In> {
   isOver: boolean;
 }
 
-/** Who calls whom. */
-export interface Way {
+/** A participant's machine, and a coordinator's. */
+export interface Ends {
   readonly machine: MachineNumber;
+  readonly coordinator: number;
+}
+
+/** Who calls whom. */
+export interface Way extends Ends {
   readonly isFromCoordinator: boolean;
   /** It breaks; `isSilent` if neither side is told. */
   readonly onBreak?: (isSilent: boolean) => void;
@@ -221,7 +234,7 @@ export class SimulatedConnection<ToCaller, ToCallee> {
 
   #arrive(to: Side<unknown>, what: () => void): void {
     const { time } = this.#net;
-    const arrivalMs = this.#net.arrivalMs(this.#way.machine, to.isCoordinator);
+    const arrivalMs = this.#net.arrivalMs(this.#way, to.isCoordinator);
     to.nextMs = Math.max(to.nextMs, arrivalMs);
     time.at(to.nextMs, () => {
       if (!this.#isBroken && !to.isOver) what();

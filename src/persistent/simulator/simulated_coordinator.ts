@@ -5,31 +5,23 @@
  * @module
  */
 
-import type { MemberNumber, PersistentEvent } from "../history/persistent_history.ts";
+import type { PersistentEvent } from "../history/persistent_history.ts";
 import { Coordinator, type MemberView } from "../protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../protocol/message_log.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { LinkEnd, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
-import { callParticipant } from "./call_participant.ts";
 import { grantedEvent } from "./granted_event.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import { limitsOf, type PersistentMakers } from "./persistent_simulation_options.ts";
 import type { PersistentSimulation } from "./persistent_simulation.ts";
-import {
-  type ConnectionEnd,
-  type DeliveryAnswer,
-  type DeliveryConnection,
-  type RequestConnection,
-} from "./simulated_connection.ts";
+import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
+import { type ServedLink, SimulatedLinks } from "./simulated_links.ts";
 import { SimulatedStore } from "./simulated_store.ts";
 
 /** The longest turn of the event loop. */
 const TURN_MAX_MS: Millis = 1;
-
-/** When to give up an attempt to connect, in the usual times between two signs of life. */
-const CONNECT_TIMEOUT_SIGNS = 5;
 
 /** How soon after a store failure the state of members is stored again, in the usual times between two
  * signs of life. */
@@ -41,15 +33,6 @@ export const COORDINATOR_STEPS = ["commit", "committed", "reply", "connect", "de
 /** A step before which it may crash. */
 export type CoordinatorStep = (typeof COORDINATOR_STEPS)[number];
 
-/** A delivery connection, and whom it serves. */
-interface ServedLink {
-  readonly connection: DeliveryConnection;
-  readonly member: MemberNumber;
-  readonly session: string;
-  /** Whether the participant has answered. */
-  isOpened: boolean;
-}
-
 /** A process from its start to its crash. */
 interface Incarnation {
   readonly core: Coordinator;
@@ -59,7 +42,7 @@ interface Incarnation {
   /** What the observer expects its clock to have shown then. */
   readonly clockMs: Millis;
   readonly connections: Map<number, RequestConnection>;
-  readonly links: Map<number, ServedLink>;
+  readonly links: SimulatedLinks;
   /** What the open batch will have done once durable. */
   batch: PersistentEvent[];
   /** Signs of life that a crash makes it forget. */
@@ -116,7 +99,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   /** The number of delivery connections that it keeps open. */
   get openLinks(): number {
-    return this.#process?.links.values().filter(({ isOpened }) => isOpened).toArray().length ?? 0;
+    return this.#process?.links.open ?? 0;
   }
 
   /** Whether its machine is awake. */
@@ -154,19 +137,20 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     const { tdMs, windowMessages, pushPauseMs } = options;
     const limits = limitsOf(options);
     const coordinatorOptions = { tdMs, windowMessages, pushPauseMs, limits, log: this.store };
-    this.#process = {
+    const incarnation: Incarnation = {
       core: this.#makers.makeCoordinator(coordinatorOptions, outbox, wallMs),
       startedAtMs: time.nowMs,
       wallMs,
       clockMs,
       connections: new Map(),
-      links: new Map(),
+      links: this.#makeLinks(() => incarnation),
       batch: [],
       signs: [],
       failedAtMs: -Infinity,
       turnIsDue: false,
       wakeAt: Infinity,
     };
+    this.#process = incarnation;
     this.#numbers++;
     if (!isFirst) {
       this.#world.observe({ event: "restart", at: this.clockMs });
@@ -235,10 +219,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       if (isClean) connection.end();
       else connection.break();
     }
-    for (const { connection } of incarnation.links.values()) {
-      if (isClean) connection.hangUp();
-      else connection.break();
-    }
+    incarnation.links.end(isClean);
     this.onCrash();
   }
 
@@ -401,89 +382,64 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   /** Calls a participant. */
   connect(id: MemberId, address: Address, session: string, after: number): void {
     if (!this.#step("connect")) return;
-    const incarnation = this.#process!;
-    const { watch } = this.#world;
-    const link = ++this.#numbers;
-    watch.dialed(session);
-    let isOpened = false;
-    let isGone = false;
-    const fail = () => {
-      if (!isOpened) {
-        this.#observeLost(incarnation, this.#world.numberOf(id), session);
-        this.#input(incarnation, (core, now) => core.linkFailed(id, session, now, isGone));
-      }
-      isOpened = true;
-    };
-    const end: ConnectionEnd<DeliveryAnswer> = {
-      receive: (answer) =>
-        this.#awake(() => {
-          if (!incarnation.links.has(link)) return; // Given up, or closed.
-          if (answer.type === "refused") return void (isGone = true);
-          served.isOpened = isOpened = true;
-          this.#observeAlive(incarnation, this.#world.numberOf(id), session);
-          this.#input(incarnation, (core, now) => {
-            if (answer.type === "logged") core.acknowledged(link, answer.seq, now);
-            else {
-              watch.connected(session, answer.logged);
-              core.linkOpened(link, id, session, answer.logged, now);
-            }
-          });
+    this.#world.watch.dialed(session);
+    const words = { store: this.store.store, id, session, after };
+    this.#process!.links.connect(++this.#numbers, address, words);
+  }
+
+  #makeLinks(owner: () => Incarnation): SimulatedLinks {
+    return new SimulatedLinks(this.#world, {
+      coordinator: 0,
+      awake: (action) => this.#awake(action),
+      heard: ({ link, id, session }, answer) =>
+        this.#input(owner(), (core, now) => {
+          this.#observeAlive(id, session);
+          if (answer.type === "logged") return core.acknowledged(link, answer.seq, now);
+          this.#world.watch.connected(session, answer.logged);
+          core.linkOpened(link, id, session, answer.logged, now);
         }),
-      closed: () =>
-        this.#awake(() => {
-          if (!incarnation.links.delete(link)) return; // Given up, or closed.
-          if (!isOpened) return fail();
-          this.#observeLost(incarnation, this.#world.numberOf(id), session);
-          this.#input(incarnation, (core, now) => core.linkClosed(link, now));
+      failed: (served, isGone) =>
+        this.#input(owner(), (core, now) => {
+          this.#observeLost(served);
+          core.linkFailed(served.id, served.session, now, isGone);
         }),
-    };
-    const connection = callParticipant(this.#world, address, end, () => isGone = true);
-    const served = { connection, member: this.#world.numberOf(id), session, isOpened };
-    incarnation.links.set(link, served);
-    connection.call({ type: "open", store: this.store.store, id, session, after });
-    const { signOfLifeMs = USUAL_SIGN_MS } = this.#world.options;
-    this.#world.time.after(CONNECT_TIMEOUT_SIGNS * signOfLifeMs, () =>
-      this.#awake(() => {
-        if (isOpened) return;
-        connection.hangUp();
-        incarnation.links.delete(link);
-        fail();
-      }));
+      closed: (served) =>
+        this.#input(owner(), (core, now) => {
+          this.#observeLost(served);
+          core.linkClosed(served.link, now);
+        }),
+    });
   }
 
   /** A member's connection has ended, or couldn't be made. */
-  #observeLost(incarnation: Incarnation, member: MemberNumber, session: string): void {
-    if (this.#process !== incarnation || this.#isDead) return;
+  #observeLost({ id, session }: ServedLink): void {
     this.#world.watch.unconnected(session);
-    this.#world.observe({ event: "lost", member, session });
+    this.#world.observe({ event: "lost", member: this.#world.numberOf(id), session });
   }
 
   /** A sign of life counts as soon as it arrives. */
-  #observeAlive(incarnation: Incarnation, member: MemberNumber, session: string): void {
-    if (this.#process !== incarnation || this.#isDead) return;
+  #observeAlive(id: MemberId, session: string): void {
+    const member = this.#world.numberOf(id);
     const sign = { event: "alive" as const, member, session, at: this.clockMs, isUnsaved: false };
     this.#world.observe(sign);
     this.#world.watch.heard(session);
-    incarnation.signs.push(sign);
+    this.#process!.signs.push(sign);
   }
 
   /** Sends messages. */
   deliver(link: number, messages: readonly Message[]): void {
     if (!this.#step("deliver")) return;
     this.#world.watch.costs.sent += messages.length;
-    this.#process!.links.get(link)?.connection.call({ type: "deliver", messages });
+    this.#process!.links.deliver(link, messages);
   }
 
   /** Ends a delivery connection. */
   closeLink(link: number, why: LinkEnd): void {
     if (!this.#step("deliver")) return;
-    const { links } = this.#process!;
-    const served = links.get(link);
+    const served = this.#process!.links.close(link, why);
     if (served === undefined) return;
-    links.delete(link);
-    const { connection, member, session } = served;
-    connection.call({ type: "end", why });
-    connection.hangUp();
+    const { session } = served;
+    const member = this.#world.numberOf(served.id);
     if (why === "silent" || why === "invalid") {
       this.#world.watch.unconnected(session, why === "silent");
     } else this.#world.observe({ event: "dismissed", member, session });

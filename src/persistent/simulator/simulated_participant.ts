@@ -79,18 +79,16 @@ export interface Machine {
 /** The outcome of a command. */
 export type Outcome = "ok" | "refused" | "unanswered";
 
-/** How a participant's machine calls the coordinator. */
-export type CallCoordinator = (connection: RequestConnection) => ConnectionEnd<Request> | null;
-
 /** A participant's machine. */
 export class SimulatedParticipant implements Machine {
   readonly host: string;
   readonly number: MemberNumber;
   readonly id: MemberId;
   readonly member: MemberNumber;
+  /** The coordinator that it asks; each machine begins with another one. */
+  coordinator: number;
   readonly #world: PersistentSimulation;
   readonly #random: Random;
-  readonly #callCoordinator: CallCoordinator;
   readonly #disk: ParticipantDisk;
   #process: Incarnation | null = null;
   #requests = 0;
@@ -112,7 +110,6 @@ export class SimulatedParticipant implements Machine {
     world: PersistentSimulation,
     random: Random,
     { host, number, id, member }: Machine,
-    callCoordinator: CallCoordinator,
   ) {
     this.#world = world;
     this.#random = random;
@@ -120,7 +117,7 @@ export class SimulatedParticipant implements Machine {
     this.number = number;
     this.id = id;
     this.member = member;
-    this.#callCoordinator = callCoordinator;
+    this.coordinator = number % (world.options.coordinators ?? 1);
     this.#disk = new ParticipantDisk(world, random, number, (seq) => this.#written(seq));
     this.#signMs = world.options.signOfLifeMs ?? USUAL_SIGN_MS;
   }
@@ -128,6 +125,11 @@ export class SimulatedParticipant implements Machine {
   /** Its state in its own view; null while its process is down. */
   get state(): ParticipantState | null {
     return this.#process?.core.state ?? null;
+  }
+
+  /** Its host, as an address may have it. */
+  get hostName(): string {
+    return this.host.replace("/", "-");
   }
 
   /** Whether its process is paused. */
@@ -248,7 +250,7 @@ export class SimulatedParticipant implements Machine {
     // Often the same port again.
     incarnation.port = this.number * PORTS + 1 +
       this.#random.below(this.#random.chance(0.5) ? 1 : PORTS);
-    const address: Address = { host: this.host, port: incarnation.port };
+    const address: Address = { host: this.hostName, port: incarnation.port };
     return { type: name, address, takeOver: this.#isInsistent || this.#random.chance(0.5) };
   }
 
@@ -267,6 +269,7 @@ export class SimulatedParticipant implements Machine {
     const again = () => {
       if (incarnation.asked !== asked) return;
       incarnation.asked = null;
+      this.coordinator = (this.coordinator + 1) % (this.#world.options.coordinators ?? 1);
       // Before another request, no earlier one may be in flight that could be granted.
       connection.break();
       const next = () => this.#attempt(incarnation, request, since, onOutcome);
@@ -338,10 +341,10 @@ export class SimulatedParticipant implements Machine {
 
   #call(request: Request, end: ConnectionEnd<Reply>): RequestConnection {
     let callee: ConnectionEnd<Request> | null = null;
-    const way = { machine: this.number, isFromCoordinator: false };
+    const way = { machine: this.number, coordinator: this.coordinator, isFromCoordinator: false };
     const connection: RequestConnection = new SimulatedConnection(this.#world.net, way, end, {
       receive: (message) => {
-        callee ??= this.#callCoordinator(connection);
+        callee ??= this.#world.coordination.accept(way.coordinator, connection);
         if (callee === null) connection.end();
         else callee.receive(message);
       },

@@ -5,6 +5,7 @@ import {
   DELIVERIES_MAX,
   PERSISTENT_MEANINGS,
   persistentReport,
+  TERM_MEANINGS,
 } from "../../../src/persistent/report/persistent_report.ts";
 import { persistentSteps } from "../../../src/persistent/report/model/steps/persistent_steps.ts";
 
@@ -154,7 +155,10 @@ Deno.test("messages beyond what a report holds are counted, and their deliveries
 });
 
 Deno.test("each property that is checked has a meaning", () => {
-  assert.deepEqual(Object.keys(PERSISTENT_MEANINGS), [...PERSISTENT_PROPERTIES, "liveness"]);
+  assert.deepEqual(
+    Object.keys({ ...PERSISTENT_MEANINGS, ...TERM_MEANINGS }).sort(),
+    [...PERSISTENT_PROPERTIES, "liveness"].sort(),
+  );
 });
 
 Deno.test("a persistent multicast is told step by step, as a whole or for one message", () => {

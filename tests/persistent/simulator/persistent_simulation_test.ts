@@ -14,6 +14,7 @@ import {
 } from "../../../src/persistent/simulator/persistent_simulation_options.ts";
 import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
 import { drawPersistentRun } from "../../../src/persistent/simulator/persistent_swarm.ts";
+import { noReplicationFaultCounts } from "../../../src/persistent/simulator/replication/replication_options.ts";
 import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { effort } from "../../effort.ts";
 import {
@@ -40,6 +41,7 @@ Deno.test("dozens of groups keep what is promised whatever goes wrong", () => {
     logged += result.logged;
   }
   for (const [kind, count] of Object.entries(faults)) {
+    if (kind in noReplicationFaultCounts()) continue;
     assert.ok(count >= runs / 10, `${kind} happened ${count} times`);
   }
   assert.ok(stored >= 10 * runs && logged >= 2 * stored, `${stored} stored, ${logged} logged`);
@@ -78,7 +80,9 @@ Deno.test("without faults everybody sends everything, and gets what is promised"
   assert.deepEqual(result.faults, noPersistentFaultCounts());
 });
 
-PERSISTENT.testMistakes(PERSISTENT_BUGS, { from: 1, runs: 200 }, ({ makers }) => ({ makers }), {
+const WITH_FILE = new Map(PERSISTENT_BUGS.entries().filter(([, bug]) => !bug.needsServers));
+
+PERSISTENT.testMistakes(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers }), {
   "ack-before-commit": {
     witness: /^. was told that its message is number \d+, which is/,
   },

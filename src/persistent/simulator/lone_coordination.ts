@@ -1,0 +1,106 @@
+/**
+ * One coordinator with a file, and when its faults begin and end.
+ *
+ * @module
+ */
+
+import type { Random } from "../../core/protocol/random.ts";
+import type { MemberView } from "../protocol/coordinator.ts";
+import type { Request } from "../protocol/messages.ts";
+import type { Coordination } from "./coordination.ts";
+import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
+import { COORDINATOR_STEPS, SimulatedCoordinator } from "./simulated_coordinator.ts";
+
+/** A coordinator crashes within this many steps. */
+export const CRASH_STEPS = 12;
+
+/** The coordinator. */
+export class LoneCoordination implements Coordination {
+  readonly unsettled = null;
+  readonly #world: PersistentSimulation;
+  readonly #random: Random;
+  readonly #coordinator: SimulatedCoordinator;
+
+  /** @param faults Decides on faults.
+   * @param own Decides on what the coordinator's machine does. */
+  constructor(world: PersistentSimulation, faults: Random, own: Random) {
+    this.#world = world;
+    this.#random = faults;
+    this.#coordinator = new SimulatedCoordinator(world, own, world.options.makers!);
+    this.#coordinator.onCrash = () => this.#restart();
+  }
+
+  get members(): MemberView[] | null {
+    return this.#coordinator.members;
+  }
+
+  get openLinks(): number {
+    return this.#coordinator.openLinks;
+  }
+
+  start(): void {
+    this.#coordinator.start(0);
+  }
+
+  accept(_: number, connection: RequestConnection): ConnectionEnd<Request> | null {
+    return this.#coordinator.accept(connection);
+  }
+
+  status(_: number, onAnswer: (members: readonly MemberView[]) => void): void {
+    const members = this.#coordinator.isAwake ? this.members : null;
+    if (members !== null) onAnswer(members);
+  }
+
+  /** Between a random two of its steps, or at a moment that matters. */
+  crash(): void {
+    const random = this.#random;
+    if (random.chance(0.5)) this.#coordinator.crashAfter(random.below(CRASH_STEPS), null);
+    else {
+      const step = COORDINATOR_STEPS[random.below(COORDINATOR_STEPS.length)]!;
+      this.#coordinator.crashAfter(random.below(2), step);
+    }
+  }
+
+  sleep(): void {
+    if (!this.#coordinator.sleep()) return;
+    const { spans, time, options } = this.#world;
+    spans.begin("pause", null);
+    time.after(this.#random.between(0, options.faults.sleepMaxMs), () => this.#wake());
+  }
+
+  failStore(): void {
+    const { store } = this.#coordinator;
+    if (store.failure !== null) return;
+    const { spans, watch, time, options } = this.#world;
+    store.failure = "the disk is full";
+    spans.begin("store", null);
+    watch.hold(null);
+    time.at(this.#world.endOf(options.faults.storeFailureMaxMs), () => {
+      store.failure = null;
+      spans.end("store", null);
+      watch.release(null);
+    });
+  }
+
+  heal(): void {
+    this.#coordinator.heal();
+    this.#wake();
+  }
+
+  #wake(): void {
+    this.#coordinator.wake();
+    this.#world.spans.end("pause", null);
+  }
+
+  #restart(): void {
+    const { spans } = this.#world;
+    spans.end("pause", null);
+    spans.begin("crash", null);
+    this.#world.restartCoordinator((stepMs) => {
+      spans.end("crash", null);
+      if (stepMs !== 0) spans.note("clock", null);
+      this.#coordinator.start(stepMs);
+    });
+  }
+}

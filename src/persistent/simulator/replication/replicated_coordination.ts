@@ -1,0 +1,220 @@
+/**
+ * Several coordinators on the servers of a replicated store, and when their faults begin and end.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../../core/protocol/process.ts";
+import type { Random } from "../../../core/protocol/random.ts";
+import type { TermRecord } from "../../history/persistent_history.ts";
+import type { MemberView } from "../../protocol/coordinator.ts";
+import type { Reply, Request } from "../../protocol/messages.ts";
+import type { Coordination } from "../coordination.ts";
+import { CRASH_STEPS } from "../lone_coordination.ts";
+import type { PersistentSimulation } from "../persistent_simulation.ts";
+import type { ConnectionEnd, RequestConnection } from "../simulated_connection.ts";
+import type { Cluster } from "./server_connection.ts";
+import { SimulatedReplica } from "./simulated_replica.ts";
+import { type Outage, SimulatedServers } from "./simulated_servers.ts";
+import { TermWatch } from "./term_watch.ts";
+
+/** What the clocks show at the start: so much that none is ever set back below zero. */
+const EPOCH_MS: Millis = 1e10;
+
+/** The share of faults that are aimed at the leader. */
+const LEADER_SHARE = 0.6;
+
+/** The coordinators and the servers. */
+export class ReplicatedCoordination implements Coordination {
+  readonly #world: PersistentSimulation;
+  readonly #random: Random;
+  readonly #cluster: Cluster;
+  readonly #watch: TermWatch;
+  /** By machine: how far its clock is ahead, and its process, unless that is down. */
+  readonly #aheadMs: Millis[];
+  readonly #processes: (SimulatedReplica | undefined)[] = [];
+  #starts = 0;
+
+  /** @param faults Decides on faults.
+   * @param own Decides on what machines and servers do. */
+  constructor(world: PersistentSimulation, faults: Random, own: Random) {
+    const { coordinators = 1, faults: { clockSkewMaxMs } } = world.options;
+    this.#world = world;
+    this.#random = faults;
+    this.#watch = new TermWatch(world);
+    const servers = new SimulatedServers(world, own, this.#watch);
+    this.#cluster = { world, random: own, servers, clients: new Map() };
+    const skewed = () => EPOCH_MS + own.between(0, clockSkewMaxMs);
+    this.#aheadMs = Array.from({ length: coordinators }, skewed);
+    // The bounds of the pace are those of a file: they don't know of servers and elections.
+    world.watch.hold(null);
+  }
+
+  get members(): MemberView[] | null {
+    return this.#leader?.term?.members ?? null;
+  }
+
+  get openLinks(): number {
+    return this.#leader?.term?.openLinks ?? 0;
+  }
+
+  get unsettled(): string | null {
+    const leader = this.#leader;
+    if (leader === undefined) return "no coordinator leads";
+    if (leader.term!.isInTurn) return "the leader waits for the servers";
+    for (const [i, process] of this.#processes.entries()) {
+      const name = `coordinator ${i + 1}`;
+      if (process === undefined) return `${name} is down`;
+      if (process === leader) continue;
+      if (process.leader?.address.port !== leader.coordinator + 1) {
+        return `${name} doesn't follow the leader`;
+      }
+    }
+    const troubled = this.#processes.find((process) => process!.trouble !== null);
+    return troubled === undefined
+      ? null
+      : `coordinator ${troubled.coordinator + 1} still says that ${troubled.trouble}`;
+  }
+
+  get terms(): readonly TermRecord[] {
+    return this.#watch.records;
+  }
+
+  /** The process of the latest term, if that isn't over. */
+  get #leader(): SimulatedReplica | undefined {
+    const { current } = this.#watch;
+    const process = this.#processes[current?.leader ?? 0];
+    return current?.isActing && process?.term?.watched === current ? process : undefined;
+  }
+
+  start(): void {
+    for (const coordinator of this.#aheadMs.keys()) this.#start(coordinator);
+    const world = this.#world;
+    const { faults, inquiries = 0 } = world.options;
+    world.schedule(inquiries, () => this.#inquire());
+    world.schedule(faults.isolations, () => this.#isolate());
+    world.schedule(faults.serverCrashes, () => this.#failServer("crashed"));
+    world.schedule(faults.serverCuts, () => {
+      this.#failServer(this.#random.chance(0.5) ? "cut" : "stopped");
+    });
+    world.schedule(faults.powerCuts, () => this.#cutPower());
+  }
+
+  accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null {
+    const process = this.#processes[coordinator];
+    if (process === undefined) return null;
+    const answer = (reply: unknown) =>
+      reply === null ? connection.end() : connection.answer(reply as Reply);
+    return {
+      receive: (request) => process.awake(() => process.ask({ request, answer })),
+      closed: () => {}, // The request is done all the same.
+    };
+  }
+
+  status(coordinator: number, onAnswer: (members: readonly MemberView[]) => void): void {
+    const process = this.#processes[coordinator];
+    const answer = (members: unknown) => {
+      if (members !== null) onAnswer(members as readonly MemberView[]);
+    };
+    process?.awake(() => process.ask({ request: null, answer }));
+  }
+
+  /** An operator asks for the status, or to remove somebody who is no member. It is judged who answers,
+   * not what. */
+  #inquire(): void {
+    const process = this.#processes[this.#random.below(this.#processes.length)];
+    const removal = { type: "deregister", id: "nobody", request: "removal" } as const;
+    const request = this.#random.chance(0.5) ? removal : null;
+    process?.awake(() => process.ask({ request, answer: () => {} }));
+  }
+
+  #start(coordinator: number): void {
+    const name = `c${coordinator + 1}.${++this.#starts}`;
+    const process = new SimulatedReplica(this.#cluster, this.#watch, {
+      ...{ coordinator, name, aheadMs: this.#aheadMs[coordinator]! },
+      processAt: (other) => this.#processes[other],
+      onCrash: (isClean) => this.#crashed(coordinator, name, isClean),
+    });
+    this.#processes[coordinator] = process;
+    this.#cluster.clients.set(name, process.connection);
+  }
+
+  // --- faults
+
+  crash(): void {
+    this.#some()?.crashAfter(this.#random.below(CRASH_STEPS));
+  }
+
+  sleep(): void {
+    const process = this.#some();
+    if (!process?.sleep()) return;
+    const { counts, spans, time, options } = this.#world;
+    const isLeader = process === this.#leader;
+    counts.coordinatorSleeps++;
+    if (isLeader) spans.begin("pause", null);
+    time.at(this.#world.endOf(options.faults.sleepMaxMs), () => {
+      if (isLeader) spans.end("pause", null);
+      process.wake();
+    });
+  }
+
+  failStore(): void {
+    const world = this.#world;
+    this.#cluster.servers.fillDisks(world.endOf(world.options.faults.storeFailureMaxMs));
+  }
+
+  heal(): void {
+    this.#cluster.servers.heal();
+    for (const process of this.#processes) process?.heal();
+  }
+
+  #some(): SimulatedReplica | undefined {
+    const leader = this.#random.chance(LEADER_SHARE) ? this.#leader : undefined;
+    return leader ?? this.#processes[this.#random.below(this.#processes.length)];
+  }
+
+  /** The servers know at once of a process that has ended, but not of a machine that has. */
+  #crashed(coordinator: number, name: string, isClean: boolean): void {
+    const { counts, spans } = this.#world;
+    const isLeader = this.#watch.current?.name.startsWith(`${name}-`);
+    counts.coordinatorCrashes++;
+    this.#processes[coordinator] = undefined;
+    if (isClean) this.#cluster.clients.delete(name);
+    if (isLeader) spans.begin("crash", null);
+    this.#world.restartCoordinator((stepMs) => {
+      if (isLeader) spans.end("crash", null);
+      if (stepMs !== 0) counts.clockSteps++;
+      this.#aheadMs[coordinator]! += stepMs;
+      this.#start(coordinator);
+    });
+  }
+
+  #isolate(): void {
+    const process = this.#some();
+    if (process === undefined) return;
+    const { counts, net, options: { faults } } = this.#world;
+    counts.isolations++;
+    const until = this.#world.endOf(faults.outageMaxMs);
+    const isFromServers = this.#random.chance(0.7);
+    if (isFromServers) process.connection.cutUntil = until;
+    if (!isFromServers || this.#random.chance(0.3)) net.cutOff(process.coordinator, until);
+  }
+
+  #failServer(outage: Outage): void {
+    const { counts, options } = this.#world;
+    if (!this.#cluster.servers.fail(outage, this.#world.endOf(options.faults.outageMaxMs))) return;
+    counts[outage === "crashed" ? "serverCrashes" : "serverCuts"]++;
+    this.#checkConnections();
+  }
+
+  #cutPower(): void {
+    const { counts, options } = this.#world;
+    counts.powerCuts++;
+    this.#cluster.servers.cutPower(this.#world.endOf(options.faults.outageMaxMs));
+    this.#checkConnections();
+  }
+
+  #checkConnections(): void {
+    for (const process of this.#processes) process?.connection.check();
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * Deliberate mistakes of coordinators that share a replicated store.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../../core/protocol/process.ts";
+import { Coordinator, type CoordinatorOptions } from "../../protocol/coordinator.ts";
+import type { CoordinatorOutbox } from "../../protocol/message_log.ts";
+import type { Request } from "../../protocol/messages.ts";
+import type { Entry } from "../../protocol/replication/entries.ts";
+import { EntryStream } from "../../protocol/replication/entry_stream.ts";
+import { GroupClock } from "../../protocol/replication/group_clock.ts";
+import { call, type Task } from "../../protocol/replication/tasks.ts";
+import type { PersistentBug } from "../persistent_bugs.ts";
+import { type PersistentMakers, REAL_PROTOCOLS } from "../persistent_simulation_options.ts";
+import type { SendCall, ServerCall } from "./replication_options.ts";
+
+/** The mistakes, each with what the real protocol does at that point and what happens here. */
+export const REPLICATION_BUGS: readonly PersistentBug[] = [
+  {
+    // right:  append the entry if the stream ends where this coordinator thinks it does
+    // here:   append it
+    name: "append-without-index",
+    explanation:
+      "coordinators append entries without saying where they expect the stream to end, so a leader " +
+      "that has been replaced goes on, and two messages get the same number",
+    caughtBy: "order",
+    ...onServers({
+      between: (send) => (call, onOutcome) => send({ ...call, isUnconditional: true }, onOutcome),
+    }),
+  },
+  {
+    // right:  append the entry; wait until the servers have stored it; answer
+    // here:   append the entry; answer
+    name: "answer-before-stored",
+    explanation:
+      "the leader answers requests as soon as their entry is on its way to the servers, so messages " +
+      "are lost that their senders believe are safe",
+    caughtBy: "durable",
+    ...onServers({ between: withoutWaiting }),
+  },
+  {
+    // right:  even an answer that changes nothing waits for an entry, which proves who leads
+    // here:   it is given at once
+    name: "deposed-leader-refuses",
+    explanation:
+      "the leader refuses requests of non-members without asking the servers, so one that has been replaced " +
+      "answers from what is no longer true",
+    caughtBy: "leader",
+    ...onServers({ makeCoordinator: (...words) => new CurtCoordinator(...words) }),
+  },
+  {
+    // right:  tell the status when an entry has proven who leads
+    // here:   tell it at once
+    name: "deposed-leader-tells-status",
+    explanation:
+      "a coordinator that takes itself for the leader tells the status at once, so participants " +
+      "hear what is no longer true",
+    caughtBy: "leader",
+    ...onServers({ confirm: (_, onConfirmed) => onConfirmed() }),
+  },
+  {
+    // right:  an entry that isn't found is deleted only if the stream begins after it
+    // here:   it is deleted
+    name: "lagging-taken-for-deleted",
+    explanation:
+      "an entry that a lagging server doesn't have yet is taken for deleted, so a member that comes " +
+      "back after td isn't sent all messages of the last td",
+    caughtBy: "promised",
+    ...onServers({ replicaParts: { makeStream: (world) => new CredulousStream(world) } }),
+  },
+  {
+    // right:  a new leader continues the time that it has heard from the one before
+    // here:   it goes by its machine's clock
+    name: "own-clock",
+    explanation:
+      "each leader goes by the clock of its own machine, so after a change of leader, members seem " +
+      "to have been away for longer or shorter than they were",
+    caughtBy: "time",
+    ...onServers({ replicaParts: { makeClock: () => new DeafClock() } }),
+  },
+];
+
+function onServers(
+  makers: Partial<PersistentMakers>,
+): Pick<PersistentBug, "makers" | "needsServers"> {
+  return { makers: { ...REAL_PROTOCOLS, ...makers }, needsServers: true };
+}
+
+/** Sends entries one after the other, and tells the leader at once that they are stored. */
+function withoutWaiting(send: SendCall): SendCall {
+  const queue: ServerCall[] = [];
+  let hasFailed = false;
+  const sendNext = () =>
+    send(queue[0]!, (outcome) => {
+      hasFailed = outcome !== true;
+      queue.splice(0, hasFailed ? Infinity : 1);
+      if (queue.length > 0) sendNext();
+    });
+  return (call, onOutcome) => {
+    if (call.type !== "append") return send(call, onOutcome);
+    if (call.entry.leader !== null) {
+      hasFailed = false;
+      return send(call, onOutcome);
+    }
+    if (!hasFailed && queue.push(call) === 1) sendNext();
+    send({ type: "pause", ms: 0.01 }, () => onOutcome(!hasFailed));
+  };
+}
+
+/** Doesn't keep strangers waiting. */
+class CurtCoordinator extends Coordinator {
+  readonly #outbox: CoordinatorOutbox;
+
+  constructor(options: CoordinatorOptions, outbox: CoordinatorOutbox, now: Millis) {
+    super(options, outbox, now);
+    this.#outbox = outbox;
+  }
+
+  override request(connection: number, request: Request, now: Millis): void {
+    const isMember = this.members(now).some(({ id }) => id === request.id);
+    if (isMember || request.type === "register") return super.request(connection, request, now);
+    const refusal = { reason: `${request.id} is not registered`, standing: "unknown" } as const;
+    this.#outbox.reply(connection, { type: "error", request: request.request, ...refusal });
+  }
+}
+
+/** Believes the first server that answers. */
+class CredulousStream extends EntryStream {
+  override *get(index: number): Task<Entry | null> {
+    const entry = yield* call("get", { index });
+    return entry === null ? null : this.note(entry);
+  }
+}
+
+/** Doesn't listen to leaders. */
+class DeafClock extends GroupClock {
+  override heard(): void {
+    // That is the mistake.
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * A swarm of persistent multicasts whose store is on servers: the members and faults of any run, over a
+ * time in which leaders can change, and with what can befall servers.
+ *
+ * @module
+ */
+
+import { Random } from "../../../core/protocol/random.ts";
+import type {
+  PersistentFaults,
+  PersistentSimulationOptions,
+} from "../persistent_simulation_options.ts";
+import { DELAY_MEANS, drawPersistentRun } from "../persistent_swarm.ts";
+import { REQUEST_SIGNS } from "../simulated_participant.ts";
+import type { ReplicationFaults, SimulatedLimits } from "./replication_options.ts";
+import { LEADERLESS_MS } from "./simulated_replica.ts";
+
+/** Separate from the streams that the run itself uses, and that the rest of it is drawn from. */
+const STREAM = { kind: 7, run: 8 } as const;
+
+/** The share of a swarm's runs that have servers. */
+const REPLICATED_SHARE = 0.15;
+
+/** Whether the run of a seed has servers, unless options say. */
+export function isDrawnReplicated(seed: number): boolean {
+  return new Random([seed, STREAM.kind]).chance(REPLICATED_SHARE);
+}
+
+/** Draws a run with servers from its seed. */
+export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
+  const { rememberMs: _, ...run } = drawPersistentRun(seed);
+  const random = new Random([seed, STREAM.run]);
+  // Entries are deleted only when a term has lasted for as long as answers are remembered.
+  const isLong = random.chance(0.25);
+  const faultPeriodMs = isLong ? 25_000 + random.below(20_000) : 2000 + random.below(10_000);
+  const faults = {
+    ...run.faults,
+    ...drawFaults(random, isLong),
+    coordinatorCrashes: Math.min(run.faults.coordinatorCrashes, isLong ? 2 : Infinity),
+    repeatRate: isLong && random.chance(0.7) ? 0 : run.faults.repeatRate,
+    coordinatorSleeps: random.chance(0.6) ? 1 + random.below(isLong ? 1 : 3) : 0,
+    sleepMaxMs: 1 + random.below(isLong ? 4000 : 8000),
+  };
+  const isSpread = isLong || random.chance(0.8);
+  const { signOfLifeMs = 200 } = run;
+  return {
+    ...run,
+    coordinators: random.chance(0.7) ? 3 : 1 + random.below(4),
+    servers: random.chance(0.8) ? 3 : random.chance(0.5) ? 1 : 5,
+    ...(random.chance(0.4) ? { inquiries: 1 + random.below(200) } : {}),
+    intervalMaxMs: isSpread ? Math.ceil(faultPeriodMs / run.messages) : run.intervalMaxMs,
+    ...(isLong ? { signOfLifeMs, rememberMs: latestRepeatMs(faults, signOfLifeMs) } : {}),
+    ...drawLimits(random),
+    faults,
+    faultPeriodMs,
+  };
+}
+
+function drawFaults(random: Random, isLong: boolean): ReplicationFaults {
+  const isOn = (probability = 0.5) => random.chance(probability);
+  const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
+  const some = (max: number, probability?: number) => isOn(probability) ? 1 + random.below(max) : 0;
+  return {
+    serverDelayMs: between(0.05, isOn(0.3) ? 4 : 0.5),
+    clockSkewMaxMs: isOn(0.7) ? between(0, isOn(0.8) ? 10_000 : 3_600_000) : 0,
+    isolations: some(3, isLong ? 0.8 : 0.5),
+    serverCrashes: some(isLong ? 1 : 3),
+    serverCuts: some(isLong ? 1 : 3),
+    powerCuts: some(1, 0.15),
+    outageMaxMs: isLong && isOn(0.7) ? between(20_000, 40_000) : between(1, 5000),
+    isSynced: true,
+    electionMaxMs: between(1, isOn(0.3) ? 9000 : 1000),
+    callLossRate: isOn() ? between(0, isOn(0.3) ? 0.1 : 0.01) : 0,
+    lagRate: isOn() ? between(0, 0.5) : 0,
+    lagMaxMs: between(1, isOn(0.4) ? 10_000 : 500),
+  };
+}
+
+/** How long after its answer a request may still reach a leader: it may wait in each coordinator on its
+ * way. */
+function latestRepeatMs(faults: PersistentFaults, signOfLifeMs: number): number {
+  const { cutMaxMs, coordinatorSleeps, sleepMaxMs, delayMeanMs, repeatRate, isolations } = faults;
+  const cutOffMs = repeatRate > 0 && isolations > 0 ? faults.outageMaxMs : 0;
+  const heldMs = cutMaxMs + cutOffMs + coordinatorSleeps * sleepMaxMs + LEADERLESS_MS;
+  return Math.ceil(REQUEST_SIGNS * signOfLifeMs + heldMs + DELAY_MEANS * delayMeanMs);
+}
+
+/** What takes seconds, megabytes or thousands of entries happens in a run only with smaller limits. */
+function drawLimits(random: Random): SimulatedLimits {
+  const limits: Partial<Record<keyof SimulatedLimits, number>> = {};
+  if (random.chance(0.5)) {
+    limits.pingMs = 50 + random.below(200);
+    limits.silenceMs = 2 * limits.pingMs + random.below(1000);
+  }
+  if (random.chance(0.3)) limits.retryMs = 10 + random.below(100);
+  if (random.chance(0.4)) limits.patienceMs = 200 + random.below(3000);
+  if (random.chance(0.7)) limits.upkeepMs = 100 + random.below(1000);
+  if (random.chance(0.5)) limits.entryBytes = 1 + random.below(600);
+  if (random.chance(0.6)) limits.marksKept = 2 + random.below(8);
+  return limits;
+}

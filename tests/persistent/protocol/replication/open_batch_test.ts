@@ -1,0 +1,97 @@
+/**
+ * Entries fit what the servers take, and a request is in one of them.
+ */
+
+import assert from "node:assert/strict";
+import type { MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
+import {
+  MAX_ID,
+  MAX_MEMBERS,
+  MAX_REQUEST,
+  MAX_TEXT_BYTES,
+} from "../../../../src/persistent/protocol/messages.ts";
+import type { Entry } from "../../../../src/persistent/protocol/replication/entries.ts";
+import {
+  MAX_ENTRY_BYTES,
+  REPLICATION_LIMITS,
+} from "../../../../src/persistent/protocol/replication/limits.ts";
+import { OpenBatch } from "../../../../src/persistent/protocol/replication/open_batch.ts";
+import { encodeEntry } from "../../../../src/persistent/wire/stored_data.ts";
+
+/** Numbers and names that take the most bytes. */
+const LARGE = 2 ** 50;
+const TERM = `${"n".repeat(40)}-${2 ** 32}`;
+const REQUEST = "語".repeat(MAX_REQUEST);
+
+function longId(i: number): string {
+  return String.fromCharCode(0x4e00 + i).repeat(MAX_ID);
+}
+
+function recordOf(id: string, request: string, host: string, seq = LARGE): MemberRecord {
+  return {
+    ...{ id, address: { host, port: 65_535 }, state: "offline", session: request },
+    ...{ cursor: LARGE, offlineSince: LARGE, queued: { request, seq } },
+  };
+}
+
+function newBatch(): OpenBatch {
+  const batch = new OpenBatch(REPLICATION_LIMITS.entryBytes);
+  batch.store = TERM;
+  return batch;
+}
+
+/** Returns the number of the message. */
+function append(batch: OpenBatch, sender: string, request: string, bytes: number): number {
+  const seq = LARGE + 1 + batch.messages.length;
+  batch.append({ seq, at: LARGE, sender, payload: new Uint8Array(bytes) }, `${sender} ${request}`);
+  return seq;
+}
+
+/** Its entries, none of which is too large. */
+function entriesOf(batch: OpenBatch): Entry[] {
+  const mark = { index: LARGE, lastSeq: LARGE, lastAt: LARGE, time: LARGE, answered: LARGE };
+  const entries = batch.entries({ ...mark, prunedUpTo: LARGE }, TERM, LARGE);
+  for (const entry of entries) {
+    const { length } = encodeEntry(entry);
+    assert.ok(length <= MAX_ENTRY_BYTES, `${length - MAX_ENTRY_BYTES} bytes too many`);
+  }
+  return entries;
+}
+
+Deno.test("the longest messages with the longest IDs fit, each into an entry of its own", () => {
+  const batch = newBatch();
+  for (let i = 0; i < 3; i++) append(batch, longId(i), REQUEST, MAX_TEXT_BYTES);
+  assert.deepEqual(entriesOf(batch).map(({ lastSeq }) => lastSeq - LARGE), [1, 2, 3]);
+});
+
+Deno.test("the longest records of all members fit, after a message of any length", () => {
+  for (let bytes = 0; bytes <= MAX_TEXT_BYTES; bytes += MAX_TEXT_BYTES / 8) {
+    const batch = newBatch();
+    append(batch, longId(0), REQUEST, bytes);
+    for (let i = 0; i < MAX_MEMBERS; i++) {
+      batch.change(longId(i), recordOf(longId(i), REQUEST, "h".repeat(253)));
+      batch.remember(`${longId(i)} ${REQUEST}`, LARGE);
+    }
+    const entries = entriesOf(batch);
+    assert.equal(entries.flatMap(({ members }) => members).length, MAX_MEMBERS);
+    for (const { members, answers, messages } of entries) {
+      assert.equal(answers.length, members.length + messages.length, "cut between two requests");
+    }
+  }
+});
+
+Deno.test("the longest message from a queue is in one entry with the record that says so", () => {
+  const batch = newBatch();
+  const [id, request] = ["a".repeat(MAX_ID), crypto.randomUUID()];
+  const seq = append(batch, id, request, MAX_TEXT_BYTES);
+  batch.change(id, recordOf(id, request, "2001:db8:ffff:ffff:ffff:ffff:ffff:ffff", seq));
+  assert.equal(entriesOf(batch).length, 1);
+});
+
+Deno.test("only the last entry prunes, and only the first renames", () => {
+  const batch = newBatch();
+  for (let i = 0; i < 2; i++) append(batch, "ada", `${i}`, REPLICATION_LIMITS.entryBytes);
+  batch.prunedUpTo = LARGE + 1;
+  const changes = entriesOf(batch).map(({ store, prunedUpTo }) => [store, prunedUpTo - LARGE]);
+  assert.deepEqual(changes, [[TERM, 0], [null, 1]]);
+});

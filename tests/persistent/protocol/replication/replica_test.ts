@@ -1,0 +1,174 @@
+/**
+ * Stories of coordinators that take turns.
+ */
+
+import assert from "node:assert/strict";
+import { type Actor, NO_ANSWER, Stage } from "./stage.ts";
+
+/** The times of all messages in the stream. */
+function timesIn({ states }: Stage): number[] {
+  const { latest } = states;
+  return Array.from({ length: latest.last }, (_, i) => states.entry(latest, i + 1)?.messages ?? [])
+    .flat().map(({ at }) => at);
+}
+
+/** Ada sends so many messages, one every 20 ms, and each is an entry. */
+function send(leader: Actor, count: number): void {
+  for (let i = 0; i < count; i++) leader.ask("msend", "ada");
+}
+
+/** A leader of Ada, who is online, and of Ben, who isn't. */
+function withBenAway(stage: Stage): Actor {
+  const leader = stage.start("one");
+  leader.ask("register", "ada");
+  leader.ask("register", "ben");
+  stage.pass(3100); // So long without a sign of life, anybody may disconnect him.
+  leader.ask("disconnect", "ben");
+  return leader;
+}
+
+Deno.test("a follower takes over from a leader that has ended, and knows its answers", () => {
+  const stage = new Stage();
+  const [one, two] = [stage.start("one"), stage.start("two")];
+  assert.equal(two.leader?.name, "one");
+  one.ask("register", "ada");
+  assert.equal(one.ask("msend", "ada", "first"), 1);
+  one.kill();
+  stage.pass(400);
+  assert.equal(two.ask("msend", "ada", "first"), 1);
+  assert.equal(two.ask("msend", "ada"), 2);
+});
+
+Deno.test("the next leader continues the time, whatever its machine's clock shows", () => {
+  for (const aheadMs of [-60_000, 60_000]) {
+    const stage = new Stage();
+    const [one, two] = [stage.start("one"), stage.start("two", aheadMs)];
+    one.ask("register", "ada");
+    one.ask("msend", "ada");
+    one.kill();
+    stage.pass(980);
+    two.ask("msend", "ada");
+    const [first, second] = timesIn(stage);
+    assert.ok(Math.abs(second! - first! - 1000) <= 2, `${second! - first!} ms between them`);
+  }
+});
+
+Deno.test("an entry whose answer is lost is stored once", () => {
+  const stage = new Stage();
+  const one = stage.start("one");
+  one.ask("register", "ada");
+  one.outcomeOf = (call) => {
+    one.outcomeOf = (call) => stage.perform(call);
+    stage.perform(call);
+    return NO_ANSWER;
+  };
+  one.give("msend", "ada");
+  stage.pass(200);
+  assert.equal(one.seq, 1);
+  assert.equal(timesIn(stage).length, 1);
+});
+
+Deno.test("a leader that has been replaced doesn't even refuse", () => {
+  const stage = new Stage();
+  const [one, two] = [stage.start("one"), stage.start("two")];
+  two.outcomeOf = (call) => call.type === "ping" ? null : stage.perform(call);
+  stage.pass(400);
+  two.ask("register", "ada");
+  one.ask("msend", "ada");
+  assert.deepEqual(one.replies, []);
+  assert.equal(one.leader?.name, "two");
+});
+
+Deno.test("a look at the members while a return is looked up doesn't make it later", () => {
+  const stage = new Stage();
+  const one = withBenAway(stage);
+  send(one, 10);
+  stage.pass(700);
+  // He is back within td, but the servers take until long after it.
+  one.delayOf = (call) => call.type === "get" ? 500 : 1;
+  one.give("reconnect", "ben");
+  stage.pass(400);
+  one.term!.members(one.now);
+  stage.pass(2000);
+  assert.equal(one.replies.length, 14);
+  assert.equal(one.seq, 0);
+});
+
+Deno.test("requests that keep coming don't keep a turn from ending", () => {
+  const stage = new Stage({ tdMs: 10_000 });
+  const one = withBenAway(stage);
+  send(one, 600);
+  one.delayOf = () => 30;
+  const before = one.replies.length;
+  for (let i = 0; i < 50; i++) one.ask("reconnect", "ben");
+  assert.ok(one.replies.length - before >= 40, `${one.replies.length - before} were answered`);
+});
+
+Deno.test("a replaced leader ends its term when what it looks for was deleted by the next", () => {
+  const stage = new Stage({ replication: { marksKept: 2, upkeepMs: 1e6 } });
+  const [one, two] = [stage.start("one"), stage.start("two")];
+  one.ask("register", "ada", "session");
+  send(one, 20);
+  two.outcomeOf = (call) => call.type === "ping" ? null : stage.perform(call);
+  stage.pass(400);
+  send(two, 5);
+  stage.states.purge(stage.states.latest.last, stage.time.nowMs);
+  one.term!.linkOpened(1, "ada", "session", 10, one.now, 0);
+  one.watchDeadline();
+  stage.pass(100);
+  assert.equal(one.term, null);
+});
+
+Deno.test("a leader that has nothing to write says when the servers answer again", () => {
+  const stage = new Stage();
+  const one = withBenAway(stage);
+  send(one, 3);
+  stage.pass(1100);
+  one.outcomeOf = (call) => call.type === "get" ? NO_ANSWER : stage.perform(call);
+  stage.pass(5000);
+  assert.equal(one.trouble, "no answer");
+  one.outcomeOf = (call) => stage.perform(call);
+  stage.pass(5100);
+  assert.equal(one.trouble, null);
+});
+
+Deno.test("a server that lags doesn't make a follower read everything anew", () => {
+  const stage = new Stage();
+  const [one, two] = [stage.start("one"), stage.start("two")];
+  const before = stage.states.latest;
+  one.ask("register", "ada");
+  stage.pass(400);
+  let lags = 3;
+  two.outcomeOf = (call) => call.type === "bounds" && lags-- > 0 ? before : stage.perform(call);
+  one.kill();
+  stage.pass(1500);
+  assert.equal(two.ask("msend", "ada"), 1);
+  assert.equal(two.count("getCheckpoint"), 1);
+});
+
+Deno.test("servers that have lost entries do", () => {
+  const stage = new Stage();
+  const [one, two] = [stage.start("one"), stage.start("two")];
+  one.ask("register", "ada");
+  const syncedAt = stage.time.nowMs;
+  send(one, 3);
+  stage.pass(400);
+  one.kill();
+  stage.states.loseAfter(syncedAt);
+  stage.pass(4000);
+  assert.equal(two.ask("msend", "ada"), 1);
+});
+
+Deno.test("whoever isn't first at a new store waits for a server that has its checkpoint", () => {
+  const stage = new Stage();
+  const empty = stage.states.latest;
+  stage.start("one");
+  const two = stage.add("two");
+  two.outcomeOf = (call) =>
+    call.type === "getCheckpoint" ? null : call.type === "bounds" ? empty : stage.perform(call);
+  stage.pass(1000);
+  assert.ok(two.calls.length < 50, `${two.calls.length} calls`);
+  two.outcomeOf = (call) => stage.perform(call);
+  stage.pass(400);
+  assert.equal(two.leader?.name, "one");
+});

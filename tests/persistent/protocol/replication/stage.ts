@@ -1,0 +1,191 @@
+/**
+ * Coordinators on servers that do just what a story says, in virtual time.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../../../src/core/protocol/process.ts";
+import type { CoordinatorOutbox } from "../../../../src/persistent/protocol/message_log.ts";
+import type { Reply, Request } from "../../../../src/persistent/protocol/messages.ts";
+import type { Leader } from "../../../../src/persistent/protocol/replication/entries.ts";
+import {
+  Replica,
+  type ReplicaOptions,
+} from "../../../../src/persistent/protocol/replication/replica.ts";
+import { type Call, StreamFailure } from "../../../../src/persistent/protocol/replication/tasks.ts";
+import type { Term } from "../../../../src/persistent/protocol/replication/term.ts";
+import { StreamStates } from "../../../../src/persistent/simulator/replication/stream_states.ts";
+import { VirtualTime } from "../../../../src/simulation/simulator/virtual_time.ts";
+
+/** What a call takes, unless a story says otherwise. */
+const CALL_MS: Millis = 1;
+
+/** The outcome of a call that nobody answers. */
+export const NO_ANSWER = new StreamFailure("no answer");
+
+/** The servers, and the coordinators on them. */
+export class Stage {
+  readonly time = new VirtualTime();
+  readonly states = new StreamStates();
+  readonly actors = new Map<string, Actor>();
+  readonly #options: Partial<ReplicaOptions>;
+
+  constructor(options: Partial<ReplicaOptions> = {}) {
+    this.#options = options;
+  }
+
+  /** Starts a coordinator, and lets it find its place.
+   *
+   * @param aheadMs How far its machine's clock is ahead. */
+  start(name: string, aheadMs: Millis = 0): Actor {
+    const actor = this.add(name, aheadMs);
+    this.pass(50);
+    return actor;
+  }
+
+  /** Starts a coordinator; no time passes. */
+  add(name: string, aheadMs: Millis = 0): Actor {
+    const replication = { answersKept: 1024, ...this.#options.replication };
+    const options = { tdMs: 1000, ...this.#options, replication };
+    const actor = new Actor(this, { name, address: ADDRESS, seed: 1, ...options }, aheadMs);
+    this.actors.set(name, actor);
+    return actor;
+  }
+
+  /** Lets time pass. */
+  pass(ms: Millis): void {
+    let isOver = false;
+    this.time.after(ms, () => isOver = true);
+    while (!isOver) this.time.step();
+  }
+
+  /** What good servers answer. */
+  perform(call: Call): unknown {
+    const { states, time: { nowMs } } = this;
+    const { latest } = states;
+    switch (call.type) {
+      case "append":
+        if (call.entry.index !== latest.last + 1) return false;
+        states.append(call.entry, nowMs);
+        return true;
+      case "putCheckpoint":
+        if (call.revision !== latest.revision) return false;
+        states.putCheckpoint(call.checkpoint, nowMs);
+        return true;
+      case "purge":
+        states.purge(call.before, nowMs);
+        return null;
+      case "get":
+        return states.entry(latest, call.index);
+      case "bounds":
+        return latest;
+      case "getCheckpoint":
+        return states.checkpoint(latest);
+      case "ping":
+        return this.actors.get(call.name)?.pinged() ?? null;
+      case "pause":
+        return null;
+    }
+  }
+}
+
+const ADDRESS = { host: "127.0.0.1", port: 5000 };
+
+/** A coordinator and its host. Nobody answers its delivery connections. */
+export class Actor {
+  term: Term | null = null;
+  leader: Leader | null = null;
+  trouble: string | null = null;
+  readonly replies: Reply[] = [];
+  /** All calls but pauses. */
+  readonly calls: Call[] = [];
+  /** How long its next calls take, and how they end. */
+  delayOf: (call: Call) => Millis = () => CALL_MS;
+  outcomeOf: (call: Call) => unknown;
+  readonly #stage: Stage;
+  readonly #name: string;
+  readonly #aheadMs: Millis;
+  readonly #replica: Replica;
+  #turnAt: Millis = Infinity;
+  #requests = 0;
+
+  constructor(stage: Stage, options: ReplicaOptions, aheadMs: Millis) {
+    this.#stage = stage;
+    this.#name = options.name;
+    this.#aheadMs = 1e9 + aheadMs;
+    this.outcomeOf = (call) => stage.perform(call);
+    const ignore = () => {};
+    const outbox: CoordinatorOutbox = {
+      reply: (_, reply) => this.replies.push(reply),
+      ...{ connect: ignore, deliver: ignore, closeLink: ignore },
+    };
+    this.#replica = new Replica(options, {
+      call: (number, call) => this.#call(number, call),
+      lead: (begin) => [this.term, this.leader] = [begin(outbox), null],
+      follow: (leader) => [this.term, this.leader] = [null, leader],
+      trouble: (reason) => this.trouble = reason,
+    }, this.now);
+  }
+
+  /** Its machine's clock. */
+  get now(): Millis {
+    return this.#stage.time.nowMs + this.#aheadMs;
+  }
+
+  /** The number in its latest answer; undefined if that was a refusal. */
+  get seq(): number | undefined {
+    const reply = this.replies.at(-1);
+    return reply?.type === "ok" ? reply.seq : undefined;
+  }
+
+  /** How many calls of a kind it has made. */
+  count(type: Call["type"]): number {
+    return this.calls.filter((call) => call.type === type).length;
+  }
+
+  pinged(): unknown {
+    return this.#replica.pinged(this.now);
+  }
+
+  kill(): void {
+    this.#stage.actors.delete(this.#name);
+  }
+
+  /** Hands a request to its term; no time passes. */
+  give(type: Request["type"], id: string, request = `${this.#name}-${++this.#requests}`): void {
+    const words = { address: ADDRESS, takeOver: true, payload: new Uint8Array(1) };
+    this.term!.request(0, { type, id, request, ...words });
+    this.watchDeadline();
+  }
+
+  /** The same, with time for the answer. Returns its number. */
+  ask(type: Request["type"], id: string, request?: string): number | undefined {
+    this.give(type, id, request);
+    this.#stage.pass(20);
+    return this.seq;
+  }
+
+  /** Sees to it that a turn begins at the deadline of its term. */
+  watchDeadline(): void {
+    const { time } = this.#stage;
+    const at = time.nowMs + Math.max((this.term?.deadline ?? Infinity) - this.now, 0.001);
+    if (at >= this.#turnAt) return;
+    this.#turnAt = at;
+    time.at(at, () => {
+      if (this.#turnAt !== at || !this.#stage.actors.has(this.#name)) return;
+      this.#turnAt = Infinity;
+      this.term?.endTurn(this.now);
+      this.watchDeadline();
+    });
+  }
+
+  #call(number: number, call: Call): void {
+    const isPause = call.type === "pause";
+    if (!isPause) this.calls.push(call);
+    this.#stage.time.after(isPause ? call.ms : this.delayOf(call), () => {
+      if (!this.#stage.actors.has(this.#name)) return;
+      this.#replica.answered(number, isPause ? null : this.outcomeOf(call), this.now);
+      this.watchDeadline();
+    });
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * The simulator of persistent multicast with a store on servers: what CI runs of its campaigns, that a
+ * seed repeats its run, and that each deliberate mistake is caught.
+ */
+
+import assert from "node:assert/strict";
+import { findPersistentViolations } from "../../../src/persistent/cli/persistent_campaign.ts";
+import { plainPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
+import { REPLICATION_LANDMARKS } from "../../../src/persistent/protocol/landmarks.ts";
+import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
+import {
+  NO_PERSISTENT_FAULTS,
+  noPersistentFaultCounts,
+  type PersistentFaults,
+  type PersistentSimulationOptions,
+} from "../../../src/persistent/simulator/persistent_simulation_options.ts";
+import { PersistentSimulation } from "../../../src/persistent/simulator/persistent_simulation.ts";
+import { drawReplicatedRun } from "../../../src/persistent/simulator/replication/replication_swarm.ts";
+import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
+import { effort } from "../../effort.ts";
+import { finish, SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
+
+const REPLICATED = new SimulatorTests({
+  name: "persistent --servers 3 --coordinators 3",
+  draw: (seed): PersistentSimulationOptions => ({
+    ...drawReplicatedRun(seed),
+    coordinators: 3,
+    servers: 3,
+  }),
+  begin: (options) => new PersistentSimulation(options),
+  violations: (_, result) => findPersistentViolations(result),
+});
+
+/** Three coordinators on three servers, with only these faults. */
+function plainRun(seed: number, faults: Partial<PersistentFaults>): PersistentSimulationOptions {
+  return {
+    ...{ ...plainPersistentRun(seed), coordinators: 3, servers: 3, faultPeriodMs: 1500 },
+    ...{ disconnectRate: 0, deregisterRate: 0, faults: { ...NO_PERSISTENT_FAULTS, ...faults } },
+  };
+}
+
+Deno.test("dozens of groups on servers keep what is promised whatever goes wrong", () => {
+  const faults = noPersistentFaultCounts();
+  const landmarks = Object.values(REPLICATION_LANDMARKS);
+  const before = landmarks.map(({ times }) => times);
+  for (let seed = 1; seed <= effort(80); seed++) {
+    addFaultCounts(faults, REPLICATED.real(seed).faults);
+  }
+  assert.deepEqual(Object.entries(faults).filter(([, count]) => count === 0), []);
+  assert.deepEqual(landmarks.filter(({ times }, i) => times === before[i]), []);
+});
+
+REPLICATED.testOtherSeeds(effort(10));
+REPLICATED.testRepetition([1, 2, 3, 4, 5]);
+
+Deno.test("without faults the first leader stays, and everybody sends everything", () => {
+  const { stored, history } = REPLICATED.keep({ ...plainRun(1, {}), faultPeriodMs: 5000 });
+  assert.equal(stored, 150);
+  assert.equal(history.terms?.length, 1);
+});
+
+Deno.test("a power cut loses acknowledged messages unless the servers sync", () => {
+  for (let seed = 1; seed <= 3; seed++) {
+    assert.equal(REPLICATED.keep(plainRun(seed, { powerCuts: 1 })).faults.powerCuts, 1);
+    const run = new PersistentSimulation(plainRun(seed, { powerCuts: 1, isSynced: false }));
+    assert.equal(findPersistentViolations(finish(run))[0]?.property, "durable");
+  }
+});
+
+const ON_SERVERS = new Map(PERSISTENT_BUGS.entries().filter(([, bug]) => bug.needsServers));
+
+REPLICATED.testMistakes(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ makers }), {
+  "append-without-index": { witness: /^message \d+ of . follows message \d+$/ },
+  "answer-before-stored": { witness: /^. was told that its message is number \d+, which is/ },
+  "deposed-leader-refuses": { witness: /^coordinator \d answered a request that arrived \d+ ms/ },
+  "deposed-leader-tells-status": { witness: /^coordinator \d answered a request for the status/ },
+  "lagging-taken-for-deleted": { witness: /^. is online and never got message \d+$/, from: 200 },
+  "own-clock": { witness: /^the group's time jumped (ahead|back) by \d+ ms when coordinator \d/ },
+});
