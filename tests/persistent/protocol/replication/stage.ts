@@ -91,12 +91,14 @@ export class Stage {
 
 const ADDRESS = { host: "127.0.0.1", port: 5000 };
 
-/** A coordinator and its host. Nobody answers its delivery connections. */
+/** A coordinator and its host. Delivery connections open only if a story says so. */
 export class Actor {
   term: Term | null = null;
   leader: Leader | null = null;
   trouble: string | null = null;
   readonly replies: Reply[] = [];
+  /** The last message that it has sent on each delivery connection. */
+  readonly sent = new Map<number, number>();
   /** All calls but pauses. */
   readonly calls: Call[] = [];
   /** How long its next calls take, and how they end. */
@@ -117,7 +119,8 @@ export class Actor {
     const ignore = () => {};
     const outbox: CoordinatorOutbox = {
       reply: (_, reply) => this.replies.push(reply),
-      ...{ connect: ignore, deliver: ignore, closeLink: ignore },
+      ...{ connect: ignore, closeLink: ignore },
+      deliver: (link, messages) => this.sent.set(link, messages.at(-1)!.seq),
     };
     this.#replica = new Replica(options, {
       call: (number, call) => this.#call(number, call),
