@@ -42,6 +42,7 @@ export const REPLICATION_LANDMARKS = {
   raceLost: new Landmark("a coordinator tried to take over, and another one had written first"),
   leaderReplaced: new Landmark("a leader found out that another coordinator had taken over"),
   leaderGaveUp: new Landmark("a leader couldn't reach the stream, and gave up"),
+  wasStopped: new Landmark("a coordinator noticed that it had been stopped"),
   appendedUnheard: new Landmark("an entry turned out to be stored although its answer was lost"),
   batchCut: new Landmark("a batch was cut into several entries"),
   bisected: new Landmark("an entry was searched for in the stream"),

@@ -1,6 +1,6 @@
 /**
- * The times and sizes that coordinators of a replicated store keep to. None of them matters for
- * safety. The simulator also draws smaller ones.
+ * The times and sizes that coordinators of a replicated store keep to. The stream is safe with any
+ * of them. The simulator also draws smaller ones.
  *
  * @module
  */
@@ -20,6 +20,12 @@ export interface ReplicationLimits {
   /** A leader that can't reach the stream for this long gives up: longer than the servers need to
    * elect a leader of their own, which is up to nine seconds. */
   readonly patienceMs: Millis;
+  /** How often a coordinator looks at its clock. If twice as much has passed, it was stopped: that must
+   * be less than clients wait before they go to another one. */
+  readonly pulseMs: Millis;
+  /** For how long it then neither follows nor takes over: longer than its host keeps a connection
+   * waiting for a leader. */
+  readonly aloofMs: Millis;
   /** How often the leader looks for what can be deleted. */
   readonly upkeepMs: Millis;
   /** An entry takes no further message beyond this size. */
@@ -36,6 +42,8 @@ export const REPLICATION_LIMITS: ReplicationLimits = {
   silenceMs: 2500,
   retryMs: 100,
   patienceMs: 12_000,
+  pulseMs: 1000,
+  aloofMs: 2500,
   upkeepMs: 5000,
   entryBytes: 256 * 1024,
   answersKept: ANSWERS_KEPT,

@@ -7,6 +7,10 @@
  * it. The previous leader's next entry is then refused. So no clock and no lease decides who leads:
  * a wrong suspicion costs a moment, and nothing else.
  *
+ * A coordinator that was stopped has requests waiting whose clients have long gone to another one, and
+ * asked for other things there. Passing such a `register` on would undo those. So unless it still leads,
+ * it knows no leader for a while, and its host closes these connections.
+ *
  * - Input: `answered`, `pinged`, `clockSetAhead`.
  *
  * @module
@@ -91,6 +95,8 @@ export class Replica {
   #followed: string | null = null;
   #trouble: string | null = null;
   #now: Millis;
+  /** It has been stopped, and neither follows nor takes over before this. */
+  #aloofUntil: Millis = -Infinity;
 
   /** Begins to read the store.
    *
@@ -113,11 +119,14 @@ export class Replica {
     };
     this.#tasks = new Tasks((number, call) => outbox.call(number, call));
     this.#tasks.run(this.#standBy());
+    this.#tasks.run(this.#pulse());
   }
 
   /** A call has this outcome, or has ended in a {@linkcode StreamFailure}. */
   answered(number: number, outcome: unknown, now: Millis): void {
-    this.#now = now;
+    this.#advance(now);
+    const isLeading = this.#term !== null && this.#followed === this.#term;
+    if (this.#isAloof && !isLeading) this.#tellLeader(null);
     this.#tasks.answered(number, outcome);
   }
 
@@ -133,7 +142,32 @@ export class Replica {
   }
 
   #time(now = this.#now): Millis {
-    return this.#clock.read(this.#now = now);
+    this.#advance(now);
+    return this.#clock.read(now);
+  }
+
+  // --- after a stop
+
+  #advance(now: Millis): void {
+    const { pulseMs, aloofMs } = this.#world.limits;
+    if (now - this.#now > 2 * pulseMs) {
+      REPLICATION_LANDMARKS.wasStopped.pass();
+      this.#aloofUntil = now + aloofMs;
+    }
+    this.#now = now;
+  }
+
+  /** Sees to it that only a stop leaves a long gap between two inputs. */
+  *#pulse(): Task<void> {
+    for (;;) yield* call("pause", { ms: this.#world.limits.pulseMs });
+  }
+
+  get #isAloof(): boolean {
+    return this.#now < this.#aloofUntil;
+  }
+
+  *#stayAloof(): Task<void> {
+    while (this.#isAloof) yield* call("pause", { ms: Math.ceil(this.#aloofUntil - this.#now) });
   }
 
   // --- following
@@ -142,6 +176,7 @@ export class Replica {
   *#standBy(): Task<void> {
     for (;;) {
       const failure = yield* failureOf(this.#followAndTakeOver());
+      yield* this.#stayAloof();
       if (failure === null && this.#term !== null) return this.#lead();
       this.#term = null;
       if (failure === null) continue;
@@ -163,16 +198,17 @@ export class Replica {
       if (copy.ledger.mark.index > index) return; // It is alive after all, or already replaced.
     }
     this.#tellLeader(null);
-    yield* this.#takeOver(copy);
+    if (!this.#isAloof) yield* this.#takeOver(copy);
   }
 
-  /** Returns when the leader seems to be gone. */
+  /** Returns when the leader seems to be gone, or this coordinator has been stopped. */
   *#follow(copy: Copy, { name }: Leader, term: string): Task<void> {
     const { pingMs, silenceMs } = this.#world.limits;
     let heardAt = this.#now;
     for (let wasAbsent = false;;) {
       const askedAt = this.#now;
       const pong = yield* attempt("ping", { name });
+      if (this.#isAloof) return;
       if (pong instanceof StreamFailure) {
         // A process that was suspended has asked only once.
         if (askedAt - heardAt >= silenceMs / 2 && this.#now - heardAt >= silenceMs) return;

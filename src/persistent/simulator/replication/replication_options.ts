@@ -11,7 +11,9 @@ import type { Call } from "../../protocol/replication/tasks.ts";
 import type { Term } from "../../protocol/replication/term.ts";
 
 /** Limits of the protocol, which has its own if they are left out. */
-export type SimulatedLimits = Partial<Omit<ReplicationLimits, "answersKept">>;
+export type SimulatedLimits = Partial<
+  Omit<ReplicationLimits, "answersKept" | "pulseMs" | "aloofMs">
+>;
 
 /** The coordinators and their servers. */
 export interface ReplicationOptions extends SimulatedLimits {

@@ -13,6 +13,7 @@ import { GroupClock } from "../../protocol/replication/group_clock.ts";
 import { REPLICATION_LIMITS, type ReplicationLimits } from "../../protocol/replication/limits.ts";
 import { Replica, REPLICA_PARTS, type ReplicaParts } from "../../protocol/replication/replica.ts";
 import type { Call } from "../../protocol/replication/tasks.ts";
+import { USUAL_SIGN_MS } from "../persistent_bounds.ts";
 import { limitsOf, type PersistentSimulationOptions } from "../persistent_simulation_options.ts";
 import type { SendCall, SimulatedLimits } from "./replication_options.ts";
 import { type Cluster, ServerConnection } from "./server_connection.ts";
@@ -230,6 +231,7 @@ export class SimulatedReplica implements TermProcess {
         }));
     this.#passedOn.add(asker);
     time.after(servers.delayMs(), () => {
+      if (!this.#passedOn.has(asker)) return; // Closed while it was connecting.
       const leader = this.#machine.processAt(address.port - 1);
       if (leader === undefined) return answer(null);
       leader.awake(() => leader.term === null ? answer(null) : leader.ask({ ...asker, answer }));
@@ -254,10 +256,11 @@ export class SimulatedReplica implements TermProcess {
 }
 
 /** The limits that a run sets. No answer is forgotten for lack of room, but there is no room for a
- * million either: each start would take longer than most runs. */
+ * million either: each start would take longer than most runs. Participants here wait for an answer
+ * for the time between two signs of life, so a stop of that length must be noticed. */
 function replicationLimitsOf(options: PersistentSimulationOptions): ReplicationLimits {
   const answers = Math.max(1024, 8 * options.participants * options.messages);
-  const limits = { ...REPLICATION_LIMITS };
+  const limits = { ...REPLICATION_LIMITS, pulseMs: (options.signOfLifeMs ?? USUAL_SIGN_MS) / 2 };
   for (const name of Object.keys(limits) as (keyof SimulatedLimits)[]) {
     limits[name] = options[name] ?? limits[name];
   }

@@ -132,6 +132,37 @@ Deno.test("a leader that has nothing to write says when the servers answer again
   assert.equal(one.trouble, null);
 });
 
+Deno.test("a follower that was stopped knows no leader until what waited for it is closed", () => {
+  const stage = new Stage();
+  const [_, two] = [stage.start("one"), stage.start("two")];
+  two.stop(3000);
+  stage.pass(3001);
+  assert.equal(two.leader, null);
+  stage.pass(2100);
+  assert.equal(two.leader, null);
+  stage.pass(1000);
+  assert.deepEqual(stage.actors.get("two")!.leader?.name, "one");
+});
+
+Deno.test("nor does it take over until then", () => {
+  const stage = new Stage();
+  const [one, two] = [stage.start("one"), stage.start("two")];
+  two.stop(3000);
+  one.kill();
+  stage.pass(5100);
+  assert.equal(two.term, null);
+  stage.pass(1000);
+  assert.equal(two.ask("register", "ada"), 0);
+});
+
+Deno.test("a leader that was stopped, and not replaced, goes on at once", () => {
+  const stage = new Stage();
+  const one = stage.start("one");
+  one.stop(3000);
+  stage.pass(3001);
+  assert.equal(one.ask("register", "ada"), 0);
+});
+
 Deno.test("a server that lags doesn't make a follower read everything anew", () => {
   const stage = new Stage();
   const [one, two] = [stage.start("one"), stage.start("two")];

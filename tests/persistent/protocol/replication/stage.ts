@@ -109,6 +109,7 @@ export class Actor {
   readonly #aheadMs: Millis;
   readonly #replica: Replica;
   #turnAt: Millis = Infinity;
+  #stoppedUntil: Millis = 0;
   #requests = 0;
 
   constructor(stage: Stage, options: ReplicaOptions, aheadMs: Millis) {
@@ -150,6 +151,11 @@ export class Actor {
     return this.#replica.pinged(this.now);
   }
 
+  /** No outcome of a call reaches it for a while. */
+  stop(ms: Millis): void {
+    this.#stoppedUntil = this.#stage.time.nowMs + ms;
+  }
+
   kill(): void {
     this.#stage.actors.delete(this.#name);
   }
@@ -185,10 +191,13 @@ export class Actor {
   #call(number: number, call: Call): void {
     const isPause = call.type === "pause";
     if (!isPause) this.calls.push(call);
-    this.#stage.time.after(isPause ? call.ms : this.delayOf(call), () => {
-      if (!this.#stage.actors.has(this.#name)) return;
+    const { time, actors } = this.#stage;
+    const answer = () => {
+      if (!actors.has(this.#name)) return;
+      if (time.nowMs < this.#stoppedUntil) return time.at(this.#stoppedUntil + 0.001, answer);
       this.#replica.answered(number, isPause ? null : this.outcomeOf(call), this.now);
       this.watchDeadline();
-    });
+    };
+    time.after(isPause ? call.ms : this.delayOf(call), answer);
   }
 }
