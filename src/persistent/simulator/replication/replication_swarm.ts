@@ -13,7 +13,6 @@ import type {
 import { DELAY_MEANS, drawPersistentRun } from "../persistent_swarm.ts";
 import { REQUEST_SIGNS } from "../simulated_participant.ts";
 import type { ReplicationFaults, SimulatedLimits } from "./replication_options.ts";
-import { LEADERLESS_MS } from "./simulated_replica.ts";
 
 /** Separate from the streams that the run itself uses, and that the rest of it is drawn from. */
 const STREAM = { kind: 7, run: 8 } as const;
@@ -81,7 +80,7 @@ function drawFaults(random: Random, isLong: boolean): ReplicationFaults {
 function latestRepeatMs(faults: PersistentFaults, signOfLifeMs: number): number {
   const { cutMaxMs, coordinatorSleeps, sleepMaxMs, delayMeanMs, repeatRate, isolations } = faults;
   const cutOffMs = repeatRate > 0 && isolations > 0 ? faults.outageMaxMs : 0;
-  const heldMs = cutMaxMs + cutOffMs + coordinatorSleeps * sleepMaxMs + LEADERLESS_MS;
+  const heldMs = cutMaxMs + cutOffMs + coordinatorSleeps * sleepMaxMs + signOfLifeMs;
   return Math.ceil(REQUEST_SIGNS * signOfLifeMs + heldMs + DELAY_MEANS * delayMeanMs);
 }
 

@@ -21,8 +21,9 @@ import { type Asker, SimulatedTerm, type TermProcess } from "./simulated_term.ts
 import type { Heard, TermWatch, WatchedTerm } from "./term_watch.ts";
 import { WatchedCoordinator } from "./watched_coordinator.ts";
 
-/** How long a connection waits for a leader. */
-export const LEADERLESS_MS: Millis = 2000;
+/** How long a connection waits for a leader, in the usual times between two signs of life: as with real
+ * hosts, less than a participant waits before it goes to the next coordinator. */
+const LEADERLESS_SIGNS = 2 / 3;
 
 /** It crashes after this time if it has taken fewer steps than it was to. */
 const FUSE_MS: Millis = 500;
@@ -214,7 +215,8 @@ export class SimulatedReplica implements TermProcess {
     if (this.term !== null) return this.term.ask(asker);
     if (this.leader !== null) return this.#passOn(asker, this.leader);
     this.#waiting.add(asker);
-    this.#cluster.world.time.after(LEADERLESS_MS, () =>
+    const { time, options: { signOfLifeMs = USUAL_SIGN_MS } } = this.#cluster.world;
+    time.after(LEADERLESS_SIGNS * signOfLifeMs, () =>
       this.awake(() => {
         if (this.#waiting.delete(asker)) asker.answer(null);
       }));
@@ -260,7 +262,8 @@ export class SimulatedReplica implements TermProcess {
  * for the time between two signs of life, so a stop of that length must be noticed. */
 function replicationLimitsOf(options: PersistentSimulationOptions): ReplicationLimits {
   const answers = Math.max(1024, 8 * options.participants * options.messages);
-  const limits = { ...REPLICATION_LIMITS, pulseMs: (options.signOfLifeMs ?? USUAL_SIGN_MS) / 2 };
+  const signMs = options.signOfLifeMs ?? USUAL_SIGN_MS;
+  const limits = { ...REPLICATION_LIMITS, pulseMs: signMs / 2, aloofMs: signMs };
   for (const name of Object.keys(limits) as (keyof SimulatedLimits)[]) {
     limits[name] = options[name] ?? limits[name];
   }
