@@ -5,6 +5,7 @@
  * @module
  */
 
+import { Socket } from "node:net";
 import {
   DiscardPolicy,
   jetstream,
@@ -64,6 +65,14 @@ const CONFLICTS: readonly number[] = [
   JetStreamApiCodes.StreamWrongLastSequence,
   JetStreamApiCodes.StreamWrongLastSequenceUnknown,
 ];
+
+// The library (3.4.0) takes all listeners off a socket that it is done with, or hands on. An error that
+// comes just then, such as a reset by a server that was killed, would end the process.
+const { removeAllListeners } = Socket.prototype;
+Socket.prototype.removeAllListeners = function (this: Socket, ...names: [string?]) {
+  removeAllListeners.apply(this, names);
+  return names.length === 0 ? this.on("error", () => {}) : this;
+};
 
 /** A connection to the servers, which moves to another one when its own fails. */
 export class JetStream {
