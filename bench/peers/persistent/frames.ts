@@ -4,19 +4,29 @@
  * @module
  */
 
-import { FrameReader } from "../../../src/core/wire/framing.ts";
+import { HEADER_BYTES, readFrameLength } from "../../../src/core/wire/framing.ts";
 import { decodeValue } from "../../../src/core/wire/msgpack.ts";
 import type { Parser } from "./byte_stream.ts";
 
 /** Hands on what each frame holds. `onChunk` is called after those of one read. */
 export function frames(onValue: (value: unknown) => void, onChunk = () => {}): Parser {
-  const reader = new FrameReader();
+  return bodies((bytes, begin, end) => onValue(decodeValue(bytes.slice(begin, end))), onChunk);
+}
+
+/** The same without decoding, as the drivers of the other systems read: where each message is. */
+export function bodies(
+  onBody: (bytes: Uint8Array, begin: number, end: number) => void,
+  onChunk: () => void,
+): Parser {
   return (bytes) => {
-    reader.push(bytes);
-    for (let body = reader.read(); body !== undefined; body = reader.read()) {
-      onValue(decodeValue(body));
+    let used = 0;
+    while (used + HEADER_BYTES <= bytes.length) {
+      const end = used + HEADER_BYTES + readFrameLength(bytes, used);
+      if (end > bytes.length) break;
+      onBody(bytes, used + HEADER_BYTES, end);
+      used = end;
     }
-    onChunk();
-    return bytes.length;
+    if (used > 0) onChunk();
+    return used;
   };
 }

@@ -6,18 +6,20 @@
  */
 
 import { encodeFrame } from "../../../src/core/wire/framing.ts";
+import { decodeValue, encodeValue } from "../../../src/core/wire/msgpack.ts";
 import { decodeCoordinatorReply } from "../../../src/persistent/wire/persistent_messages.ts";
 import type { CoordinatorStatus } from "../../../src/persistent/wire/persistent_messages.ts";
 import { selfCommand } from "../../../src/core/host/self_command.ts";
 import { startService } from "./broker.ts";
-import { AckCounter, ByteStream, lost } from "./byte_stream.ts";
-import { frames } from "./frames.ts";
+import { AckCounter, ByteStream, join, lost } from "./byte_stream.ts";
+import { bodies, frames } from "./frames.ts";
 import { linesOf } from "./lines.ts";
 import {
   type Contender,
   freePort,
   isPayload,
   now,
+  PAYLOAD_BYTES,
   payloadOf,
   type Publisher,
   type Service,
@@ -29,6 +31,16 @@ import {
 const LOOK_MS = 5;
 
 const encoder = new TextEncoder();
+
+/** The publisher writes and reads bytes, as that of each other system does: how the answer `ok` begins,
+ * and a request up to its payload, with an ID as long as those of `msend --stdin`. */
+const OK = encodeValue({ type: "ok", request: "", seq: 0, store: "" }).slice(0, 9);
+const DIGITS = 8;
+const MSEND_HEAD = encodeFrame({
+  ...{ type: "msend", request: `${crypto.randomUUID()}-${"#".repeat(DIGITS)}`, id: idOf(0) },
+  payload: payloadOf(0),
+}).slice(0, -PAYLOAD_BYTES);
+const DIGITS_AT = MSEND_HEAD.indexOf("#".charCodeAt(0));
 
 /** mpcomm with its own participants, which write what comes to disk; and with subscribers that keep
  * no log, as those of the brokers don't. */
@@ -224,23 +236,24 @@ async function connect(port: number): Promise<Publisher> {
   let count = 0;
   const stream = await ByteStream.connect(
     port,
-    frames((value) => {
-      const reply = value as { readonly type: string };
-      if (reply.type !== "ok") throw new Error(JSON.stringify(reply));
+    bodies((bytes, begin, end) => {
+      for (let i = 0; i < OK.length; i++) {
+        if (bytes[begin + i] === OK[i]) continue;
+        throw new Error(JSON.stringify(decodeValue(bytes.slice(begin, end))));
+      }
       count++;
     }, () => {
       acks.add(count);
       count = 0;
     }),
   );
-  const prefix = crypto.randomUUID();
-  let sent = 0;
   return {
-    send: (number) =>
-      stream.write(encodeFrame({
-        ...{ type: "msend", request: `${prefix}-${++sent}`, id: idOf(0) },
-        payload: payloadOf(number),
-      })),
+    send(number) {
+      // The request's ID ends with the message's number, which its payload begins with.
+      const payload = payloadOf(number);
+      for (let i = 0; i < DIGITS; i++) MSEND_HEAD[DIGITS_AT + i] = payload[i]!;
+      stream.write(join([MSEND_HEAD, payload]));
+    },
     acknowledged: (count) => Promise.race([acks.reach(count), lost(stream)]),
     close: () => {
       stream.close();

@@ -11,8 +11,10 @@ import {
   decodeDeliveryMessage,
   type DeliveryReply,
 } from "../../../src/persistent/wire/persistent_messages.ts";
+import { decodeValue } from "../../../src/core/wire/msgpack.ts";
+import { readDeliver } from "../../../src/persistent/wire/deliver_frames.ts";
 import { ByteStream, lost } from "./byte_stream.ts";
-import { frames } from "./frames.ts";
+import { bodies, frames } from "./frames.ts";
 import { isPayload } from "./measurement.ts";
 import type { Coming, Feed, FeedOptions } from "./subscriber.ts";
 
@@ -66,8 +68,12 @@ class MpcommFeed implements Feed {
     const say = (words: DeliveryReply) => stream.write(encodeFrame(words));
     const stream = new ByteStream(
       conn,
-      frames((value) => {
-        const message = decodeDeliveryMessage(value);
+      bodies((bytes, begin, end) => {
+        const body = bytes.subarray(begin, end);
+        const messages = readDeliver(body);
+        const message = messages === null
+          ? decodeDeliveryMessage(decodeValue(body.slice()))
+          : { type: "deliver", messages } as const;
         if (message.type === "open") {
           this.#session = message.session;
           say({ type: "opened", id: message.id, session: message.session, logged: this.#next });

@@ -83,19 +83,38 @@ export class LineBuffer {
     }
   }
 
+  /** Appends what another one has. */
+  append(other: LineBuffer): void {
+    const length = other.#length;
+    this.#reserve(length);
+    const from = other.#bytes;
+    const bytes = this.#bytes;
+    const at = this.#length;
+    for (let i = 0; i < length; i++) bytes[at + i] = from[i]!;
+    this.#length += length;
+  }
+
+  /** Empties it. */
+  clear(): void {
+    this.#length = 0;
+  }
+
   /** Appends bytes unchanged if none needs escaping; otherwise nothing.
    *
    * @returns whether it did. */
   plain(from: Uint8Array, plain: PlainBytes): boolean {
-    this.#reserve(from.length);
-    const bytes = this.#bytes;
-    let at = this.#length;
-    for (let i = 0; i < from.length; i++) {
-      const byte = from[i]!;
-      if (plain[byte] === 0) return false;
-      bytes[at++] = byte;
+    const { length } = from;
+    let isPlain = 1;
+    let i = 0;
+    for (; i + 4 <= length; i += 4) {
+      isPlain &= plain[from[i]!]! & plain[from[i + 1]!]! & plain[from[i + 2]!]! &
+        plain[from[i + 3]!]!;
     }
-    this.#length = at;
+    for (; i < length; i++) isPlain &= plain[from[i]!]!;
+    if (isPlain === 0) return false;
+    this.#reserve(length);
+    this.#bytes.set(from, this.#length);
+    this.#length += length;
     return true;
   }
 
@@ -103,7 +122,10 @@ export class LineBuffer {
   take(): Uint8Array<ArrayBuffer> {
     const taken = this.#bytes.slice(0, this.#length);
     this.#length = 0;
-    if (this.#bytes.length > 16 * CAPACITY_BYTES) this.#bytes = new Uint8Array(CAPACITY_BYTES);
+    // A large buffer stays while it is needed.
+    if (this.#bytes.length > 16 * Math.max(CAPACITY_BYTES, taken.length)) {
+      this.#bytes = new Uint8Array(CAPACITY_BYTES);
+    }
     return taken;
   }
 

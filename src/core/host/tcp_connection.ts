@@ -190,6 +190,11 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     return body === undefined ? undefined : this.decode(body);
   }
 
+  /** Like {@linkcode receive}, but undecoded. */
+  receiveBody(): Promise<Uint8Array | undefined> {
+    return this.#next(false);
+  }
+
   /** Like {@linkcode receive}, but all whole frames that have arrived, at least one: undecoded, with
    * their headers, in memory of their own. */
   receiveFrames(): Promise<Uint8Array | undefined> {

@@ -7,10 +7,14 @@
  * @module
  */
 
+const FLOAT = new DataView(new ArrayBuffer(8));
+
 /** Reads one message after the other. */
 export class MsgpackReader {
   #bytes: Uint8Array = new Uint8Array();
-  #view: DataView = new DataView(this.#bytes.buffer);
+  /** Of `#bytes`: to ask for them each time would cost more than all else. */
+  #buffer: ArrayBufferLike = this.#bytes.buffer;
+  #offset = 0;
   /** Beyond the end once the reading is spoilt. Bytes there may be read, but never count. */
   #at = 0;
   #end = 0;
@@ -21,7 +25,8 @@ export class MsgpackReader {
   begin(bytes: Uint8Array, begin: number, end: number): this {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;
-      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+      this.#buffer = bytes.buffer;
+      this.#offset = bytes.byteOffset;
     }
     this.#at = begin;
     this.#end = end;
@@ -85,7 +90,7 @@ export class MsgpackReader {
     const at = this.#at;
     if (at + length > this.#end) return this.#nothing();
     this.#at += length;
-    return new Uint8Array(this.#view.buffer, this.#view.byteOffset + at, length);
+    return new Uint8Array(this.#buffer, this.#offset + at, length);
   }
 
   /** A whole number from 0 to 2^53 - 1, written as an integer of up to 32 bits or as a float. */
@@ -94,8 +99,9 @@ export class MsgpackReader {
     if (token < 0x80) return token;
     if (token >= 0xcc && token <= 0xce) return this.#unsigned(1 << token - 0xcc);
     if (token !== 0xcb || this.#at + 8 > this.#end) return this.#spoil();
-    const value = this.#view.getFloat64(this.#at);
-    this.#at += 8;
+    FLOAT.setUint32(0, this.#unsigned(4));
+    FLOAT.setUint32(4, this.#unsigned(4));
+    const value = FLOAT.getFloat64(0);
     return Number.isSafeInteger(value) && value >= 0 ? value : this.#spoil();
   }
 

@@ -27,6 +27,9 @@ export class ParticipantOutput extends SessionOutput {
   /** Whether the coordinator has been reported as gone, and not yet as back. */
   #isGone = false;
   #log = "";
+  /** The latest sender, and how its lines say so. */
+  #sender = "";
+  #label = "";
 
   /** Says what it begins with. */
   ready(
@@ -143,7 +146,8 @@ export class ParticipantOutput extends SessionOutput {
       lines.text(JSON.stringify({ event: "message", seq, sender, text, at }));
     } else {
       lines.number(seq);
-      lines.text(` ${printable(sender)}: `);
+      if (sender !== this.#sender) this.#label = ` ${printable(this.#sender = sender)}: `;
+      lines.text(this.#label);
       if (!lines.plain(payload, PLAIN)) lines.text(printable(this.#decoder.decode(payload)));
     }
     lines.text("\n");

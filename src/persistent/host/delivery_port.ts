@@ -14,6 +14,7 @@ import {
   type DeliveryReply,
   type Open,
 } from "../wire/persistent_messages.ts";
+import { readDeliver } from "../wire/deliver_frames.ts";
 import type { ParticipantLog } from "./participant_log.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import type { Door } from "../../core/host/door.ts";
@@ -212,7 +213,11 @@ export class DeliveryPort {
 
   /** The next message; null if there is none. */
   async #receive(connection: TcpConnection): Promise<DeliveryMessage | null> {
-    const message = await connection.receive();
+    const body = await connection.receiveBody();
+    if (body === undefined) return null;
+    const messages = readDeliver(body);
+    if (messages !== null) return { type: "deliver", messages };
+    const message = connection.decode(body);
     if (message === undefined) return null;
     try {
       return decodeDeliveryMessage(message);

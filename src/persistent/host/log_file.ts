@@ -118,10 +118,11 @@ export class LogFile {
     const file = this.#file!;
     let written = 0;
     try {
-      while (written < bytes.length) written += await file.write(bytes.subarray(written));
+      // Only what waits for the disk goes to another thread, which costs more than each other step.
+      while (written < bytes.length) written += file.writeSync(bytes.subarray(written));
       await file.syncData();
-      const own = await file.stat();
-      if (own.size >= this.#length + written && await isNamed(own, this.#path)) {
+      const own = file.statSync();
+      if (own.size >= this.#length + written && isNamed(own, this.#path)) {
         this.#length = own.size;
         this.#writtenAt = Date.now();
         return true;
@@ -150,7 +151,7 @@ export class LogFile {
     try {
       const own = await this.#file!.stat();
       // Another program may just have rotated it.
-      if (own.size < this.#length || !await isNamed(own, this.#path)) return false;
+      if (own.size < this.#length || !isNamed(own, this.#path)) return false;
       const file = await rotate(this.#path, { mode: own.mode, writtenAt: this.#writtenAt }, bytes);
       this.close();
       this.#file = file;
@@ -211,7 +212,7 @@ async function takeOver(path: string, id: MemberId, mode: number | null) {
     try {
       const { info, tail } = await examine(file, path, id);
       // The process that had it may have rotated it, and so let go of it, since it was opened here.
-      if (attempt === REPLACEMENTS_MAX || await isNamed(info, path)) {
+      if (attempt === REPLACEMENTS_MAX || isNamed(info, path)) {
         await undoRotation(path, info);
         // Only if need be: the time of its last change says to which day it belongs.
         if (tail.length < info.size) await file.truncate(tail.length);

@@ -80,7 +80,7 @@ export async function undoRotation(log: string, own: Deno.FileInfo): Promise<voi
   if (own.nlink === 1) return;
   // In a folder that can't be listed, nothing was rotated.
   for (const part of await listParts(log).catch(() => [])) {
-    if (!await isNamed(own, part)) continue;
+    if (!isNamed(own, part)) continue;
     await Deno.remove(draftOf(await behindLink(log))).catch(() => {}); // It may not have been begun.
     await Deno.remove(part);
   }

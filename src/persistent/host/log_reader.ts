@@ -81,7 +81,7 @@ async function partsBefore(path: string, current: Source | null): Promise<readon
   if (current !== null && !own?.isFile) return [];
   const parts = await listParts(path).catch(() => []); // Then a participant can't rotate there either.
   if (own === null) return parts;
-  for (const [i, part] of parts.entries()) if (await isNamed(own, part)) return parts.slice(0, i);
+  for (const [i, part] of parts.entries()) if (isNamed(own, part)) return parts.slice(0, i);
   return parts;
 }
 

@@ -5,9 +5,9 @@
  */
 
 /** Whether a path leads to this file. */
-export async function isNamed({ ino, dev }: Deno.FileInfo, path: string): Promise<boolean> {
+export function isNamed({ ino, dev }: Deno.FileInfo, path: string): boolean {
   try {
-    const named = await Deno.stat(path);
+    const named = Deno.statSync(path);
     return named.ino === ino && named.dev === dev;
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return false;

@@ -17,7 +17,7 @@
  */
 
 import type { MemberId, Message } from "../protocol/messages.ts";
-import { type LineBuffer, printableAscii } from "../../core/host/line_buffer.ts";
+import { LineBuffer, printableAscii } from "../../core/host/line_buffer.ts";
 import type { LogState } from "../protocol/participant.ts";
 
 // Control characters, those of C1 included; the separators that some programs take for line breaks;
@@ -55,8 +55,12 @@ export type Remark =
 export class MessageLineWriter {
   readonly #lines: LineBuffer;
   #at = NaN;
-  /** `#at` as text between tabs: messages that come together often share it. */
-  #time = "";
+  #sender = "";
+  /** Those two between tabs: messages that come together often share them. */
+  readonly #middle = new LineBuffer();
+  /** The second of `#at`, and its text up to the milliseconds. */
+  #second = NaN;
+  #secondText = "";
 
   constructor(lines: LineBuffer) {
     this.#lines = lines;
@@ -65,16 +69,28 @@ export class MessageLineWriter {
   /** Writes a message's line and line break. */
   write({ seq, at, sender, payload }: Message): void {
     const lines = this.#lines;
-    if (at !== this.#at) {
-      this.#at = at;
-      this.#time = `\t${new Date(at).toISOString()}\t`;
-    }
+    if (at !== this.#at || sender !== this.#sender) this.#prepare(at, sender);
     lines.number(seq);
-    lines.text(this.#time);
-    lines.text(sender);
-    lines.text("\t");
+    lines.append(this.#middle);
     if (!lines.plain(payload, PLAIN)) lines.text(formatPayload(payload));
     lines.text("\n");
+  }
+
+  #prepare(at: number, sender: string): void {
+    const ms = at % 1000;
+    if (at - ms !== this.#second) {
+      this.#secondText = `\t${new Date(at).toISOString().slice(0, -"000Z".length)}`;
+      this.#second = at - ms;
+    }
+    this.#at = at;
+    this.#sender = sender;
+    this.#middle.clear();
+    this.#middle.text(this.#secondText);
+    this.#middle.text(ms < 10 ? "00" : ms < 100 ? "0" : "");
+    this.#middle.number(ms);
+    this.#middle.text("Z\t");
+    this.#middle.text(sender);
+    this.#middle.text("\t");
   }
 }
 

@@ -146,7 +146,7 @@ export class QueueFile {
   async #isIntact(): Promise<boolean> {
     if (this.#file === null) return false;
     const own = await this.#file.stat();
-    return own.size === this.#length && await isNamed(own, this.path);
+    return own.size === this.#length && isNamed(own, this.path);
   }
 
   async #append(message: QueuedMessage): Promise<void> {

@@ -1,14 +1,15 @@
 /**
  * Stored messages as frames of a delivery connection, as specified in docs/PROTOCOL.md.
  *
- * It is written by hand because this is the coordinator's hot path: the library would first need an
- * array of all fields of all messages. The bytes are the same as the library's.
+ * They are written and read by hand, because this is the hot path: the library would need an array of
+ * all fields of all messages. The bytes are the same as the library's.
  *
  * @module
  */
 
-import type { Message } from "../protocol/messages.ts";
+import { isMemberId, MAX_TEXT_BYTES, type Message } from "../protocol/messages.ts";
 import { MAX_FRAME_BYTES } from "../../core/wire/framing.ts";
+import { MsgpackReader } from "../../core/wire/msgpack_reader.ts";
 import { MsgpackWriter } from "../../core/wire/msgpack_writer.ts";
 
 /** A frame ends before exceeding this, unless a single message is larger: so participants decode
@@ -65,6 +66,27 @@ export class DeliverFrames {
     }
     this.#out.string(this.#senderBytes);
   }
+}
+
+const reader = new MsgpackReader();
+
+/** The messages in a `deliver` as it is written here, from senders whose IDs are ASCII; null for
+ * anything else, which is left to the library. Payloads are views into `body`. */
+export function readDeliver(body: Uint8Array): Message[] | null {
+  if (body.length < HEAD.length || HEAD.some((byte, i) => body[i] !== byte)) return null;
+  const first = reader.begin(body, HEAD.length, body.length).count();
+  const count = reader.skip(MESSAGES) ? reader.array() / 3 : 0;
+  const messages: Message[] = [];
+  let known: string | null = null;
+  while (messages.length < count) {
+    const at = reader.count();
+    const sender: string | null = reader.ascii(known);
+    const payload = reader.binary();
+    if (sender === null || payload === null || payload.length > MAX_TEXT_BYTES) return null;
+    if (sender !== known && !isMemberId(sender)) return null;
+    messages.push({ seq: first + messages.length, at, sender: known = sender, payload });
+  }
+  return reader.isDone && first > 0 && count > 0 && messages.length === count ? messages : null;
 }
 
 /** The first message that doesn't fit into the frame starting at index `from`. */

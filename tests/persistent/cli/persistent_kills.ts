@@ -171,13 +171,14 @@ export function judge(
   ids: readonly string[],
   acknowledged: ReadonlyMap<string, number>,
 ): void {
-  const [log, ...others] = ids.map((id) => group.log(id));
-  log!.forEach(({ seq }, i) => assert.equal(seq, i + 1, "from the first on, without a gap"));
-  for (const other of others) assert.deepEqual(other, log);
-  const seqs = new Map(log!.map(({ text, seq }) => [text, seq]));
-  assert.equal(seqs.size, log!.length, "nothing was stored twice");
+  const log = group.log(ids[0]!);
+  log.forEach(({ seq }, i) => assert.equal(seq, i + 1, "from the first on, without a gap"));
+  const linesOf = (id: string) => Deno.readTextFileSync(group.logPath(id)).replace(/^#.*\n/gm, "");
+  for (const id of ids) assert.ok(linesOf(id) === linesOf(ids[0]!), `the log of ${id} differs`);
+  const seqs = new Map(log.map(({ text, seq }) => [text, seq]));
+  assert.equal(seqs.size, log.length, "nothing was stored twice");
   for (const [text, seq] of acknowledged) assert.equal(seqs.get(text), seq, text);
-  for (const { text, sender } of log!) {
+  for (const { text, sender } of log) {
     assert.equal(sender, ids[Number(text.split(" ")[0]) % ids.length]);
   }
 }

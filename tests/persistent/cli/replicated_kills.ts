@@ -57,9 +57,11 @@ export async function killReplicated(
   await using group = await ReplicatedGroup.startOn(cluster);
   const random = new Random([seed]);
   const coordinators = [...group.coordinators];
-  const join = (id: string) => group.startProcess(id, "--exec", "join");
+  // Nobody keeps what they print: that would be millions of lines.
+  const prefix = ["sh", "-c", 'exec "$@" >/dev/null', "sh"];
+  const join = (id: string) => group.runProcess(group.words(id, "--exec", "join"), { prefix });
   const participants = new Map(IDS.map((id) => [id, join(id)]));
-  await Promise.all([...participants.values()].map((one) => one.event("ok")));
+  await group.caughtUp(...IDS);
   const victims: Victim[] = [
     ...[0, 1, 2].flatMap((i): Victim[] => [{
       ...{ kind: "coordinator", name: `${i + 1}`, process: () => group.coordinators[i]! },
@@ -70,7 +72,7 @@ export async function killReplicated(
     }]),
     ...IDS.map((id): Victim => ({
       ...{ kind: "participant", name: id, process: () => participants.get(id)! },
-      restart: () => participants.set(id, join(id)).get(id)!.event("ready"),
+      restart: () => participants.set(id, join(id)).get(id)!.complaint(/join/),
     })),
   ];
   await using load = new Load(group, IDS, random);
@@ -97,7 +99,7 @@ export async function killReplicated(
     onRound(`${isStop ? "stop" : "kill"} ${kind} ${name}`, load.takeLongestPause());
   }
   await load.finish();
-  await Promise.all(IDS.map((id) => group.logged(id, participants.get(id)!, load.last)));
+  await group.caughtUp(...IDS);
   judge(group, IDS, load.acknowledged);
   const roles = coordinators.flatMap((coordinator) => coordinator.events("role"));
   const terms = roles.filter(({ role }) => role === "leader").length;
