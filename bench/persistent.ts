@@ -4,6 +4,8 @@
  *
  * `deno run -A bench/persistent.ts [--runs 3] [--only mpcomm,redis,mosquitto,nats] [--folder DIR]`
  *
+ * With `--replicated`, it is three coordinators on three NATS servers beside JetStream itself on three.
+ *
  * @module
  */
 
@@ -16,6 +18,7 @@ import {
   type Sizes,
   SUBSCRIBERS,
 } from "./peers/persistent/measurement.ts";
+import { compile } from "./peers/persistent/executable.ts";
 import { Course } from "./peers/persistent/course.ts";
 import { INSTALL as MOSQUITTO, mosquitto } from "./peers/persistent/mosquitto.ts";
 import { mpcomm } from "./peers/persistent/mpcomm.ts";
@@ -26,6 +29,15 @@ const SIZES: Sizes = { pipelined: 100_000, oneByOne: 5000, connections: 3000, ba
 
 /** What is sent before the clock runs, so that all code is compiled. */
 const WARM_UP: Sizes = { pipelined: 20_000, oneByOne: 500, connections: 200, backlog: 0 };
+
+/** Fewer where each message waits for three servers. */
+const REPLICATED_SIZES: Sizes = { ...SIZES, pipelined: 30_000, oneByOne: 1000, connections: 500 };
+const REPLICATED_WARM_UP: Sizes = {
+  ...WARM_UP,
+  pipelined: 10_000,
+  oneByOne: 300,
+  connections: 100,
+};
 
 /** What a contender came to in all runs. */
 type Score = readonly [Contender, readonly Result[]];
@@ -47,12 +59,13 @@ const ROWS: readonly Row[] = [
 
 const SYSTEMS = ["mpcomm", "redis", "mosquitto", "nats"] as const;
 
-const { values: { runs: runsText, only, folder: parent } } = parseArgs({
+const { values: { runs: runsText, only, folder: parent, replicated } } = parseArgs({
   options: {
     runs: { type: "string", default: "3" },
     only: { type: "string", default: SYSTEMS.join() },
     // Where the stores are: the disk matters.
     folder: { type: "string" },
+    replicated: { type: "boolean", default: false },
   },
 });
 await main(Number(runsText), only.split(","));
@@ -60,14 +73,16 @@ await main(Number(runsText), only.split(","));
 async function main(runs: number, systems: readonly string[]): Promise<void> {
   const unknown = systems.find((name) => !(SYSTEMS as readonly string[]).includes(name));
   if (!(Number.isInteger(runs) && runs > 0) || unknown !== undefined) {
-    complain(`usage: persistent.ts [--runs N] [--only ${SYSTEMS.join()}] [--folder DIR]`);
+    complain(
+      `usage: persistent.ts [--runs N] [--only ${SYSTEMS.join()}] [--folder DIR] [--replicated]`,
+    );
     Deno.exit(2);
   }
   const dir = parent === undefined ? {} : { dir: parent };
   const folder = await Deno.makeTempDir({ prefix: "persistent_", ...dir });
   try {
     const results = new Map<Contender, Result[]>();
-    for (const contender of await contenders(systems, folder)) results.set(contender, []);
+    for (const contender of await contenders(systems)) results.set(contender, []);
     if (results.size === 0) Deno.exit(1);
     for (let run = 1; run <= runs; run++) {
       for (const [contender, scores] of results) {
@@ -88,18 +103,21 @@ async function main(runs: number, systems: readonly string[]): Promise<void> {
 }
 
 /** The systems that are there; says of the others how to get them. */
-async function contenders(systems: readonly string[], folder: string): Promise<Contender[]> {
+async function contenders(systems: readonly string[]): Promise<Contender[]> {
   const found: Contender[] = [];
   const peers = [
     { system: "redis", program: "redis-server", make: redis, install: REDIS },
     { system: "mosquitto", program: "mosquitto", make: mosquitto, install: MOSQUITTO },
-    { system: "nats", program: "nats-server", make: nats, install: NATS },
+    { system: "nats", program: "nats-server", make: () => nats(replicated ? 3 : 1), install: NATS },
   ];
-  if (systems.includes("mpcomm")) found.push(...mpcomm());
+  if (systems.includes("mpcomm")) {
+    await compile();
+    found.push(...mpcomm(replicated));
+  }
   for (const { system, program, make, install } of peers) {
-    if (!systems.includes(system)) continue;
+    if (!systems.includes(system) || replicated && system !== "nats") continue;
     const [absent] = await missing([program], []);
-    if (absent === undefined) found.push(await make(folder));
+    if (absent === undefined) found.push(make());
     else complain(`${system} is left out, for want of ${absent}: ${install}`);
   }
   return found;
@@ -108,8 +126,8 @@ async function contenders(systems: readonly string[], folder: string): Promise<C
 async function measure(contender: Contender, folder: string): Promise<Result> {
   await using service = await contender.start(folder);
   const course = new Course(service);
-  await course.run(WARM_UP);
-  const result = await course.run(SIZES);
+  await course.run(replicated ? REPLICATED_WARM_UP : WARM_UP);
+  const result = await course.run(replicated ? REPLICATED_SIZES : SIZES);
   await course.verify();
   return result;
 }

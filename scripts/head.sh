@@ -47,7 +47,9 @@ mpcomm_start() {
   mpcomm_has_program "$mpcomm_cache" && mpcomm_has "$mpcomm_cache/$mpcomm_runtime" || return 0
   mpcomm_set_variables "$mpcomm_self"
   export DENO_DIR="${DENO_DIR:-$mpcomm_cache/deno}"
-  exec "$mpcomm_cache/$mpcomm_runtime" run @FLAGS@ "$mpcomm_cache/$mpcomm_program" "$@"
+  mpcomm_tune "$@"
+  # shellcheck disable=SC2086 # It has several words, or none.
+  exec "$mpcomm_cache/$mpcomm_runtime" run @FLAGS@ $mpcomm_tuning "$mpcomm_cache/$mpcomm_program" "$@"
 }
 
 # Writes $2 bytes from byte $1 of this file.

@@ -26,10 +26,12 @@ done
 mpcomm_place=$mpcomm_place/node_modules/deno
 
 mpcomm_set_variables ""
+mpcomm_tune "$@"
 # The first of these is made by a script of that package, which npm may have been told not to run.
 for mpcomm_runtime in "$mpcomm_place/deno" \
   "$mpcomm_place"/node_modules/@deno/*/deno "$mpcomm_place"/../@deno/*/deno; do
+  # shellcheck disable=SC2086 # The tuning has several words, or none.
   [ ! -x "$mpcomm_runtime" ] ||
-    exec "$mpcomm_runtime" run @FLAGS@ "$mpcomm_package/program/mpcomm.js" "$@"
+    exec "$mpcomm_runtime" run @FLAGS@ $mpcomm_tuning "$mpcomm_package/program/mpcomm.js" "$@"
 done
 mpcomm_fail "there is no Deno for this machine in $mpcomm_place: install mpcomm again"

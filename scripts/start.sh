@@ -15,3 +15,17 @@ mpcomm_set_variables() {
   export MPCOMM_MERGED
   export DENO_NO_UPDATE_CHECK=1
 }
+
+# Sets mpcomm_tuning to the runtime's further flags for the program's arguments. A machine may have many
+# participants, and a coordinator runs for months: those two give up a little speed for less memory.
+# Code that was compiled with other flags is of no use to them, and theirs would replace it.
+mpcomm_tune() {
+  case " $* " in
+  ' participant'*' --stdin '* | ' coordinator status '* | ' coordinator remove '* | *' --help '*)
+    mpcomm_tuning= ;;
+  ' participant '*)
+    mpcomm_tuning='--no-code-cache --v8-flags=--optimize-for-size,--no-turbofan,--single-threaded-gc' ;;
+  ' coordinator '*) mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=8' ;;
+  *) mpcomm_tuning= ;;
+  esac
+}

@@ -12,7 +12,7 @@ import type { SystemName } from "./subscriber.ts";
 /** Starts the subscribers of a broker that takes connections. Ends the broker in the end. */
 export async function startService(
   system: SystemName,
-  server: Deno.ChildProcess,
+  server: Deno.ChildProcess | AsyncDisposable,
   port: number,
   connect: () => Promise<Publisher>,
 ): Promise<Service> {
@@ -25,8 +25,7 @@ export async function startService(
     subscribers,
     async [Symbol.asyncDispose]() {
       await Promise.all(subscribers.map((subscriber) => subscriber.end()));
-      server.kill("SIGKILL"); // Its store is thrown away.
-      await server.status;
+      await endServer(server);
     },
   };
   try {
@@ -36,6 +35,13 @@ export async function startService(
     throw error;
   }
   return service;
+}
+
+/** Ends a broker by force: its store is thrown away. */
+export async function endServer(server: Deno.ChildProcess | AsyncDisposable): Promise<void> {
+  if (!(server instanceof Deno.ChildProcess)) return await server[Symbol.asyncDispose]();
+  server.kill("SIGKILL");
+  await server.status;
 }
 
 /** One subscriber's process. */

@@ -9,11 +9,13 @@ import { encodeFrame } from "../../../src/core/wire/framing.ts";
 import { decodeValue, encodeValue } from "../../../src/core/wire/msgpack.ts";
 import { decodeCoordinatorReply } from "../../../src/persistent/wire/persistent_messages.ts";
 import type { CoordinatorStatus } from "../../../src/persistent/wire/persistent_messages.ts";
-import { selfCommand } from "../../../src/core/host/self_command.ts";
-import { startService } from "./broker.ts";
+import { NatsCluster } from "../../../tests/persistent/nats_cluster.ts";
+import { endServer, startService } from "./broker.ts";
 import { AckCounter, ByteStream, join, lost } from "./byte_stream.ts";
 import { bodies, frames } from "./frames.ts";
+import { EXECUTABLE } from "./executable.ts";
 import { linesOf } from "./lines.ts";
+import { describeServers } from "./nats.ts";
 import {
   type Contender,
   freePort,
@@ -28,7 +30,7 @@ import {
 } from "./measurement.ts";
 
 /** How long nobody looks whether all have everything, in milliseconds. */
-const LOOK_MS = 5;
+const LOOK_MS = 2;
 
 const encoder = new TextEncoder();
 
@@ -44,16 +46,31 @@ const DIGITS_AT = MSEND_HEAD.indexOf("#".charCodeAt(0));
 
 /** mpcomm with its own participants, which write what comes to disk; and with subscribers that keep
  * no log, as those of the brokers don't. */
-export function mpcomm(): Contender[] {
-  const common = { system: "mpcomm", acknowledged: "on disk" } as const;
-  return [
-    { ...common, setup: "participants with logs on disk", start: startWithParticipants },
-    { ...common, setup: "subscribers without logs", start: startWithSubscribers },
-  ];
+export function mpcomm(isReplicated = false): Contender[] {
+  const { setup, acknowledged } = isReplicated
+    ? describeServers(3)
+    : { setup: "a file", acknowledged: "on disk" as const };
+  const begin = (folder: string) =>
+    isReplicated ? startReplicated(folder) : startCoordinator(folder);
+  return [{
+    ...{ system: "mpcomm", acknowledged, setup: `${setup}; participants with logs on disk` },
+    start: async (folder) => await withParticipants(await begin(folder), folder),
+  }, {
+    ...{ system: "mpcomm", acknowledged, setup: `${setup}; subscribers without logs` },
+    async start(folder) {
+      const { coordinator, port } = await begin(folder);
+      return await startService("mpcomm", coordinator, port, () => connect(port));
+    },
+  }];
 }
 
-async function startWithParticipants(folder: string): Promise<Service> {
-  const { coordinator, port } = await startCoordinator(folder);
+/** A coordinator that listens, with all that it needs. */
+interface Started {
+  readonly coordinator: Deno.ChildProcess | AsyncDisposable;
+  readonly port: number;
+}
+
+async function withParticipants({ coordinator, port }: Started, folder: string): Promise<Service> {
   const subscribers: Participant[] = [];
   for (let i = 0; i < SUBSCRIBERS; i++) subscribers.push(new Participant(i, port, folder));
   const service = {
@@ -61,8 +78,7 @@ async function startWithParticipants(folder: string): Promise<Service> {
     connect: () => connect(port),
     async [Symbol.asyncDispose]() {
       await Promise.all(subscribers.map((subscriber) => subscriber.end()));
-      coordinator.kill("SIGKILL"); // Its store is thrown away.
-      await coordinator.status;
+      await endServer(coordinator);
     },
   };
   try {
@@ -74,27 +90,39 @@ async function startWithParticipants(folder: string): Promise<Service> {
   return service;
 }
 
-async function startWithSubscribers(folder: string): Promise<Service> {
-  const { coordinator, port } = await startCoordinator(folder);
-  return await startService("mpcomm", coordinator, port, () => connect(port));
-}
-
-async function startCoordinator(folder: string) {
+/** Starts a coordinator with a file in this folder, or with another store. */
+export async function startCoordinator(
+  folder: string,
+  store = ["--store", `${folder}/messages.db`],
+  ready = "listening",
+) {
   const port = freePort();
   const coordinator = start([
     ...["coordinator", "--listen", `127.0.0.1:${port}`, "--td", "3600"],
-    ...["--store", `${folder}/messages.db`, "--json", "--quiet"],
+    ...[...store, "--json", "--quiet"],
   ]);
   const events = linesOf(coordinator.stdout);
-  await untilEvent(events, (event) => event.event === "listening");
+  await untilEvent(events, ({ event }) => event === ready);
   void drain(events);
   return { coordinator, port };
 }
 
+/** Three servers and three coordinators. Clients talk to the one that leads. */
+async function startReplicated(folder: string): Promise<Started> {
+  const all = new AsyncDisposableStack();
+  const cluster = all.use(await NatsCluster.start({}, folder));
+  const ports: number[] = [];
+  while (ports.length < 3) {
+    const { coordinator, port } = await startCoordinator(folder, cluster.words(), "role");
+    all.defer(() => endServer(coordinator));
+    ports.push(port);
+  }
+  return { coordinator: all, port: ports[0]! };
+}
+
 function start(args: readonly string[]) {
-  const { command, args: words } = selfCommand([...args]);
-  return new Deno.Command(command, {
-    args: words,
+  return new Deno.Command(EXECUTABLE, {
+    args: [...args],
     stdin: "null",
     stdout: "piped",
     stderr: "inherit",
@@ -130,11 +158,11 @@ class Participant implements Subscriber {
     this.#port = port;
     this.#id = idOf(number);
     this.#log = `${folder}/${this.#id}.log`;
-    const { command, args } = selfCommand([
+    const args = [
       ...["participant", "--id", this.#id, "--log", this.#log],
       ...["--coordinator", `127.0.0.1:${port}`, "--exec", "register", "--quiet"],
-    ]);
-    this.#child = new Deno.Command(command, {
+    ];
+    this.#child = new Deno.Command(EXECUTABLE, {
       args,
       stdin: "piped",
       stdout: "null",

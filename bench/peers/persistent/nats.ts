@@ -4,15 +4,15 @@
  * @module
  */
 
+import { pause, waitAtMost } from "../../../src/core/host/pause.ts";
+import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../../../tests/persistent/nats_cluster.ts";
 import { AckCounter, ByteStream, join, lost } from "./byte_stream.ts";
 import {
   type Contender,
-  freePort,
   isPayload,
   PAYLOAD_BYTES,
   payloadOf,
   type Publisher,
-  untilListening,
 } from "./measurement.ts";
 import { startService } from "./broker.ts";
 import type { Feed, FeedOptions } from "./subscriber.ts";
@@ -26,43 +26,35 @@ const LF = 10;
 /** A subscriber acknowledges once for so many messages: `ack_policy` all. */
 const ACK_EVERY = 100;
 
-/** JetStream; with `sync_interval` always where the server knows that, which it does from 2.10 on.
- * Before that it acknowledges what is in the page cache, and flushes it every two minutes. */
-export async function nats(folder: string): Promise<Contender> {
-  const version = await versionOf();
-  const canSync = await accepts(`${folder}/probe.conf`, configOf(0, folder, true));
+/** JetStream on so many servers; with `sync_interval` always where the server knows that, which it does
+ * from 2.10 on. Before that it acknowledges what is in the page cache, and flushes it every two
+ * minutes. */
+export function nats(size: number): Contender {
   return {
     system: "NATS JetStream",
-    setup: canSync ? `${version}, sync_interval always` : `${version}, can't sync always`,
-    acknowledged: canSync ? "on disk" : "in memory",
+    ...describeServers(size),
     start: async (folder) => {
-      const port = freePort();
-      const config = `${folder}/nats.conf`;
-      await Deno.writeTextFile(config, configOf(port, folder, canSync));
-      const server = new Deno.Command("nats-server", { args: ["-c", config], stderr: "null" })
-        .spawn();
-      await untilListening(port, server);
-      await createStream(port);
-      return await startService("nats", server, port, () => connect(port));
+      const cluster = await NatsCluster.start({ size }, folder);
+      const { port } = cluster.addresses[0]!;
+      await untilDone(() => createStream(port, size));
+      return await startService("nats", cluster, port, () => connect(port));
     },
   };
 }
 
-function configOf(port: number, folder: string, sync: boolean): string {
-  return `listen: "127.0.0.1:${port}"
-jetstream { store_dir: "${folder}/jetstream"${sync ? ", sync_interval: always" : ""} }
-`;
+/** How so many servers are set up. */
+export function describeServers(size: number): Pick<Contender, "setup" | "acknowledged"> {
+  const servers = `${size === 1 ? "" : `${size} servers `}${NATS_SERVER?.version}`;
+  return CAN_SYNC
+    ? { setup: `${servers}, sync_interval always`, acknowledged: "on disk" }
+    : { setup: `${servers}, can't sync always`, acknowledged: "in memory" };
 }
 
-async function accepts(path: string, config: string): Promise<boolean> {
-  await Deno.writeTextFile(path, config);
-  const { success } = await new Deno.Command("nats-server", { args: ["-t", "-c", path] }).output();
-  return success;
-}
-
-async function versionOf(): Promise<string> {
-  const { stdout } = await new Deno.Command("nats-server", { args: ["--version"] }).output();
-  return /\d[\d.]+/.exec(decoder.decode(stdout))?.[0] ?? "?";
+/** Tries until the servers have elected a leader: before that, they refuse or don't answer. */
+async function untilDone(attempt: () => Promise<void>): Promise<void> {
+  for (let isDone = false; !isDone;) {
+    await waitAtMost(1000, attempt().then(() => isDone = true, () => pause(200)));
+  }
 }
 
 /** A message that came. */
@@ -125,9 +117,9 @@ async function ask(port: number, subject: string, body: unknown): Promise<void> 
   if (answer.includes('"error"')) throw new Error(answer);
 }
 
-function createStream(port: number): Promise<void> {
+function createStream(port: number, replicas: number): Promise<void> {
   return ask(port, "STREAM.CREATE.s", {
-    ...{ name: "s", subjects: ["s"], storage: "file", retention: "limits", num_replicas: 1 },
+    ...{ name: "s", subjects: ["s"], storage: "file", retention: "limits", num_replicas: replicas },
     ...{ max_msgs: -1, max_bytes: -1, max_age: 0, max_consumers: -1, discard: "old" },
   });
 }

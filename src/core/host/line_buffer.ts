@@ -16,6 +16,8 @@
  */
 
 const CAPACITY_BYTES = 4096;
+/** A larger buffer stays only while it is needed. */
+const LARGE_BYTES = 1024 * 1024;
 /** Digits of the largest safe integer. */
 const MAX_DIGITS = 16;
 /** The most bytes that a UTF-16 unit takes. */
@@ -39,6 +41,8 @@ export function printableAscii(except = ""): PlainBytes {
 export class LineBuffer {
   #bytes = new Uint8Array(CAPACITY_BYTES);
   #length = 0;
+  /** The other of two buffers that take turns. */
+  #lent = new Uint8Array(0);
 
   /** Whether there is nothing to write. */
   get isEmpty(): boolean {
@@ -57,7 +61,8 @@ export class LineBuffer {
     const start = this.#length;
     let end = start;
     do {
-      const rest = Math.floor(value / 10);
+      // Integer division is several times as fast.
+      const rest = value < 2 ** 31 ? (value | 0) / 10 | 0 : Math.floor(value / 10);
       bytes[end++] = value - 10 * rest + 0x30;
       value = rest;
     } while (value > 0);
@@ -122,11 +127,20 @@ export class LineBuffer {
   take(): Uint8Array<ArrayBuffer> {
     const taken = this.#bytes.slice(0, this.#length);
     this.#length = 0;
-    // A large buffer stays while it is needed.
-    if (this.#bytes.length > 16 * Math.max(CAPACITY_BYTES, taken.length)) {
-      this.#bytes = new Uint8Array(CAPACITY_BYTES);
-    }
+    if (this.#bytes.length > 16 * CAPACITY_BYTES) this.#bytes = new Uint8Array(CAPACITY_BYTES);
     return taken;
+  }
+
+  /** The same without a copy, of which a steady flow would pile up many until the garbage is collected.
+   * The bytes stay as they are until the next call. */
+  lend(): Uint8Array<ArrayBuffer> {
+    const lent = this.#bytes.subarray(0, this.#length);
+    const isTooLarge = this.#lent.length > Math.max(LARGE_BYTES, 16 * lent.length);
+    const next = isTooLarge ? new Uint8Array(CAPACITY_BYTES) : this.#lent;
+    this.#lent = this.#bytes;
+    this.#bytes = next;
+    this.#length = 0;
+    return lent;
   }
 
   #reserve(bytes: number): void {

@@ -31,8 +31,8 @@ export const HEADER_BYTES = 4;
 /** What the beginning of a sealed connection says if it is read as a length. */
 const SEALED_LENGTH = readFrameLength(new TextEncoder().encode(SEALED_PROLOGUE));
 
-/** Capacity that an idle reader keeps; the rest is freed. */
-const IDLE_CAPACITY_BYTES = 64 * 1024;
+/** Capacity that an idle reader keeps: what a steady stream needs. A larger buffer is freed. */
+const IDLE_CAPACITY_BYTES = 256 * 1024;
 
 /**
  * Encodes one message as a newly allocated frame.
@@ -42,11 +42,34 @@ const IDLE_CAPACITY_BYTES = 64 * 1024;
  * @throws {RangeError} if the message is larger than `maxFrameBytes`.
  */
 export function encodeFrame(value: unknown, maxFrameBytes = MAX_FRAME_BYTES): Uint8Array {
-  const body = encodeValue(value);
-  if (body.length > maxFrameBytes) {
-    throw new RangeError(`A message of ${body.length} bytes exceeds the limit of ${maxFrameBytes}`);
+  return frameOf(encodeBody(value, maxFrameBytes));
+}
+
+/** Encodes many messages as frames in one piece of memory, which costs much less than one for each.
+ *
+ * @throws As {@linkcode encodeFrame}. */
+export function encodeFrames(values: readonly unknown[]): Uint8Array {
+  let frames = new Uint8Array(0);
+  let length = 0;
+  for (const value of values) {
+    const body = encodeBody(value, MAX_FRAME_BYTES);
+    const end = length + HEADER_BYTES + body.length;
+    if (end > frames.length) {
+      const before = frames.subarray(0, length);
+      frames = new Uint8Array(Math.max(end, 2 * frames.length));
+      frames.set(before);
+    }
+    writeFrameLength(frames, body.length, length);
+    frames.set(body, length + HEADER_BYTES);
+    length = end;
   }
-  return frameOf(body);
+  return frames.subarray(0, length);
+}
+
+function encodeBody(value: unknown, maxFrameBytes: number): Uint8Array {
+  const body = encodeValue(value);
+  if (body.length <= maxFrameBytes) return body;
+  throw new RangeError(`A message of ${body.length} bytes exceeds the limit of ${maxFrameBytes}`);
 }
 
 /** Frames an already encoded message, in newly allocated memory. */
@@ -57,12 +80,12 @@ export function frameOf(body: Uint8Array): Uint8Array {
   return frame;
 }
 
-/** Writes a frame's header to the start of `bytes`; the message follows it. */
-export function writeFrameLength(bytes: Uint8Array, length: number): void {
-  bytes[0] = length >>> 24;
-  bytes[1] = length >>> 16;
-  bytes[2] = length >>> 8;
-  bytes[3] = length;
+/** Writes a frame's header at this offset; the message follows it. */
+export function writeFrameLength(bytes: Uint8Array, length: number, at = 0): void {
+  bytes[at] = length >>> 24;
+  bytes[at + 1] = length >>> 16;
+  bytes[at + 2] = length >>> 8;
+  bytes[at + 3] = length;
 }
 
 /** The length announced by the frame at this offset. */

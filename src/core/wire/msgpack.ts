@@ -17,6 +17,32 @@ import { Packr } from "msgpackr/index-no-eval";
 /** How deeply arrays and maps may be nested by default. Our own messages need 4. */
 const MAX_DEPTH = 16;
 
+/** What a value is. */
+const Kind = { Refused: 0, Scalar: 1, String: 2, Array: 3, Map: 4 } as const;
+
+/** The specification's table of formats, by a value's first byte: its kind, and its size or how many
+ * bytes say that. The size of an array or a map counts elements, any other the bytes that follow. */
+const KINDS = new Uint8Array(256).fill(Kind.Scalar, 0, 0x80).fill(Kind.Scalar, 0xe0);
+const SIZES = new Uint8Array(256);
+const SIZE_BYTES = new Uint8Array(256);
+for (
+  const [first, kind, table, values] of [
+    [0x80, Kind.Map, SIZES, [...new Array(16).keys()]],
+    [0x90, Kind.Array, SIZES, [...new Array(16).keys()]],
+    [0xa0, Kind.String, SIZES, [...new Array(32).keys()]],
+    [0xc0, Kind.Scalar, SIZES, [0]], // nil
+    [0xc2, Kind.Scalar, SIZES, [0, 0]], // false, true
+    [0xc4, Kind.Scalar, SIZE_BYTES, [1, 2, 4]], // binaries
+    [0xca, Kind.Scalar, SIZES, [4, 8, 1, 2, 4, 8, 1, 2, 4, 8]], // floats, unsigned and signed integers
+    [0xd9, Kind.String, SIZE_BYTES, [1, 2, 4]],
+    [0xdc, Kind.Array, SIZE_BYTES, [2, 4]],
+    [0xde, Kind.Map, SIZE_BYTES, [2, 4]],
+  ] as const
+) {
+  KINDS.fill(kind, first, first + values.length);
+  table.set(values, first);
+}
+
 const packr = new Packr({
   useRecords: false,
   variableMapSize: true,
@@ -54,53 +80,52 @@ export function decodeValue(bytes: Uint8Array, maxDepth = MAX_DEPTH): unknown {
   return packr.decode(bytes);
 }
 
-/** An array or map whose elements are being read. */
-interface Container {
-  /** Values still to come; a map's keys and values both count, so a key is next when even. */
-  remaining: number;
-  readonly isMap: boolean;
-}
-
-/** The start of a value: its type, and where reading continues. */
-interface Head {
-  readonly type: "scalar" | "string" | "array" | "map";
-  /** The offset after the value, or after the header of an array or map. */
-  readonly end: number;
-  /** Elements of an array, entries of a map. */
-  readonly count: number;
-}
-
 function assertPlain(bytes: Uint8Array, maxDepth: number): void {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const open: Container[] = [];
+  const { length } = bytes;
+  // Of the innermost array or map: values still to come, where a map's keys count too, so that a key
+  // is next when it is even. Those around it wait on the stack.
+  let remaining = 1;
+  let isMap = false;
+  const outer: number[] = [];
   let offset = 0;
-  do {
-    if (offset >= bytes.length) throw endsEarly(bytes.length);
-    const head = readHead(view, offset);
-    if (head.end > bytes.length) throw endsEarly(bytes.length);
-
-    const container = open.at(-1);
-    if (container !== undefined) {
-      if (container.isMap && container.remaining % 2 === 0 && head.type !== "string") {
-        throw new SyntaxError(`Byte ${offset}: a map's key must be a string`);
-      }
-      container.remaining--;
+  while (remaining > 0) {
+    if (offset >= length) throw endsEarly(length);
+    const token = bytes[offset]!;
+    const kind = KINDS[token]!;
+    if (kind === Kind.Refused) {
+      const why = token === 0xc1 ? "0xc1 is never used" : "extension types are refused";
+      throw new SyntaxError(`Byte ${offset}: ${why}`);
     }
-    if (head.type === "array" || head.type === "map") {
-      const isMap = head.type === "map";
-      const remaining = isMap ? head.count * 2 : head.count;
+    let end = offset + 1 + SIZE_BYTES[token]!;
+    let size = SIZES[token]!;
+    for (let at = offset + 1; at < end; at++) size = 256 * size + (bytes[at] ?? 0);
+    const isContainer = kind === Kind.Array || kind === Kind.Map;
+    if (!isContainer) end += size;
+    if (end > length) throw endsEarly(length);
+    if (token === 0xcf || token === 0xd3) assertSafe(bytes, offset);
+    if (isMap && remaining % 2 === 0 && kind !== Kind.String) {
+      throw new SyntaxError(`Byte ${offset}: a map's key must be a string`);
+    }
+    remaining--;
+    if (isContainer) {
+      const values = kind === Kind.Map ? 2 * size : size;
       // Each value takes at least a byte: detect larger counts before they cost memory.
-      if (remaining > bytes.length - head.end) throw endsEarly(bytes.length);
-      if (open.length === maxDepth) {
+      if (values > length - end) throw endsEarly(length);
+      if (outer.length === 2 * maxDepth) {
         throw new SyntaxError(`Byte ${offset}: nested more than ${maxDepth} deep`);
       }
-      open.push({ remaining, isMap });
+      outer.push(remaining, Number(isMap));
+      remaining = values;
+      isMap = kind === Kind.Map;
     }
-    while (open.at(-1)?.remaining === 0) open.pop();
-    offset = head.end;
-  } while (open.length > 0);
-  if (offset < bytes.length) {
-    throw new SyntaxError(`Byte ${offset}: the value ends here, but ${bytes.length} bytes came`);
+    while (remaining === 0 && outer.length > 0) {
+      isMap = outer.pop() === 1;
+      remaining = outer.pop()!;
+    }
+    offset = end;
+  }
+  if (offset < length) {
+    throw new SyntaxError(`Byte ${offset}: the value ends here, but ${length} bytes came`);
   }
 }
 
@@ -108,87 +133,10 @@ function endsEarly(length: number): SyntaxError {
   return new SyntaxError(`The value is cut off after byte ${length - 1}`);
 }
 
-function readHead(view: DataView, offset: number): Head {
-  try {
-    return parseHead(view, offset);
-  } catch (error) {
-    if (error instanceof RangeError) throw endsEarly(view.byteLength);
-    throw error;
-  }
-}
-
-/** The msgpack specification's format table. Reading past the end throws a RangeError. */
-function parseHead(view: DataView, offset: number): Head {
-  const token = view.getUint8(offset);
-  const next = offset + 1;
-  if (token < 0x80 || token >= 0xe0) return scalar(next);
-  if (token < 0x90) return container("map", next, token - 0x80);
-  if (token < 0xa0) return container("array", next, token - 0x90);
-  if (token < 0xc0) return string(next + token - 0xa0);
-  switch (token) {
-    case 0xc0: // nil
-    case 0xc2: // false
-    case 0xc3: // true
-      return scalar(next);
-    case 0xc4: // bin 8, 16, 32
-      return scalar(next + 1 + view.getUint8(next));
-    case 0xc5:
-      return scalar(next + 2 + view.getUint16(next));
-    case 0xc6:
-      return scalar(next + 4 + view.getUint32(next));
-    case 0xca: // float 32, 64
-      return scalar(next + 4);
-    case 0xcb:
-      return scalar(next + 8);
-    case 0xcc: // unsigned and signed integers of 8, 16, 32 and 64 bits
-    case 0xd0:
-      return scalar(next + 1);
-    case 0xcd:
-    case 0xd1:
-      return scalar(next + 2);
-    case 0xce:
-    case 0xd2:
-      return scalar(next + 4);
-    case 0xcf:
-      assertSafe(view.getBigUint64(next), offset);
-      return scalar(next + 8);
-    case 0xd3:
-      assertSafe(view.getBigInt64(next), offset);
-      return scalar(next + 8);
-    case 0xd9: // str 8, 16, 32
-      return string(next + 1 + view.getUint8(next));
-    case 0xda:
-      return string(next + 2 + view.getUint16(next));
-    case 0xdb:
-      return string(next + 4 + view.getUint32(next));
-    case 0xdc: // array 16, 32
-      return container("array", next + 2, view.getUint16(next));
-    case 0xdd:
-      return container("array", next + 4, view.getUint32(next));
-    case 0xde: // map 16, 32
-      return container("map", next + 2, view.getUint16(next));
-    case 0xdf:
-      return container("map", next + 4, view.getUint32(next));
-    case 0xc1:
-      throw new SyntaxError(`Byte ${offset}: 0xc1 is never used`);
-    default:
-      throw new SyntaxError(`Byte ${offset}: extension types are refused`);
-  }
-}
-
-function scalar(end: number): Head {
-  return { type: "scalar", end, count: 0 };
-}
-
-function string(end: number): Head {
-  return { type: "string", end, count: 0 };
-}
-
-function container(type: "array" | "map", end: number, count: number): Head {
-  return { type, end, count };
-}
-
-function assertSafe(value: bigint, offset: number): void {
+/** For an integer of 64 bits. */
+function assertSafe(bytes: Uint8Array, offset: number): void {
+  const view = new DataView(bytes.buffer, bytes.byteOffset + offset + 1, 8);
+  const value = bytes[offset] === 0xcf ? view.getBigUint64(0) : view.getBigInt64(0);
   if (value < BigInt(Number.MIN_SAFE_INTEGER) || value > BigInt(Number.MAX_SAFE_INTEGER)) {
     throw new SyntaxError(`Byte ${offset}: the integer ${value} is beyond 2^53 - 1`);
   }

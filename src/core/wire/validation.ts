@@ -106,7 +106,7 @@ export function nullable<T>(check: Check<T>): Check<T | null> {
 
 /** What `check` accepts, or no field: the result omits it if it is null or missing. */
 export function optional<T>(check: Check<T>): Check<T | undefined> {
-  return (value, field) => nullable(check)(value, field) ?? undefined;
+  return (value, field) => value === undefined || value === null ? undefined : check(value, field);
 }
 
 /** An array of at most `max` elements that all pass `check`. */
@@ -123,7 +123,7 @@ export function array<T>(check: Check<T>, max: number): Check<readonly T[]> {
 export function record<T extends object>(shape: Shape<T>): Check<T> {
   return (value, field) => {
     if (!isMap(value)) throw wrong(field, "a map");
-    return pick(value, shape, `${field}.`);
+    return pick(value, shape, `${field}.`, {});
   };
 }
 
@@ -143,7 +143,7 @@ export function messages<M extends { readonly type: string }>(
     const shape = byType.get(type);
     if (shape === undefined) throw new TypeError(`Field type must be one of ${types}`);
     try {
-      return { type, ...pick(value, shape, "") } as unknown as M;
+      return pick<object>(value, shape, "", { type }) as unknown as M;
     } catch (error) {
       throw new TypeError(`In message ${type}: ${(error as Error).message}`);
     }
@@ -177,9 +177,14 @@ function own(value: object, key: string): unknown {
   return Object.hasOwn(value, key) ? (value as Record<string, unknown>)[key] : undefined;
 }
 
-function pick<T extends object>(value: object, shape: Shape<T>, prefix: string): T {
-  const result: Partial<T> = {};
-  for (const key of Object.keys(shape) as (keyof T & string)[]) {
+/** Adds the fields of a shape to `result`. */
+function pick<T extends object>(
+  value: object,
+  shape: Shape<T>,
+  prefix: string,
+  result: Record<string, unknown>,
+): T {
+  for (const key in shape) {
     const checked = shape[key](own(value, key), prefix + key);
     if (checked !== undefined) result[key] = checked;
   }

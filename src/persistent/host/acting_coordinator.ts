@@ -23,8 +23,9 @@ import { DeliveryConnections, type DeliveryHandler } from "./delivery_connection
 export const PUSHING = {
   /** More than arrive while a member's acknowledgement is on its way. */
   windowMessages: 4096,
-  /** Several times what a push costs us, and less than what it costs a member. */
-  pushPauseMs: 0.4,
+  /** More than a push costs a member that logs it. */
+  pushPauseMs: 1,
+  busyPauseTimes: 5,
   /** A page is a frame. */
   limits: { pageMessages: 512 },
 } as const;

@@ -28,10 +28,6 @@ export interface LogEvents {
   readonly onTrouble: (reason: string) => void;
 }
 
-/** The minimum time between the starts of two writes, in milliseconds: a lone message is written at
- * once, and in a steady flow, fewer and larger writes leave the disk to others. */
-const WRITE_PAUSE_MS = 10;
-
 /** What to report once the lines of one write are on disk. */
 interface Batch {
   /** From the previous store, if the log begins with another in this batch. */
@@ -57,8 +53,6 @@ export class ParticipantLog {
   /** Goes with the lines. */
   #next: Batch = emptyBatch();
   #writing: Promise<void> | null = null;
-  /** When the next write may begin. */
-  #writeAt = -Infinity;
   #events: LogEvents | null = null;
   #isInTrouble = false;
 
@@ -162,13 +156,10 @@ export class ParticipantLog {
     // All that is appended in this turn goes together.
     await Promise.resolve();
     while (!this.#lines.isEmpty) {
-      const waitMs = this.#writeAt - performance.now();
-      if (waitMs > 0) await pause(waitMs, this.#closing.signal);
       const batch = this.#next;
       this.#next = emptyBatch();
-      this.#writeAt = performance.now() + WRITE_PAUSE_MS;
       const state = this.#state;
-      if (await this.#writeBatch(this.#lines.take())) {
+      if (await this.#writeBatch(this.#lines.lend())) {
         this.#written = state;
         this.#tell(batch);
       }

@@ -9,6 +9,8 @@
  */
 
 import { addAbortListener } from "node:events";
+import { setImmediate } from "node:timers";
+import { bodiesOf, encodeFrames } from "../../core/wire/framing.ts";
 import { Backoff } from "../protocol/backoff.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -64,8 +66,10 @@ export class RequestStream {
   readonly #options: RequestStreamOptions;
   readonly #patienceMs: number;
   readonly #closing = new AbortController();
-  /** Oldest first. A map keeps them in order, and finds the first one quickly. */
-  readonly #waiting = new Map<string, Waiting>();
+  /** Oldest first. */
+  #waiting: Waiting[] = [];
+  /** How many of the latest aren't on the connection yet. */
+  #unsent = 0;
   #waitingBytes = 0;
   #room: PromiseWithResolvers<void> | null = null;
   #connection: TcpConnection | null = null;
@@ -83,7 +87,7 @@ export class RequestStream {
 
   /** Unanswered requests. */
   get waiting(): number {
-    return this.#waiting.size;
+    return this.#waiting.length;
   }
 
   /** Resolves when there is room for another request. Sending without waiting uses memory. */
@@ -104,10 +108,11 @@ export class RequestStream {
     if (this.#failure !== null) return Promise.reject(this.#failure);
     const bytes = request.type === "msend" ? request.payload.length : 0;
     const answer = Promise.withResolvers<Reply>();
-    if (this.#waiting.size === 0) this.#movedAt = performance.now();
-    this.#waiting.set(request.request, { request, bytes, answer });
+    if (this.#waiting.length === 0) this.#movedAt = performance.now();
+    this.#waiting.push({ request, bytes, answer });
     this.#waitingBytes += bytes;
-    void this.#connection?.send(request);
+    // All that this turn of the event loop brings goes in one write.
+    if (this.#unsent++ === 0) setImmediate(() => this.#sendLatest(this.#unsent));
     this.#running ??= this.#run();
     return answer.promise;
   }
@@ -119,7 +124,7 @@ export class RequestStream {
   }
 
   get #isFull(): boolean {
-    return this.#waiting.size >= WINDOW_REQUESTS || this.#waitingBytes >= WINDOW_BYTES;
+    return this.#waiting.length >= WINDOW_REQUESTS || this.#waitingBytes >= WINDOW_BYTES;
   }
 
   /** Keeps a connection, replacing it as long as there is something to ask. */
@@ -136,7 +141,7 @@ export class RequestStream {
         failures.clear();
         failed = 0;
       }).catch((error: Error) => error);
-      if (this.#failure !== null || this.#waiting.size === 0) break;
+      if (this.#failure !== null || this.#waiting.length === 0) break;
       if (error === null) continue;
       this.#choice.leave(address);
       failures.add(address, error);
@@ -169,17 +174,21 @@ export class RequestStream {
     let isIdle = false;
     const watch = setInterval(() => {
       lateMs = this.#lateness(openedAt, silenceMs);
-      isIdle = this.#waiting.size === 0 && performance.now() - this.#movedAt >= IDLE_MS;
+      isIdle = this.#waiting.length === 0 && performance.now() - this.#movedAt >= IDLE_MS;
       if (isIdle) this.#connection = null;
       if (lateMs !== null || isIdle) connection.close();
     }, Math.min(IDLE_MS, Math.max(1, Math.min(this.#patienceMs, silenceMs) / 8)));
     try {
       this.#connection = connection;
-      for (const { request } of this.#waiting.values()) void connection.send(request);
+      this.#sendLatest(this.#waiting.length);
       for (let isFirst = true;; isFirst = false) {
-        const message = await connection.receive();
-        if (message === undefined) break;
-        this.#answer(message, address);
+        const frames = await connection.receiveFrames();
+        if (frames === undefined) break;
+        for (const body of bodiesOf(frames)) {
+          const message = connection.decode(body);
+          if (message === undefined) break;
+          this.#answer(message, address);
+        }
         this.#movedAt = performance.now();
         if (isFirst) onFirstAnswer();
       }
@@ -192,10 +201,18 @@ export class RequestStream {
     return new NoAnswer(address, why ?? "no answer");
   }
 
+  #sendLatest(count: number): void {
+    this.#unsent = 0;
+    const requests = this.#waiting.slice(this.#waiting.length - count).map(({ request }) =>
+      request
+    );
+    if (requests.length > 0) void this.#connection?.sendFrame(encodeFrames(requests));
+  }
+
   /** The limit that the coordinator has exceeded if it hangs, which only shows while a request is
    * pending; otherwise null. */
   #lateness(openedAt: number, silenceMs: number): number | null {
-    if (this.#waiting.size === 0) return null;
+    if (this.#waiting.length === 0) return null;
     const now = performance.now();
     if (now - Math.max(openedAt, this.#movedAt) >= silenceMs) return silenceMs;
     return now - this.#movedAt >= this.#patienceMs ? this.#patienceMs : null;
@@ -205,7 +222,7 @@ export class RequestStream {
   #answer(message: unknown, address: Address): void {
     try {
       const reply = decodeCoordinatorReply(message);
-      const [first] = this.#waiting.values();
+      const first = this.#waiting[0];
       if (reply.type === "status" || first === undefined) {
         throw new Error("it sent an answer without a request");
       }
@@ -213,9 +230,9 @@ export class RequestStream {
       const isUnread = reply.type === "error" && reply.request === "";
       const { request } = first.request;
       if (reply.request !== request && !isUnread) throw new Error("its answers are out of order");
-      this.#waiting.delete(request);
+      this.#waiting.shift();
       this.#waitingBytes -= first.bytes;
-      first.answer.resolve({ ...reply, request });
+      first.answer.resolve(isUnread ? { ...reply, request } : reply);
       if (!this.#isFull) this.#letGo();
     } catch (error) {
       throw new Misunderstanding(address, (error as Error).message);
@@ -226,11 +243,11 @@ export class RequestStream {
     if (this.#failure !== null) return;
     this.#failure = failure;
     this.#closing.abort(failure);
-    for (const { answer } of this.#waiting.values()) {
+    for (const { answer } of this.#waiting) {
       answer.promise.catch(() => {}); // The sender may not await it.
       answer.reject(failure);
     }
-    this.#waiting.clear();
+    this.#waiting = [];
     this.#letGo();
   }
 

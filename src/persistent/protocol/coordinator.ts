@@ -353,7 +353,7 @@ export class Coordinator {
   /** Commits the turn's batch, then answers and acts. If the store fails, those who asked are told,
    * and nothing has changed. */
   endTurn(now: Millis): void {
-    const failure = this.#isBatchOpen || this.#roster.isChanged ? this.#commit() : null;
+    const failure = this.#isBatchOpen || this.#roster.isChanged ? this.#commit(now) : null;
     const changed = failure === null ? this.#roster.commit() : this.#roster.rollBack();
     const replies = this.#replies;
     this.#replies = [];
@@ -369,7 +369,7 @@ export class Coordinator {
   }
 
   /** Returns why it failed, or null. */
-  #commit(): string | null {
+  #commit(now: Millis): string | null {
     const batch = this.#batch;
     this.#batch = [];
     this.#isBatchOpen = false;
@@ -380,7 +380,7 @@ export class Coordinator {
       this.#prunedUpTo = 0;
       return error instanceof Error ? error.message : String(error);
     }
-    if (batch.length > 0) this.#pushes.add(batch, this.#links.members());
+    if (batch.length > 0) this.#pushes.add(batch, this.#links.members(), now);
     return null;
   }
 

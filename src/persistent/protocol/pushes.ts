@@ -1,6 +1,11 @@
 /**
  * When which members are sent new messages.
  *
+ * A lone message goes to all at once. In a steady flow they take turns, and each gets what has gathered
+ * since its last one: that is less work for everybody, and on a machine that they share with the
+ * coordinator, they don't all want a processor at the same moment. Whoever lacks half a window
+ * doesn't wait, or it would fall behind.
+ *
  * @module
  */
 
@@ -12,18 +17,24 @@ import type { Message } from "./messages.ts";
 import { RecentMessages } from "./recent_messages.ts";
 import type { Member } from "./roster.ts";
 
-/** The longest that messages wait after the previous push. */
-const PAUSE_MAX_MS: Millis = 10;
+/** The longest that it takes until all members have had a turn, however many they are. */
+const ROUND_MAX_MS: Millis = 10;
+
+/** Batches follow each other closely if they are less than this apart, on average over some. */
+const BUSY_GAP_MS: Millis = 4;
+const GAPS_AVERAGED = 8;
 
 /** How much is sent at once, and how often. */
 export interface PushOptions {
   /** The most messages in flight to one member: more helps on long paths and with slow disks, fewer
    * saves memory (default: 256). */
   readonly windowMessages?: number;
-  /** The pause after a push, for each member it went to, but ten milliseconds at most: messages in
-   * quick succession then go together, which is less work for everybody; a lone message doesn't
-   * wait (default: 0). */
+  /** How far apart the members' turns are, unless a round would take more than ten milliseconds
+   * (default: 0). */
   readonly pushPauseMs?: Millis;
+  /** How many times as far they are apart while batches follow each other closely, so that senders get
+   * more of the coordinator's time (default: 1). */
+  readonly busyPauseTimes?: number;
 }
 
 /** Pushes messages that are on disk. */
@@ -33,15 +44,24 @@ export class Pushes {
   readonly #recent: RecentMessages;
   readonly #window: Window;
   readonly #pauseMs: Millis;
-  /** Members that may need a push. */
+  readonly #busyTimes: number;
+  /** When the latest batch came, and how far apart they have been of late. */
+  #addedAt: Millis = -Infinity;
+  #gapMs: Millis = Infinity;
+  /** Members that may need a push, in the order of their turns. */
   readonly #ready = new Set<Member>();
-  /** No pushes before this. */
-  #pushAt: Millis = -Infinity;
+  /** Whether any of them may be far behind. */
+  #mayHurry = false;
+  /** How many members the latest messages were for. */
+  #members = 1;
+  /** When the turns that have been used would be over, had they been taken one by one. Those of one
+   * round may be used in advance. */
+  #usedUntil: Millis = -Infinity;
 
   constructor(
     log: MessageLog,
     outbox: CoordinatorOutbox,
-    { windowMessages = 256, pushPauseMs = 0 }: PushOptions,
+    { windowMessages = 256, pushPauseMs = 0, busyPauseTimes = 1 }: PushOptions,
     limits: CoordinatorLimits,
   ) {
     this.#log = log;
@@ -49,6 +69,7 @@ export class Pushes {
     this.#recent = new RecentMessages(log.lastSeq, limits);
     this.#window = { messages: windowMessages, bytes: limits.windowBytes };
     this.#pauseMs = pushPauseMs;
+    this.#busyTimes = busyPauseTimes;
   }
 
   /** The number of the latest message that may be sent. */
@@ -58,35 +79,69 @@ export class Pushes {
 
   /** When `push` has something to do. */
   get deadline(): Millis {
-    return this.#ready.size > 0 ? this.#pushAt : Infinity;
+    return this.#ready.size > 0 ? this.#nextTurn : Infinity;
   }
 
   /** Adds messages that are on disk, for these members. */
-  add(messages: readonly Message[], members: Iterable<Member>): void {
+  add(messages: readonly Message[], members: Iterable<Member>, now: Millis): void {
     this.#recent.add(messages);
-    for (const member of members) this.#ready.add(member);
+    const before = Math.min(this.#gapMs, 2 * BUSY_GAP_MS);
+    this.#gapMs = before + (now - this.#addedAt - before) / GAPS_AVERAGED;
+    this.#addedAt = now;
+    let count = 0;
+    for (const member of members) {
+      this.wake(member);
+      count++;
+    }
+    this.#members = Math.max(1, count);
   }
 
   /** This member may need older messages, or has room for more. */
   wake(member: Member): void {
     this.#ready.add(member);
+    this.#mayHurry ||= this.#isBehind(member);
   }
 
-  /** Sends what members lack and have room for, unless the pause after the previous push isn't
-   * over. */
+  /** Sends what members lack and have room for, as far as their turns have come. */
   push(now: Millis): void {
-    if (now < this.#pushAt) return;
-    const source = { log: this.#log, recent: this.#recent };
-    let pushedTo = 0;
-    for (const { link } of this.#ready) {
-      if (link === null) continue; // Closed in the meantime.
-      let page = link.next(source, this.#window);
-      if (page !== null) pushedTo++;
-      for (; page !== null; page = link.next(source, this.#window)) {
-        this.#outbox.deliver(link.link, page);
-      }
+    for (const member of this.#ready) {
+      const isHurried = this.#isBehind(member);
+      if (isHurried || now >= this.#nextTurn) {
+        this.#ready.delete(member);
+        const hasPushed = this.#pushTo(member);
+        if (hasPushed && !isHurried) {
+          this.#usedUntil = Math.max(this.#usedUntil, now) + this.#turnMs;
+        }
+      } else if (!this.#mayHurry) break;
     }
-    this.#ready.clear();
-    this.#pushAt = now + Math.min(pushedTo * this.#pauseMs, PAUSE_MAX_MS);
+    this.#mayHurry = false;
+  }
+
+  get #turnMs(): Millis {
+    const times = this.#gapMs < BUSY_GAP_MS ? this.#busyTimes : 1;
+    return times * Math.min(this.#pauseMs, ROUND_MAX_MS / this.#members);
+  }
+
+  /** Half a turn early, so that rounding can't keep the last member of a round waiting. */
+  get #nextTurn(): Millis {
+    return this.#usedUntil - (this.#members - 0.5) * this.#turnMs;
+  }
+
+  #isBehind({ link }: Member): boolean {
+    if (link === null) return false;
+    const { messages, bytes } = this.#window;
+    return this.lastSeq - link.sent > messages / 2 ||
+      this.#recent.bytesAfter(link.sent) > bytes / 2;
+  }
+
+  /** Returns whether there was anything to send. */
+  #pushTo({ link }: Member): boolean {
+    if (link === null) return false; // Closed in the meantime.
+    const source = { log: this.#log, recent: this.#recent };
+    const { sent } = link;
+    for (let page; (page = link.next(source, this.#window)) !== null;) {
+      this.#outbox.deliver(link.link, page);
+    }
+    return link.sent !== sent;
   }
 }

@@ -80,6 +80,13 @@ export class RecentMessages {
     return first === seq + 1 ? page.messages : page.messages.slice(seq + 1 - first);
   }
 
+  /** About how many payload bytes the messages above a number have, if they are as large as those
+   * here; Infinity if the next one isn't here. */
+  bytesAfter(seq: number): number {
+    const count = this.#lastSeq - seq;
+    return count > this.#messages ? Infinity : count && count * this.#bytes / this.#messages;
+  }
+
   #forget(): void {
     while (this.#messages > this.#limits.keptMessages || this.#bytes > KEPT_BYTES) {
       PERSISTENT_LANDMARKS.recentForgotten.pass();

@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import type { CoordinatorOptions } from "../../../src/persistent/protocol/coordinator.ts";
 import { MAX_MEMBERS } from "../../../src/persistent/protocol/messages.ts";
+import type { CoordinatorOptions } from "../../../src/persistent/protocol/coordinator.ts";
 import { CoordinatorHost, reasonOf } from "./coordinator_host.ts";
 
 /** A coordinator with A online, and A's delivery connection. */
@@ -351,32 +352,63 @@ Deno.test("one batch that is larger than the window goes out in pieces that are 
   assert.ok(same.every(Boolean));
 });
 
-Deno.test("what comes alone is pushed at once; what comes right after it waits, and goes together", () => {
-  const host = new CoordinatorHost({ pushPauseMs: 2 });
-  const [a, b] = [host.join("A"), host.join("B", "register", 2)];
+/** Members that have had nothing for a while, and how many messages each of them has been sent. */
+function withQuietMembers(count: number, options: Partial<CoordinatorOptions>) {
+  const host = new CoordinatorHost(options);
+  const links = Array.from({ length: count }, (_, i) => host.join(`m${i}`, "register", i + 1));
   host.wait(2000);
-  host.send("A", "1");
-  assert.deepEqual(host.texts(a), ["1"]);
-  host.send("A", "2");
-  host.acknowledge(a, 1);
-  host.send("B", "3");
-  assert.deepEqual(host.texts(a), ["1"]);
-  assert.equal(host.coordinator.deadline, host.now + 4, "two milliseconds for each of two members");
-  host.wait(4);
-  assert.deepEqual([host.texts(a), host.texts(b)], [["1", "2", "3"], ["1", "2", "3"]]);
-  host.wait(4);
-  assert.ok(host.coordinator.deadline > host.now + 4, "nothing to push: nobody is woken for it");
+  return { host, links, counts: () => links.map((link) => host.texts(link).length) };
+}
+
+Deno.test("what comes alone is pushed at once; for what comes right after it, members take turns", () => {
+  const { host, counts } = withQuietMembers(3, { pushPauseMs: 2 });
+  for (const text of ["1", "2", "3"]) host.send("m0", text);
+  assert.deepEqual(counts(), [1, 1, 1]);
+  for (const expected of [[3, 1, 1], [3, 3, 1], [3, 3, 3]]) {
+    host.wait(2);
+    assert.deepEqual(counts(), expected);
+  }
+  assert.ok(host.coordinator.deadline > host.now + 6, "nothing to push: nobody is woken for it");
+  host.wait(6);
+  host.send("m0", "4");
+  assert.deepEqual(counts(), [4, 4, 4]);
 });
 
-Deno.test("however many members there are, the pause has a limit", () => {
-  const host = new CoordinatorHost({ pushPauseMs: 2 });
-  const links = Array.from({ length: 20 }, (_, i) => host.join(`m${i}`, "register", i + 1));
-  host.wait(2000);
+Deno.test("however many members there are, a round has a limit", () => {
+  const { host, counts } = withQuietMembers(20, { pushPauseMs: 2 });
   host.send("m0", "1");
   host.send("m0", "2");
-  assert.equal(host.coordinator.deadline, host.now + 10);
   host.wait(10);
-  for (const link of links) assert.deepEqual(host.texts(link), ["1", "2"]);
+  assert.deepEqual(counts(), new Array(20).fill(2));
+});
+
+Deno.test("turns are further apart while batches follow each other closely, and only then", () => {
+  const { host, links, counts } = withQuietMembers(2, { pushPauseMs: 2, busyPauseTimes: 5 });
+  const pushesOf = (gapMs: number) => {
+    const before = host.pages.get(links[0]!)!.length;
+    const turns = new Set<number>();
+    for (let i = 0; i < 100; i++) {
+      host.send("m0", "m");
+      host.wait(gapMs);
+      turns.add(host.pages.get(links[0]!)!.length - before);
+      for (const link of links) host.acknowledge(link, host.texts(link).length);
+    }
+    return turns.size;
+  };
+  assert.ok(pushesOf(1) < 12, "about one in 20 ms");
+  host.wait(20);
+  assert.deepEqual(counts(), [100, 100]);
+  assert.ok(pushesOf(5) > 90);
+});
+
+Deno.test("who lacks half a window, in messages or in bytes, doesn't wait for a turn", () => {
+  for (const options of [{ windowMessages: 8 }, { limits: { windowBytes: 8 } }]) {
+    const { host, counts } = withQuietMembers(2, { pushPauseMs: 2, ...options });
+    for (let i = 0; i < 5; i++) host.send("m0", "m");
+    assert.deepEqual(counts(), [1, 1]);
+    host.send("m0", "m");
+    assert.deepEqual(counts(), [6, 6]);
+  }
 });
 
 Deno.test("one that is slow, stopped or dead delays nobody", () => {

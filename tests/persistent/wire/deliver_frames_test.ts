@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
-import { DeliverFrames } from "../../../src/persistent/wire/deliver_frames.ts";
+import { DeliverFrames, readDeliver } from "../../../src/persistent/wire/deliver_frames.ts";
 import { encodeFrame, MAX_FRAME_BYTES } from "../../../src/core/wire/framing.ts";
 import { decodeValue } from "../../../src/core/wire/msgpack.ts";
 import { decodeDeliveryMessage } from "../../../src/persistent/wire/persistent_messages.ts";
@@ -71,4 +71,29 @@ Deno.test("frames are memory of their own", () => {
   const before = first!.toHex();
   frames.encode([message(2, 10)]);
   assert.equal(first!.toHex(), before);
+});
+
+Deno.test("what is read by hand is what the library would read, whatever is changed in it", () => {
+  const message = fc.record({
+    at: fc.oneof(fc.nat(), fc.maxSafeNat()),
+    sender: fc.constantFrom("a", "ada", "x".repeat(64)),
+    payload: fc.uint8Array({ maxLength: 3 }),
+  });
+  const messages = fc.array(message, { minLength: 1, maxLength: 7 });
+  const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
+  const writer = new DeliverFrames();
+  const check = fc.property(fc.nat(), messages, changes, (after, some, bytes) => {
+    const sent = some.map((one, i) => ({ seq: after + 1 + i, ...one }));
+    const body = writer.encode(sent)[0]!.subarray(4);
+    assert.deepEqual(readDeliver(body), sent);
+    assert.equal(readDeliver(body.subarray(0, -1)), null);
+    for (const [at, byte] of bytes) body[at % body.length] = byte;
+    const read = readDeliver(body);
+    if (read === null) return;
+    assert.deepEqual(
+      { type: "deliver", messages: read },
+      decodeDeliveryMessage(decodeValue(body.slice())),
+    );
+  });
+  fc.assert(check, { numRuns: 2000 });
 });

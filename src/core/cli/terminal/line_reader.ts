@@ -21,7 +21,7 @@ export interface StreamDecoder {
 
 /** Turns each byte into the character with that code. */
 export const BYTE_DECODER: StreamDecoder = {
-  decode: (bytes = new Uint8Array(0)) => String.fromCharCode(...bytes),
+  decode: (bytes = new Uint8Array(0)) => Reflect.apply(String.fromCharCode, null, bytes),
 };
 
 /** The default maximum of a line in UTF-16 code units; the rest is dropped. It fits a text of 1 MiB

@@ -85,6 +85,6 @@ export class SessionOutput {
 
   /** Prints the buffered lines. */
   protected flush(): void {
-    if (!this.lines.isEmpty) this.terminal.write(this.lines.take());
+    if (!this.lines.isEmpty) this.terminal.write(this.lines.lend());
   }
 }
