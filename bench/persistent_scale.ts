@@ -2,10 +2,11 @@
  * Persistent multicast at its limits: how soon 1,000 participants have a message, and how much memory a
  * million stored messages take. Linux only.
  *
- * `deno run -A bench/persistent_scale.ts [--participants 1000] [--messages 100] [--interval 300]`
+ * `deno run -A bench/persistent_scale.ts [--participants 1000] [--messages 100] [--interval 300] [--logs DIR]`
  *
  * A thousand processes don't fit on one machine. So the participants are real ones, each with its port
- * and its log on disk, but they share two processes.
+ * and its log on disk, but they share two processes; and one disk, unless `--logs` names a folder in
+ * memory, such as /dev/shm.
  *
  * @module
  */
@@ -35,6 +36,7 @@ const { values } = parseArgs({
     participants: { type: "string", default: "1000" },
     messages: { type: "string", default: "100" },
     interval: { type: "string", default: "300" },
+    logs: { type: "string" },
     // For the processes of the participants: their number, the coordinator's port, and the folder.
     share: { type: "string", multiple: true },
   },
@@ -66,8 +68,10 @@ interface Scene {
 }
 
 async function measureCrowd({ pid, port, folder, running }: Scene): Promise<void> {
+  const logs = await Deno.makeTempDir({ dir: values.logs ?? folder });
+  running.defer(() => Deno.remove(logs, { recursive: true }));
   const outputs = Array.from({ length: PROCESSES }, (_, i) => {
-    const share = [i, port, folder].flatMap((value) => ["--share", String(value)]);
+    const share = [i, port, logs].flatMap((value) => ["--share", String(value)]);
     const args = ["run", "-qA", fileURLToPath(import.meta.url), ...Deno.args, ...share];
     const child = new Deno.Command(Deno.execPath(), { args, stdout: "piped" }).spawn();
     running.defer(() => endServer(child));
@@ -89,7 +93,7 @@ async function measureCrowd({ pid, port, folder, running }: Scene): Promise<void
     .slice(WARM_UP).sort((one, other) => one - other);
   const at = (share: number) => ms[Math.ceil(share * ms.length) - 1]!.toFixed(0);
   write(
-    `A message is on the disks of all ${participants} participants after ${at(0.5)} ms (p50), ` +
+    `A message is in the logs of all ${participants} participants after ${at(0.5)} ms (p50), ` +
       `${at(0.99)} ms (p99), ${at(1)} ms at most. The coordinator takes ` +
       `${((cpuMsOf(pid) - cpuMs) / messages).toFixed(1)} ms of CPU for each, and ` +
       `${memoryOf(pid).peak.toFixed(0)} MiB.`,
@@ -148,7 +152,7 @@ async function measureMemory({ pid, port, folder, running }: Scene): Promise<voi
   await sender.status;
   await untilCaughtUp();
   const perSecond = Math.round(STORED * 1000 / (now() - begin));
-  const show = ({ peak, own }: typeof idle) => `${peak.toFixed(0)} MiB (${own.toFixed(0)} its own)`;
+  const show = ({ peak, own }: typeof idle) => `${peak.toFixed(1)} MiB (${own.toFixed(0)} its own)`;
   const { kept } = await client.status();
   const fileMiB = Deno.statSync(`${folder}/messages.db`).size / 2 ** 20;
   write(

@@ -24,6 +24,7 @@ mpcomm_tune() {
   ' participant'*' --stdin '* | ' coordinator status '* | ' coordinator remove '* | *' --help '*)
     mpcomm_tuning= ;;
   ' participant '*)
+    export MALLOC_ARENA_MAX=1 # glibc would keep a pool for each thread.
     mpcomm_tuning='--no-code-cache --v8-flags=--optimize-for-size,--no-turbofan,--single-threaded-gc' ;;
   ' coordinator '*) mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=8' ;;
   *) mpcomm_tuning= ;;

@@ -4,14 +4,19 @@
  * @module
  */
 
+import { pause } from "../../src/core/host/pause.ts";
 import { type Address, formatAddress } from "../../src/core/protocol/address.ts";
 import { Program } from "../core/cli/processes.ts";
 import { freePorts } from "../free_ports.ts";
 
 /** The command and its version; null if there is none. */
-export const NATS_SERVER = await findServer();
+export const NATS_SERVER = await findServer(["nats-server", "/usr/sbin/nats-server"]);
 
-/** Whether that one knows `sync_interval`. */
+/** Debian's, if that is too old to know `sync_interval`; otherwise null. */
+export const OLD_SERVER = await findServer(["/usr/sbin/nats-server"])
+  .then((server) => server?.version.startsWith("2.9.") ? server : null);
+
+/** Whether the first one knows `sync_interval`. */
 export const CAN_SYNC = NATS_SERVER !== null && !/^2\.\d\./.test(NATS_SERVER.version);
 
 /** How servers are set up. */
@@ -22,6 +27,8 @@ export interface ClusterOptions {
   readonly size?: number;
   /** @default {CAN_SYNC} */
   readonly syncs?: boolean;
+  /** Another `nats-server`. */
+  readonly command?: string;
   /** More lines of configuration. */
   readonly more?: string;
 }
@@ -30,8 +37,8 @@ export interface ClusterOptions {
 export class ServerProcess extends Program {
   readonly pid: number;
 
-  constructor(config: string) {
-    const child = new Deno.Command(NATS_SERVER!.command, {
+  constructor(config: string, command = NATS_SERVER!.command) {
+    const child = new Deno.Command(command, {
       ...{ args: ["-c", config], stdin: "piped", stdout: "piped", stderr: "piped" },
     }).spawn();
     super(`nats-server -c ${config}`, child, "SIGKILL");
@@ -51,12 +58,15 @@ export class NatsCluster implements AsyncDisposable {
   readonly #folder: string;
   readonly #routes: readonly Address[];
 
-  /** Starts them, with their stores in a folder that they remove in the end. They may not have elected
-   * anybody yet. */
+  /** Starts them, with their stores in a folder that they remove in the end. Resolves when they have
+   * elected a leader. */
   static async start(options: ClusterOptions = {}, parent?: string): Promise<NatsCluster> {
-    const cluster = new NatsCluster(options.size ?? 3, parent);
-    await Promise.all(cluster.addresses.map((_, i) => cluster.startServer(i, options)));
-    return cluster;
+    for (;;) {
+      const cluster = new NatsCluster(options.size ?? 3, parent);
+      await Promise.all(cluster.addresses.map((_, i) => cluster.startServer(i, options)));
+      if (cluster.servers.length === 1 || await cluster.#isWhole()) return cluster;
+      await cluster[Symbol.asyncDispose]();
+    }
   }
 
   private constructor(size: number, dir: string | undefined) {
@@ -65,6 +75,21 @@ export class NatsCluster implements AsyncDisposable {
     this.addresses = addresses();
     this.monitors = addresses();
     this.#routes = addresses();
+  }
+
+  /** Now and then, new servers of 2.10 form a cluster without one of them, and never let it in. They
+   * tell no event of that, so they are asked. */
+  async #isWhole(): Promise<boolean> {
+    for (let looksWithLeader = 0; looksWithLeader < 50; await pause(100)) {
+      for (const monitor of this.monitors) {
+        const { meta_cluster: meta } = await (await fetch(`http://${formatAddress(monitor)}/jsz`))
+          .json();
+        if (meta?.replicas === undefined) continue; // Only the leader lists them.
+        if (meta.leader && meta.replicas.length === this.servers.length - 1) return true;
+        if (meta.leader) looksWithLeader++;
+      }
+    }
+    return false;
   }
 
   /** The URL of a store here. */
@@ -80,7 +105,7 @@ export class NatsCluster implements AsyncDisposable {
   /** Starts a server that doesn't run, with what it had stored. Resolves when it takes connections. */
   async startServer(
     i: number,
-    { syncs = CAN_SYNC, more = "" }: ClusterOptions = {},
+    { syncs = CAN_SYNC, more = "", command }: ClusterOptions = {},
   ): Promise<void> {
     const routes = this.#routes.map((route) => `"nats://${formatAddress(route)}"`);
     const config = `${this.#folder}/n${i + 1}.conf`;
@@ -95,7 +120,7 @@ export class NatsCluster implements AsyncDisposable {
       more,
     ];
     await Deno.writeTextFile(config, lines.join("\n"));
-    this.servers[i] = new ServerProcess(config);
+    this.servers[i] = new ServerProcess(config, command);
     await this.servers[i].complaint(/Server is ready/);
   }
 
@@ -115,8 +140,8 @@ export class NatsCluster implements AsyncDisposable {
   }
 }
 
-async function findServer() {
-  for (const command of ["nats-server", "/usr/sbin/nats-server"]) {
+async function findServer(commands: readonly string[]) {
+  for (const command of commands) {
     try {
       const { stdout } = await new Deno.Command(command, { args: ["--version"] }).output();
       return { command, version: /\d[\d.]+/.exec(new TextDecoder().decode(stdout))?.[0] ?? "" };

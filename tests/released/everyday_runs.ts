@@ -14,7 +14,7 @@ import { HERE } from "../../src/lab/host/lab_place.ts";
 import { type PrintedEvent, Program, RunningProcess } from "../core/cli/processes.ts";
 import { spawnHere, startHere } from "../core/cli/run_here.ts";
 import { ask as tell } from "../core/cli/nodes.ts";
-import { freePorts } from "../free_ports.ts";
+import { freePort, freePorts } from "../free_ports.ts";
 
 /** How a command line ended. */
 export interface Outcome {
@@ -247,12 +247,17 @@ async function persistentMulticast(stage: Stage): Promise<void> {
   await first.type("status\nquit\n");
   await ann.event("unconnected");
   await first.end();
-  await startCoordinator();
+  const second = await startCoordinator();
   await ann.count("connected", 3);
   const other = stage.start("participant %/ann.conf --log %/other.log --take-over");
   await tell(other, "register");
   await ann.event("changed");
   await tell(other, "deregister");
+  const hidden = stage.start(
+    `participant --id cleo --log %/cleo.log --coordinator ${place} --advertise 127.0.0.1:${freePort()}`,
+  );
+  await tell(hidden, "register");
+  await second.event("link", ({ state }) => state === "lost");
 }
 
 async function tokenRing(stage: Stage): Promise<void> {

@@ -52,6 +52,13 @@ export const VARIABLES: readonly Item[] = [
     "The file with the secret of a closed group, as with --secret-file.",
   ],
   [
+    "NATS_USER",
+    "With NATS_PASSWORD, a coordinator's login at NATS servers, unless the URL has one.",
+  ],
+  ["NATS_PASSWORD", "The password of NATS_USER."],
+  ["NATS_TOKEN", "A token in place of these two."],
+  ["NATS_CA", "The certificate of the authority that those of the NATS servers are from."],
+  [
     "MPCOMM_DEBUG",
     "If it is 1, errors are printed with a stack trace.",
   ],

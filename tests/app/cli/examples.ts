@@ -32,6 +32,7 @@ export const SHARES = {
   ring: ["10_tokenring", "11_fenced_resource"],
   programs: ["14_store", "15_counter"],
   trials: ["16_test"],
+  replicated: ["17_replicated"],
 } as const;
 
 /** What the scripts need besides a shell's usual tools. */
@@ -39,6 +40,7 @@ const NEEDS: Readonly<Record<string, readonly string[]>> = {
   "14_store": ["python3"],
   "15_counter": ["go", "curl"],
   "16_test": ["python3"],
+  "17_replicated": ["/usr/sbin/nats-server"],
 };
 
 /** What the scripts end with, where it isn't 0. */
@@ -53,6 +55,8 @@ export const VARIES: Varying = [
   [/(?<=^Without coordination .* of )\d+(?= rounds: \d+ deliver(?:y is|ies are) missing)/, "most"],
   [/(?:1 delivery is|[1-9]\d* deliveries are)(?= missing)/, "some"],
   [/[1-9]\d*(?= of 100 (?:with none|messages that everybody))/, "some"],
+  // Whether the NATS server can sync.
+  [/(?<=^Acknowledged messages are )(?:on disk )?(at 2 or more of 3 servers).*/, "$1"],
   // Fencing numbers.
   [/(?<=\bfence )\d+/g, "#"],
   [/(?<=^ada is refused: .* after )\d+/, "#"],

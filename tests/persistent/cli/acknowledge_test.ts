@@ -3,7 +3,7 @@ import { formatAddress } from "../../../src/core/protocol/address.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
 import { RunningProcess, runToEnd } from "../../core/cli/processes.ts";
 import { freePort } from "../../free_ports.ts";
-import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
+import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../nats_cluster.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const COORDINATOR = ["coordinator", "--listen", "127.0.0.1:0", "--td", "60"];
@@ -30,6 +30,23 @@ Deno.test("servers that don't sync are named, and refused for disk", WITH_SERVER
   const { stdout } = await runHere(["coordinator", "status", "--coordinator", group.place]);
   assert.match(stdout, /at the only server, where a power cut may lose them: n1 /);
 });
+
+Deno.test(
+  "a server before 2.10 needs no monitoring to be known",
+  { ignore: !OLD_SERVER },
+  async () => {
+    await using cluster = await NatsCluster.start({ size: 1, syncs: false, ...OLD_SERVER });
+    await using group = new ReplicatedGroup([
+      "--store",
+      cluster.url(),
+      "--monitor",
+      `127.0.0.1:${freePort()}`,
+    ], 1);
+    await group.startCoordinator(0);
+    const { why } = (await group.status()).acknowledgement!;
+    assert.match(why!, /^n1 is NATS 2\.9\.\d+, and only 2\.10 and later have sync_interval/);
+  },
+);
 
 Deno.test("a server isn't taken to sync without its word", { ignore: !CAN_SYNC }, async () => {
   await using cluster = await NatsCluster.start({ size: 1 });

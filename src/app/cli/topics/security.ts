@@ -103,7 +103,7 @@ export const blocks = [
     [
       "coordinator",
       "TCP: the address in --listen or CONFIG. A port alone in CONFIG means all addresses, so others " +
-      "can reach it.",
+      "can reach it. With a store on NATS, the other coordinators connect there too.",
     ],
     [
       "participant",
@@ -154,7 +154,8 @@ export const blocks = [
     [
       "files",
       "The secret, the coordinator's store and the participants' logs are in plain text. Your umask " +
-      "decides who can read the last two.",
+      "decides who can read the last two. A store on NATS is protected by the servers' own login " +
+      "and TLS, not by the secret.",
     ],
   ),
   examples({

@@ -72,8 +72,9 @@ export const blocks = [
     "msend is answered once the message is on the coordinator's disk (not with --store " +
       ":memory:), and a participant acknowledges a message once it is in its log on disk. So " +
       "killing any of them at any time loses no acknowledged message, and duplicates none in a " +
-      "log. There is only one coordinator: while it is down, nothing is sent or delivered. Its " +
-      "store is one file on one disk, with no copy.",
+      "log. A file has one coordinator and no copy: while that is down, nothing is sent or " +
+      "delivered. With a store on NATS JetStream, another coordinator takes over; acknowledged " +
+      "messages are then at most of its servers, and on their disks if the coordinator says so.",
   ),
   paragraph(
     `Limits: ${MAX_PARTICIPANTS} members, ${MAX_TEXT_BYTES} bytes per message. Messages that ` +
