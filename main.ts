@@ -60,11 +60,11 @@ export const COMMANDS: CommandTable = {
     load: () => import("./src/persistent/cli/coordinator_status_command.ts"),
   },
   "coordinator remove": {
-    brief: "Take out a member that won't come back",
+    brief: "Remove a member that won't come back",
     load: () => import("./src/persistent/cli/coordinator_remove_command.ts"),
   },
   "coordinator migrate": {
-    brief: "Copy its store from a file to NATS JetStream, or back",
+    brief: "Copy its store to NATS, or back",
     load: () => import("./src/persistent/cli/coordinator_migrate_command.ts"),
   },
   "participant": {

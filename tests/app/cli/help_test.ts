@@ -210,7 +210,8 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--grade FILE",
   ],
   "report": ["DIR"],
-  "coordinator": ["CONFIG"],
+  "coordinator": ["CONFIG", "--acknowledge LEVEL", "--monitor HOST:PORT", "--advertise HOST:PORT"],
+  "coordinator migrate": ["--from STORE", "--to STORE", "--fresh"],
   "participant": ["CONFIG", "--rotate WHEN"],
   "tokenring": ["ACTION", "COMMAND"],
   "help": ["TOPIC"],
@@ -224,7 +225,8 @@ function expectedOf(name: string): ReadonlySet<string> {
     isOf(line, name) &&
     !Object.keys(COMMANDS).some((other) => other.startsWith(`${name} `) && isOf(line, other))
   );
-  const names = options.flatMap(([, values]) => Object.keys(values));
+  const names = options.flatMap(([, values]) => Object.keys(values))
+    .map((option) => option === "--store FILE" ? "--store STORE" : option); // It may be a URL too.
   return new Set([
     ...[...names, ...BESIDE[name] ?? [], ...COMMON],
     ...(MEMBERS.has(name) ? ["--secret-file FILE"] : []),
