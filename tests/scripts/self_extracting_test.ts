@@ -374,3 +374,21 @@ Deno.test("words that the shell would read as syntax are refused", async () => {
     message: 'Not a plain word for the shell head: "$(id)"',
   });
 });
+
+Deno.test("only participants and coordinators that stay get a small heap", async () => {
+  const start = await Deno.readTextFile(new URL("../../scripts/start.sh", import.meta.url));
+  for (
+    const [line, flags] of [
+      ["participant a.conf --exec join", /optimize-for-size/],
+      ["coordinator c.conf", /max-semi-space-size/],
+      ["participant a.conf msend --stdin", /^$/],
+      ["participant --help", /^$/],
+      ["coordinator status --watch", /^$/],
+      ["lab participant", /^$/],
+    ] as const
+  ) {
+    const args = ["-c", `${start}\nmpcomm_tune ${line}; printf %s "$mpcomm_tuning"`];
+    const { stdout } = await new Deno.Command("sh", { args }).output();
+    assert.match(new TextDecoder().decode(stdout), flags);
+  }
+});

@@ -29,7 +29,7 @@ const parser = merge(
       storePlace(),
       "coordinator.db",
       "Where messages and members are stored: a file, created if it doesn't exist; " +
-        "nats://HOST:PORT,HOST:PORT,HOST:PORT for NATS JetStream, which several coordinators " +
+        "nats://HOST:PORT,HOST:PORT,... for NATS JetStream, which several coordinators " +
         "can share; or :memory:",
     ),
     acknowledge: maybe(

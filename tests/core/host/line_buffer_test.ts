@@ -55,3 +55,16 @@ Deno.test("what was taken doesn't change afterwards", () => {
   lines.text("second");
   assert.equal(new TextDecoder().decode(first), "first");
 });
+
+Deno.test("what is lent stays as it is while the next lines are gathered", () => {
+  const lines = new LineBuffer();
+  const decoder = new TextDecoder();
+  let [lent, expected] = [lines.lend(), ""];
+  for (const length of [3, 5000, 2 ** 21, 1, 0, 2 ** 21, 7, 7, 7]) {
+    const text = String(length).repeat(length).slice(0, length);
+    lines.text(text);
+    assert.equal(decoder.decode(lent), expected);
+    [lent, expected] = [lines.lend(), text];
+    assert.ok(lines.isEmpty);
+  }
+});

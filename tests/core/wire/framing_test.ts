@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { encodeFrame, FrameReader, MAX_FRAME_BYTES } from "../../../src/core/wire/framing.ts";
+import {
+  bodiesOf,
+  encodeFrame,
+  encodeFrames,
+  FrameReader,
+  MAX_FRAME_BYTES,
+} from "../../../src/core/wire/framing.ts";
 import { decodeValue } from "../../../src/core/wire/msgpack.ts";
 import { hex, joined } from "./hex.ts";
 
@@ -246,4 +252,25 @@ Deno.test("a long message that is announced takes no memory before it comes", ()
   assert.ok(heldAfterPromises(() => new FrameReader()) < MAX_FRAME_BYTES);
   // What earlier tests have left may go meanwhile.
   assert.ok(heldAfterPromises(() => new TrustingReader()) >= 50 * MAX_FRAME_BYTES);
+});
+
+Deno.test("many frames are written at once, and read at once, wherever the stream is cut", () => {
+  const values = [{ a: 1 }, "x".repeat(300), [new Uint8Array(70)], null];
+  const frames = encodeFrames(values);
+  assert.deepEqual([...frames], values.flatMap((value) => [...encodeFrame(value)]));
+  for (let cut = 0; cut <= frames.length; cut++) {
+    const reader = new FrameReader();
+    const bodies = [frames.subarray(0, cut), frames.subarray(cut)].flatMap((chunk) => {
+      reader.push(chunk);
+      return bodiesOf(reader.readAll() ?? new Uint8Array());
+    });
+    assert.deepEqual(bodies.map((body) => decodeValue(body)), values);
+  }
+});
+
+Deno.test("frames before a wrong length are read, and then it is refused", () => {
+  const reader = new FrameReader();
+  reader.push(Uint8Array.of(...encodeFrame(1), 0, 0, 0, 0));
+  assert.deepEqual(reader.readAll(), encodeFrame(1));
+  assert.throws(() => reader.readAll(), /announces 0 bytes/);
 });

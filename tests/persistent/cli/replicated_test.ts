@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { cp } from "node:fs/promises";
 import { connectTcp } from "../../../src/core/host/tcp_client.ts";
 import { formatAddress } from "../../../src/core/protocol/address.ts";
 import { encodeFrame } from "../../../src/core/wire/framing.ts";
@@ -147,6 +148,42 @@ withServer("without servers nothing is acknowledged, and status says why", async
   await cluster.startServer(0);
   assert.equal((await answer).type, "ok");
   await got(ada!, "hello");
+});
+
+withServer("if the servers have lost messages, the group goes on and says so", async (cluster) => {
+  await using group = await ReplicatedGroup.startOn(cluster, 1);
+  const [ada] = await group.startAll("ada");
+  const copy = `${group.folder}/copy`;
+  const replaceServer = async (change: () => Promise<void>) => {
+    await group.kill(0);
+    await cluster.servers[0]!.stop();
+    await change();
+    await cluster.startServer(0);
+    await (await group.startCoordinator(0)).event("role");
+  };
+  await replaceServer(() => cp(cluster.storeOf(0), copy, { recursive: true }));
+  await tell(ada!, "msend lost");
+  await got(ada!, "lost");
+  await replaceServer(async () => {
+    await Deno.remove(cluster.storeOf(0), { recursive: true });
+    await cp(copy, cluster.storeOf(0), { recursive: true });
+  });
+  await group.coordinators[0]!.complaint(/an older copy, which lacks messages that ada has/);
+  await ada!.complaint(/the coordinator has a different store/);
+  await tell(ada!, "msend later");
+  await got(ada!, "later");
+  assert.deepEqual(group.texts("ada"), ["lost", "later"]);
+});
+
+withServer("only the leader has metrics of the group", async (cluster) => {
+  await using group = new ReplicatedGroup([...cluster.words(), "--metrics", "127.0.0.1:0"], 2);
+  for (const i of [0, 1]) {
+    const coordinator = await group.startCoordinator(i);
+    await coordinator.event("role");
+    const text = await (await fetch(String((await coordinator.event("metrics")).url))).text();
+    assert.match(text, new RegExp(`^mpcomm_coordinator_leading ${1 - i}$`, "m"));
+    assert.equal(/^mpcomm_coordinator_stored_messages_total /m.test(text), i === 0);
+  }
 });
 
 withServer("--fresh empties a store, but not under another coordinator", async (cluster) => {

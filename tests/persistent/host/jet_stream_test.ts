@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
+import { isDeepStrictEqual } from "node:util";
 import { JetStream, Unusable } from "../../../src/persistent/host/replication/jet_stream.ts";
+import { BEGINNING, emptyEntry } from "../../../src/persistent/protocol/replication/entries.ts";
+import { type Call, StreamFailure } from "../../../src/persistent/protocol/replication/tasks.ts";
+import { NATS_SERVER, NatsCluster, OLD_SERVER } from "../nats_cluster.ts";
 
 /** Connects to a server that does this with its connection. */
 async function connectTo(serve: (socket: Socket) => void): Promise<JetStream> {
@@ -38,3 +42,59 @@ Deno.test("another program at a server's port is no NATS server", async () => {
     return !(error instanceof Unusable);
   });
 });
+
+for (const server of [NATS_SERVER, OLD_SERVER]) {
+  if (server === null || server !== NATS_SERVER && server.version === NATS_SERVER?.version) {
+    continue;
+  }
+  Deno.test(`three servers of NATS ${server.version} do what is relied on`, async () => {
+    await using cluster = await NatsCluster.start({ ...server, syncs: false });
+    const place = { servers: cluster.addresses, name: "mpcomm", isTls: false };
+    const jetStream = await JetStream.connect(place);
+    await using _ = { [Symbol.asyncDispose]: () => jetStream.close() };
+    // A server may lag, or not have a leader yet.
+    const until = async (call: Call, holds: (outcome: unknown) => boolean = () => true) => {
+      for (;;) {
+        const outcome = await jetStream.perform(call);
+        if (!(outcome instanceof StreamFailure) && holds(outcome)) return outcome;
+      }
+    };
+    while (!await jetStream.create().then(() => true, () => false));
+    const entry = (index: number, term = "a") =>
+      emptyEntry({ ...BEGINNING, index: index - 1 }, term, 5);
+    const append = (index: number, term?: string) =>
+      until({ type: "append", entry: entry(index, term) });
+    const get = (index: number, expected: unknown) =>
+      until({ type: "get", index }, (outcome) => isDeepStrictEqual(outcome, expected));
+
+    assert.equal(await append(2), false, "not beyond the end");
+    for (const index of [1, 2, 3]) await append(index);
+    for (const index of [1, 3]) assert.equal(await append(index, "b"), false, "nor before it");
+    await get(3, entry(3));
+    assert.equal(await until({ type: "get", index: 4 }), null);
+    await until({ type: "purge", before: 1 });
+    assert.deepEqual(await until({ type: "bounds" }), { first: 1, last: 3 });
+    await until({ type: "purge", before: 3 });
+    await get(2, null);
+    assert.deepEqual(await until({ type: "bounds" }), { first: 3, last: 3 });
+
+    const checkpoint = (store: string) => ({
+      ...BEGINNING,
+      term: "a",
+      store,
+      leader: null,
+      members: [],
+    });
+    const put = (store: string, revision: number) =>
+      until({ type: "putCheckpoint", checkpoint: checkpoint(store), revision });
+    assert.equal(await until({ type: "getCheckpoint" }), null);
+    await put("first", 0);
+    assert.equal(await put("second", 0), false);
+    await put("third", 1);
+    assert.equal(await put("fourth", 1), false);
+    assert.deepEqual(await until({ type: "getCheckpoint" }), {
+      ...{ checkpoint: checkpoint("third"), revision: 2 },
+    });
+    assert.equal(await until({ type: "ping", name: "nobody" }), null);
+  });
+}
