@@ -68,6 +68,18 @@ import {
   decodeDeliveryReply,
   type DeliveryMessage,
 } from "../../src/persistent/wire/persistent_messages.ts";
+import type { Checkpoint, Entry } from "../../src/persistent/protocol/replication/entries.ts";
+import {
+  decodeAnswers,
+  decodeCheckpoint,
+  decodeEntry,
+  decodeMessages,
+  decodePong,
+  encodeAnswers,
+  encodeEntry,
+  encodeMessages,
+  encodePlain,
+} from "../../src/persistent/wire/stored_data.ts";
 import {
   decodeRingReply,
   decodeRingRequest,
@@ -114,6 +126,31 @@ function messages(
   const read = (input: Uint8Array) => decode(decodeValue(input));
   return { what, read, write, samples: samples.map(encoded), refusals: MALFORMED };
 }
+
+/** What a coordinator's store has. */
+function stored<T>(
+  what: string,
+  read: (input: Uint8Array) => unknown,
+  encode: (value: T) => Uint8Array,
+  sample: T,
+): Parser {
+  const write = (value: T) => encode(value).slice();
+  return { what, read, write, samples: [write(sample)], refusals: MALFORMED };
+}
+
+const PLACE = { host: "10.0.0.1", port: 5000 };
+const CHECKPOINT: Checkpoint = {
+  ...{ index: 7, lastSeq: 99, lastAt: 5, time: 6, answered: 100, prunedUpTo: 3 },
+  ...{ term: "t-1", store: "s", leader: { name: "t", address: PLACE, tdMs: 60_000 } },
+  members: [{
+    ...{ id: "ada", address: PLACE, state: "offline", session: "r1", cursor: 3, offlineSince: 4 },
+    queued: { request: "q", seq: 2 },
+  }],
+};
+const ENTRY: Entry = {
+  ...{ ...CHECKPOINT, removed: ["ben"], answers: [{ request: "ada r2", seq: 99 }] },
+  messages: [{ seq: 99, at: 5, sender: "ada", payload: Uint8Array.of(1, 2) }],
+};
 
 // --- a group's datagrams
 
@@ -404,6 +441,16 @@ export const WIRE_PARSERS: readonly Parser[] = [
     writeDelivery,
   ),
   messages("a participant's reply", decodeDeliveryReply, persistent.deliveryReplies),
+  stored(
+    "a page of messages",
+    (bytes) => decodeMessages(bytes, 99),
+    encodeMessages,
+    ENTRY.messages,
+  ),
+  stored("a page of answers", decodeAnswers, encodeAnswers, ENTRY.answers),
+  stored("an entry of a replicated store", decodeEntry, encodeEntry, ENTRY),
+  stored("a checkpoint", decodeCheckpoint, encodePlain, CHECKPOINT),
+  stored("a coordinator's pong", decodePong, encodePlain, { term: "t", index: 3, time: 0.5 }),
   {
     what: "a token ring's datagram",
     samples: [
