@@ -51,7 +51,7 @@ const parser = merge(
       "--advertise",
       listenAddress(),
       "Where the other coordinators reach this one; port 0 stands for the port that it listens " +
-        "on (default: the address of --listen, or for 0.0.0.0 the one that the servers see)",
+        "on (default: the address of --listen, or for 0.0.0.0 this machine's in its network)",
     ),
   }),
   secretOptions,

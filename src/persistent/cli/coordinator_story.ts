@@ -38,9 +38,10 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
       if (event.tdMs === tdMs) return;
       const reason = `the leader has td ${formatSeconds(event.tdMs)} s, and this coordinator ` +
         `${formatSeconds(tdMs)} s: that of whoever leads counts`;
-      terminal.event({ event: "warning", reason });
-      return terminal.warn(reason);
+      return warn(reason, terminal);
     }
+    case "warning":
+      return warn(event.reason, terminal);
     case "leaderless":
       terminal.event({ event: "role", role: "follower", leader: null });
       return terminal.say("No coordinator is known to lead");
@@ -63,9 +64,7 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
     case "restored": {
       const reason = `the store is an older copy, which lacks messages that ${event.id} has: ` +
         "the group continues from this copy";
-      terminal.event({ event: "warning", reason });
-      terminal.warn(reason);
-      return;
+      return warn(reason, terminal);
     }
     default: {
       const [change, words] = CHANGES[event.type];
@@ -73,6 +72,11 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
       terminal.say(`${event.id} ${words}`);
     }
   }
+}
+
+function warn(reason: string, terminal: Terminal): void {
+  terminal.event({ event: "warning", reason });
+  terminal.warn(reason);
 }
 
 /** What an acknowledgement means, as a sentence without its capital. */

@@ -21,7 +21,7 @@ import type { Acknowledgement, CoordinatorEvent } from "../host/coordinator_news
 import { JetStream, type NatsPlace, Unusable } from "../host/replication/jet_stream.ts";
 import { Disturbed, ReplicatedStore } from "../host/replication/migration.ts";
 import { ReplicaHost } from "../host/replication/replica_host.ts";
-import { isUncertain, SyncWatch } from "../host/replication/sync_watch.ts";
+import { findAcknowledgement, isUncertain } from "../host/replication/acknowledgement.ts";
 import type { CoordinatorOptions } from "./coordinator_command.ts";
 import type { CoordinatorConfig } from "./persistent_config.ts";
 import { formatNatsPlace } from "./store_option.ts";
@@ -71,12 +71,12 @@ export async function openReplica(
   undo.defer(() => jetStream.close());
   if (options.fresh) await patiently(() => empty(jetStream));
   await patiently(() => jetStream.create());
-  const watch = new SyncWatch(jetStream, options.monitor ?? usualMonitors(place));
-  let acknowledgement = await patiently(() => watch.look());
+  const monitors = options.monitor ?? usualMonitors(place);
+  let acknowledgement = await patiently(() => findAcknowledgement(jetStream, monitors));
   const end = performance.now() + (options.acknowledge === "disk" ? UNCERTAIN_MS : 0);
   while (acknowledgement !== null && isUncertain(acknowledgement) && performance.now() < end) {
     await pause(RETRY_MS, stop);
-    acknowledgement = await patiently(() => watch.look());
+    acknowledgement = await patiently(() => findAcknowledgement(jetStream, monitors));
   }
   if (acknowledgement === null) return null;
   check(acknowledgement);
@@ -87,7 +87,7 @@ export async function openReplica(
   const advertise = (listening: Address) =>
     advertised(listening, options.advertise, jetStream.server?.client_ip);
   const host = await ReplicaHost.listen(config.listen, {
-    ...{ tdMs: config.tdMs, jetStream, watch, acknowledgement, advertise, door, onEvent },
+    ...{ tdMs: config.tdMs, jetStream, monitors, acknowledgement, advertise, door, onEvent },
   });
   undo.move();
   return host;

@@ -9,7 +9,7 @@ import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { JetStream, type NatsPlace } from "../host/replication/jet_stream.ts";
 import { type Copied, type CopyOptions, ReplicatedStore } from "../host/replication/migration.ts";
-import { SqliteMessageLog } from "../host/sqlite_message_log.ts";
+import { SqliteMessageLog, type StoreOptions } from "../host/sqlite_message_log.ts";
 import { IN_MEMORY, replaceStoreFile } from "../host/sqlite_schema.ts";
 import type { CoordinatorMigrateOptions } from "./coordinator_migrate_command.ts";
 import { atServers, refuseIfLed } from "./open_replica.ts";
@@ -77,7 +77,7 @@ async function toFile(place: NatsPlace, path: string, isFresh: boolean, how: Cop
     }
     await refuseIfLed("--from", store);
     const draft = `${path}.migrating`;
-    const log = openFile("--to", draft, true);
+    const log = openFile("--to", draft, { fresh: true });
     let copied: Copied;
     try {
       copied = await store.drain(log, how);
@@ -112,9 +112,13 @@ function occupied(place: string): UsageError {
   return new UsageError(`--to: there is a store at ${place} already; --fresh replaces it`);
 }
 
-function openFile(option: string, path: string, fresh = false): SqliteMessageLog {
+function openFile(
+  option: string,
+  path: string,
+  options: StoreOptions = { isOnlyRead: true },
+): SqliteMessageLog {
   try {
-    return SqliteMessageLog.open(path, { fresh });
+    return SqliteMessageLog.open(path, options);
   } catch (error) {
     throw new UsageError(`${option}: ${(error as Error).message}`);
   }

@@ -34,6 +34,9 @@ export const PUSHING = {
  * answers soon. */
 const REQUESTS_PER_TURN = 512;
 
+/** How long a status waits for the store: less than its client waits. */
+const CONFIRMATION_MS = 2000;
+
 /** What differs with the store. */
 export interface ActingOptions<Core> {
   /** The persistence threshold. */
@@ -47,6 +50,8 @@ export interface ActingOptions<Core> {
   log(core: Core): Pick<CoordinatorStatus, "store" | "lastSeq" | "kept">;
   /** Calls back once it is certain that no other coordinator knows more. */
   confirm(core: Core, onConfirmed: () => void): void;
+  /** Why that may take long, as a sentence. */
+  whyUnconfirmed?(): string;
   /** What the status says about the store besides. */
   describe(): Pick<CoordinatorStatus, "acknowledgement" | "leader">;
   onTurn?(): void;
@@ -171,17 +176,19 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     else this.wake();
   }
 
-  confirmedStatus(): Promise<CoordinatorStatus | null> {
-    if (this.#isClosed) return Promise.resolve(null);
-    const { promise, resolve } = Promise.withResolvers<CoordinatorStatus | null>();
+  async confirmedStatus(): Promise<CoordinatorStatus | string | null> {
+    if (this.#isClosed) return null;
+    const { confirm, whyUnconfirmed } = this.#options;
+    const { promise, resolve } = Promise.withResolvers<CoordinatorStatus | string | null>();
+    const timer = whyUnconfirmed && setTimeout(() => resolve(whyUnconfirmed()), CONFIRMATION_MS);
     this.#asking.add(resolve);
     this.endTurn(); // So that nothing is told that isn't durable.
-    this.#options.confirm(this.core, () => {
-      this.#asking.delete(resolve);
-      resolve(this.status());
-    });
+    confirm(this.core, () => resolve(this.status()));
     this.wake();
-    return promise;
+    const answer = await promise;
+    clearTimeout(timer);
+    this.#asking.delete(resolve);
+    return answer;
   }
 
   granted(request: Request): void {

@@ -40,8 +40,9 @@ export interface RequestHandler {
    *
    * @param isAlone No other client seems to be about to ask, so it is no use waiting for one. */
   taken(isAlone: boolean): void;
-  /** The current status; null if this coordinator turns out not to lead any more. */
-  confirmedStatus(): Promise<CoordinatorStatus | null>;
+  /** The current status, or why that is unknown; null if this coordinator turns out not to lead any
+   * more. */
+  confirmedStatus(): Promise<CoordinatorStatus | string | null>;
   /** A request was granted. */
   granted(request: Request): void;
 }
@@ -189,9 +190,13 @@ export class CoordinatorClients {
     await this.#answered(client);
     if (request?.type === "status") {
       const status = await this.#handler.confirmedStatus();
-      if (status !== null) client.taken = connection.send({ type: "status", ...status });
+      if (status === null) return false;
+      const reply: CoordinatorReply = typeof status === "string"
+        ? { type: "error", request: "", reason: status.slice(0, 1000) }
+        : { type: "status", ...status };
+      client.taken = connection.send(reply);
       client.unread++;
-      return status !== null;
+      return true;
     }
     if (request !== null) void connection.send(request);
     await connection.reject("malformed");

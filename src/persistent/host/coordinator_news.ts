@@ -24,6 +24,7 @@ export type CoordinatorEvent =
   | { readonly type: "store"; readonly failure: string | null }
   /** The store is an older copy: it lacks messages that this member has. */
   | { readonly type: "restored"; readonly id: MemberId }
+  | { readonly type: "warning"; readonly reason: string }
   /** Of several coordinators, this one leads now; or that one; or none is known to. */
   | { readonly type: "leading" }
   | { readonly type: "following"; readonly leader: Address; readonly tdMs: Millis }

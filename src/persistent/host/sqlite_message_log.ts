@@ -52,6 +52,10 @@ export interface StoreOptions {
    *
    * @default {false} */
   readonly fresh?: boolean;
+  /** Nothing will be written, so a store of an earlier format keeps that.
+   *
+   * @default {false} */
+  readonly isOnlyRead?: boolean;
   /** The most answers to remember: a power of two. Each takes 32 bytes of memory.
    *
    * @default {1048576} */
@@ -102,7 +106,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
    * or can't be read or written. It is then unchanged.
    */
   static open(path: string, options: StoreOptions = {}): SqliteMessageLog {
-    const db = openStoreFile(path);
+    const db = openStoreFile(path, options.isOnlyRead);
     try {
       if (options.fresh) empty(db);
       return new SqliteMessageLog(path, db, options);

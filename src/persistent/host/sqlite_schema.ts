@@ -68,10 +68,11 @@ const MIGRATED_ROWS = 256;
 /**
  * Opens or creates the store at `path`, and migrates one of an earlier format. A commit is durable when it returns.
  *
+ * @param isOnlyRead Then a migration is never committed, so the earlier version can still use it.
  * @throws {Error} in one line that names the file: it is not such a store, or damaged, or in use by
  * another process, or can't be read or written. It is then unchanged.
  */
-export function openStoreFile(path: string): DatabaseSync {
+export function openStoreFile(path: string, isOnlyRead = false): DatabaseSync {
   const isNew = path === IN_MEMORY || !isStore(path);
   let db: DatabaseSync | undefined;
   try {
@@ -84,7 +85,7 @@ export function openStoreFile(path: string): DatabaseSync {
     // On macOS, fsync leaves data in the drive's cache. Elsewhere these do nothing.
     db.exec("PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON");
     db.exec("PRAGMA journal_size_limit = 16777216; PRAGMA cache_size = -4096");
-    migrate(db);
+    migrate(db, isOnlyRead);
     return db;
   } catch (error) {
     db?.close();
@@ -177,7 +178,7 @@ function lockAndCreate(db: DatabaseSync): void {
 
 /** From format 1, which had a row for each message and answer. It is one transaction, so whatever
  * interrupts it leaves the store as it was. */
-function migrate(db: DatabaseSync): void {
+function migrate(db: DatabaseSync, isOnlyRead: boolean): void {
   // The header in the file may be older than the one in the write-ahead log.
   if (db.prepare("PRAGMA user_version").get()!.user_version !== 1) return;
   db.exec(`BEGIN; ${SCHEMA_2}`);
@@ -203,6 +204,7 @@ function migrate(db: DatabaseSync): void {
     insertAnswers.run(last.n, last.at, encodeAnswers(answers));
     deleteAnswers.run(last.n);
   }
+  if (isOnlyRead) return;
   db.exec("DROP TABLE messages; DROP TABLE answers; COMMIT; PRAGMA wal_checkpoint(TRUNCATE)");
 }
 

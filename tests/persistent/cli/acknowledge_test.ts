@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { formatAddress } from "../../../src/core/protocol/address.ts";
-import { runHere, startHere } from "../../core/cli/run_here.ts";
-import { RunningProcess, runToEnd } from "../../core/cli/processes.ts";
+import { runHere } from "../../core/cli/run_here.ts";
+import { runToEnd } from "../../core/cli/processes.ts";
 import { freePort } from "../../free_ports.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../nats_cluster.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
@@ -60,6 +59,21 @@ Deno.test("a server isn't taken to sync without its word", { ignore: !CAN_SYNC }
   });
 });
 
+Deno.test(
+  "what a server has said doesn't count after a restart",
+  { ignore: !CAN_SYNC },
+  async () => {
+    await using cluster = await NatsCluster.start({ size: 1 });
+    await using group = new ReplicatedGroup([...cluster.words(), "--acknowledge", "disk"], 1);
+    const coordinator = await group.startCoordinator(0);
+    await cluster.killServer(0);
+    await cluster.startServer(0, { syncs: false, more: `http: "127.0.0.1:${freePort()}"` });
+    const { code, stderr } = await coordinator.end();
+    assert.equal(code, 1);
+    assert.match(stderr, /disk was asked for, but .* whether n1 syncs is unknown/);
+  },
+);
+
 Deno.test("disk is demanded of every server that is there", { ignore: !CAN_SYNC }, async () => {
   await using cluster = await NatsCluster.start();
   await using group = new ReplicatedGroup([...cluster.words(), "--acknowledge", "disk"], 1);
@@ -73,37 +87,4 @@ Deno.test("disk is demanded of every server that is there", { ignore: !CAN_SYNC 
   const { code, stderr } = await coordinator.end();
   assert.equal(code, 1);
   assert.match(stderr, /disk was asked for, but .* runs without sync_interval: always\n$/);
-});
-
-Deno.test(
-  "a login is taken from the URL or the environment, and never shown",
-  WITH_SERVER,
-  async () => {
-    const more = 'authorization { user: ada, password: "s3,cr/et@" }';
-    await using cluster = await NatsCluster.start({ size: 1, more });
-    const server = formatAddress(cluster.addresses[0]!);
-    const words = (
-      login: string,
-    ) => [...COORDINATOR, "--json", "--store", `nats://${login}${server}`];
-    const refused = await runToEnd(words("ada:wrong@"));
-    assert.equal(refused.code, 2);
-    assert.match(refused.stderr, /refuses the user, password or token/);
-    assert.doesNotMatch(refused.stderr, /wrong/);
-    const env = { NATS_USER: "ada", NATS_PASSWORD: "s3,cr/et@" };
-    for (const [login, options] of [["ada:s3,cr/et@@", {}], ["", { env }]] as const) {
-      await using coordinator = RunningProcess.start(words(login), options);
-      await coordinator.event("role");
-      assert.doesNotMatch(coordinator.stdout + coordinator.stderr, /s3/);
-    }
-  },
-);
-
-Deno.test("a coordinator waits for its servers, until it is told to stop", async () => {
-  await using coordinator = startHere([
-    ...COORDINATOR,
-    "--store",
-    `nats://127.0.0.1:${freePort()}`,
-  ]);
-  await coordinator.complaint(/no NATS server answers .*; trying again/);
-  assert.equal((await coordinator.stop()).code, 143);
 });

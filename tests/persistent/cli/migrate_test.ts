@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
+import { gunzipSync } from "node:zlib";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { JetStream } from "../../../src/persistent/host/replication/jet_stream.ts";
 import { ReplicatedStore } from "../../../src/persistent/host/replication/migration.ts";
@@ -72,6 +74,17 @@ withServer("there and back again, nothing has changed", async (cluster, folder) 
     }
     assert.deepEqual(contentsOf(back), contentsOf(path));
   }
+});
+
+withServer("a file of an earlier version stays as it is", async (cluster, folder) => {
+  const path = `${folder}/old.db`;
+  const packed = Deno.readFileSync(new URL("../host/store_of_format_1.db.gz", import.meta.url));
+  Deno.writeFileSync(path, gunzipSync(packed));
+  assert.equal((await migrate(path, cluster.url())).events[0]!.messages, 697);
+  assert.equal((await migrate(cluster.url(), path)).code, 2);
+  using db = new DatabaseSync(path);
+  assert.equal(db.prepare("PRAGMA user_version").get()!.user_version, 1);
+  assert.equal(db.prepare("SELECT count(*) AS n FROM messages").get()!.n, 697);
 });
 
 withServer("participants go on, and nothing is stored twice", async (cluster, folder) => {

@@ -186,6 +186,27 @@ withServer("only the leader has metrics of the group", async (cluster) => {
   }
 });
 
+withServer("a leader whose servers are silent says so when it is asked", async (cluster) => {
+  await using group = await ReplicatedGroup.startOn(cluster, 1);
+  cluster.servers[0]!.kill("SIGSTOP");
+  using connection = await connectTcp("coordinator", group.addresses[0]!);
+  await connection.send({ type: "status" });
+  const { reason } = await connection.receive() as { reason: string };
+  assert.match(reason, /^The leading coordinator waits for its store: /);
+});
+
+withServer("a follower doesn't pass requests on to itself", async (cluster) => {
+  await using group = new ReplicatedGroup(cluster.words(), 2);
+  const follower = formatAddress(group.addresses[1]!);
+  await (await group.startCoordinator(0, [...cluster.words(), "--advertise", follower])).event(
+    "role",
+  );
+  await (await group.startCoordinator(1)).event("role");
+  const asking = runHere(["coordinator", "status", "--coordinator", follower]);
+  await group.coordinators[1]!.complaint(/The leader's address leads to another coordinator/);
+  assert.equal((await asking).code, 1);
+});
+
 withServer("--fresh empties a store, but not under another coordinator", async (cluster) => {
   const store = cluster.words();
   await using group = new ReplicatedGroup(store, 2);

@@ -5,7 +5,8 @@
  * @module
  */
 
-import { Socket } from "node:net";
+import { isIP, Socket } from "node:net";
+import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import {
   DiscardPolicy,
   jetstream,
@@ -20,6 +21,7 @@ import {
 } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
 import { connect, errors, type NatsConnection } from "@nats-io/transport-node";
+import { fileReason } from "../../../core/host/files.ts";
 import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Pong } from "../../protocol/replication/entries.ts";
@@ -50,8 +52,8 @@ export interface NatsPlace {
 /** The servers can't be used as they are, so waiting won't help. */
 export class Unusable extends Error {}
 
-/** Marks our streams, and says their format. */
-const DESCRIPTION = "The entries of an mpcomm coordinator's store, format 1";
+/** Marks our streams and buckets, and says their format. */
+const DESCRIPTION = "A part of an mpcomm coordinator's store, format 1";
 
 /** The one key of the bucket. */
 const KEY = "checkpoint";
@@ -85,6 +87,8 @@ export class JetStream {
   /** Ends calls that are under way. */
   readonly #cancels = new Set<(outcome: StreamFailure) => void>();
 
+  readonly #forbidden = Promise.withResolvers<never>();
+
   /** Connects to any of the servers.
    *
    * @throws {Unusable | Error} in one line; after a plain `Error`, another attempt may succeed. */
@@ -92,7 +96,7 @@ export class JetStream {
     const { servers, isTls, user, pass, token, caFile } = place;
     const connection = await connect({
       ...JSON.parse(JSON.stringify({ user, pass, token })), // Without those that are undefined.
-      ...(isTls || caFile ? { tls: caFile ? { caFile } : {} } : {}),
+      ...(isTls || caFile ? { tls: await tlsOptions(place) } : {}),
       ...{ servers: servers.map(formatAddress), name: "mpcomm coordinator", timeout: CALL_MS },
       ...{ maxReconnectAttempts: -1, reconnectTimeWait: 200, ignoreAuthErrorAbort: true },
       // A server that is stopped or cut off is left after two pings without an answer.
@@ -129,7 +133,13 @@ export class JetStream {
     this.#manager = manager;
     this.#bucket = bucket;
     this.#subject = `mpcomm.${place.name}.entries`;
+    this.#forbidden.promise.catch(() => {}); // It may not be awaited.
     void this.#followConnection();
+  }
+
+  /** Rejects when the login turns out to lack a permission. */
+  get forbidden(): Promise<never> {
+    return this.#forbidden.promise;
   }
 
   /** Whether what is said to the servers is encrypted. */
@@ -147,9 +157,18 @@ export class JetStream {
    *
    * @throws {Unusable | Error} in one line, as {@linkcode connect}. */
   async describe(): Promise<StreamInfo | null> {
+    const { name } = this.#place;
+    const [stream] = await Promise.all([
+      this.#describe(name, `the stream ${name}`),
+      this.#describe(`KV_${name}`, `the bucket ${name}`),
+    ]);
+    return stream;
+  }
+
+  async #describe(stream: string, what: string): Promise<StreamInfo | null> {
     try {
-      const info = await this.#manager.streams.info(this.#place.name);
-      refuseUnfit(info);
+      const info = await this.#manager.streams.info(stream);
+      refuseUnfit(info, what);
       return info;
     } catch (error) {
       if (codeOf(error) === JetStreamApiCodes.StreamNotFound) return null;
@@ -175,7 +194,12 @@ export class JetStream {
           ...{ discard: DiscardPolicy.New, allow_direct: true },
         });
       }
-      await new Kvm(this.#client).create(name, { replicas, history: 1, allow_direct: false });
+      await new Kvm(this.#client).create(name, {
+        description: DESCRIPTION,
+        replicas,
+        history: 1,
+        allow_direct: false,
+      });
     } catch (error) {
       throw new Error(`the stream can't be made on ${replicas} servers: ${explain(error)}`);
     }
@@ -185,7 +209,7 @@ export class JetStream {
    *
    * @throws {Unusable | Error} in one line, as {@linkcode connect}. */
   async destroy(): Promise<void> {
-    if (await this.describe() === null) return;
+    await this.describe(); // Nothing of another program is deleted.
     for (const stream of [`KV_${this.#place.name}`, this.#place.name]) {
       await this.#manager.streams.delete(stream).catch((error) => {
         if (codeOf(error) !== JetStreamApiCodes.StreamNotFound) throw new Error(explain(error));
@@ -279,14 +303,35 @@ export class JetStream {
 
   /** No answer comes to what was asked over a connection that has ended. */
   async #followConnection(): Promise<void> {
-    for await (const { type } of this.#connection.status()) {
-      if (type === "disconnect") this.#cancelAll("the connection to a server has ended");
+    for await (const status of this.#connection.status()) {
+      if (status.type === "disconnect") this.#cancelAll("the connection to a server has ended");
+      if (status.type === "error" && status.error instanceof errors.PermissionViolationError) {
+        this.#forbidden.reject(new Unusable(explain(status.error)));
+      }
     }
   }
 
   #cancelAll(reason: string): void {
     for (const cancel of [...this.#cancels]) cancel(new StreamFailure(reason));
   }
+}
+
+/** The library checks a server that is named by its IP address against "localhost". Here it may have
+ * any of the addresses that are named.
+ *
+ * @throws {Unusable} if the authority's file can't be read. */
+async function tlsOptions({ servers, caFile }: NatsPlace) {
+  const hosts = servers.map(({ host }) => host);
+  const check = (name: string, certificate: PeerCertificate) => {
+    const names = hosts.filter((host) => host === name || name === "localhost" && isIP(host) !== 0);
+    const failures = (names.length > 0 ? names : [name])
+      .map((one) => checkServerIdentity(one, certificate));
+    return failures.includes(undefined) ? undefined : failures[0];
+  };
+  const ca = caFile && await Deno.readTextFile(caFile).catch((error) => {
+    throw new Unusable(`NATS_CA: ${caFile}: ${fileReason(error)}`);
+  });
+  return { checkServerIdentity: check, ...(ca ? { ca } : {}) };
 }
 
 /** The library's buffers are views that it may reuse. */
@@ -298,19 +343,19 @@ function decoded<T>(what: string, decode: (bytes: Uint8Array) => T, bytes: Uint8
   }
 }
 
-/** @throws {Unusable} if the stream is somebody else's, or would drop messages by itself. */
-function refuseUnfit({ config }: StreamInfo): void {
-  const stream = `the stream ${config.name}`;
+/** @throws {Unusable} if a stream, or that of a bucket, is somebody else's, or would drop what is needed. */
+function refuseUnfit({ config }: StreamInfo, what: string): void {
   if (config.description !== DESCRIPTION) {
     throw new Unusable(
-      `${stream} belongs to another program, or another version of mpcomm: add /NAME to the URL`,
+      `${what} belongs to another program, or another version of mpcomm: end the URL with another /NAME`,
     );
   }
+  const isBucket = config.subjects.some((subject) => subject.startsWith("$KV."));
   const isLimited = config.max_msgs > 0 || config.max_bytes > 0;
-  const drops = config.max_age > 0 || config.max_msgs_per_subject > 0 ||
+  const drops = config.max_age > 0 || !isBucket && config.max_msgs_per_subject > 0 ||
     isLimited && config.discard === DiscardPolicy.Old;
-  if (drops) throw new Unusable(`${stream} has been given a limit by which it drops messages`);
-  if (!config.allow_direct) throw new Unusable(`${stream} needs allow_direct`);
+  if (drops) throw new Unusable(`${what} has been given a limit by which it drops messages`);
+  if (!isBucket && !config.allow_direct) throw new Unusable(`${what} needs allow_direct`);
 }
 
 function codeOf(error: unknown): number | undefined {
@@ -329,11 +374,22 @@ function connectError(error: Error): Error {
 /** The library says that JetStream isn't enabled whenever nobody takes a request. */
 function explain(error: unknown): string {
   if (error instanceof errors.TimeoutError) return "the servers don't answer";
-  const { name, message } = error as Error;
+  const { name, message, cause } = error as Error;
+  const refusal = [error, cause].find((one) => one instanceof errors.PermissionViolationError);
+  if (refusal !== undefined) {
+    return `the NATS login lacks the permission for a ${refusal.operation} on ${refusal.subject}`;
+  }
   const isLeaderless = name === "JetStreamNotEnabled" ||
     error instanceof errors.RequestError && error.isNoResponders() ||
     /temporarily unavailable/.test(message);
-  return isLeaderless
-    ? "the servers have no leader: more than half of them must run, and reach each other"
+  if (isLeaderless) {
+    return "the servers have no leader for the stream: half of them are away, or it was deleted";
+  }
+  const isFull = /insufficient (?:storage )?resources|resource limits exceeded|maximum bytes/;
+  if (isFull.test(message)) {
+    return "the servers are full: give JetStream more room (max_file_store)";
+  }
+  return /no suitable peers/.test(message)
+    ? "fewer than that run with JetStream in this cluster, and have room"
     : message.split("\n")[0]!;
 }

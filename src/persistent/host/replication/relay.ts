@@ -8,7 +8,7 @@
 import type { Door } from "../../../core/host/door.ts";
 import { connectTcp } from "../../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../../core/host/tcp_connection.ts";
-import type { Address } from "../../../core/protocol/address.ts";
+import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import { bodiesOf, frameOf } from "../../../core/wire/framing.ts";
 import { encodeValue } from "../../../core/wire/msgpack.ts";
 import { MsendReader } from "../../wire/request_frames.ts";
@@ -16,6 +16,14 @@ import { typed } from "../coordinator_clients.ts";
 
 /** How long the leader has to accept a connection. */
 const CONNECT_MS = 2000;
+
+/** How to relay. */
+export interface RelayOptions {
+  readonly door: Door | undefined;
+  readonly signal: AbortSignal;
+  /** Has this end of the connection to the leader, as `HOST:PORT`, while that is open. */
+  readonly ends: Set<string>;
+}
 
 /**
  * Relays until either side ends, or the signal aborts. A client that has only closed its sending
@@ -28,12 +36,17 @@ export async function relay(
   client: TcpConnection,
   first: Uint8Array,
   address: Address,
-  { door, signal }: { readonly door: Door | undefined; readonly signal: AbortSignal },
+  { door, signal, ends }: RelayOptions,
 ): Promise<void> {
   using leader = await connectTcp("leading coordinator", address, {
     ...{ door, signal, timeoutMs: CONNECT_MS },
   });
-  const stop = () => leader.close();
+  const end = formatAddress(leader.local);
+  ends.add(end);
+  const stop = () => {
+    ends.delete(end);
+    leader.close();
+  };
   signal.addEventListener("abort", stop);
   if (signal.aborted) stop();
   let unanswered = 0;

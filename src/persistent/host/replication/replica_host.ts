@@ -29,7 +29,7 @@ import type {
 import { MachineClock, readBoot } from "../machine_time.ts";
 import { type JetStream, Unusable } from "./jet_stream.ts";
 import { relay } from "./relay.ts";
-import { isUncertain, type SyncWatch } from "./sync_watch.ts";
+import { findAcknowledgement, isUncertain } from "./acknowledgement.ts";
 
 /** How long a client is kept waiting for a leader: less than it waits for an answer. */
 const LEADER_MS: Millis = 1500;
@@ -37,7 +37,7 @@ const LEADER_MS: Millis = 1500;
 /** How often the servers are asked what an acknowledgement means; and how often in a row that may be
  * unknown before it is said. */
 const LOOK_MS: Millis = 2000;
-const DOUBTS_MAX = 4;
+const DOUBTS_MAX = 3;
 
 /** How a coordinator of a replicated store runs. */
 export interface ReplicaHostOptions {
@@ -45,8 +45,8 @@ export interface ReplicaHostOptions {
   readonly tdMs: Millis;
   /** The store, which the host closes at the end. */
   readonly jetStream: JetStream;
-  readonly watch: SyncWatch;
-  /** What the watch has found. */
+  /** The servers' monitoring endpoints, and what they have said last. */
+  readonly monitors: readonly Address[];
   readonly acknowledgement: Acknowledgement;
   /** Where other coordinators reach this one, if it listens at this address. */
   readonly advertise: (listening: Address) => Address;
@@ -73,6 +73,10 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   #role = new AbortController();
   /** What must end before this does. */
   #ending: Promise<unknown> = Promise.resolve();
+  /** This end of its connections to the leader, as `HOST:PORT`. */
+  readonly #relaying = new Set<string>();
+  /** The leader that was last found to have this coordinator's address. */
+  #misaddressed: Leader | null = null;
   #storeFailure: string | null = null;
   #deliveredBefore = 0;
 
@@ -105,6 +109,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     const replica = this.#replica = new Replica(options, this, this.#clock.now());
     this.#clock.follow(null, ({ at }, aheadMs) => replica.clockSetAhead(aheadMs, at));
     this.#ending = this.#watchServers();
+    jetStream.forbidden.catch(this.#failed.reject);
   }
 
   get address(): Address {
@@ -157,6 +162,10 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
       now: () => this.#clock.now(),
       log: (term) => term.log,
       confirm: (term, onConfirmed) => term.confirm(onConfirmed),
+      whyUnconfirmed: () =>
+        `The leading coordinator waits for its store: ${
+          this.#storeFailure ?? "the servers don't answer"
+        }`,
       describe: () => ({ acknowledgement: this.#acknowledgement, leader }),
     });
   }
@@ -193,40 +202,57 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   async #serve(connection: TcpConnection): Promise<void> {
     const first = await connection.receiveFrames();
     if (first === undefined) return;
-    let why: string | null = null;
+    const isOwn = this.#relaying.has(formatAddress(connection.remote));
+    const reason = isOwn ? this.#tellMisaddressed() : await this.#passOn(connection, first);
+    if (reason === null) return;
+    if (typed(connection.decode(bodiesOf(first)[0]!), "").type !== "status") return;
+    await connection.send({ type: "error", request: "", reason: reason.slice(0, 1000) });
+  }
+
+  /** Has a connection served by whoever leads. Returns why that isn't possible, or null. */
+  async #passOn(connection: TcpConnection, first: Uint8Array): Promise<string | null> {
+    let unreachable: string | null = null;
     for (const end = performance.now() + LEADER_MS; performance.now() < end;) {
-      if (this.#closing.signal.aborted) return;
-      if (this.#acting !== null) return await this.#acting.serve(connection, first);
+      if (this.#closing.signal.aborted) return null;
+      if (this.#acting !== null) return this.#acting.serve(connection, first).then(() => null);
       const { signal } = this.#role;
+      const options = { door: this.#options.door, signal, ends: this.#relaying };
       try {
-        const options = { door: this.#options.door, signal };
-        if (this.#leader) return await relay(connection, first, this.#leader.address, options);
+        if (this.#leader !== null) {
+          return await relay(connection, first, this.#leader.address, options).then(() => null);
+        }
       } catch (error) {
-        if (!signal.aborted) why = (error as Error).message;
+        if (!signal.aborted) unreachable = (error as Error).message;
       }
       await pause(end - performance.now(), signal);
     }
-    const request = typed(connection.decode(bodiesOf(first)[0]!), "");
-    if (request.type !== "status") return;
-    const reason = this.#leader !== null && why !== null
-      ? why
+    return this.#leader !== null && unreachable !== null
+      ? unreachable
       : `No coordinator leads at the moment: ${this.#storeFailure ?? "one is taking over"}`;
-    await connection.send({ type: "error", request: "", reason: reason.slice(0, 1000) });
+  }
+
+  /** What it has passed on has come back to it. */
+  #tellMisaddressed(): string {
+    const reason = "The leader's address leads to another coordinator: give each one an address " +
+      "that the others can reach, with --listen or --advertise";
+    if (this.#misaddressed !== this.#leader) this.#options.onEvent({ type: "warning", reason });
+    this.#misaddressed = this.#leader;
+    return reason;
   }
 
   async #watchServers(): Promise<void> {
     const { signal } = this.#closing;
-    let told = this.#acknowledgement.means;
+    const { jetStream, monitors, onEvent } = this.#options;
     let doubts = 0;
     for (await pause(LOOK_MS, signal); !signal.aborted; await pause(LOOK_MS, signal)) {
       try {
-        const acknowledgement = this.#acknowledgement = await this.#options.watch.look();
-        // A server that has just started or ended may be counted without answering.
+        const acknowledgement = await findAcknowledgement(jetStream, monitors);
+        // A server that has just ended is still counted for some seconds.
         doubts = isUncertain(acknowledgement) ? doubts + 1 : 0;
-        const isNews = acknowledgement.means !== told && (doubts === 0 || doubts >= DOUBTS_MAX);
-        if (!isNews || signal.aborted) continue;
-        told = acknowledgement.means;
-        this.#options.onEvent({ type: "acknowledgement", acknowledgement });
+        const isNews = acknowledgement.means !== this.#acknowledgement.means;
+        if (signal.aborted || isNews && doubts > 0 && doubts < DOUBTS_MAX) continue;
+        this.#acknowledgement = acknowledgement;
+        if (isNews) onEvent({ type: "acknowledgement", acknowledgement });
       } catch (error) {
         // Whoever writes notices that the servers are away.
         if (error instanceof Unusable) this.#failed.reject(error);

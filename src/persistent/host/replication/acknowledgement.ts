@@ -1,5 +1,5 @@
 /**
- * Finds out what an acknowledgement of JetStream means, and keeps finding out.
+ * Finds out what an acknowledgement of JetStream means.
  *
  * It is on disk only if each server that has the stream runs with `sync_interval: always`. No client
  * is told that. A server's monitoring endpoint is: `/varz` has `jetstream.config.sync_always`, from
@@ -34,57 +34,51 @@ interface Known {
   readonly syncs: boolean;
 }
 
-/** What the servers do with what they confirm. */
-export class SyncWatch {
-  readonly #jetStream: JetStream;
-  readonly #monitors: readonly Address[];
-  /** By name. It is kept while a server is away, or its endpoint doesn't answer. */
-  readonly #known = new Map<string, Known>();
-
-  /** @param monitors Where the servers' monitoring endpoints may be. */
-  constructor(jetStream: JetStream, monitors: readonly Address[]) {
-    this.#jetStream = jetStream;
-    this.#monitors = monitors;
+/**
+ * Asks the servers. Nothing is remembered, since a server may come back with another configuration. One
+ * that is away confirms nothing, so it needn't be known.
+ *
+ * @param monitors Where their monitoring endpoints may be.
+ * @throws {Unusable | Error} in one line, if they can't say who has the stream.
+ */
+export async function findAcknowledgement(
+  jetStream: JetStream,
+  monitors: readonly Address[],
+): Promise<Acknowledgement> {
+  const { server } = jetStream;
+  const [info, ...answers] = await Promise.all([jetStream.describe(), ...monitors.map(askMonitor)]);
+  if (info === null) throw new Error("the stream has been deleted");
+  if (server === undefined || server.cluster && !info.cluster?.leader) {
+    throw new Error("the servers haven't elected a leader for the stream");
   }
-
-  /** Asks the servers. One that is away confirms nothing, so it needn't be known until it is back.
-   *
-   * @throws {Unusable | Error} in one line, if they can't say who has the stream. */
-  async look(): Promise<Acknowledgement> {
-    const { server } = this.#jetStream;
-    const [info, ...answers] = await Promise.all([
-      this.#jetStream.describe(),
-      ...this.#monitors.map(askMonitor),
-    ]);
-    if (info === null) throw new Error("the stream has been deleted");
-    if (server === undefined || server.cluster && !info.cluster?.leader) {
-      throw new Error("the servers haven't elected a leader for the stream");
-    }
-    if (!canSync(server.version)) this.#known.set(server.server_name, { ...server, syncs: false });
-    for (const varz of answers) {
-      const { server_name: name, version = "", cluster, jetstream } = varz ?? {};
-      if (name === undefined || (cluster?.name ?? "") !== (server.cluster ?? "")) continue;
-      this.#known.set(name, { version, syncs: jetstream?.config?.sync_always === true });
-    }
-    const servers = holdersOf(info, server.server_name)
-      .map((holder) => ({ ...holder, syncs: this.#known.get(holder.name)?.syncs ?? null }));
-    const why = this.#whyNotOnDisk(servers.filter(({ state }) => state !== "away"));
-    return why === null ? { means: "disk", servers } : { means: "majority", servers, why };
+  const known = new Map<string, Known>();
+  if (!canSync(server.version)) known.set(server.server_name, { ...server, syncs: false });
+  for (const varz of answers) {
+    const { server_name: name, version = "", cluster, jetstream } = varz ?? {};
+    if (name === undefined || (cluster?.name ?? "") !== (server.cluster ?? "")) continue;
+    known.set(name, { version, syncs: jetstream?.config?.sync_always === true });
   }
+  const servers = holdersOf(info, server.server_name)
+    .map((holder) => ({ ...holder, syncs: known.get(holder.name)?.syncs ?? null }));
+  const present = servers.filter(({ state }) => state !== "away");
+  const { name } = present.find(({ syncs }) => syncs === false) ??
+    present.find(({ syncs }) => syncs === null) ?? {};
+  if (name === undefined) return { means: "disk", servers };
+  return { means: "majority", servers, why: whyNotOnDisk(name, known.get(name), monitors) };
+}
 
-  #whyNotOnDisk(servers: readonly ServerView[]): string | null {
-    const lazy = servers.find(({ syncs }) => syncs === false);
-    if (lazy !== undefined) {
-      const { version } = this.#known.get(lazy.name)!;
-      return canSync(version)
-        ? `${lazy.name} runs without sync_interval: always`
-        : `${lazy.name} is NATS ${version}, and only 2.10 and later have sync_interval: always`;
-    }
-    const unknown = servers.find(({ syncs }) => syncs === null);
-    if (unknown === undefined) return null;
-    const tried = this.#monitors.map(formatAddress).join(", ");
-    return `whether ${unknown.name} syncs is unknown: its monitoring endpoint isn't at ${tried}`;
+function whyNotOnDisk(
+  name: string,
+  known: Known | undefined,
+  monitors: readonly Address[],
+): string {
+  if (known === undefined) {
+    const tried = monitors.map(formatAddress).join(", ");
+    return `whether ${name} syncs is unknown: its monitoring endpoint isn't at ${tried}`;
   }
+  return canSync(known.version)
+    ? `${name} runs without sync_interval: always`
+    : `${name} is NATS ${known.version}, and only 2.10 and later have sync_interval: always`;
 }
 
 /** Whether it may mean more than is known. */
