@@ -138,7 +138,7 @@ write_files:
       # The coordinator of a persistent multicast, as a service. Messages and members are in
       # /var/lib/mpcomm/coordinator.db, so a restart goes on where it was. Settings are in
       # /etc/mpcomm/coordinator.env, all of them optional: MPCOMM_LISTEN (0.0.0.0:5000 for other machines),
-      # MPCOMM_TD in seconds, MPCOMM_OPTIONS for further options.
+      # MPCOMM_TD in seconds, MPCOMM_STORE for nats://HOST,HOST,HOST, MPCOMM_OPTIONS for further options.
 
       [Unit]
       Description=mpcomm coordinator of a persistent multicast
@@ -150,8 +150,9 @@ write_files:
       [Service]
       Type=notify
       Environment=MPCOMM_LISTEN=127.0.0.1:5000 MPCOMM_TD=60 MPCOMM_OPTIONS=
+      Environment=MPCOMM_STORE=%S/mpcomm/coordinator.db
       EnvironmentFile=-/etc/mpcomm/coordinator.env
-      ExecStart=/usr/local/bin/mpcomm coordinator --listen ${MPCOMM_LISTEN} --td ${MPCOMM_TD} --store %S/mpcomm/coordinator.db $MPCOMM_OPTIONS
+      ExecStart=/usr/local/bin/mpcomm coordinator --listen ${MPCOMM_LISTEN} --td ${MPCOMM_TD} --store ${MPCOMM_STORE} $MPCOMM_OPTIONS
 
       User=mpcomm
       # Only who has this secret can take part; if a setting makes it empty, all can.

@@ -135,7 +135,7 @@ Deno.test(
     });
 
     await t.step("they do their work", async () => {
-      const stored = "register; msend stored; disconnect; msend refused";
+      const stored = "register; msend stored; disconnect; disconnect";
       const { events } = await runToEnd([...member, "--json", "--exec", stored], outside);
       assert.deepEqual(events.filter(({ event }) => event === "error").length, 1);
       const others = ["participant", "--id", "eve", "--coordinator", "127.0.0.1:5000"];

@@ -103,7 +103,7 @@ export const blocks = [
     [
       "coordinator",
       "TCP: the address in --listen or CONFIG. A port alone in CONFIG means all addresses, so others " +
-      "can reach it. With a store on NATS, the other coordinators connect there too.",
+      "can reach it.",
     ],
     [
       "participant",
@@ -153,9 +153,8 @@ export const blocks = [
     ["user", "Run it as a separate user, not as root: it needs no privileged port."],
     [
       "files",
-      "The secret, the coordinator's store and the participants' logs are in plain text. Your umask " +
-      "decides who can read the last two. A store on NATS is protected by the servers' own login " +
-      "and TLS, not by the secret.",
+      "The secret, stores (also on NATS) and logs are in plain text. Your umask, or the NATS " +
+      "login, decides who can read the last two.",
     ],
   ),
   examples({
