@@ -21,7 +21,7 @@ import { write } from "./peers/output.ts";
 import { endServer } from "./peers/persistent/broker.ts";
 import { compile, EXECUTABLE, memoryOf } from "./peers/persistent/executable.ts";
 import { linesOf } from "./peers/persistent/lines.ts";
-import { now } from "./peers/persistent/measurement.ts";
+import { now, payloadOf } from "./peers/persistent/measurement.ts";
 import { startCoordinator } from "./peers/persistent/mpcomm.ts";
 
 const PROCESSES = 2;
@@ -83,7 +83,7 @@ async function measureCrowd({ pid, port, folder, running }: Scene): Promise<void
   const cpuMs = cpuMsOf(pid);
   for (let i = 0; i < messages; i++) {
     sentAt.push(now());
-    await stream.send({ type: "msend", request: `r${i}`, id: "p0", payload: new Uint8Array(100) });
+    await stream.send({ type: "msend", request: `r${i}`, id: "p0", payload: payloadOf(i) });
     await pause(Number(values.interval));
   }
   await stream.close();
