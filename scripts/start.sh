@@ -25,7 +25,7 @@ mpcomm_tune() {
     mpcomm_tuning= ;;
   ' participant '*)
     export MALLOC_ARENA_MAX=1 # glibc would keep a pool for each thread.
-    mpcomm_tuning='--no-code-cache --v8-flags=--optimize-for-size,--no-turbofan,--single-threaded-gc' ;;
+    mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=2,--no-turbofan,--no-sparkplug,--single-threaded-gc' ;;
   ' coordinator '*) mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=8' ;;
   *) mpcomm_tuning= ;;
   esac

@@ -379,7 +379,7 @@ Deno.test("only participants and coordinators that stay get a small heap", async
   const start = await Deno.readTextFile(new URL("../../scripts/start.sh", import.meta.url));
   for (
     const [line, flags] of [
-      ["participant a.conf --exec join", /optimize-for-size/],
+      ["participant a.conf --exec join", /no-turbofan/],
       ["coordinator c.conf", /max-semi-space-size/],
       ["participant a.conf msend --stdin", /^$/],
       ["participant --help", /^$/],

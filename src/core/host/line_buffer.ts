@@ -25,21 +25,27 @@ const MAX_CHARACTER_BYTES = 3;
 
 const encoder = new TextEncoder();
 
-/** Flags the bytes that need no escaping. */
-export type PlainBytes = Readonly<Uint8Array>;
+/** Times a byte, it is a word of four of them. */
+const EACH_BYTE = 0x0101_0101;
+const SPACES = 0x20 * EACH_BYTE;
+const HIGH_BITS = 0x80 * EACH_BYTE | 0;
 
-/** The printable ASCII characters not in `except`. */
-export function printableAscii(except = ""): PlainBytes {
-  const plain = new Uint8Array(256);
-  for (let byte = 0x20; byte < 0x7f; byte++) {
-    plain[byte] = except.includes(String.fromCharCode(byte)) ? 0 : 1;
-  }
-  return plain;
+/** The bytes that need no escaping: printable ASCII, except for those of which these words consist. */
+export interface PlainBytes {
+  readonly one: number;
+  readonly other: number;
+}
+
+/** The printable ASCII characters, except for up to two, which mustn't be spaces. */
+export function printableAscii(one = "\x7f", other = one): PlainBytes {
+  return { one: one.charCodeAt(0) * EACH_BYTE, other: other.charCodeAt(0) * EACH_BYTE };
 }
 
 /** Lines to be written. */
 export class LineBuffer {
   #bytes = new Uint8Array(CAPACITY_BYTES);
+  /** The same memory. */
+  #words = new DataView(this.#bytes.buffer);
   #length = 0;
   /** The other of two buffers that take turns. */
   #lent = new Uint8Array(0);
@@ -107,19 +113,23 @@ export class LineBuffer {
   /** Appends bytes unchanged if none needs escaping; otherwise nothing.
    *
    * @returns whether it did. */
-  plain(from: Uint8Array, plain: PlainBytes): boolean {
-    const { length } = from;
-    let isPlain = 1;
-    let i = 0;
-    for (; i + 4 <= length; i += 4) {
-      isPlain &= plain[from[i]!]! & plain[from[i + 1]!]! & plain[from[i + 2]!]! &
-        plain[from[i + 3]!]!;
+  plain(from: Uint8Array, { one, other }: PlainBytes): boolean {
+    const start = this.#length;
+    const end = start + from.length;
+    this.#reserve(from.length + 4);
+    this.#bytes.set(from, start);
+    const words = this.#words;
+    words.setInt32(end, SPACES); // Fills up the last word.
+    // Four bytes at a time. One that is too small borrows, and one that is too large has its high bit
+    // already, or gets it with one more.
+    let found = 0;
+    for (let at = start; at < end; at += 4) {
+      const word = words.getInt32(at, true);
+      found |= word | word - SPACES | word + EACH_BYTE |
+        (word ^ one) - EACH_BYTE | (word ^ other) - EACH_BYTE;
     }
-    for (; i < length; i++) isPlain &= plain[from[i]!]!;
-    if (isPlain === 0) return false;
-    this.#reserve(length);
-    this.#bytes.set(from, this.#length);
-    this.#length += length;
+    if ((found & HIGH_BITS) !== 0) return false;
+    this.#length = end;
     return true;
   }
 
@@ -127,7 +137,7 @@ export class LineBuffer {
   take(): Uint8Array<ArrayBuffer> {
     const taken = this.#bytes.slice(0, this.#length);
     this.#length = 0;
-    if (this.#bytes.length > 16 * CAPACITY_BYTES) this.#bytes = new Uint8Array(CAPACITY_BYTES);
+    if (this.#bytes.length > 16 * CAPACITY_BYTES) this.#use(new Uint8Array(CAPACITY_BYTES));
     return taken;
   }
 
@@ -138,7 +148,7 @@ export class LineBuffer {
     const isTooLarge = this.#lent.length > Math.max(LARGE_BYTES, 16 * lent.length);
     const next = isTooLarge ? new Uint8Array(CAPACITY_BYTES) : this.#lent;
     this.#lent = this.#bytes;
-    this.#bytes = next;
+    this.#use(next);
     this.#length = 0;
     return lent;
   }
@@ -148,6 +158,11 @@ export class LineBuffer {
     if (needed <= this.#bytes.length) return;
     const larger = new Uint8Array(Math.max(needed, 2 * this.#bytes.length));
     larger.set(this.#bytes.subarray(0, this.#length));
-    this.#bytes = larger;
+    this.#use(larger);
+  }
+
+  #use(bytes: Uint8Array<ArrayBuffer>): void {
+    this.#bytes = bytes;
+    this.#words = new DataView(bytes.buffer);
   }
 }

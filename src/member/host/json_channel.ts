@@ -33,7 +33,7 @@ const MULTICAST = /^\{\s*"multicast"\s*:/;
 const BEGINNING_BYTES = 100;
 
 /** What JSON takes as it is. */
-const PLAIN = printableAscii('"\\');
+const PLAIN = printableAscii('"', "\\");
 
 /** Reads and writes lines. */
 export class JsonChannel implements Channel {

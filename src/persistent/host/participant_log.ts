@@ -8,6 +8,7 @@
  * @module
  */
 
+import { setImmediate } from "node:timers";
 import { LineBuffer } from "../../core/host/line_buffer.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
@@ -153,8 +154,8 @@ export class ParticipantLog {
 
   /** Writes batch after batch. Waiting for the next includes waiting for the current. */
   async #write(): Promise<void> {
-    // All that is appended in this turn goes together.
-    await Promise.resolve();
+    // A push has several frames, and each would wait for the disk by itself.
+    await new Promise((resolve) => setImmediate(resolve));
     while (!this.#lines.isEmpty) {
       const batch = this.#next;
       this.#next = emptyBatch();

@@ -362,7 +362,7 @@ export class Terminal {
   #print(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): void {
     this.#clearProgress();
     if (!this.#admits(stream, text)) return;
-    const footer = stream.isTerminal() ? this.#footer : null;
+    const footer = this.#footer !== null && stream.isTerminal() ? this.#footer : null;
     if (footer !== null) {
       const shown = typeof text === "string" ? text : new TextDecoder().decode(text);
       text = footer.erase() + shown + footer.draw();
