@@ -48,6 +48,24 @@ Deno.test("bytes are taken as they are if all of them stand for themselves, and 
   assert.equal(textOf(lines), ` ~!${"x".repeat(100_000)}.`);
 });
 
+Deno.test("each byte is judged alike at each place, whatever its neighbors are", () => {
+  const lines = new LineBuffer();
+  const plain = printableAscii('"', "\\");
+  for (let byte = 0; byte < 256; byte++) {
+    const isPlain = /[ -~]/.test(String.fromCharCode(byte)) && byte !== 0x22 && byte !== 0x5c;
+    for (const neighbor of " !#[]~") {
+      for (let length = 1; length <= 9; length++) {
+        for (let at = 0; at < length; at++) {
+          const bytes = new TextEncoder().encode(neighbor.repeat(length)).with(at, byte);
+          lines.text("é".repeat(at));
+          assert.equal(lines.plain(bytes, plain), isPlain, bytes.join());
+          assert.deepEqual(lines.take().slice(2 * at), isPlain ? bytes : new Uint8Array());
+        }
+      }
+    }
+  }
+});
+
 Deno.test("what was taken doesn't change afterwards", () => {
   const lines = new LineBuffer();
   lines.text("first");
