@@ -30,7 +30,7 @@ import {
 } from "./measurement.ts";
 
 /** How long nobody looks whether all have everything, in milliseconds. */
-const LOOK_MS = 2;
+const LOOK_MS = 1;
 
 const encoder = new TextEncoder();
 
@@ -71,13 +71,17 @@ interface Started {
 }
 
 async function withParticipants({ coordinator, port }: Started, folder: string): Promise<Service> {
+  const onlooker = new Onlooker(port);
   const subscribers: Participant[] = [];
-  for (let i = 0; i < SUBSCRIBERS; i++) subscribers.push(new Participant(i, port, folder));
+  for (let i = 0; i < SUBSCRIBERS; i++) {
+    subscribers.push(new Participant(i, port, folder, onlooker));
+  }
   const service = {
     subscribers,
     connect: () => connect(port),
     async [Symbol.asyncDispose]() {
       await Promise.all(subscribers.map((subscriber) => subscriber.end()));
+      await onlooker.close();
       await endServer(coordinator);
     },
   };
@@ -148,14 +152,14 @@ async function drain(lines: AsyncIterable<string>): Promise<void> {
 /** A participant's process. Its output goes to a shell's `>/dev/null`, as that of a service does; what
  * it has is in its log. */
 class Participant implements Subscriber {
-  readonly #port: number;
+  readonly #onlooker: Onlooker;
   readonly #id: string;
   readonly #log: string;
   readonly #child: Deno.ChildProcess;
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
 
-  constructor(number: number, port: number, folder: string) {
-    this.#port = port;
+  constructor(number: number, port: number, folder: string, onlooker: Onlooker) {
+    this.#onlooker = onlooker;
     this.#id = idOf(number);
     this.#log = `${folder}/${this.#id}.log`;
     const args = [
@@ -173,14 +177,14 @@ class Participant implements Subscriber {
 
   /** Resolves when it is connected. */
   async ready(): Promise<void> {
-    await this.#until(({ members }) =>
+    await this.#onlooker.until(({ members }) =>
       members.some(({ id, connected }) => id === this.#id && connected)
     );
   }
 
   async received(count: number): Promise<number> {
     // What it has acknowledged is in its log.
-    await this.#until(({ lastSeq, members }) =>
+    await this.#onlooker.until(({ lastSeq, members }) =>
       lastSeq >= count && members.some(({ id, backlog }) => id === this.#id && backlog === 0)
     );
     return now();
@@ -188,7 +192,7 @@ class Participant implements Subscriber {
 
   async leave(): Promise<void> {
     await this.#type("disconnect");
-    await this.#until(({ members }) =>
+    await this.#onlooker.until(({ members }) =>
       members.some(({ id, state }) => id === this.#id && state === "offline")
     );
   }
@@ -220,43 +224,46 @@ class Participant implements Subscriber {
   async #type(command: string): Promise<void> {
     await this.#input.write(encoder.encode(`${command}\n`));
   }
-
-  async #until(holds: (status: CoordinatorStatus) => boolean): Promise<void> {
-    while (!holds(await statusOf(this.#port))) {
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-    }
-  }
 }
 
 function idOf(number: number): string {
   return `sub${number}`;
 }
 
-/** Questions under way: ten that wait look at one answer. */
-const asked = new Map<number, Promise<CoordinatorStatus>>();
+/** Asks a coordinator for its status. The connection is kept, so that asking disturbs little. */
+class Onlooker {
+  readonly #stream: Promise<ByteStream>;
+  /** The question under way: ten that wait look at one answer. */
+  #asked: PromiseWithResolvers<CoordinatorStatus> | null = null;
 
-function statusOf(port: number): Promise<CoordinatorStatus> {
-  const known = asked.get(port);
-  if (known !== undefined) return known;
-  const status = askStatus(port).finally(() => asked.delete(port));
-  asked.set(port, status);
-  return status;
-}
+  constructor(port: number) {
+    this.#stream = ByteStream.connect(port, frames((value) => this.#answer(value)));
+    this.#stream.then(lost).catch((error) => this.#asked?.reject(error));
+  }
 
-async function askStatus(port: number): Promise<CoordinatorStatus> {
-  const answered = Promise.withResolvers<CoordinatorStatus>();
-  const stream = await ByteStream.connect(
-    port,
-    frames((value) => {
-      const reply = decodeCoordinatorReply(value);
-      if (reply.type === "status") answered.resolve(reply);
-      else answered.reject(new Error(JSON.stringify(reply)));
-    }),
-  );
-  stream.write(encodeFrame({ type: "status" }));
-  const status = await Promise.race([answered.promise, lost(stream)]);
-  stream.close();
-  return status;
+  /** Resolves when a status is like this. */
+  async until(holds: (status: CoordinatorStatus) => boolean): Promise<void> {
+    while (!holds(await this.#status())) {
+      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    }
+  }
+
+  async close(): Promise<void> {
+    (await this.#stream).close();
+  }
+
+  async #status(): Promise<CoordinatorStatus> {
+    const stream = await this.#stream;
+    if (this.#asked === null) stream.write(encodeFrame({ type: "status" }));
+    return await (this.#asked ??= Promise.withResolvers()).promise;
+  }
+
+  #answer(value: unknown): void {
+    const reply = decodeCoordinatorReply(value);
+    if (reply.type !== "status") throw new Error(JSON.stringify(reply));
+    this.#asked?.resolve(reply);
+    this.#asked = null;
+  }
 }
 
 async function connect(port: number): Promise<Publisher> {
