@@ -26,8 +26,8 @@ export const PUSHING = {
   /** More than a push costs a member that logs it. */
   pushPauseMs: 1,
   busyPauseTimes: 5,
-  /** A page is a frame. */
-  limits: { pageMessages: 512 },
+  /** A page is a frame, and whoever is up to four windows behind is served from memory. */
+  limits: { pageMessages: 512, keptMessages: 16_384 },
 } as const;
 
 /** A turn ends after this many requests, even if more have come, so that the first ones get their

@@ -93,7 +93,7 @@ export class DeliveryLinks {
 
   /** Whether the store has another message of this number. */
   #isOther(seq: number, at: Millis): boolean {
-    const [message] = this.#world.log.read(seq - 1, 1, Infinity);
+    const message = this.#world.pushes.firstAfter(seq - 1);
     return message?.seq === seq && message.at !== at;
   }
 

@@ -82,6 +82,11 @@ export class Pushes {
     return this.#ready.size > 0 ? this.#nextTurn : Infinity;
   }
 
+  /** The first message above a number. The store is asked last, because it reads thousands at once. */
+  firstAfter(seq: number): Message | undefined {
+    return (this.#recent.after(seq) ?? this.#log.read(seq, 1, Infinity))[0];
+  }
+
   /** Adds messages that are on disk, for these members. */
   add(messages: readonly Message[], members: Iterable<Member>, now: Millis): void {
     this.#recent.add(messages);

@@ -5,7 +5,6 @@
 import assert from "node:assert/strict";
 import type { CoordinatorOptions } from "../../../src/persistent/protocol/coordinator.ts";
 import { MAX_MEMBERS } from "../../../src/persistent/protocol/messages.ts";
-import type { CoordinatorOptions } from "../../../src/persistent/protocol/coordinator.ts";
 import { CoordinatorHost, reasonOf } from "./coordinator_host.ts";
 
 /** A coordinator with A online, and A's delivery connection. */
@@ -482,6 +481,20 @@ Deno.test("who has what the store has is no surprise", () => {
   host.drop(link);
   host.wait(50);
   assert.equal(host.closed.get(host.open("A", 1, host.log.lastAt)), undefined);
+});
+
+Deno.test("who comes back is checked against the store only if memory doesn't reach back so far", () => {
+  for (const [keptMessages, isRead] of [[2, false], [1, true]] as const) {
+    const { host, link } = withA({ limits: { keptMessages } });
+    for (const text of ["m1", "m2"]) host.send("A", text);
+    host.drop(link);
+    host.wait(50);
+    let hasRead = false;
+    const read = host.log.read.bind(host.log);
+    host.log.read = (...what) => (hasRead = true, read(...what));
+    assert.equal(host.closed.get(host.open("A", 1, 7)), "invalid");
+    assert.equal(hasRead, isRead);
+  }
 });
 
 Deno.test("what a log has lost that was acknowledged doesn't come again", () => {
