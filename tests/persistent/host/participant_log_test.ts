@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { setImmediate } from "node:timers/promises";
 import fc from "fast-check";
 import { LineBuffer } from "../../../src/core/host/line_buffer.ts";
 import { ParticipantLog } from "../../../src/persistent/host/participant_log.ts";
@@ -264,7 +265,7 @@ testLog(
     });
     log.begin(STORE, 0);
     log.append([message(1)]);
-    await Promise.resolve(); // By now the write is under way.
+    await setImmediate(); // By now the write is under way.
     log.append([message(2)]);
     log.begin("store-2", 0);
     log.append([message(1)]);
@@ -274,6 +275,16 @@ testLog(
     assert.deepEqual(told, [[[1], false], [[2], false], [[1], true], [[2], true]]);
   },
 );
+
+testLog("the frames of one push wait for the disk together", async (path) => {
+  const log = await ParticipantLog.open(path, "a");
+  const told: number[] = [];
+  log.follow({ onLogged: ({ length }) => told.push(length), onTrouble: assert.fail });
+  log.begin(STORE, 0);
+  for (const seq of [1, 2, 3]) log.append([await Promise.resolve(message(seq))]);
+  await log.close();
+  assert.deepEqual(told, [3]);
+});
 
 testLog("messages are told of once they are in the file, each once and in order", async (path) => {
   const log = await ParticipantLog.open(path, "a");
