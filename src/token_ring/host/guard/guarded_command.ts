@@ -303,14 +303,22 @@ export class GuardedCommand {
     const guard = this.#guard;
     // If the command isn't running yet, the guard won't start it so late.
     if (!this.#isRunning || guard === null) return;
-    // It may be about to say so: this process was suspended, and hasn't read it.
-    if (guard.pid === null) await Promise.race([guard.askClock(), pause(GRACE_MS)]);
+    if (guard.pid === null) await this.#awaitReport(guard);
     if (guard.isGone) return;
     // The guard dies with it, and nobody else knows all processes of the command. But a busy
     // machine may take longer to list them than the lease lasts.
     const leftMs = this.#lease!.until - performance.now();
     const groups = await Promise.race([groupsOf(guard), pause(leftMs / 2)]);
     for (const group of groups ?? [guard.group]) signalGroup(group, "SIGKILL");
+  }
+
+  /** The guard hasn't said whether it started the command. If this process was suspended, that is only
+   * unread. But the guard may be the one that was stopped, while the command runs: so the wait stays
+   * within the lease, or is no longer than this process is late already. */
+  async #awaitReport(guard: GuardConnection): Promise<void> {
+    const leftMs = this.#lease!.until - performance.now();
+    const waitMs = leftMs > 0 ? leftMs / 3 : Math.min(GRACE_MS, -leftMs);
+    await Promise.race([guard.askClock(), pause(waitMs)]);
   }
 }
 

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { GuardedCommand } from "../../../../src/token_ring/host/guard/guarded_command.ts";
+import { GuardConnection } from "../../../../src/token_ring/host/guard/guard_connection.ts";
 import { GuardedProcess, GuardedScript } from "../guarded_process.ts";
 import { Lateness } from "../lateness.ts";
 import { writeExecutable } from "../../../executable_file.ts";
@@ -133,7 +134,7 @@ test("kill -9 of the guard ends the command", async () => {
   await run.witness.end();
 });
 
-test("a guard that is stopped can't keep the command beyond its lease", async () => {
+async function stopGuard(): Promise<void> {
   const leaseMs = 2000;
   using lateness = new Lateness();
   await using run = await GuardedScript.run(`echo guard $PPID >&9; ${TICKS}`, leaseMs);
@@ -143,6 +144,20 @@ test("a guard that is stopped can't keep the command beyond its lease", async ()
   const livedMs = lifeMs(await run.witness.end());
   const { toleratedMs } = lateness;
   assert.ok(livedMs < leaseMs + toleratedMs, `${livedMs} ms, with ${toleratedMs} ms tolerated`);
+}
+
+test("a guard that is stopped can't keep the command beyond its lease", stopGuard, true);
+
+test("nor can one that is stopped before it says that the command has started", async () => {
+  // That moment is too short to aim at, so the report is dropped instead.
+  const { open } = GuardConnection;
+  GuardConnection.open = async (place) =>
+    Object.defineProperty(await open(place), "pid", { get: () => null, set() {} });
+  try {
+    await stopGuard();
+  } finally {
+    GuardConnection.open = open;
+  }
 }, true);
 
 test("a command that kills its whole group takes the guard along, and that is its end", async () => {
