@@ -143,7 +143,8 @@ withServer("without servers nothing is acknowledged, and status says why", async
   const place = formatAddress(group.addresses[follower]!);
   const { code, stderr } = await runHere(["coordinator", "status", "--coordinator", place]);
   assert.equal(code, 1);
-  assert.match(stderr, /No coordinator leads at the moment: the (servers|connection)/);
+  // The leader may not have resigned yet.
+  assert.match(stderr, /(leads at the moment|waits for its store): the (servers|connection)/);
   assert.deepEqual(group.texts("ada"), []);
   await cluster.startServer(0);
   assert.equal((await answer).type, "ok");

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { setImmediate } from "node:timers/promises";
 import fc from "fast-check";
 import { LineBuffer } from "../../../src/core/host/line_buffer.ts";
 import { ParticipantLog } from "../../../src/persistent/host/participant_log.ts";
@@ -254,6 +253,19 @@ async function closeAndRead(log: ParticipantLog, path: string) {
   return state;
 }
 
+/** Does something while the next write waits for the disk. */
+function duringSync(act: () => void): Promise<void> {
+  const { prototype } = Deno.FsFile;
+  const { syncData } = prototype;
+  return new Promise((resolve) => {
+    prototype.syncData = function () {
+      prototype.syncData = syncData;
+      resolve(act());
+      return this.syncData();
+    };
+  });
+}
+
 testLog(
   "messages that are written after another store has begun are told from its own",
   async (path) => {
@@ -265,10 +277,11 @@ testLog(
     });
     log.begin(STORE, 0);
     log.append([message(1)]);
-    await setImmediate(); // By now the write is under way.
-    log.append([message(2)]);
-    log.begin("store-2", 0);
-    log.append([message(1)]);
+    await duringSync(() => {
+      log.append([message(2)]);
+      log.begin("store-2", 0);
+      log.append([message(1)]);
+    });
     await log.flush();
     log.append([message(2)]);
     await log.close();
