@@ -136,15 +136,18 @@ withServer("without servers nothing is acknowledged, and status says why", async
   await using group = await ReplicatedGroup.startOn(cluster, 2);
   const [ada] = await group.startProcesses("ada");
   const follower = 1 - await group.leader();
+  const leader = group.coordinators[1 - follower]!;
+  await leader.event("role", ({ role }) => role === "leader");
+  const roles = leader.events("role").length;
   await cluster.killServer(0);
   const answer = new CoordinatorClient(group.addresses)
     .ask(msend("r", "ada", "hello"), { patienceMs: 300_000 });
   await group.coordinators[follower]!.event("store", ({ works }) => works === false);
+  await leader.count("role", roles + 1); // Until it resigns, it gives an answer of its own.
   const place = formatAddress(group.addresses[follower]!);
   const { code, stderr } = await runHere(["coordinator", "status", "--coordinator", place]);
   assert.equal(code, 1);
-  // The leader may not have resigned yet.
-  assert.match(stderr, /(leads at the moment|waits for its store): the (servers|connection)/);
+  assert.match(stderr, /No coordinator leads at the moment: the (servers|connection)/);
   assert.deepEqual(group.texts("ada"), []);
   await cluster.startServer(0);
   assert.equal((await answer).type, "ok");
