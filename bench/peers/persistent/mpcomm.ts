@@ -238,7 +238,6 @@ class Onlooker {
 
   constructor(port: number) {
     this.#stream = ByteStream.connect(port, frames((value) => this.#answer(value)));
-    this.#stream.then(lost).catch((error) => this.#asked?.reject(error));
   }
 
   /** Resolves when a status is like this. */
@@ -255,7 +254,8 @@ class Onlooker {
   async #status(): Promise<CoordinatorStatus> {
     const stream = await this.#stream;
     if (this.#asked === null) stream.write(encodeFrame({ type: "status" }));
-    return await (this.#asked ??= Promise.withResolvers()).promise;
+    this.#asked ??= Promise.withResolvers();
+    return await Promise.race([this.#asked.promise, lost(stream)]);
   }
 
   #answer(value: unknown): void {
