@@ -25,18 +25,18 @@ const MAX_CHARACTER_BYTES = 3;
 
 const encoder = new TextEncoder();
 
-/** Times a byte, it is a word of four of them. */
+/** A byte times this is a word that has it four times. */
 const EACH_BYTE = 0x0101_0101;
 const SPACES = 0x20 * EACH_BYTE;
 const HIGH_BITS = 0x80 * EACH_BYTE | 0;
 
-/** The bytes that need no escaping: printable ASCII, except for those of which these words consist. */
+/** The bytes that need no escaping: printable ASCII, less two. Each of those fills a word. */
 export interface PlainBytes {
   readonly one: number;
   readonly other: number;
 }
 
-/** The printable ASCII characters, except for up to two, which mustn't be spaces. */
+/** The printable ASCII characters, except for up to two. A space can't be one: `plain` pads with it. */
 export function printableAscii(one = "\x7f", other = one): PlainBytes {
   return { one: one.charCodeAt(0) * EACH_BYTE, other: other.charCodeAt(0) * EACH_BYTE };
 }
@@ -120,8 +120,8 @@ export class LineBuffer {
     this.#bytes.set(from, start);
     const words = this.#words;
     words.setInt32(end, SPACES); // Fills up the last word.
-    // Four bytes at a time. One that is too small borrows, and one that is too large has its high bit
-    // already, or gets it with one more.
+    // Participants run without TurboFan, so four bytes are checked at once. Each term sets
+    // a byte's high bit: if it is above 0x7f, below a space, DEL, or equal to an exception.
     let found = 0;
     for (let at = start; at < end; at += 4) {
       const word = words.getInt32(at, true);
