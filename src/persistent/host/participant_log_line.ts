@@ -36,6 +36,8 @@ const SHORT: Readonly<Record<string, string>> = {
   "\r": "\\r",
 };
 
+const HEX = Array.from({ length: 256 }, (_, byte) => `\\x${byte.toString(16).padStart(2, "0")}`);
+
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
 
@@ -121,8 +123,7 @@ export function parseRemarkLine(line: string): Remark | null {
 /** A payload as text on one line. */
 export function formatPayload(payload: Uint8Array): string {
   const text = decodeUtf8(payload);
-  if (text === null) return Array.from(splitUtf8(payload), formatPiece).join("");
-  return SPECIAL.test(text) ? text.replace(ALL_SPECIAL, escapeCharacter) : text;
+  return text === null ? formatMixture(payload) : formatText(text);
 }
 
 /** Reverses {@linkcode formatPayload}. */
@@ -137,7 +138,8 @@ export function parsePayload(text: string): Uint8Array {
   return Uint8Array.from(bytes);
 }
 
-function decodeUtf8(bytes: Uint8Array): string | null {
+/** The text in these bytes; null if they aren't UTF-8. */
+export function decodeUtf8(bytes: Uint8Array): string | null {
   try {
     return utf8.decode(bytes);
   } catch {
@@ -145,28 +147,39 @@ function decodeUtf8(bytes: Uint8Array): string | null {
   }
 }
 
-/** Splits bytes into whole characters and single invalid bytes. */
-function* splitUtf8(bytes: Uint8Array): Generator<Uint8Array> {
-  for (let at = 0; at < bytes.length;) {
-    const size = [1, 2, 3, 4].find((length) =>
-      at + length <= bytes.length && decodeUtf8(bytes.subarray(at, at + length)) !== null
-    ) ?? 1;
-    yield bytes.subarray(at, at + size);
-    at += size;
-  }
+function formatText(text: string): string {
+  return SPECIAL.test(text) ? text.replace(ALL_SPECIAL, escapeCharacter) : text;
 }
 
-function formatPiece(piece: Uint8Array): string {
-  const text = decodeUtf8(piece);
-  return text === null ? hex(piece) : text.replace(ALL_SPECIAL, escapeCharacter);
+/** Formats text with invalid bytes in it. The decoder can't be asked where those are: it would throw for
+ * each, which takes a minute for the longest payload. */
+function formatMixture(bytes: Uint8Array): string {
+  const pieces: string[] = [];
+  for (let at = 0; at < bytes.length;) {
+    const begin = at;
+    for (let size; (size = characterBytes(bytes, at)) > 0;) at += size;
+    if (at > begin) pieces.push(formatText(utf8.decode(bytes.subarray(begin, at))));
+    else pieces.push(HEX[bytes[at++]!]!);
+  }
+  return pieces.join("");
+}
+
+/** The length of the character that begins here; 0 if none does (RFC 3629, section 4). */
+function characterBytes(bytes: Uint8Array, at: number): number {
+  const first = bytes[at] ?? 0xff;
+  if (first < 0x80) return 1;
+  if (first < 0xc2 || first > 0xf4) return 0;
+  const size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+  // The second byte rules out overlong forms, surrogates, and what is beyond Unicode.
+  const second = bytes[at + 1] ?? 0;
+  if (second < (first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80)) return 0;
+  if (second > (first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf)) return 0;
+  for (let i = 2; i < size; i++) if ((bytes[at + i] ?? 0) >> 6 !== 0b10) return 0;
+  return size;
 }
 
 function escapeCharacter(character: string): string {
-  return SHORT[character] ?? hex(encoder.encode(character));
-}
-
-function hex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
+  return SHORT[character] ?? Array.from(encoder.encode(character), (byte) => HEX[byte]).join("");
 }
 
 /** The part of an open file that is used here. */

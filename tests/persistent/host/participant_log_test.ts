@@ -75,6 +75,26 @@ Deno.test("the longest payload can be read back", () => {
   assert.equal(parsePayload(formatPayload(payload)).length, MAX_TEXT_BYTES);
 });
 
+Deno.test("bytes that aren't UTF-8 don't cost an exception each", () => {
+  const { prototype } = TextDecoder;
+  const { decode } = prototype;
+  let thrown = 0;
+  prototype.decode = function (...input) {
+    thrown++;
+    const text = decode.apply(this, input);
+    thrown--;
+    return text;
+  };
+  try {
+    const bytes = Array(1000).fill([0xff, 0x61, 0xc3, 0xa9, 0xed, 0xa0, 0x80, 0xe2, 0x82]).flat();
+    const expected = String.raw`\xffaE\xed\xa0\x80\xe2\x82`.replace("E", "é").repeat(1000);
+    assert.equal(formatPayload(Uint8Array.from(bytes)), expected);
+  } finally {
+    prototype.decode = decode;
+  }
+  assert.ok(thrown <= 1, `${thrown} exceptions`);
+});
+
 Deno.test("messages of different times have their own", () => {
   const lines = [message(1), message(2), message(2), message(1)].map(formatMessageLine);
   const buffer = new LineBuffer();
