@@ -13,6 +13,7 @@ import type {
   ParticipantStatus,
 } from "../host/participant_host.ts";
 import { shownState } from "../host/coordinator_client.ts";
+import { decodeUtf8 } from "../host/participant_log_line.ts";
 import { describeQueued } from "../host/participant_news.ts";
 import { printableAscii } from "../../core/host/line_buffer.ts";
 import { printable } from "../../core/cli/quote.ts";
@@ -21,9 +22,18 @@ import { SessionOutput } from "../../core/cli/terminal/session_output.ts";
 /** What `printable` leaves as it is. */
 const PLAIN = printableAscii();
 
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** A message for programs, with its exact bytes if they aren't UTF-8. */
+export function messageEvent({ seq, sender, payload, at }: Message): Record<string, unknown> {
+  const text = decoder.decode(payload);
+  const event = { event: "message", seq, sender, text, at };
+  const isExact = !text.includes("\ufffd") || decodeUtf8(payload) !== null;
+  return isExact ? event : { ...event, base64: payload.toBase64() };
+}
+
 /** Prints for one participant. */
 export class ParticipantOutput extends SessionOutput {
-  readonly #decoder = new TextDecoder();
   /** Whether the coordinator has been reported as gone, and not yet as back. */
   #isGone = false;
   #log = "";
@@ -63,7 +73,7 @@ export class ParticipantOutput extends SessionOutput {
         return;
       case "sent": {
         const { seq, payload, waiting } = event;
-        this.event({ event: "sent", seq, text: this.#decoder.decode(payload), waiting });
+        this.event({ event: "sent", seq, text: decoder.decode(payload), waiting });
         this.terminal.say(`message ${seq} is stored, from the queue`);
         return;
       }
@@ -138,24 +148,24 @@ export class ParticipantOutput extends SessionOutput {
   }
 
   /** Prints a line at the end of the turn, with the others that the turn brings. */
-  #print({ seq, at, sender, payload }: Message): void {
+  #print(message: Message): void {
+    const { seq, sender, payload } = message;
     const lines = this.lines;
     if (lines.isEmpty) queueMicrotask(() => this.flush());
     if (this.terminal.json) {
-      const text = this.#decoder.decode(payload);
-      lines.text(JSON.stringify({ event: "message", seq, sender, text, at }));
+      lines.text(JSON.stringify(messageEvent(message)));
     } else {
       lines.number(seq);
       if (sender !== this.#sender) this.#label = ` ${printable(this.#sender = sender)}: `;
       lines.text(this.#label);
-      if (!lines.plain(payload, PLAIN)) lines.text(printable(this.#decoder.decode(payload)));
+      if (!lines.plain(payload, PLAIN)) lines.text(printable(decoder.decode(payload)));
     }
     lines.text("\n");
   }
 
   #message({ seq, sender, payload }: Message): void {
     const place = `${seq} `;
-    const text = this.#decoder.decode(payload);
+    const text = decoder.decode(payload);
     this.terminal.result(place + this.spoken(sender, text, place.length));
   }
 

@@ -4,12 +4,12 @@
  * @module
  */
 
-import { Buffer, isUtf8 } from "node:buffer";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { printable } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { type LogEntry, readLog, UnreadableLog } from "../host/log_reader.ts";
 import type { Message } from "../protocol/messages.ts";
+import { messageEvent } from "./participant_output.ts";
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
@@ -52,16 +52,13 @@ class LogPrinter {
     this.#flush();
   }
 
-  #message({ seq, at, sender, payload }: Message): void {
+  #message(message: Message): void {
+    const { seq, at, sender, payload } = message;
     this.#reach(seq - 1);
     this.#last = seq;
-    const text = decoder.decode(payload);
-    if (this.#terminal.json) {
-      const exact = isUtf8(payload) ? {} : { base64: Buffer.from(payload).toString("base64") };
-      this.#event({ event: "message", seq, sender, text, at, ...exact });
-    } else {
-      this.#lines += `${seq} ${new Date(at).toISOString()} ${printable(`${sender}: ${text}`)}\n`;
-    }
+    if (this.#terminal.json) return this.#event(messageEvent(message));
+    const said = printable(`${sender}: ${decoder.decode(payload)}`);
+    this.#lines += `${seq} ${new Date(at).toISOString()} ${said}\n`;
   }
 
   #begin({ store, after, id, isHead }: LogEntry & { readonly type: "store" }): void {
