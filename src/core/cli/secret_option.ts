@@ -6,7 +6,7 @@
 
 import { object } from "@optique/core/constructs";
 import { Door } from "../host/door.ts";
-import { UsageError } from "./exit_codes.ts";
+import { inputError, UsageError } from "./exit_codes.ts";
 import { maybe } from "./options.ts";
 import { quote } from "./quote.ts";
 import type { Terminal } from "./terminal/terminal.ts";
@@ -85,6 +85,6 @@ async function read<Secret>(
     return secret;
   } catch (error) {
     const from = options.secretFile === undefined ? ` (from ${SECRET_VARIABLE})` : "";
-    throw new UsageError((error as Error).message + from);
+    throw inputError(error, undefined, (error as Error).message + from);
   }
 }

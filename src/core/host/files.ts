@@ -23,7 +23,9 @@ export function makeTemporaryFolder(prefix = "mpcomm-"): string {
     return Deno.makeTempDirSync({ prefix });
   } catch (error) {
     const place = Deno.env.get("TMPDIR") ?? "the usual place";
-    throw new Error(`Cannot make a temporary folder in ${place} (TMPDIR): ${fileReason(error)}`);
+    throw new Error(`Cannot make a temporary folder in ${place} (TMPDIR): ${fileReason(error)}`, {
+      cause: error,
+    });
   }
 }
 
@@ -74,7 +76,7 @@ export async function readTextFile(path: string, maxBytes: number): Promise<stri
   try {
     bytes = await readBoundedFile(path, maxBytes);
   } catch (error) {
-    throw new Error(`${path}: ${fileReason(error)}`);
+    throw new Error(`${path}: ${fileReason(error)}`, { cause: error });
   }
   if (bytes === null) throw new Error(`${path}: longer than ${maxBytes} bytes`);
   try {
@@ -113,6 +115,6 @@ export function inContext<T>(place: string, read: () => T): T {
     return read();
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof RangeError)) throw error;
-    throw new SyntaxError(`${place}: ${error.message}`);
+    throw new SyntaxError(`${place}: ${error.message}`, { cause: error });
   }
 }
