@@ -13,6 +13,7 @@ export const LINK_LANDMARKS = {
   askedFirst: new Landmark("a receiver asked for what it missed"),
   askedAgain: new Landmark("it asked again, because the repair was lost too"),
   askedInVain: new Landmark("what it asked for had only been overtaken"),
+  repairedTwice: new Landmark("a retransmission was followed by a second copy"),
   gapsLeftOver: new Landmark("more was missing than fits into one request"),
   resentUnasked: new Landmark("a sender got no answer and sent again"),
   slowestResend: new Landmark("the pauses between attempts to send were at their longest"),

@@ -7,6 +7,7 @@
 import { LINK_LANDMARKS, ROOM_LANDMARKS } from "../landmarks.ts";
 import type { GroupLimits } from "../limits.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
+import { isWorthSecondCopy, SECOND_COPY_DELAY_MS } from "./recent_repairs.ts";
 import type { RoundTrip } from "./round_trip.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";
 
@@ -37,6 +38,8 @@ interface Gap {
   askAt: Millis;
   /** When it was requested last. */
   askedAt: Millis;
+  /** Whether the next request is the second copy of the first one, rather than a retry. */
+  isCopyDue: boolean;
 }
 
 /** The receiving end of a stream. It requests a gap a little later, since segments may only have been
@@ -46,6 +49,7 @@ export class IncomingStream {
   readonly #maxGaps: number;
   readonly #taker: SegmentTaker;
   readonly #roundTrip: RoundTrip;
+  readonly #asksTwice: boolean;
   /** Segments that arrived early. */
   readonly #ahead: SegmentBuffer;
   #received = 0;
@@ -60,15 +64,18 @@ export class IncomingStream {
   /** Repeated requests since anything new came. */
   #asks = 0;
 
+  /** @param asksTwice Whether a gap's first request gets a second copy where that is worth it. */
   constructor(
     { aheadLimit, gapLimit }: GroupLimits,
     roundTrip: RoundTrip,
     taker: SegmentTaker,
+    asksTwice = false,
   ) {
     this.#maxAhead = aheadLimit;
     this.#maxGaps = gapLimit;
     this.#roundTrip = roundTrip;
     this.#taker = taker;
+    this.#asksTwice = asksTwice;
     this.#ahead = new SegmentBuffer(aheadLimit);
   }
 
@@ -155,9 +162,12 @@ export class IncomingStream {
       if (isFirst) {
         news += (missing.length - before) / 2;
         LINK_LANDMARKS.askedFirst.pass();
-      } else isRepeated = true;
-      gap.askedAt = now;
-      gap.askAt = now + this.#roundTrip.timeoutMs(isRepeated ? this.#asks + 1 : 0);
+      } else if (!gap.isCopyDue) isRepeated = true;
+      if (!gap.isCopyDue) gap.askedAt = now;
+      gap.isCopyDue = isFirst && this.#asksTwice &&
+        isWorthSecondCopy(this.#highest - gap.last, this.#roundTrip);
+      const timeoutMs = this.#roundTrip.timeoutMs(isRepeated ? this.#asks + 1 : 0);
+      gap.askAt = now + (gap.isCopyDue ? SECOND_COPY_DELAY_MS : timeoutMs);
     }
     this.#gaps = kept;
     if (missing.length >= most) LINK_LANDMARKS.gapsLeftOver.pass();
@@ -183,7 +193,7 @@ export class IncomingStream {
 
   #miss(first: number, last: number, since: Millis, askAt: Millis): void {
     while (this.#gaps.length > 0 && this.#gaps[0]!.last <= this.#received) this.#gaps.shift();
-    this.#gaps.push({ first, last, since, askAt, askedAt: -Infinity });
+    this.#gaps.push({ first, last, since, askAt, askedAt: -Infinity, isCopyDue: false });
   }
 
   /** A segment that was missing has come: has it been overtaken, or is it a repair? */

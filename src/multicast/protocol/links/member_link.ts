@@ -6,6 +6,7 @@
 
 import type { IncomingStream } from "./incoming_stream.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
+import { RecentRepairs } from "./recent_repairs.ts";
 import type { RoundTrip } from "./round_trip.ts";
 
 /** A first round trip above this is measured again. */
@@ -39,7 +40,7 @@ export class MemberLink {
   /** How many segments it was sent again. */
   repairs = 0;
   /** What it was sent on request in the latest round trip. */
-  #answers: { readonly first: number; readonly last: number; readonly at: Millis }[] = [];
+  readonly recentRepairs: RecentRepairs;
 
   /** When to resend what it has not acknowledged. */
   resendAt: Millis = Infinity;
@@ -77,6 +78,7 @@ export class MemberLink {
   constructor(roundTrip: RoundTrip, incoming: IncomingStream) {
     this.roundTrip = roundTrip;
     this.incoming = incoming;
+    this.recentRepairs = new RecentRepairs(roundTrip);
   }
 
   /** Takes in a round trip that a hello has measured, unless a later hello has already been answered:
@@ -108,18 +110,6 @@ export class MemberLink {
     this.repairs += count;
   }
 
-  /** These segments were sent again because it asked for them. */
-  answer(first: number, last: number, now: Millis): void {
-    this.#answers.push({ first, last, at: now });
-  }
-
-  /** Has it just got these segments again? Then they are on their way. */
-  isAnswered(first: number, last: number, now: Millis): boolean {
-    if (this.#answers.length === 0) return false;
-    this.#answers = this.#answers.filter(({ at }) => this.roundTrip.isTooEarly(now - at));
-    return this.#answers.some((repair) => repair.first <= first && last <= repair.last);
-  }
-
   /** Did its latest answer take longer than expected? Then either the round trip has become longer, or
    * an earlier answer was lost, or a process stood still; another hello can tell. */
   takeDoubt(): boolean {
@@ -130,8 +120,8 @@ export class MemberLink {
 
   /** When this link next needs attention; Infinity for never. */
   get deadline(): Millis {
-    const { incoming, repairAt, resendAt, probeAt } = this;
-    return Math.min(incoming.deadline, repairAt, resendAt, probeAt);
+    const { incoming, recentRepairs, repairAt, resendAt, probeAt } = this;
+    return Math.min(incoming.deadline, recentRepairs.deadline, repairAt, resendAt, probeAt);
   }
 
   /** It had news, or is no longer awaited. */

@@ -230,6 +230,11 @@ export class PathWindow {
     return !this.#isPath || count === 0 || value <= MACHINE_MS + BUSY_MS / count;
   }
 
+  /** Has the stream had to wait for this path in this round or the last? */
+  get isBusy(): boolean {
+    return this.#isBusy || this.#wasBusy;
+  }
+
   /** Does the stream fill the path? */
   get isFilled(): boolean {
     return this.#limits.areBusy;

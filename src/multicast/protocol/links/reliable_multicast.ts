@@ -31,7 +31,7 @@ import { RoundTrip } from "./round_trip.ts";
 import { SegmentTimer } from "./segment_timer.ts";
 import { OutgoingStream } from "./outgoing_stream.ts";
 import { LossReport, Protection } from "./protection.ts";
-import { Repairs } from "./repairs.ts";
+import { type RepairOutbox, Repairs } from "./repairs.ts";
 import type { RetainedSegments } from "./retained_segments.ts";
 import type { PathState } from "../../../core/protocol/path_state.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
@@ -114,10 +114,22 @@ export class ReliableMulticast {
     this.#timer = new SegmentTimer(patienceMs > 0);
     this.#retained = retained;
     this.#own = new OutgoingStream(self, size, limits, fragmentBytes, isLocal);
-    this.#repairs = new Repairs(this.#own, this.#sizes, limits, {
+    // With parities, second copies would add little, and a loss report would count each one as a
+    // datagram that was only late.
+    const sendsTwice = this.#protection === null;
+    const repairOutbox: RepairOutbox = {
       header: (flags) => this.#header(flags),
       send: (q, frame) => this.#send(q, frame),
-    }, patienceMs > 0);
+    };
+    const isPatient = patienceMs > 0;
+    this.#repairs = new Repairs(
+      this.#own,
+      this.#sizes,
+      limits,
+      repairOutbox,
+      isPatient,
+      sendsTwice,
+    );
     this.#links = Array.from({ length: size }, (_, q) => {
       const taker = {
         hasRoom: () => this.#handler.hasRoom(q),
@@ -125,7 +137,7 @@ export class ReliableMulticast {
           this.#accept(q, seq, time, kind, payload),
       };
       const roundTrip = new RoundTrip();
-      return new MemberLink(roundTrip, new IncomingStream(limits, roundTrip, taker));
+      return new MemberLink(roundTrip, new IncomingStream(limits, roundTrip, taker, sendsTwice));
     });
   }
 

@@ -12,6 +12,7 @@ import type { GroupLimits } from "../limits.ts";
 import type { DatagramSizes } from "./datagram_size.ts";
 import type { MemberLink } from "./member_link.ts";
 import type { OutgoingStream } from "./outgoing_stream.ts";
+import { isWorthSecondCopy } from "./recent_repairs.ts";
 
 /** The most gap ends queued for resending to one member, for each gap that a frame may report; the
  * member requests the others again. */
@@ -37,6 +38,7 @@ export class Repairs {
   readonly #maxWanted: number;
   readonly #outbox: RepairOutbox;
   readonly #isPatient: boolean;
+  readonly #sendsTwice: boolean;
 
   /** The arguments of the current call. */
   #acknowledged = 0;
@@ -45,19 +47,22 @@ export class Repairs {
   /** Segments sent again so far. */
   count = 0;
 
-  /** @param isPatient Whether acknowledgements may be delayed. */
+  /** @param isPatient Whether acknowledgements may be delayed.
+   * @param sendsTwice Whether requested segments get a second copy where that is worth it. */
   constructor(
     own: OutgoingStream,
     sizes: DatagramSizes,
     { gapLimit }: GroupLimits,
     outbox: RepairOutbox,
     isPatient: boolean,
+    sendsTwice: boolean,
   ) {
     this.#own = own;
     this.#sizes = sizes;
     this.#maxWanted = WANTED_PER_GAP * gapLimit;
     this.#outbox = outbox;
     this.#isPatient = isPatient;
+    this.#sendsTwice = sendsTwice;
   }
 
   /** q lacks these segments: pairs first, last. It has all up to `acknowledged`. */
@@ -72,7 +77,7 @@ export class Repairs {
       const first = Math.max(gaps[i]!, acknowledged + 1);
       const last = Math.min(gaps[i + 1]!, this.#own.transmitted);
       if (first > last) continue; // It has since arrived.
-      if (link.isAnswered(first, last, now)) continue;
+      if (link.recentRepairs.isInFlight(first, last, now)) continue;
       if (last > link.missed) this.#own.lose(q, first, last, this.#sizes.to(q).bytes);
       else this.#sizes.to(q).doubt(now);
       link.missed = Math.max(link.missed, last);
@@ -87,6 +92,7 @@ export class Repairs {
     this.#acknowledged = acknowledged;
     this.#now = now;
     if (now >= link.repairAt) this.#repair(q, link);
+    if (now >= link.recentRepairs.deadline) this.#sendSecondCopies(q, link);
     if (now >= link.resendAt) this.#resendUnacknowledged(q, link);
   }
 
@@ -103,7 +109,7 @@ export class Repairs {
       // Closing a gap can release many acknowledgements the sender waits for.
       const flags = this.#isPatient ? FrameFlag.replyWanted : 0;
       budget -= this.#resend(q, link, first, last, budget, flags);
-      link.answer(first, link.repaired, this.#now);
+      link.recentRepairs.add({ first, last: link.repaired, at: this.#now }, this.#sendsTwice);
       if (link.repaired >= last) continue;
       wanted[i] = link.repaired + 1;
       break;
@@ -113,6 +119,20 @@ export class Repairs {
     link.repairAt = link.wanted.length > 0 ? this.#now + pauseMs : Infinity;
     if (link.resendAt !== Infinity) {
       link.resendAt = this.#now + link.roundTrip.timeoutMs(link.resends);
+    }
+  }
+
+  /** Repeats recent retransmissions, unless the path is busy: then they would lengthen its queue. */
+  #sendSecondCopies(q: ProcessId, link: MemberLink): void {
+    for (const repair of link.recentRepairs.takeDue(this.#now)) {
+      const first = Math.max(repair.first, this.#acknowledged + 1);
+      if (first > repair.last || this.#own.pathTo(q).isBusy) continue;
+      if (!isWorthSecondCopy(this.#own.transmitted - repair.last, link.roundTrip)) continue;
+      LINK_LANDMARKS.repairedTwice.pass();
+      const frame = this.#outbox.header();
+      frame.datagramBytes = this.#sizes.to(q).bytes;
+      this.#own.repeat(this.#own.fill(frame, first, repair.last, Infinity));
+      this.#outbox.send(q, frame);
     }
   }
 
