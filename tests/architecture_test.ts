@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import plugin from "../scripts/lint_plugin.ts";
 import { filesBelow } from "./scripts/files_below.ts";
+import { ioTest } from "./permissions.ts";
 
 const ROOT = new URL("../", import.meta.url);
 
@@ -16,7 +17,7 @@ function violations(path: string, code: string): string[] {
   return Deno.lint.runPlugin(plugin, file, code).map(({ message }) => message);
 }
 
-Deno.test("every file in src has a place and keeps the rules", async () => {
+ioTest("every file in src has a place and keeps the rules", async () => {
   const found: string[] = [];
   let files = 0;
   for await (const path of filesBelow(new URL("src/", ROOT))) {
@@ -29,7 +30,7 @@ Deno.test("every file in src has a place and keeps the rules", async () => {
   assert.deepEqual(found, []);
 });
 
-Deno.test("ARCHITECTURE.md names files and folders that exist", async () => {
+ioTest("ARCHITECTURE.md names files and folders that exist", async () => {
   const paths = [...await Array.fromAsync(filesBelow(ROOT, new Set([".git", "node_modules"])))];
   const text = await Deno.readTextFile(new URL("ARCHITECTURE.md", ROOT));
   const named = [

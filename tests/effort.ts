@@ -13,7 +13,9 @@
  * @module
  */
 
-const TIMES = Number(Deno.env.get("MPCOMM_EFFORT") ?? 1);
+import { optionalEnv } from "./permissions.ts";
+
+const TIMES = Number(optionalEnv("MPCOMM_EFFORT") ?? 1);
 
 /** So many cases, given how many are usual. */
 export function effort(usual: number): number {

@@ -11,11 +11,12 @@ const PORTS = 12_000;
 /** A port is free until somebody starts that is to have it. So that nobody else takes it meanwhile, each
  * file of tests has ports of its own, of which it keeps the first one as long as it runs. */
 const OWN_PORTS = 200;
-const first = reserve();
+let first: number | undefined;
 let last = 0;
 
 /** A port of 127.0.0.1 that is free for UDP and TCP. */
 export function freePort(): number {
+  first ??= reserve();
   for (;;) {
     last = last % (OWN_PORTS - 1) + 1;
     if (isFree(first + last)) return first + last;

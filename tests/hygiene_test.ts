@@ -6,6 +6,7 @@
 
 import assert from "node:assert/strict";
 import { filesBelow } from "./scripts/files_below.ts";
+import { ioTest } from "./permissions.ts";
 
 const ROOT = new URL("../", import.meta.url);
 const SKIPPED = new Set([".git", "dist", "node_modules"]);
@@ -25,7 +26,7 @@ function culprit(text: string): string | undefined {
   return machinePath ?? tarball ?? HOSTS.find((host) => text.includes(host));
 }
 
-Deno.test("no file names a path of one machine or a host of packages", async () => {
+ioTest("no file names a path of one machine or a host of packages", async () => {
   const found: string[] = [];
   let files = 0;
   for await (const path of filesBelow(ROOT, SKIPPED)) {

@@ -16,8 +16,9 @@
  */
 
 import fc from "fast-check";
+import { optionalEnv } from "./permissions.ts";
 
-const GIVEN = Deno.env.get("MPCOMM_SEED");
+const GIVEN = optionalEnv("MPCOMM_SEED");
 
 if (GIVEN !== undefined) fc.configureGlobal({ seed: Number(GIVEN) });
 

@@ -1,15 +1,16 @@
 import assert from "node:assert/strict";
-import { mpcommWords } from "../core/cli/mpcomm.ts";
+import { IS_FROM_SOURCE } from "../core/cli/mpcomm.ts";
 import { setFirewall, whyNoFirewall } from "./firewall.ts";
 import { getShared, Laptop } from "./laptop.ts";
 import { SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
+import { ioTest } from "../permissions.ts";
 
-const reason = mpcommWords().length > 1
+const reason = IS_FROM_SOURCE
   ? "from source there is nothing to be copied"
   : await whyNoSshHosts() ?? await whyNoFirewall();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 
-Deno.test(`what firewalls stop between hosts is named, with the rule that is missing${skipped}`, {
+ioTest(`what firewalls stop between hosts is named, with the rule that is missing${skipped}`, {
   ignore: reason !== null,
 }, async (t) => {
   await using hosts = await SshHosts.create(3);

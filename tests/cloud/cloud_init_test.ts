@@ -8,9 +8,9 @@
 import assert from "node:assert/strict";
 import { readUnit, withUnits } from "../../scripts/cloud_init.ts";
 import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
+import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../permissions.ts";
+import CONFIG from "../../examples/cloud/cloud-init.yaml" with { type: "text" };
 
-const PATH = new URL("../../examples/cloud/cloud-init.yaml", import.meta.url);
-const CONFIG = await Deno.readTextFile(PATH);
 const SETUP = "/usr/local/sbin/mpcomm-setup";
 const EXECUTABLE = "/usr/local/bin/mpcomm";
 
@@ -32,7 +32,7 @@ const noMachine = noCloudInit ?? await whyNo("/usr/sbin/nft") ?? await whyNo("cu
 /** Says in the list of tests why some are skipped. */
 const because = (reason: string | null) => reason === null ? "" : ` (skipped: ${reason})`;
 
-Deno.test(`cloud-init accepts the cloud-config${because(noCloudInit)}`, {
+ioTest(`cloud-init accepts the cloud-config${because(noCloudInit)}`, {
   ignore: noCloudInit !== null,
 }, async () => {
   const file = await Deno.makeTempFile({ prefix: "mpcomm-cloud-init-" });
@@ -46,7 +46,7 @@ Deno.test(`cloud-init accepts the cloud-config${because(noCloudInit)}`, {
   }
 });
 
-Deno.test("the cloud-config has the units as they are, and is small enough", () => {
+ioTest("the cloud-config has the units as they are, and is small enough", () => {
   const rewritten = withUnits(CONFIG, readUnit);
   assert.equal(CONFIG, rewritten, "run: deno run --allow-read --allow-write scripts/cloud_init.ts");
   for (const changed of UNITS) {
@@ -59,7 +59,7 @@ Deno.test("the cloud-config has the units as they are, and is small enough", () 
   assert.ok(new TextEncoder().encode(CONFIG).length <= MAX_BYTES);
 });
 
-Deno.test(`cloud-init makes a machine that serves, behind a firewall${because(noMachine)}`, {
+ioTest(`cloud-init makes a machine that serves, behind a firewall${because(noMachine)}`, {
   ignore: noMachine !== null,
 }, async () => {
   await using machine = await SystemdMachine.boot(await machineFiles(), "/bin/true");
@@ -175,6 +175,7 @@ async function schema(file: string): Promise<[code: number, text: string]> {
 
 /** Why a program isn't to be had; null if it is. */
 async function whyNo(program: string): Promise<string | null> {
+  if (!HAS_PERMISSIONS) return NO_PERMISSIONS;
   try {
     await new Deno.Command(program, { args: ["--version"], stdin: "null" }).output();
     return null;

@@ -9,6 +9,7 @@ import { writeExecutable } from "../executable_file.ts";
 import { runToEnd } from "../core/cli/processes.ts";
 import { FakeHosts } from "../lab/cli/fake_hosts.ts";
 import { DEPLOY } from "./laptop.ts";
+import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 
 const ignore = Deno.build.os === "windows";
 
@@ -18,7 +19,7 @@ async function run(command: string, ...args: readonly string[]) {
   return { code, stdout: decoder.decode(stdout), stderr: decoder.decode(stderr) };
 }
 
-Deno.test("deploy.sh hands its words on to the program of a release", { ignore }, async () => {
+ioTest("deploy.sh hands its words on to the program of a release", { ignore }, async () => {
   await using hosts = await FakeHosts.create("eu");
   const release = `${hosts.folder}/release`;
   const [{ name } = { name: "" }] = Deno.readDirSync(release);
@@ -54,7 +55,7 @@ Deno.test("deploy.sh hands its words on to the program of a release", { ignore }
   }
 });
 
-Deno.test("deploy.sh has no hosts but those that its user lists", { ignore }, async () => {
+ioTest("deploy.sh has no hosts but those that its user lists", { ignore }, async () => {
   await using hosts = await FakeHosts.create("eu");
   const release = `${hosts.folder}/release`;
   const [{ name } = { name: "" }] = Deno.readDirSync(release);
@@ -77,15 +78,15 @@ Deno.test("deploy.sh has no hosts but those that its user lists", { ignore }, as
   );
 });
 
-Deno.test("each verb is explained", async () => {
+ioTest("each verb is explained", async () => {
   const { stdout } = await runToEnd(["deploy", "--help"]);
   for (const verb of ["all", "up", "run", "status", "logs", "fetch", "stop", "down"]) {
     assert.match(stdout, new RegExp(`\\b${verb}: `));
   }
 });
 
-Deno.test("shellcheck finds nothing in deploy.sh", {
-  ignore: !(await run("sh", "-c", "command -v shellcheck")).stdout,
+ioTest("shellcheck finds nothing in deploy.sh", {
+  ignore: !HAS_PERMISSIONS || !(await run("sh", "-c", "command -v shellcheck")).stdout,
 }, async () => {
   assert.equal((await run("shellcheck", "--shell=sh", DEPLOY)).stdout, "");
 });

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { DeployedHosts } from "../lab/cli/deploy/deployed_hosts.ts";
 import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
+import { ioTest } from "../permissions.ts";
 
 const reason = await whyNoSystemd();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 
-Deno.test(`what is deployed where systemd is are transient units${skipped}`, {
+ioTest(`what is deployed where systemd is are transient units${skipped}`, {
   ignore: reason !== null,
 }, async () => {
   await using site = await DeployedHosts.create(1);

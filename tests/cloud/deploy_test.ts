@@ -6,20 +6,19 @@
  */
 
 import assert from "node:assert/strict";
-import { mpcommWords } from "../core/cli/mpcomm.ts";
+import { IS_FROM_SOURCE } from "../core/cli/mpcomm.ts";
 import { assertRefused, runToEnd } from "../core/cli/processes.ts";
 import { runHere } from "../core/cli/run_here.ts";
 import { Laptop } from "./laptop.ts";
 import { output } from "./ssh_host.ts";
 import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
+import { ioTest } from "../permissions.ts";
 
-const reason = mpcommWords().length > 1
-  ? "from source there is nothing to be copied"
-  : await whyNoSshHosts();
+const reason = IS_FROM_SOURCE ? "from source there is nothing to be copied" : await whyNoSshHosts();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 const ignore = reason !== null;
 
-Deno.test(
+ioTest(
   `three hosts in three regions, from empty to the report and back${skipped}`,
   { ignore },
   async () => {

@@ -5,17 +5,16 @@
  */
 
 import assert from "node:assert/strict";
-import { mpcommWords } from "../core/cli/mpcomm.ts";
+import { IS_FROM_SOURCE } from "../core/cli/mpcomm.ts";
 import { assertClean, runsOf } from "../core/cli/processes.ts";
 import { readReport } from "../core/cli/reports.ts";
 import { runHere } from "../core/cli/run_here.ts";
 import { inTime } from "../news.ts";
 import { assertClear, getShared, Laptop } from "./laptop.ts";
 import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
+import { ioTest } from "../permissions.ts";
 
-const reason = mpcommWords().length > 1
-  ? "from source there is nothing to be copied"
-  : await whyNoSshHosts();
+const reason = IS_FROM_SOURCE ? "from source there is nothing to be copied" : await whyNoSshHosts();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 
 const MESSAGES = 40;
@@ -24,7 +23,7 @@ const SILENCE = { MPCOMM_LAB_SILENCE: "20000" };
 /** What sshd keeps until it notices that a connection is dead. */
 const REST = "cat";
 
-Deno.test(`a run on hosts goes on without the laptop${skipped}`, {
+ioTest(`a run on hosts goes on without the laptop${skipped}`, {
   ignore: reason !== null,
 }, async (t) => {
   await using hosts = await SshHosts.create(2);

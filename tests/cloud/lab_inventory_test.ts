@@ -1,19 +1,18 @@
 import assert from "node:assert/strict";
-import { mpcommWords } from "../core/cli/mpcomm.ts";
+import { IS_FROM_SOURCE } from "../core/cli/mpcomm.ts";
 import { assertClean, runsOf } from "../core/cli/processes.ts";
 import { readReport } from "../core/cli/reports.ts";
 import { runHere } from "../core/cli/run_here.ts";
 import { assertClear, getShared, Laptop, REGIONS } from "./laptop.ts";
 import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
+import { ioTest } from "../permissions.ts";
 
-const reason = mpcommWords().length > 1
-  ? "from source there is nothing to be copied"
-  : await whyNoSshHosts();
+const reason = IS_FROM_SOURCE ? "from source there is nothing to be copied" : await whyNoSshHosts();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 
 const LONG = ["--messages", "100000", "--interval", "100ms", "--order", "lamport", "--json"];
 
-Deno.test(
+ioTest(
   `an experiment in three regions, on hosts that ssh leads to, from the first run on${skipped}`,
   { ignore: reason !== null },
   async (t) => {

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { type Machine, Machines, whyNoNamespaces } from "../core/cli/network_namespaces.ts";
 import { RunningProcess } from "../core/cli/processes.ts";
 import { NFT, whyNoFirewall } from "./firewall.ts";
+import { ioTest } from "../permissions.ts";
 
 const NAMES = ["a", "b", "c"];
 
@@ -17,7 +18,7 @@ const reason = await whyNoNamespaces() ?? await whyNoFirewall();
 /** Says in the list of tests why some are skipped. */
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 
-Deno.test(`behind NAT, names make a ring and a gossip network possible${skipped}`, {
+ioTest(`behind NAT, names make a ring and a gossip network possible${skipped}`, {
   ignore: reason !== null,
 }, async () => {
   await using machines = await Machines.create(NAMES.length);

@@ -24,6 +24,7 @@
 
 import { type Machine, Machines, whyNoNamespaces } from "../core/cli/network_namespaces.ts";
 import { output, SHARED_EXECUTABLE, SSHD_CONFIG, SshHost } from "./ssh_host.ts";
+import { HAS_PERMISSIONS, NO_PERMISSIONS } from "../permissions.ts";
 
 export { SHARED_EXECUTABLE, SshHost };
 export type { HostProcess } from "./ssh_host.ts";
@@ -81,6 +82,7 @@ export class SshHosts implements AsyncDisposable {
 
 /** Why there can be no such hosts here; null if there can. */
 export async function whyNoSshHosts(): Promise<string | null> {
+  if (!HAS_PERMISSIONS) return NO_PERMISSIONS;
   for (const command of COMMANDS) {
     if (!await isThere(command)) return `there is no ${command} here`;
   }

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { type SshHost, SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
+import { ioTest } from "../permissions.ts";
 
 const reason = await whyNoSshHosts();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 
-Deno.test(
+ioTest(
   `hosts are reached from the laptop, and have files and processes of their own${skipped}`,
   { ignore: reason !== null },
   async () => {
@@ -30,7 +31,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ioTest(
   `hosts can be cut off, and switched off${skipped}`,
   { ignore: reason !== null },
   async () => {

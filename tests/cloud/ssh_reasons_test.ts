@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
-import { mpcommWords } from "../core/cli/mpcomm.ts";
+import { IS_FROM_SOURCE } from "../core/cli/mpcomm.ts";
 import { Laptop } from "./laptop.ts";
 import { output } from "./ssh_host.ts";
 import { SshHosts, whyNoSshHosts } from "./ssh_hosts.ts";
+import { ioTest } from "../permissions.ts";
 
-const reason = mpcommWords().length > 1
-  ? "from source there is nothing to be copied"
-  : await whyNoSshHosts();
+const reason = IS_FROM_SOURCE ? "from source there is nothing to be copied" : await whyNoSshHosts();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 
-Deno.test(
+ioTest(
   `whatever is in the way of an ssh, both tools name it and what to do${skipped}`,
   { ignore: reason !== null },
   async () => {

@@ -8,6 +8,7 @@
 import { fileURLToPath } from "node:url";
 import { basename, dirname, join } from "node:path";
 import { BOUND_MS } from "../news.ts";
+import { HAS_PERMISSIONS, NO_PERMISSIONS } from "../permissions.ts";
 
 const SCRIPT = fileURLToPath(new URL("systemd_machine.sh", import.meta.url));
 
@@ -156,6 +157,7 @@ exec unshare --mount --pid --fork --uts --ipc --net --cgroup --propagation priva
 
 /** Why there can be no such machine here; null if there can. */
 export async function whyNoSystemd(): Promise<string | null> {
+  if (!HAS_PERMISSIONS) return NO_PERMISSIONS;
   if (Deno.build.os !== "linux") return "systemd is there on Linux only";
   if (Deno.uid() !== 0) return "a machine with systemd takes root";
   const { success, stderr } = await new Deno.Command("sh", { args: ["-c", TRY] }).output();

@@ -11,6 +11,7 @@ import { fileURLToPath } from "node:url";
 import { type InventoryHost, parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
 import { loadMachines } from "../../src/token_ring/cli/machines_file.ts";
 import { runHere } from "../core/cli/run_here.ts";
+import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 
 const CLOUD = fileURLToPath(new URL("../../examples/cloud/", import.meta.url));
 const FOLDER = join(CLOUD, "terraform");
@@ -51,13 +52,13 @@ resource "terraform_data" "rule" {
 }
 `;
 
-Deno.test(`Terraform can read the example, and would write it so${skipped}`, {
+ioTest(`Terraform can read the example, and would write it so${skipped}`, {
   ignore: tool === null,
 }, async () => {
   await run(["fmt", "-check", "-diff", "-recursive"], FOLDER);
 });
 
-Deno.test(
+ioTest(
   `its ports are open to the hosts that need them alone, and mpcomm reads its inventory${skipped}`,
   { ignore: tool === null },
   async () => {
@@ -127,21 +128,24 @@ Deno.test(
   },
 );
 
-Deno.test("the page's commands change no file that git keeps, and use options that there are", async () => {
-  const commands = pageBlock("console");
-  const [, written] = /terraform output -raw inventory > (\S+)$/m.exec(commands)!;
-  const ignored = await Deno.readTextFile(join(FOLDER, ".gitignore"));
-  assert.ok(ignored.split("\n").includes(written!), `${written} is ignored by git`);
-  const [, words] = /^\.\.\/deploy\.sh (.* )all /m.exec(commands)!;
-  assert.ok(words!.includes(`-i ${written} `));
-  const { stdout } = await new Deno.Command(join(CLOUD, "deploy.sh"), { args: ["-h"] }).output();
-  const help = new TextDecoder().decode(stdout) + (await runHere(["deploy", "--help"])).stdout;
-  const options = words!.match(/(?<= |^)-[-\w]+/g)!;
-  assert.ok(options.includes("--wait"));
-  for (const option of options) assert.match(help, new RegExp(`^  ${option}\\b`, "m"));
-});
+ioTest(
+  "the page's commands change no file that git keeps, and use options that there are",
+  async () => {
+    const commands = pageBlock("console");
+    const [, written] = /terraform output -raw inventory > (\S+)$/m.exec(commands)!;
+    const ignored = await Deno.readTextFile(join(FOLDER, ".gitignore"));
+    assert.ok(ignored.split("\n").includes(written!), `${written} is ignored by git`);
+    const [, words] = /^\.\.\/deploy\.sh (.* )all /m.exec(commands)!;
+    assert.ok(words!.includes(`-i ${written} `));
+    const { stdout } = await new Deno.Command(join(CLOUD, "deploy.sh"), { args: ["-h"] }).output();
+    const help = new TextDecoder().decode(stdout) + (await runHere(["deploy", "--help"])).stdout;
+    const options = words!.match(/(?<= |^)-[-\w]+/g)!;
+    assert.ok(options.includes("--wait"));
+    for (const option of options) assert.match(help, new RegExp(`^  ${option}\\b`, "m"));
+  },
+);
 
-Deno.test(
+ioTest(
   `settings that make no sense are refused${skipped}`,
   { ignore: tool === null },
   async () => {
@@ -183,7 +187,7 @@ function unbroken(text: string): string {
   return text.replaceAll(/\s*\n[│\s]*/g, " ");
 }
 
-Deno.test("a host gets its cloud-config packed, and is made anew with another", async () => {
+ioTest("a host gets its cloud-config packed, and is made anew with another", async () => {
   const text = await Deno.readTextFile(join(FOLDER, "host/main.tf"));
   const data =
     /^ {2}user_data_base64 += var\.user_data == null \? null : base64gzip\(var\.user_data\)$/m;
@@ -191,7 +195,7 @@ Deno.test("a host gets its cloud-config packed, and is made anew with another", 
   assert.match(text, /^ {2}user_data_replace_on_change = true$/m);
 });
 
-Deno.test("a host opens ssh to who may, the ports of its rules, and nothing else", async () => {
+ioTest("a host opens ssh to who may, the ports of its rules, and nothing else", async () => {
   const text = await Deno.readTextFile(join(FOLDER, "host/main.tf"));
   const rules = text.match(/^resource "aws_vpc_security_group_ingress_rule".*?^}/gms)!;
   assert.equal(rules.length, 2);
@@ -320,6 +324,7 @@ async function run(args: readonly string[], cwd: string): Promise<string> {
 }
 
 async function findTool(): Promise<string | null> {
+  if (!HAS_PERMISSIONS) return null;
   for (const name of TOOLS) {
     try {
       if ((await new Deno.Command(name, { args: ["-version"] }).output()).success) return name;

@@ -8,16 +8,17 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { newSecret } from "../../src/core/host/secret_file.ts";
-import { mpcommWords } from "../core/cli/mpcomm.ts";
+import { IS_FROM_SOURCE, mpcommWords } from "../core/cli/mpcomm.ts";
 import { RunningProcess, runToEnd } from "../core/cli/processes.ts";
 import { SystemdMachine, whyNoSystemd } from "./systemd_machine.ts";
+import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../permissions.ts";
 
 const FOLDER = fileURLToPath(new URL("../../examples/cloud/systemd/", import.meta.url));
 const EXECUTABLE = "/usr/local/bin/mpcomm";
 
 /** The files of units by their names. */
 const UNITS = new Map<string, string>();
-for (const { name } of Deno.readDirSync(FOLDER)) {
+for (const { name } of HAS_PERMISSIONS ? Deno.readDirSync(FOLDER) : []) {
   if (/\.(service|socket)$/.test(name)) UNITS.set(name, Deno.readTextFileSync(join(FOLDER, name)));
 }
 const SERVICES = [...UNITS].filter(([name]) => name.endsWith(".service"));
@@ -30,7 +31,7 @@ const noMachine = noTools ?? whyNoExecutable() ?? await whyNoSystemd();
 /** Says in the list of tests why some are skipped. */
 const because = (reason: string | null) => reason === null ? "" : ` (skipped: ${reason})`;
 
-Deno.test(`systemd finds nothing wrong in the units${because(noTools)}`, {
+ioTest(`systemd finds nothing wrong in the units${because(noTools)}`, {
   ignore: noTools !== null,
 }, async () => {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-units-" });
@@ -55,7 +56,7 @@ Deno.test(`systemd finds nothing wrong in the units${because(noTools)}`, {
   }
 });
 
-Deno.test(`each service exposes little of the machine${because(noTools)}`, {
+ioTest(`each service exposes little of the machine${because(noTools)}`, {
   ignore: noTools !== null,
 }, async () => {
   for (const [name] of SERVICES) {
@@ -66,7 +67,7 @@ Deno.test(`each service exposes little of the machine${because(noTools)}`, {
   }
 });
 
-Deno.test("all services are hardened, started again and stopped in the same way", () => {
+ioTest("all services are hardened, started again and stopped in the same way", () => {
   assert.equal(SERVICES.length, 5);
   const common = SERVICES.map(([, text]) => text.slice(text.indexOf("\nUser=mpcomm\n")));
   assert.match(common[0]!, /MemoryDenyWriteExecute=no/);
@@ -78,7 +79,7 @@ Deno.test("all services are hardened, started again and stopped in the same way"
   assert.equal(/After any other failure .* every (\d+) seconds/.exec(page)?.[1], seconds);
 });
 
-Deno.test(
+ioTest(
   "on a machine with systemd, the services serve, come back after a kill with what they had, " +
     `and stop gracefully${because(noMachine)}`,
   { ignore: noMachine !== null },
@@ -294,6 +295,7 @@ async function analyze(
 }
 
 async function whyNoTools(): Promise<string | null> {
+  if (!HAS_PERMISSIONS) return NO_PERMISSIONS;
   try {
     await analyze(["--version"]);
     return null;
@@ -305,5 +307,5 @@ async function whyNoTools(): Promise<string | null> {
 
 /** The machine has no Deno to run sources with. */
 function whyNoExecutable(): string | null {
-  return mpcommWords().length === 1 ? null : "it takes the executable";
+  return IS_FROM_SOURCE ? "it takes the executable" : null;
 }

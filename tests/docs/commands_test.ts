@@ -10,11 +10,10 @@ import { commandHelp } from "../../src/app/cli/command_help.ts";
 import { type Exception, ILLUSTRATIONS, NOT_RUN, PAGES_NOT_RUN } from "./exceptions.ts";
 import { commandLines } from "./page.ts";
 import { isTyped, readPages, SHARES } from "./typed_pages.ts";
+import { ioTest } from "../permissions.ts";
 
 const LAYOUT = { width: 80, colors: false };
 const ROOT = new URL("../../", import.meta.url);
-
-const pages = await readPages();
 
 /** What of `exceptions` no text needs, alone or beside another one. */
 function idle(exceptions: readonly Exception[], texts: readonly string[]): string[] {
@@ -26,7 +25,8 @@ function idle(exceptions: readonly Exception[], texts: readonly string[]): strin
   );
 }
 
-Deno.test("there is no exception that no page needs", () => {
+ioTest("there is no exception that no page needs", async () => {
+  const pages = await readPages();
   const all = [...pages.values()].flat();
   const commands = commandLines(all).map(({ command }) => command);
   const illustrations = all.flatMap(({ steps }) =>
@@ -44,8 +44,8 @@ Deno.test("there is no exception that no page needs", () => {
   assert.deepEqual(unknown, [], "neither a file, nor below a command, nor a known exception");
 });
 
-Deno.test("every section that says what to type is typed in one of the test files", async () => {
-  for (const [path, sections] of pages) {
+ioTest("every section that says what to type is typed in one of the test files", async () => {
+  for (const [path, sections] of await readPages()) {
     for (const section of sections.filter((section) => isTyped(path, section))) {
       const place = `${path}#${section.heading}`;
       const names = Object.keys(SHARES).filter((name) => SHARES[name]!.test(place));
@@ -62,7 +62,7 @@ Deno.test("an exception that another one covers is idle", () => {
   assert.deepEqual(idle(exceptions, ["a b c", "a", "c d"]), ["a b"]);
 });
 
-Deno.test("the task that the README begins with starts the program", async () => {
+ioTest("the task that the README begins with starts the program", async () => {
   const [, version, task] = /^npx -y deno@(\S+) task (\w+) /m
     .exec(await Deno.readTextFile(new URL("README.md", ROOT)))!;
   assert.equal(version, Deno.version.deno);
@@ -72,7 +72,7 @@ Deno.test("the task that the README begins with starts the program", async () =>
   assert.equal(code, 0);
 });
 
-Deno.test("the table of commands in the README is that of the program", async () => {
+ioTest("the table of commands in the README is that of the program", async () => {
   const text = await Deno.readTextFile(new URL("README.md", ROOT));
   const table = /^## Commands\n(.*?)^## /ms.exec(text)![1]!;
   const listed = [...table.matchAll(/^\| `([^`]+)`/gm)].map(([, name]) => name!);
@@ -85,9 +85,9 @@ function inlineCommands(text: string): string[][] {
   return [...outside.matchAll(/`mpcomm ([a-z][^`]+)`/g)].map(([, words]) => words!.split(/\s+/));
 }
 
-Deno.test("commands and options named between other words are those of the program", async () => {
+ioTest("commands and options named between other words are those of the program", async () => {
   let commands = 0;
-  for (const path of pages.keys()) {
+  for (const path of (await readPages()).keys()) {
     for (const words of inlineCommands(await Deno.readTextFile(new URL(path, ROOT)))) {
       const names = [words.slice(0, 2).join(" "), words[0]!];
       const name = names.find((name) => Object.hasOwn(COMMANDS, name));
@@ -110,9 +110,9 @@ function anchorsOf(markdown: string): string[] {
   );
 }
 
-Deno.test("whatever a page links to is there, down to the heading", async () => {
+ioTest("whatever a page links to is there, down to the heading", async () => {
   let links = 0;
-  for (const path of pages.keys()) {
+  for (const path of (await readPages()).keys()) {
     const base = new URL(path, ROOT);
     const text = await Deno.readTextFile(base);
     for (const [, file, anchor] of text.matchAll(/\]\((?!http)([^)#\s]*)(?:#([^)\s]+))?\)/g)) {

@@ -15,6 +15,7 @@ import { PLATFORMS } from "../../scripts/release/platforms.ts";
 import { readPage } from "./page.ts";
 import { AWS_2020 } from "../../src/core/host/links/topologies.ts";
 import { latencyFloor } from "../../src/multicast/report/latency_report.ts";
+import { ioTest } from "../permissions.ts";
 
 async function textOf(path: string): Promise<string> {
   return await Deno.readTextFile(new URL(`../../${path}`, import.meta.url));
@@ -49,7 +50,7 @@ const NOT_PROMISED: Readonly<Record<string, readonly string[]>> = {
   lamport: ["past a silent member: all wait until it is back, or go on without it"],
 };
 
-Deno.test("the tables of orders promise what is judged, and what the help says", async () => {
+ioTest("the tables of orders promise what is judged, and what the help says", async () => {
   const [readme, page] = [await textOf("README.md"), await textOf("docs/orders.md")];
   const rows = tableOf(readme, "order");
   assert.deepEqual(tableOf(page, "order").map((row) => row.slice(0, 3)), rows);
@@ -77,7 +78,7 @@ Deno.test("the tables of orders promise what is judged, and what the help says",
   }
 });
 
-Deno.test("the README's files are those of a release, by what uname says", async () => {
+ioTest("the README's files are those of a release, by what uname says", async () => {
   const rows = tableOf(await textOf("README.md"), "machine (`uname -sm`)");
   const listed = rows.map(([machine, file]) => [machine!.replace(/ \(.*\)$/, ""), file]);
   assert.deepEqual(listed, [
@@ -86,7 +87,7 @@ Deno.test("the README's files are those of a release, by what uname says", async
   ]);
 });
 
-Deno.test("the README says which Deno a release has", async () => {
+ioTest("the README says which Deno a release has", async () => {
   const [, here, elsewhere] = /Deno is inside:\s+(\S+) on Linux x86_64, (\S+) elsewhere/
     .exec(await textOf("README.md"))!;
   for (const { name, runtime } of PLATFORMS) {
@@ -94,7 +95,7 @@ Deno.test("the README says which Deno a release has", async () => {
   }
 });
 
-Deno.test("docs/chat.md lists what can be typed into a chat", async () => {
+ioTest("docs/chat.md lists what can be typed into a chat", async () => {
   const [, ...rows] = tableOf(await textOf("docs/chat.md"), "you type");
   const commands = rows.map(([written]) => written!.replaceAll("`", ""));
   assert.deepEqual(
@@ -115,7 +116,7 @@ function waysOf({ regions, link }: Topology, senders: number, peers: number): nu
   return all.slice(0, senders).map((from) => Math.max(...all.map((to) => link(from, to).delayMs)));
 }
 
-Deno.test("latencies on the pages lie just above what their links allow", async () => {
+ioTest("latencies on the pages lie just above what their links allow", async () => {
   const [readme, lesson] = [await textOf("README.md"), await textOf("docs/lesson/handout.md")];
   const outputs = [readme, lesson].flatMap((page) =>
     readPage(page).flatMap(({ steps }) => steps)

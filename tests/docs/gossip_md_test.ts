@@ -11,8 +11,7 @@ import { DEFAULT_MEMBERSHIP } from "../../src/gossip/protocol/gossip_options.ts"
 import { RumorTracker } from "../../src/gossip/protocol/receipts.ts";
 import { RumorPacker } from "../../src/gossip/protocol/rumor_packer.ts";
 import { MAX_RUNS } from "../../src/gossip/protocol/seen_rumors.ts";
-
-const page = await Deno.readTextFile(new URL("../../docs/gossip.md", import.meta.url));
+import page from "../../docs/gossip.md" with { type: "text" };
 
 /** What stands first in the rows of a section's tables. */
 function rowsOf(section: string): string[] {

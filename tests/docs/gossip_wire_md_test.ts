@@ -11,8 +11,7 @@ import {
 } from "../../src/gossip/wire/gossip_messages.ts";
 import { GOSSIP_MESSAGES } from "./gossip_examples.ts";
 import { exampleBytes, limit } from "./protocol_md.ts";
-
-const page = await Deno.readTextFile(new URL("../../docs/PROTOCOL.md", import.meta.url));
+import page from "../../docs/PROTOCOL.md" with { type: "text" };
 
 for (const [name, message] of Object.entries(GOSSIP_MESSAGES)) {
   Deno.test(`docs/PROTOCOL.md: the message "${name}" is what mpcomm writes and reads`, () => {

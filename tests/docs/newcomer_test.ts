@@ -9,11 +9,13 @@ import { whyNoNamespaces } from "../core/cli/network_namespaces.ts";
 import { makeNewcomersMachine, NEWCOMERS_SECTIONS } from "./newcomer.ts";
 import { readPage } from "./page.ts";
 import { Reader } from "./reader.ts";
+import { IS_FROM_SOURCE } from "../core/cli/mpcomm.ts";
+import { ioTest } from "../permissions.ts";
 
 const README = new URL("../../README.md", import.meta.url);
 
-Deno.test("a newcomer with nothing but the README gets to the first steps, as printed", {
-  ignore: await whyNoNamespaces() !== null || Deno.env.get("MPCOMM") === "source",
+ioTest("a newcomer with nothing but the README gets to the first steps, as printed", {
+  ignore: await whyNoNamespaces() !== null || IS_FROM_SOURCE,
 }, async () => {
   const page = await Deno.readTextFile(README);
   const sections = readPage(page).filter(({ heading }) => NEWCOMERS_SECTIONS.includes(heading));

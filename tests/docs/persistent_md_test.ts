@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { commandTable, PAGE, readPage, stateDiagram } from "../../scripts/state_diagram.ts";
+import { commandTable, readPage, stateDiagram } from "../../scripts/state_diagram.ts";
 import {
   formatRemarkLine,
   parseRemarkLine,
@@ -8,8 +8,7 @@ import { formatMessageLine } from "../persistent/host/message_line.ts";
 import { MAX_TEXT_BYTES } from "../../src/persistent/protocol/messages.ts";
 import { OK_TABLE, PARTICIPANT_STATES } from "../../src/persistent/protocol/participant_states.ts";
 import { PARTICIPANT_COMMANDS } from "../../src/persistent/cli/participant_session.ts";
-
-const page = await Deno.readTextFile(PAGE);
+import page from "../../docs/persistent.md" with { type: "text" };
 
 Deno.test("docs/persistent.md: picture and table of the states are those of the program", () => {
   const hint = "run: deno run --allow-read --allow-write scripts/state_diagram.ts";

@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { ProgramFolder } from "../app/cli/program_folder.ts";
 import { Program } from "../core/cli/processes.ts";
 import { startHere } from "../core/cli/run_here.ts";
+import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 const CONFIG = fileURLToPath(new URL("deno.json", ROOT));
@@ -16,9 +17,10 @@ const GO_CLIENT = fileURLToPath(new URL("examples/15_counter/mpcomm.go", ROOT));
 
 const PYTHON_CLIENT = fileURLToPath(new URL("examples/14_store/mpcomm.py", ROOT));
 
-const hasPython = await new Deno.Command("python3", { args: ["--version"] }).output()
-  .then(({ success }) => success, () => false);
-const hasGo = await new Deno.Command("go", { args: ["version"] }).output()
+const hasPython = HAS_PERMISSIONS &&
+  await new Deno.Command("python3", { args: ["--version"] }).output()
+    .then(({ success }) => success, () => false);
+const hasGo = HAS_PERMISSIONS && await new Deno.Command("go", { args: ["version"] }).output()
   .then(({ success }) => success, () => false);
 
 /** A group manager, and a folder for programs that find each other there. */
@@ -78,19 +80,22 @@ async function countsTo(last: number, program: Program): Promise<void> {
   assert.equal(program.stdout, all);
 }
 
-Deno.test("docs/programs.md: programs on Deno count together; one is killed, and has the count again", async () => {
-  await using desk = await Desk.create();
-  const programs: Program[] = [];
-  for (const count of [1, 2, 3]) {
+ioTest(
+  "docs/programs.md: programs on Deno count together; one is killed, and has the count again",
+  async () => {
+    await using desk = await Desk.create();
+    const programs: Program[] = [];
+    for (const count of [1, 2, 3]) {
+      programs.push(await startOnDeno(desk));
+      await Promise.all(programs.map((program) => countsTo(count, program)));
+    }
+    await programs.pop()![Symbol.asyncDispose]();
     programs.push(await startOnDeno(desk));
-    await Promise.all(programs.map((program) => countsTo(count, program)));
-  }
-  await programs.pop()![Symbol.asyncDispose]();
-  programs.push(await startOnDeno(desk));
-  await Promise.all(programs.map((program) => countsTo(4, program)));
-});
+    await Promise.all(programs.map((program) => countsTo(4, program)));
+  },
+);
 
-Deno.test({
+ioTest({
   name: `docs/programs.md: a program in Python counts with one on Deno${
     hasPython ? "" : " (skipped: there is no python3)"
   }`,
@@ -106,7 +111,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+ioTest({
   name: `docs/programs.md: a program in Go counts with one on Deno${
     hasGo ? "" : " (skipped: there is no go)"
   }`,

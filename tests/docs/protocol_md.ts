@@ -5,9 +5,10 @@
  */
 
 import assert from "node:assert/strict";
+import page from "../../docs/PROTOCOL.md" with { type: "text" };
 
 /** The page. */
-export const PAGE = await Deno.readTextFile(new URL("../../docs/PROTOCOL.md", import.meta.url));
+export const PAGE: string = page;
 
 /** The examples by name: the fenced block behind each `<!-- example: NAME -->`. */
 export const examples: ReadonlyMap<string, string> = new Map(

@@ -50,6 +50,7 @@ import {
   isViewDatagram,
   MAX_MEMBER_HOST,
 } from "../../src/multicast/wire/view_messages.ts";
+import { ioTest } from "../permissions.ts";
 
 /** What the examples of datagrams say they are. */
 const DATAGRAMS: Record<string, Frame> = {
@@ -175,7 +176,7 @@ Deno.test("docs/PROTOCOL.md: the limits are those of the program", () => {
   for (const [label, value] of limits) assert.equal(limit(label), value, label);
 });
 
-Deno.test("docs/PROTOCOL.md: the run of the examples is the number that the page names", async () => {
+ioTest("docs/PROTOCOL.md: the run of the examples is the number that the page names", async () => {
   const page = await Deno.readTextFile(new URL("../../docs/PROTOCOL.md", import.meta.url));
   assert.ok(page.includes(`\`run\` is ${RUN.toLocaleString("en-US")} `));
 });

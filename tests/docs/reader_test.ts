@@ -9,6 +9,7 @@ import { writeExecutable } from "../executable_file.ts";
 import { makeFolder } from "./desk.ts";
 import { readPage } from "./page.ts";
 import { assertShape, isSeeded, Reader } from "./reader.ts";
+import { ioTest } from "../permissions.ts";
 
 const ignore = Deno.build.os === "windows";
 
@@ -36,7 +37,7 @@ async function read(commands: string, output?: string): Promise<void> {
   for (const section of readPage(page)) await reader.read(section);
 }
 
-Deno.test("what a page says is done line by line, in one folder", { ignore }, async () => {
+ioTest("what a page says is done line by line, in one folder", { ignore }, async () => {
   await read(
     [
       "never run",
@@ -53,7 +54,7 @@ Deno.test("what a page says is done line by line, in one folder", { ignore }, as
   );
 });
 
-Deno.test("who quits by itself has ended before the next line is typed", { ignore }, async () => {
+ioTest("who quits by itself has ended before the next line is typed", { ignore }, async () => {
   await read("mpcomm participant --exec 'register; quit'\ncat state", "registered\ngone");
 });
 
@@ -66,7 +67,7 @@ for (
     ["a server that can't serve", "mpcomm manager --listen 1", undefined, /not an address/],
   ] as const
 ) {
-  Deno.test({
+  ioTest({
     name: `${what} is noticed`,
     ignore,
     fn: async () => await assert.rejects(() => read(commands, output), complaint),
@@ -125,7 +126,7 @@ const MISTAKES: readonly (readonly [page: string, from: RegExp, to: string])[] =
   ["docs/lesson/options.md", /2\tin time/, "9\tin time"],
 ];
 
-Deno.test("a mistake in what a page shows is noticed", async () => {
+ioTest("a mistake in what a page shows is noticed", async () => {
   for (const [path, from, to] of MISTAKES) {
     const page = readPage(await Deno.readTextFile(new URL(`../../${path}`, import.meta.url)));
     let noticed = 0;

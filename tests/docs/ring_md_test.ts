@@ -16,8 +16,7 @@ import {
   RING_MACHINES,
 } from "./ring_examples.ts";
 import { identifyRing } from "../../src/token_ring/host/ring_machines.ts";
-
-const page = await Deno.readTextFile(new URL("../../docs/PROTOCOL.md", import.meta.url));
+import page from "../../docs/PROTOCOL.md" with { type: "text" };
 
 for (const [name, { from, message }] of Object.entries(RING_DATAGRAMS)) {
   Deno.test(`docs/PROTOCOL.md: the datagram "${name}" is what mpcomm writes and reads`, () => {

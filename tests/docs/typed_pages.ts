@@ -15,6 +15,7 @@ import { makeDesk } from "./desk.ts";
 import { NOT_RUN, PAGES_NOT_RUN } from "./exceptions.ts";
 import { NEWCOMERS_SECTIONS } from "./newcomer.ts";
 import { commandLines, readPage, type Section } from "./page.ts";
+import { ioTest } from "../permissions.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -67,7 +68,7 @@ export async function sectionsOf(share: string): Promise<ReadonlyMap<string, rea
 
 /** Makes a test of a share. */
 export async function typeShare(share: string): Promise<void> {
-  Deno.test({
+  ioTest({
     name: `what the pages say can be typed as it stands: ${share}`,
     ignore: await whyNoNamespaces() !== null || !await hasTerminal(),
     async fn() {

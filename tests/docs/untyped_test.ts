@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { filesBelow } from "../scripts/files_below.ts";
 import { PAGES_NOT_RUN } from "./exceptions.ts";
 import { assertDeployed, assertUntyped } from "./untyped.ts";
+import { ioTest } from "../permissions.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 const ignore = Deno.build.os === "windows";
@@ -16,14 +17,14 @@ async function textOf(path: string): Promise<string> {
   return await Deno.readTextFile(new URL(path, ROOT));
 }
 
-const paths: string[] = [];
-for await (const path of filesBelow(ROOT, new Set([".git", "dist", "node_modules"]))) {
-  if (path.endsWith(".md")) paths.push(path);
+async function pagePaths(): Promise<string[]> {
+  const paths = await Array.fromAsync(filesBelow(ROOT, new Set([".git", "dist", "node_modules"])));
+  return paths.filter((path) => path.endsWith(".md"));
 }
 
-Deno.test("the program takes what the pages tell it, on other machines too", async () => {
+ioTest("the program takes what the pages tell it, on other machines too", async () => {
   let checked = 0;
-  for (const path of paths) {
+  for (const path of await pagePaths()) {
     const everything = [{ start: "", reason: "no line of the page is typed" }];
     const exceptions = Object.hasOwn(PAGES_NOT_RUN, path) ? everything : undefined;
     checked += await assertUntyped(await textOf(path), exceptions);
@@ -31,9 +32,9 @@ Deno.test("the program takes what the pages tell it, on other machines too", asy
   assert.ok(checked >= 5, `only ${checked} lines found`);
 });
 
-Deno.test("deploy.sh takes what the pages tell it", { ignore }, async () => {
+ioTest("deploy.sh takes what the pages tell it", { ignore }, async () => {
   let checked = 0;
-  for (const path of paths) checked += await assertDeployed(await textOf(path));
+  for (const path of await pagePaths()) checked += await assertDeployed(await textOf(path));
   assert.ok(checked >= 6, `only ${checked} lines found`);
 });
 
@@ -47,7 +48,7 @@ for (
     ["examples/cloud/systemd/README.md", "--name a lock", "--nam a lock"],
   ] as const
 ) {
-  Deno.test(`"${to}" in ${path} would be noticed`, async () => {
+  ioTest(`"${to}" in ${path} would be noticed`, async () => {
     const text = await textOf(path);
     assert.ok(text.includes(from));
     const exceptions = [{ start: "mpcomm lab --inv", reason: "" }, {
@@ -73,7 +74,7 @@ for (
     ],
   ] as const
 ) {
-  Deno.test({
+  ioTest({
     name: `"${to}" in ${path} would be noticed, as a word for deploy.sh`,
     ignore,
     fn: async () => {

@@ -11,18 +11,19 @@ import { filesBelow } from "../scripts/files_below.ts";
 import { firstSeed } from "../seeds.ts";
 import { tryInput } from "./parser.ts";
 import { PARSERS, ParserTrial } from "./parsers.ts";
+import { ioTest } from "../permissions.ts";
 
 const INPUTS = effort(400);
 
 for (const parser of PARSERS) {
-  Deno.test(`what is nearly ${parser.what} is read or refused`, async () => {
+  ioTest(`what is nearly ${parser.what} is read or refused`, async () => {
     for (const sample of parser.samples) assert.ok(await tryInput(parser, sample), "a valid one");
     const trial = new ParserTrial(parser, firstSeed());
     for (let i = 0; i < INPUTS; i++) await trial.run(i);
   });
 }
 
-Deno.test("every decoder of a wire format is among the parsers", async () => {
+ioTest("every decoder of a wire format is among the parsers", async () => {
   const source = new URL("../../src/", import.meta.url);
   const tried = await Deno.readTextFile(new URL("wire_parsers.ts", import.meta.url));
   const decoders: string[] = [];

@@ -23,6 +23,7 @@ import { type Described, Description } from "./description.ts";
 import events from "./events.json" with { type: "json" };
 import { everydayRuns, type Outcome } from "./everyday_runs.ts";
 import exitCodes from "./exit_codes.json" with { type: "json" };
+import { ioTest } from "../permissions.ts";
 
 /** Options that every command has. */
 const COMMON: Record<string, string[]> = {
@@ -35,7 +36,7 @@ const COMMON: Record<string, string[]> = {
 /** Marks events in `events.json` that no short run can bring about, because they take a full disk, say. */
 const NOT_OBSERVED = " (not observed)";
 
-Deno.test("every released command accepts its options and their values", async () => {
+ioTest("every released command accepts its options and their values", async () => {
   const refused: string[] = [];
   const accepts = async (words: readonly string[]) => {
     const reason = await refusal(words);
@@ -88,7 +89,7 @@ function commandOf([first = "", second = ""]: readonly string[]): string {
   return Object.hasOwn(COMMANDS, `${first} ${second}`) ? `${first} ${second}` : first;
 }
 
-Deno.test("everyday runs have the released exit codes and events", async () => {
+ioTest("everyday runs have the released exit codes and events", async () => {
   const { outcomes, failures } = await everydayRuns(Object.keys(exitCodes));
   assert.deepEqual([...wrongCodes(outcomes), ...wrongEvents(outcomes), ...failures], []);
 });

@@ -8,6 +8,7 @@
 import { pack, type PackedPart } from "../../scripts/packed_part.ts";
 import { selfExtracting } from "../../scripts/self_extracting.ts";
 import { writeExecutable } from "../executable_file.ts";
+import { HAS_PERMISSIONS } from "../permissions.ts";
 
 /** What the runtime does when it is asked for its version, and when it runs the program. */
 const RUNTIME = `
@@ -119,7 +120,7 @@ export async function archiveBytes(
 }
 
 /** This machine, as `uname -sm` says it. */
-const SYSTEM = systemName();
+const SYSTEM = HAS_PERMISSIONS ? systemName() : "";
 
 /** Runtimes by what interprets them: each is packed once. */
 const runtimes: Record<string, Promise<PackedPart>> = {};

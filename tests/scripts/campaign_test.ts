@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { runCampaigns, SIMULATED } from "../../scripts/campaign.ts";
 import { PERMISSIONS } from "../../src/core/host/self_command.ts";
 import { ORDERS } from "../../src/core/protocol/process.ts";
+import { ioTest } from "../permissions.ts";
 
 const CAMPAIGN = fileURLToPath(new URL("../../scripts/campaign.ts", import.meta.url));
 
@@ -31,7 +32,7 @@ Deno.test("without a number of runs it goes on until a signal", async () => {
   assert.equal(calls[0], "simulate order --order none --swarm --runs 2000");
 });
 
-Deno.test("a wrong option is refused once", async () => {
+ioTest("a wrong option is refused once", async () => {
   const { code, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "--quiet", "--no-prompt", ...PERMISSIONS, CAMPAIGN, "--speed", "1"],
   }).output();

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { runFetching } from "../../scripts/command.ts";
+import { ioTest } from "../permissions.ts";
 
 /** Runs a command that says on stderr what is the matter, until it was started so often. */
 async function fetching(complaint: string, until: number) {
@@ -18,14 +19,14 @@ async function fetching(complaint: string, until: number) {
   }
 }
 
-Deno.test("what a registry doesn't give is asked for three times", async () => {
+ioTest("what a registry doesn't give is asked for three times", async () => {
   const complaint = 'Failed loading https://registry.example/a for package \\"a\\"';
   assert.deepEqual(await fetching(complaint, 3), { success: true, stderr: "", starts: 3 });
   const { success, starts } = await fetching(complaint, 9);
   assert.deepEqual({ success, starts }, { success: false, starts: 3 });
 });
 
-Deno.test("any other failure is one", async () => {
+ioTest("any other failure is one", async () => {
   const outcome = await fetching("Module not found", 2);
   assert.deepEqual(outcome, { success: false, stderr: "Module not found\n", starts: 1 });
 });

@@ -3,6 +3,7 @@ import { versionLine } from "../../src/core/cli/version.ts";
 import { commitDay, describeCommit } from "../../scripts/commit.ts";
 import { withCommit } from "../../scripts/program_bundle.ts";
 import config from "../../deno.json" with { type: "json" };
+import { ioTest } from "../permissions.ts";
 
 /** Runs git in `folder`, with nothing from the user's own configuration. */
 async function git(folder: string, ...words: string[]): Promise<string> {
@@ -15,7 +16,7 @@ async function git(folder: string, ...words: string[]): Promise<string> {
   return new TextDecoder().decode(output.stdout).trim();
 }
 
-Deno.test("a tree is described by its commit, and by whether it has changed since", async () => {
+ioTest("a tree is described by its commit, and by whether it has changed since", async () => {
   const folder = await Deno.makeTempDir();
   try {
     assert.equal(await describeCommit(folder), "", "no repository");

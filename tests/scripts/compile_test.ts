@@ -16,6 +16,7 @@ import { BOUND_MS } from "../news.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
 import { filesBelow } from "./files_below.ts";
 import { type Result, runHere } from "./run_here.ts";
+import { ioTest } from "../permissions.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -72,7 +73,7 @@ async function programFolder() {
   };
 }
 
-Deno.test("a self-extracting executable runs, and starts itself again", async (t) => {
+ioTest("a self-extracting executable runs, and starts itself again", async (t) => {
   await using place = await programFolder();
   const out = `${place.folder}/my dist/program`;
   const env = { XDG_CACHE_HOME: `${place.folder}/the cache` };
@@ -159,7 +160,7 @@ Deno.test("a self-extracting executable runs, and starts itself again", async (t
   });
 });
 
-Deno.test("a start of mpcomm doesn't load what only packages in CommonJS need", async () => {
+ioTest("a start of mpcomm doesn't load what only packages in CommonJS need", async () => {
   using folder = new TemporaryFolder();
   await bundleProgram(join(String(folder), "program"));
   for await (const path of filesBelow(pathToFileURL(`${folder}/`))) {
@@ -167,7 +168,7 @@ Deno.test("a start of mpcomm doesn't load what only packages in CommonJS need", 
   }
 });
 
-Deno.test("without a runtime archive, deno compile's reason is told in a line", async () => {
+ioTest("without a runtime archive, deno compile's reason is told in a line", async () => {
   await using place = await programFolder();
   const program = `${place.folder}/bundle.js`;
   await Deno.writeTextFile(program, "");
@@ -176,7 +177,7 @@ Deno.test("without a runtime archive, deno compile's reason is told in a line", 
   assert.match(obstacle ?? "", /^Could not find denort at '\/no\/such\/denort': .*$/);
 });
 
-Deno.test("a network that never answers does not hold up deno compile", async () => {
+ioTest("a network that never answers does not hold up deno compile", async () => {
   await using place = await programFolder();
   const program = `${place.folder}/bundle.js`;
   await Deno.writeTextFile(program, "");
@@ -194,7 +195,7 @@ Deno.test("a network that never answers does not hold up deno compile", async ()
   assert.equal(obstacle, "not done after 2 s");
 });
 
-Deno.test("what cannot be made is told in a line that names it", async (t) => {
+ioTest("what cannot be made is told in a line that names it", async (t) => {
   await using place = await programFolder();
   const cases: [args: string[], code: number, named: RegExp][] = [
     [["--kind", "tarball"], 2, /--kind must be one of auto, compiled, self-extracting/],

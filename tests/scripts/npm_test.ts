@@ -12,6 +12,7 @@ import config from "../../deno.json" with { type: "json" };
 import project from "../../package.json" with { type: "json" };
 import { startHere } from "../core/cli/run_here.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
+import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
@@ -56,6 +57,7 @@ async function run(cwd: string, line: string, env: Record<string, string> = {}):
 
 /** Whether npm reaches its registry; says so if not. */
 async function hasRegistry(): Promise<boolean> {
+  if (!HAS_PERMISSIONS) return false;
   try {
     await run(ROOT, `npm view ${RUNTIME} version`);
     return true;
@@ -83,7 +85,7 @@ Deno.test("the npm package has the version and the Deno of the project", () => {
   assert.ok(project.scripts.prepare.includes(` ${RUNTIME} `));
 });
 
-Deno.test("npm makes, installs and starts the package", {
+ioTest("npm makes, installs and starts the package", {
   ignore: !await hasRegistry(),
 }, async (t) => {
   using folder = new TemporaryFolder();

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { GENERATED, pageModule } from "../../scripts/page.ts";
 import { PAGE_SCRIPT } from "../../src/report/page.generated.ts";
+import { ioTest } from "../permissions.ts";
 
-Deno.test("the page that is committed is what its source makes", async () => {
+ioTest("the page that is committed is what its source makes", async () => {
   const isUpToDate = await Deno.readTextFile(GENERATED) === await pageModule();
   assert.ok(isUpToDate, "`deno task page` makes src/report/page.generated.ts anew");
 });

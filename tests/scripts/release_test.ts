@@ -16,6 +16,7 @@ import { filesBelow } from "./files_below.ts";
 import { type Result, runHere } from "./run_here.ts";
 import { beginningOf, contentOf, takeApart } from "./self_extracted.ts";
 import { writeExecutable } from "../executable_file.ts";
+import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -38,10 +39,8 @@ const BEGINNINGS: Readonly<Record<string, readonly [magic: string, at: number, m
   };
 
 /** What git says of the tree; no text where it says nothing. */
-const [COMMIT, DAY] = [
-  await describeCommit(fileURLToPath(ROOT)),
-  await commitDay(fileURLToPath(ROOT)),
-];
+const COMMIT = HAS_PERMISSIONS ? await describeCommit(fileURLToPath(ROOT)) : "";
+const DAY = HAS_PERMISSIONS ? await commitDay(fileURLToPath(ROOT)) : "";
 
 type RunOptions = Omit<Deno.CommandOptions, "args">;
 
@@ -70,7 +69,7 @@ function hashOf(bytes: Uint8Array, algorithm = "sha256"): string {
 }
 
 /** This machine, as `uname -sm` says it. */
-const SYSTEM = (await run("uname", ["-sm"])).stdout.trim();
+const SYSTEM = HAS_PERMISSIONS ? (await run("uname", ["-sm"])).stdout.trim() : "";
 
 /** A release, made into a folder. */
 class Made implements AsyncDisposable {
@@ -154,7 +153,7 @@ const TRIED = PLATFORMS.toSorted((a, b) =>
 )
   .slice(0, effort(1));
 
-Deno.test("a release has an executable for each platform, and what goes with them", async (t) => {
+ioTest("a release has an executable for each platform, and what goes with them", async (t) => {
   await using made = new Made();
   const { folder, out } = made;
   const options = TRIED.flatMap(({ name }) => ["--platform", name]);
@@ -257,7 +256,7 @@ Deno.test("a release has an executable for each platform, and what goes with the
   );
 });
 
-Deno.test("what a release is told wrongly is said in a line", async () => {
+ioTest("what a release is told wrongly is said in a line", async () => {
   const cases: [args: string[], named: RegExp][] = [
     [["--platform", "amiga"], /--platform must be one of linux-x86_64, .*, windows-x86_64$/m],
     [["--wait-seconds", "0"], /--wait-seconds must be a positive number/],

@@ -2,12 +2,14 @@ import assert from "node:assert/strict";
 import { Archive, archiveBytes, WHOLE } from "./archive.ts";
 import { effort } from "../effort.ts";
 import { writeExecutable } from "../executable_file.ts";
+import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
 
 /** A program that prints its arguments, one in brackets a line. */
 const ECHO = `printf '[%s]\\n' "$@"\n`;
 
 /** Whether a command is there and does what it is told. */
 async function succeeds(command: string, args: readonly string[]): Promise<boolean> {
+  if (!HAS_PERMISSIONS) return false;
   const output = new Deno.Command(command, { args: [...args] }).output();
   return await output.then(({ success }) => success, () => false);
 }
@@ -19,7 +21,7 @@ function lengthOfHead(bytes: Uint8Array): number {
   return at;
 }
 
-Deno.test("a first start unpacks and runs, with the arguments as they were", async () => {
+ioTest("a first start unpacks and runs, with the arguments as they were", async () => {
   await using archive = await Archive.make(ECHO);
   const args = ["lab", "two words", "", "--", "--help", "-n", "a\nb", "*", "$HOME", "'\""];
   const result = await archive.run(args);
@@ -31,7 +33,7 @@ Deno.test("a first start unpacks and runs, with the arguments as they were", asy
   assert.deepEqual(archive.unpacked(), WHOLE);
 });
 
-Deno.test("later starts don't unpack: they find what is there without any tool", async () => {
+ioTest("later starts don't unpack: they find what is there without any tool", async () => {
   await using archive = await Archive.make(ECHO);
   assert.equal((await archive.run(["first"])).stdout, "[first]\n");
   const env = { PATH: "/nonexistent" };
@@ -42,14 +44,14 @@ Deno.test("later starts don't unpack: they find what is there without any tool",
   });
 });
 
-Deno.test("the program's exit code is the executable's", async () => {
+ioTest("the program's exit code is the executable's", async () => {
   await using archive = await Archive.make(`exit "$1"\n`);
   for (const code of ["0", "1", "3", "130"]) {
     assert.equal((await archive.run([code])).code, Number(code));
   }
 });
 
-Deno.test("the program reads what the executable is given, from the first start on", async () => {
+ioTest("the program reads what the executable is given, from the first start on", async () => {
   await using archive = await Archive.make(`cat\n`);
   for (const start of ["first", "later"]) {
     const child = archive.command([], { stdin: "piped" }).spawn();
@@ -61,7 +63,7 @@ Deno.test("the program reads what the executable is given, from the first start 
   }
 });
 
-Deno.test("signals reach the program: it is the process that was started", async () => {
+ioTest("signals reach the program: it is the process that was started", async () => {
   await using archive = await Archive.make(`trap 'exit 7' TERM\necho $$\nread -r line\n`);
   const child = archive.command([], { stdin: "piped" }).spawn();
   const reader = child.stdout.getReader();
@@ -74,7 +76,7 @@ Deno.test("signals reach the program: it is the process that was started", async
   await child.stderr.cancel();
 });
 
-Deno.test("the program's environment is the caller's, the update check switched off", async () => {
+ioTest("the program's environment is the caller's, the update check switched off", async () => {
   await using archive = await Archive.make(`env\n`);
   // Names that the head uses, exported by the caller.
   const env = { new: "1", attempt: "2", trial: "3", mpcomm: "4", flaw: "5" };
@@ -89,7 +91,7 @@ Deno.test("the program's environment is the caller's, the update check switched 
   assert.ok(!/^mpcomm_/m.test(stdout), "the head's variables stay its own");
 });
 
-Deno.test("the program is told which file was started, by a path from the root", async () => {
+ioTest("the program is told which file was started, by a path from the root", async () => {
   await using archive = await Archive.make(`echo "$MPCOMM_EXECUTABLE" "$MPCOMM_OWN_VARIABLES"\n`);
   const { folder, path } = archive;
   await Deno.symlink("mpcomm", `${folder}/link`);
@@ -110,7 +112,7 @@ Deno.test("the program is told which file was started, by a path from the root",
   }
 });
 
-Deno.test("ten first starts at once all run, and leave one copy", async () => {
+ioTest("ten first starts at once all run, and leave one copy", async () => {
   for (let repetition = 0; repetition < effort(1); repetition++) {
     await using archive = await Archive.make(ECHO);
     const starts = Array.from({ length: 10 }, (_, i) => archive.run([String(i)]));
@@ -123,7 +125,7 @@ Deno.test("ten first starts at once all run, and leave one copy", async () => {
   }
 });
 
-Deno.test("it starts through a link, through PATH, as an argument of sh, and read-only", async () => {
+ioTest("it starts through a link, through PATH, as an argument of sh, and read-only", async () => {
   await using archive = await Archive.make(ECHO);
   const bin = `${archive.folder}/my bin`;
   await Deno.mkdir(bin);
@@ -143,7 +145,7 @@ Deno.test("it starts through a link, through PATH, as an argument of sh, and rea
   }
 });
 
-Deno.test("a truncated file says so in one line and leaves nothing", async () => {
+ioTest("a truncated file says so in one line and leaves nothing", async () => {
   await using archive = await Archive.make(ECHO);
   const bytes = await Deno.readFile(archive.path);
   const headLength = lengthOfHead(bytes);
@@ -164,7 +166,7 @@ Deno.test("a truncated file says so in one line and leaves nothing", async () =>
   }
 });
 
-Deno.test("a damaged file says so in one line and leaves no part that isn't whole", async () => {
+ioTest("a damaged file says so in one line and leaves no part that isn't whole", async () => {
   await using archive = await Archive.make(ECHO);
   const bytes = await Deno.readFile(archive.path);
   const headLength = lengthOfHead(bytes);
@@ -186,7 +188,7 @@ Deno.test("a damaged file says so in one line and leaves no part that isn't whol
   assert.equal((await archive.run(["whole"])).stdout, "[whole]\n");
 });
 
-Deno.test("a disk without room is named in one line, and the next start begins anew", async () => {
+ioTest("a disk without room is named in one line, and the next start begins anew", async () => {
   await using archive = await Archive.make(ECHO);
   // Writing beyond the limit fails as it does on a full disk, and any user can set it.
   const args = ["-c", `ulimit -f 100 && exec "$0"`, archive.path];
@@ -199,7 +201,7 @@ Deno.test("a disk without room is named in one line, and the next start begins a
   assert.deepEqual(archive.unpacked(), WHOLE);
 });
 
-Deno.test("what a killed start or a crash of the machine left is not trusted", async () => {
+ioTest("what a killed start or a crash of the machine left is not trusted", async () => {
   await using archive = await Archive.make(ECHO);
   await archive.run();
   const paths: string[] = [];
@@ -223,7 +225,7 @@ Deno.test("what a killed start or a crash of the machine left is not trusted", a
   }
 });
 
-Deno.test("without a home it unpacks where only this user can, and trusts nothing else", async () => {
+ioTest("without a home it unpacks where only this user can, and trusts nothing else", async () => {
   await using archive = await Archive.make(ECHO);
   const { stdout } = await new Deno.Command("id", { args: ["-u"] }).output();
   const folder = `${archive.folder}/mpcomm-${new TextDecoder().decode(stdout).trim()}`;
@@ -260,7 +262,7 @@ Deno.test("without a home it unpacks where only this user can, and trusts nothin
   assert.deepEqual(await archive.run([], { env }), refused, "a link");
 });
 
-Deno.test("XDG_CACHE_HOME comes before HOME", async () => {
+ioTest("XDG_CACHE_HOME comes before HOME", async () => {
   await using archive = await Archive.make(ECHO);
   const home = `${archive.folder}/home`;
   await archive.run([], { env: { HOME: home } });
@@ -269,7 +271,7 @@ Deno.test("XDG_CACHE_HOME comes before HOME", async () => {
   assert.deepEqual(archive.unpacked(`${home}/.cache/mpcomm`), WHOLE);
 });
 
-Deno.test(
+ioTest(
   "a cache from which nothing may be started is passed over, and named if there is no other",
   {
     ignore: !await succeeds("unshare", [
@@ -307,7 +309,7 @@ Deno.test(
   },
 );
 
-Deno.test("a tool that the first start lacks is named in one line", async () => {
+ioTest("a tool that the first start lacks is named in one line", async () => {
   await using archive = await Archive.make(ECHO);
   const bin = `${archive.folder}/bin`;
   await Deno.mkdir(bin);
@@ -333,7 +335,7 @@ Deno.test("a tool that the first start lacks is named in one line", async () => 
   assert.deepEqual(await archive.run(["x"], { env }), whole, "it wants nothing else");
 });
 
-Deno.test("a system without the libc that the runtime wants is told which", {
+ioTest("a system without the libc that the runtime wants is told which", {
   ignore: Deno.build.os !== "linux",
 }, async () => {
   await using archive = await Archive.make(ECHO);
@@ -346,7 +348,7 @@ Deno.test("a system without the libc that the runtime wants is told which", {
   assert.ok(!archive.unpacked().includes("mpcomm"));
 });
 
-Deno.test("a file for another system says so", async () => {
+ioTest("a file for another system says so", async () => {
   await using archive = await Archive.make(ECHO);
   writeExecutable(archive.path, await archiveBytes(ECHO, "Plan9 vax"));
   const { code, stderr } = await archive.run();
@@ -355,7 +357,7 @@ Deno.test("a file for another system says so", async () => {
   assert.deepEqual(archive.unpacked(), []);
 });
 
-Deno.test("two versions share the runtime", async () => {
+ioTest("two versions share the runtime", async () => {
   await using archive = await Archive.make(ECHO);
   await archive.run();
   writeExecutable(archive.path, await archiveBytes("echo second"));
@@ -363,7 +365,7 @@ Deno.test("two versions share the runtime", async () => {
   assert.deepEqual(archive.unpacked(), [...WHOLE, ...WHOLE.slice(1)].sort());
 });
 
-Deno.test("the same input gives the same bytes, another program others", async () => {
+ioTest("the same input gives the same bytes, another program others", async () => {
   assert.deepEqual(await archiveBytes(ECHO), await archiveBytes(ECHO));
   assert.notDeepEqual(await archiveBytes(ECHO), await archiveBytes(`${ECHO}#`));
 });
@@ -375,7 +377,7 @@ Deno.test("words that the shell would read as syntax are refused", async () => {
   });
 });
 
-Deno.test("only participants and coordinators that stay get a small heap", async () => {
+ioTest("only participants and coordinators that stay get a small heap", async () => {
   const start = await Deno.readTextFile(new URL("../../scripts/start.sh", import.meta.url));
   for (
     const [line, flags] of [

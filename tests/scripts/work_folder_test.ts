@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { inWorkFolder } from "../../scripts/work_folder.ts";
+import { ioTest } from "../permissions.ts";
 
 const MODULE = new URL("../../scripts/work_folder.ts", import.meta.url);
 
@@ -12,7 +13,7 @@ async function makePlace() {
   };
 }
 
-Deno.test("the folder is there for the work, and gone after it, whatever came of it", async () => {
+ioTest("the folder is there for the work, and gone after it, whatever came of it", async () => {
   await using made = await makePlace();
   const { place, names } = made;
   const found = await inWorkFolder(place, ".work-", async (folder) => {
@@ -27,7 +28,7 @@ Deno.test("the folder is there for the work, and gone after it, whatever came of
 });
 
 for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143], ["SIGHUP", 129]] as const) {
-  Deno.test(`it is gone after ${signal}, too`, async () => {
+  ioTest(`it is gone after ${signal}, too`, async () => {
     await using made = await makePlace();
     const script = `
       import { inWorkFolder } from ${JSON.stringify(MODULE.href)};
@@ -54,7 +55,7 @@ for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143], ["SIGHUP", 129]
   });
 }
 
-Deno.test("what a killed script left is removed when it is old, and nothing else is", async () => {
+ioTest("what a killed script left is removed when it is old, and nothing else is", async () => {
   await using made = await makePlace();
   const { place, names } = made;
   const old = new Date(Date.now() - 25 * 3600 * 1000);

@@ -24,6 +24,7 @@ import { neverHappened } from "../../../src/simulation/cli/simulation_tally.ts";
 import { replayCommand } from "../../../src/simulation/cli/replay_command.ts";
 import { planRings } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as tokenring } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
+import { ioTest } from "../../permissions.ts";
 
 const SWARM = ["--swarm"];
 
@@ -50,22 +51,22 @@ async function check<Run extends FinishedRun>(
   assert.deepEqual(changed, [], "if this is on purpose: deno task usual-costs");
 }
 
-Deno.test("everything still happens to ordered multicast", async () => {
+ioTest("everything still happens to ordered multicast", async () => {
   await check(await OrderPlan.from(parseOptions(order, SWARM)), 500, []);
 });
 
-Deno.test("everything still happens to persistent multicast", async () => {
+ioTest("everything still happens to persistent multicast", async () => {
   await check(planMulticasts(parseOptions(persistent, SWARM)), 600, []);
 });
 
-Deno.test("everything still happens to token rings", async () => {
+ioTest("everything still happens to token rings", async () => {
   await check(planRings(parseOptions(tokenring, SWARM)), 250, [
     "grants of the lock: received after the lease",
     "datagrams lost to full buffers",
   ]);
 });
 
-Deno.test("everything still happens to gossip networks", async () => {
+ioTest("everything still happens to gossip networks", async () => {
   const options = parseOptions(gossip, SWARM);
   assert.ok("swarm" in options);
   await check(planNetworks(options), 80, [

@@ -4,6 +4,7 @@ import { suggestNext } from "../../../src/app/cli/completion_command.ts";
 import { runToEnd } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Words on the command line, the last one begun, and what may stand in its place. */
 const SUGGESTIONS: readonly (readonly [words: readonly string[], texts: readonly string[]])[] = [
@@ -63,7 +64,7 @@ const SUGGESTIONS: readonly (readonly [words: readonly string[], texts: readonly
   [["nothing", ""], []],
 ];
 
-Deno.test("commands, options and values are completed", async () => {
+ioTest("commands, options and values are completed", async () => {
   for (const [words, texts] of SUGGESTIONS) {
     const found = (await suggestNext(words, COMMANDS))
       .map((suggestion) => suggestion.kind === "literal" ? suggestion.text : suggestion.type);
@@ -71,7 +72,7 @@ Deno.test("commands, options and values are completed", async () => {
   }
 });
 
-Deno.test("names of files and folders are left to the shell", async () => {
+ioTest("names of files and folders are left to the shell", async () => {
   const kinds = async (words: readonly string[]) =>
     (await suggestNext(words, COMMANDS)).map((suggestion) =>
       suggestion.kind === "file" ? suggestion.type : suggestion.text
@@ -83,7 +84,7 @@ Deno.test("names of files and folders are left to the shell", async () => {
 });
 
 for (const shell of ["bash", "zsh", "fish"]) {
-  Deno.test(`there is a script for ${shell} that asks this program`, async () => {
+  ioTest(`there is a script for ${shell} that asks this program`, async () => {
     const { code, stdout, stderr } = await runHere(["completion", shell]);
     assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
     assert.ok(stdout.length > 500);
@@ -97,7 +98,7 @@ for (const shell of ["bash", "zsh", "fish"]) {
   });
 }
 
-Deno.test("a process completes as the program does here", async () => {
+ioTest("a process completes as the program does here", async () => {
   const words = ["completion", "bash", "next", "--", "lab", "--order", "la"];
   const { code, stdout, stderr } = await runToEnd(words);
   assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
@@ -105,7 +106,7 @@ Deno.test("a process completes as the program does here", async () => {
   assert.equal(stdout, (await runHere(words)).stdout);
 });
 
-Deno.test("words that no script has written are refused", async () => {
+ioTest("words that no script has written are refused", async () => {
   for (const words of ["zsh", "zsh --json", "next", "lab next"]) {
     const { code, stdout, stderr } = await runHere(["completion", "bash", ...words.split(" ")]);
     assert.deepEqual([code, stdout], [2, ""]);
@@ -175,7 +176,7 @@ END
 };
 
 for (const [shell, script] of Object.entries(SHELLS)) {
-  Deno.test({
+  ioTest({
     name: `${shell}, with the script, completes what is on its command line`,
     ignore: !await has(shell),
     fn: async () => {

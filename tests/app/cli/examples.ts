@@ -13,15 +13,12 @@ import { masked, MEASURED, type Varying } from "../../core/cli/masked_output.ts"
 import { mpcommWords } from "../../core/cli/mpcomm.ts";
 import { quoteForShell } from "./program_folder.ts";
 import { writeExecutable } from "../../executable_file.ts";
+import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../../permissions.ts";
 
 /** Where they are. */
 export const EXAMPLES = new URL("../../../examples/", import.meta.url);
 
 const LAB_HERE = fileURLToPath(new URL("lab_here.ts", import.meta.url));
-
-/** Their names, in their sequence. */
-export const NAMES: readonly string[] = [...Deno.readDirSync(EXAMPLES)].map(({ name }) => name)
-  .filter((name) => /^\d\d_/.test(name)).sort();
 
 /** What is run in one test file, so that these run beside each other. */
 export const SHARES = {
@@ -34,6 +31,9 @@ export const SHARES = {
   trials: ["16_test"],
   replicated: ["17_replicated"],
 } as const;
+
+/** The names of all examples, in order. */
+export const NAMES: readonly string[] = Object.values(SHARES).flat().sort();
 
 /** What the scripts need besides a shell's usual tools. */
 const NEEDS: Readonly<Record<string, readonly string[]>> = {
@@ -73,6 +73,7 @@ const TOOLS = "/usr/bin:/bin";
 
 /** Why an example can't run here, if so. */
 function hindrance(name: string): string | null {
+  if (!HAS_PERMISSIONS) return NO_PERMISSIONS;
   if (Deno.build.os === "windows") return "there is no sh";
   const isThere = (command: string) =>
     new Deno.Command("sh", { args: ["-c", `command -v ${command}`], env: { PATH: TOOLS } })
@@ -151,7 +152,7 @@ function testExample(name: string, isClosed: boolean): void {
   const reason = hindrance(name);
   const skipped = reason === null ? "" : ` (skipped: ${reason})`;
   const where = isClosed ? ", also in a closed group" : "";
-  Deno.test({
+  ioTest({
     name: `the example ${name} prints what it says${where}${skipped}`,
     ignore: reason !== null,
     async fn() {

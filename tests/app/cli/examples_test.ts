@@ -8,8 +8,9 @@
 import assert from "node:assert/strict";
 import { EXAMPLES, NAMES, outputOf, SHARES, VARIES } from "./examples.ts";
 import { masked } from "../../core/cli/masked_output.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 
-Deno.test("the examples are numbered from 01 on, each with a script and what it prints", async () => {
+ioTest("the examples are numbered from 01 on, each with a script and what it prints", async () => {
   assert.ok(NAMES.length >= 8);
   NAMES.forEach((name, i) => assert.ok(name.startsWith(String(i + 1).padStart(2, "0")), name));
   const table = await Deno.readTextFile(new URL("README.md", EXAMPLES));
@@ -23,8 +24,9 @@ Deno.test("the examples are numbered from 01 on, each with a script and what it 
   }
 });
 
-Deno.test("every example is run in one of the test files", async () => {
-  assert.deepEqual(Object.values(SHARES).flat().sort(), NAMES);
+ioTest("every example is run in one of the test files", async () => {
+  const folders = [...Deno.readDirSync(EXAMPLES)].map(({ name }) => name);
+  assert.deepEqual(folders.filter((name) => /^\d\d_/.test(name)).sort(), NAMES);
   for (const share of Object.keys(SHARES)) {
     const test = await Deno.readTextFile(new URL(`examples_${share}_test.ts`, import.meta.url));
     assert.ok(test.includes(`testExamples("${share}")`), share);
@@ -69,7 +71,7 @@ const CHANGES: readonly (readonly [example: string, from: RegExp, to: string])[]
   ["15_counter", /35$/m, "30"],
 ];
 
-Deno.test("of an example's output nothing is masked that matters", () => {
+ioTest("of an example's output nothing is masked that matters", () => {
   for (const [name, from, to] of CHANGES) {
     const output = outputOf(name).trimEnd();
     const changed = output.replace(from, to);
@@ -90,7 +92,7 @@ function* scriptsBelow(folder: URL): Generator<string> {
   }
 }
 
-Deno.test(
+ioTest(
   "the shell takes each script of the examples",
   { ignore: Deno.build.os === "windows" },
   async () => {
@@ -103,6 +105,7 @@ Deno.test(
 
 /** Whether there is shellcheck; says so if not. */
 async function hasShellcheck(): Promise<boolean> {
+  if (!HAS_PERMISSIONS) return false;
   try {
     return (await new Deno.Command("shellcheck", { args: ["--version"] }).output()).success;
   } catch (error) {
@@ -113,7 +116,7 @@ async function hasShellcheck(): Promise<boolean> {
   return false;
 }
 
-Deno.test("shellcheck finds nothing in the scripts of the examples", {
+ioTest("shellcheck finds nothing in the scripts of the examples", {
   ignore: !await hasShellcheck(),
 }, async () => {
   const { stdout } = await new Deno.Command("shellcheck", { args: [...scriptsBelow(EXAMPLES)] })

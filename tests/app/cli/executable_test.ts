@@ -1,32 +1,40 @@
 import assert from "node:assert/strict";
 import { VERSION } from "../../../src/core/cli/version.ts";
 import { RunningProcess, runToEnd } from "../../core/cli/processes.ts";
+import { buildIfStale, IS_FROM_SOURCE } from "../../core/cli/mpcomm.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("the executable tells its version, its commit and its Deno", async () => {
+ioTest("the executable tells its version, its commit and its Deno", async () => {
   const { code, stdout, stderr } = await runToEnd(["--version"]);
   assert.equal(stderr, "");
-  const origin = Deno.env.get("MPCOMM") === "source"
-    ? "from source, "
-    : "(commit [0-9a-f]{12,}( with changes)?, )?";
+  const origin = IS_FROM_SOURCE ? "from source, " : "(commit [0-9a-f]{12,}( with changes)?, )?";
   const version = `mpcomm ${RegExp.escape(VERSION)} \\(${origin}Deno \\d+\\.\\d+\\.\\d+\\)`;
   assert.match(stdout, new RegExp(`^${version}\n$`));
   assert.equal(code, 0);
 });
 
-Deno.test("a path without an executable is named, and what to do about it", async () => {
-  const before = Deno.env.get("MPCOMM");
-  Deno.env.set("MPCOMM", "/no/such/mpcomm");
-  try {
-    await assert.rejects(async () => await runToEnd([]), {
-      message: /^\/no\/such\/mpcomm .*deno task compile/,
-    });
-  } finally {
-    if (before === undefined) Deno.env.delete("MPCOMM");
-    else Deno.env.set("MPCOMM", before);
-  }
+ioTest("tests rebuild the executable if it is missing or older than a source", () => {
+  using root = new TemporaryFolder();
+  const tasks = { compile: "cat src/a.ts >dist/mpcomm && echo built >>builds" };
+  for (const folder of ["src", "scripts"]) Deno.mkdirSync(`${root}/${folder}`);
+  for (const file of ["main.ts", "src/a.ts"]) Deno.writeTextFileSync(`${root}/${file}`, "first");
+  Deno.writeTextFileSync(`${root}/deno.json`, JSON.stringify({ tasks, lock: false }));
+  Deno.writeTextFileSync(`${root}/deno.lock`, "");
+  const build = () => Deno.readTextFileSync(buildIfStale(`${root}`));
+  assert.deepEqual([build(), build()], ["first", "first"]);
+  assert.equal(Deno.readTextFileSync(`${root}/builds`), "built\n");
+
+  const later = new Date(Date.now() + 60_000);
+  Deno.writeTextFileSync(`${root}/src/a.ts`, "second");
+  Deno.utimeSync(`${root}/src/a.ts`, later, later);
+  assert.equal(build(), "second");
+
+  Deno.removeSync(`${root}/src/a.ts`);
+  assert.throws(build, /deno task compile failed/);
 });
 
-Deno.test("the executable has what it takes to serve metrics", async () => {
+ioTest("the executable has what it takes to serve metrics", async () => {
   const words = ["manager", "--listen", "127.0.0.1:0", "--json", "--metrics", "127.0.0.1:0"];
   await using manager = RunningProcess.start(words);
   await manager.event("listening");

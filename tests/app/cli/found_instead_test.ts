@@ -3,6 +3,7 @@ import { describeAnswer } from "../../../src/core/host/who_listens.ts";
 import { freePort } from "../../free_ports.ts";
 import { Programs } from "../../core/cli/nodes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Answers each connection with this text. */
 function say(text: string): Deno.TcpListener {
@@ -17,7 +18,7 @@ function say(text: string): Deno.TcpListener {
   return listener;
 }
 
-Deno.test("a client that finds something else at a port says what it is", async () => {
+ioTest("a client that finds something else at a port says what it is", async () => {
   await using programs = new Programs();
   const { folder } = programs;
   const start = async (words: string, event = "listening") =>

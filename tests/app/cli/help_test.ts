@@ -9,6 +9,7 @@ import config from "../../../deno.json" with { type: "json" };
 import released from "../../released/commands.json" with { type: "json" };
 import { runToEnd } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 const PLAIN = { width: 80, colors: false };
 const COMMON = ["--json", "--quiet", "--no-color", "-h, --help"];
@@ -235,7 +236,7 @@ function expectedOf(name: string): ReadonlySet<string> {
 }
 
 for (const [name, entry] of Object.entries(COMMANDS)) {
-  Deno.test(`the help of ${name} lists its options and no others, and its examples`, async () => {
+  ioTest(`the help of ${name} lists its options and no others, and its examples`, async () => {
     const { code, stdout, stderr } = await runHere([...name.split(" "), "--help"]);
     assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
     const listed = [
@@ -253,7 +254,7 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
     assert.deepEqual(end.split(/,\s+/).filter((line) => line !== ""), topics);
   });
 
-  Deno.test(`the help of ${name} keeps to the width and ends no line in blanks`, async () => {
+  ioTest(`the help of ${name} keeps to the width and ends no line in blanks`, async () => {
     const { command } = await entry.load();
     for (const width of [60, 80, 100]) {
       const page = commandHelp(name, COMMANDS, command, { width, colors: false });
@@ -266,7 +267,7 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
     }
   });
 
-  Deno.test(`every example in the help of ${name} is right`, async () => {
+  ioTest(`every example in the help of ${name} is right`, async () => {
     const { command } = await entry.load();
     const examples = Object.keys(command.examples);
     assert.ok(examples.length > 0);
@@ -277,7 +278,7 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
   });
 }
 
-Deno.test("the program's help lists every command and nothing else", async () => {
+ioTest("the program's help lists every command and nothing else", async () => {
   const stdout = `${programHelp(COMMANDS, PLAIN)}\n`;
   const endings = [await runToEnd(["help"]), await runHere(["--help"]), await runHere(["-h"])];
   for (const ending of endings) {
@@ -288,7 +289,7 @@ Deno.test("the program's help lists every command and nothing else", async () =>
   assert.deepEqual(names, Object.keys(COMMANDS));
 });
 
-Deno.test("in JSON the page is one line, and nothing else is on stdout", async () => {
+ioTest("in JSON the page is one line, and nothing else is on stdout", async () => {
   const page = `${programHelp(COMMANDS, PLAIN)}\n`;
   for (const args of [["help", "--json"], ["--help", "--json"]]) {
     const { code, stdout, stderr } = await runHere(args);
@@ -297,13 +298,13 @@ Deno.test("in JSON the page is one line, and nothing else is on stdout", async (
   }
 });
 
-Deno.test("help wins over what is wrong beside it", async () => {
+ioTest("help wins over what is wrong beside it", async () => {
   const { code, stdout } = await runHere(["lab", "--peers", "x", "-h"]);
   assert.equal(code, 0);
   assert.match(stdout, /^Usage: mpcomm lab /);
 });
 
-Deno.test("the help has styles only where they are wanted", async () => {
+ioTest("the help has styles only where they are wanted", async () => {
   const { lab } = COMMANDS;
   assert.ok(lab);
   const { command } = await lab.load();
@@ -313,7 +314,7 @@ Deno.test("the help has styles only where they are wanted", async () => {
   assert.equal(stripVTControlCharacters(styled), commandHelp("lab", COMMANDS, command, PLAIN));
 });
 
-Deno.test("the version is that of deno.json", async () => {
+ioTest("the version is that of deno.json", async () => {
   const { code, stdout, stderr } = await runHere(["--version"]);
   assert.ok(stdout.startsWith(`mpcomm ${config.version} (`), stdout);
   assert.deepEqual([code, stderr], [0, ""]);

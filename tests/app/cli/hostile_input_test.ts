@@ -4,10 +4,11 @@ import { encodeFrame } from "../../../src/core/wire/framing.ts";
 import { DatagramTap, udpAddress } from "../../multicast/cli/datagram_tap.ts";
 import { addressOf, Group } from "../../multicast/cli/group.ts";
 import { assertClean, runsOf } from "../../core/cli/processes.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LAN = ["--topology", "lan"];
 
-Deno.test("hostile input at every port is counted and dropped, and the run holds", async () => {
+ioTest("hostile input at every port is counted and dropped, and the run holds", async () => {
   await using tap = DatagramTap.open();
   await using group = await Group.start(LAN, [...LAN, "--advertise", tap.address], LAN);
   tap.forwardTo(await addressOf(group.peers[1]!));
@@ -54,7 +55,7 @@ Deno.test("hostile input at every port is counted and dropped, and the run holds
   }
 });
 
-Deno.test("a group that is told nonsense by one of its own survives it", async () => {
+ioTest("a group that is told nonsense by one of its own survives it", async () => {
   await using tap = DatagramTap.open();
   await using group = await Group.start(LAN, [...LAN, "--advertise", tap.address], LAN);
   tap.forwardTo(await addressOf(group.peers[1]!));

@@ -15,8 +15,11 @@ import { assertCommandLine } from "./command_lines.ts";
 import { runToEnd } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { manPage, VARIABLES } from "../../../src/app/cli/man_page.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 
-const page = await manPage(COMMANDS, { version: "1.2.3", day: "2026-01-31" });
+const page = HAS_PERMISSIONS
+  ? await manPage(COMMANDS, { version: "1.2.3", day: "2026-01-31" })
+  : "";
 
 /** Variables by which the program and its gate speak to their own processes. */
 const INTERNAL = [
@@ -37,7 +40,7 @@ function unescaped(source: string): string {
   );
 }
 
-Deno.test("man prints the page", async () => {
+ioTest("man prints the page", async () => {
   const { code, stdout, stderr } = await runToEnd(["man"]);
   assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
   assert.match(
@@ -50,7 +53,7 @@ Deno.test("man prints the page", async () => {
   assert.deepEqual(JSON.parse(json.stdout), { event: "man", page: here.stdout });
 });
 
-Deno.test("the page has all sections, all commands and all topics", () => {
+ioTest("the page has all sections, all commands and all topics", () => {
   const titles = [...page.matchAll(/^\.SH (.*)$/gm)].map(([, title]) => title);
   assert.deepEqual(titles, [
     ...["NAME", "SYNOPSIS", "DESCRIPTION", "COMMANDS", "COMMON OPTIONS"],
@@ -62,7 +65,7 @@ Deno.test("the page has all sections, all commands and all topics", () => {
   assert.deepEqual(names, Object.keys(COMMANDS));
 });
 
-Deno.test("the page has every option of every command", async () => {
+ioTest("the page has every option of every command", async () => {
   const text = unescaped(page);
   for (const [name, { load }] of Object.entries(COMMANDS)) {
     const start = text.indexOf(`\n.SS mpcomm ${name}\n`);
@@ -80,7 +83,7 @@ Deno.test("the page has every option of every command", async () => {
   }
 });
 
-Deno.test("every command line in the page is right", async () => {
+ioTest("every command line in the page is right", async () => {
   const shown = [...page.matchAll(/^\.nf\n([^]*?)^\.fi$/gm)]
     .flatMap(([, block = ""]) => unescaped(block).split("\n"))
     .filter((line) => line.startsWith("mpcomm "));
@@ -88,7 +91,7 @@ Deno.test("every command line in the page is right", async () => {
   for (const line of shown) await assertCommandLine(line);
 });
 
-Deno.test("the page names the variables that the program reads", async () => {
+ioTest("the page names the variables that the program reads", async () => {
   const documented = VARIABLES.map(([name]) => name);
   const found = new Set<string>();
   for (const folder of ["../../../src/", "../../../scripts/"]) {
@@ -149,7 +152,7 @@ for (
     ["man", "--warnings", "-l", "-"],
   ] as const
 ) {
-  Deno.test({
+  ioTest({
     name: `${program} reads the page without a complaint`,
     ignore: !await has(program),
     fn: async () => {
@@ -161,7 +164,7 @@ for (
   });
 }
 
-Deno.test(
+ioTest(
   "man shows what was written, letter by letter",
   { ignore: !await has("man") },
   async () => {

@@ -12,13 +12,14 @@ import { Gossips } from "../../gossip/cli/gossips.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
 import { knownMetrics, metricsIn } from "./known_metrics.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 
-const METRICS = await knownMetrics();
+const METRICS = HAS_PERMISSIONS ? await knownMetrics() : {};
 
 /** What a program needs to serve metrics. */
 const SERVED = ["--json", "--metrics", "127.0.0.1:0"];
 
-Deno.test("metrics have names as Prometheus wants them, and say what they are", () => {
+ioTest("metrics have names as Prometheus wants them, and say what they are", () => {
   assert.ok(Object.keys(METRICS).length > 40);
   for (const [name, { type, help }] of Object.entries(METRICS)) {
     assert.match(name, /^(?:mpcomm|process)_[a-z]+(?:_[a-z]+)*$/);
@@ -27,7 +28,7 @@ Deno.test("metrics have names as Prometheus wants them, and say what they are", 
   }
 });
 
-Deno.test("docs/operation.md has a table of all metrics", async () => {
+ioTest("docs/operation.md has a table of all metrics", async () => {
   const page = await Deno.readTextFile(new URL("../../../docs/operation.md", import.meta.url));
   const rows = [
     ...page.matchAll(/^\| `((?:mpcomm|process)_\w+)(?:\{(\w+)\})?` +\| (\w+) +\| (.*?) +\|$/gm),
@@ -53,7 +54,7 @@ async function assertShows(
   for (const name of metricsIn(text)) assert.ok(Object.hasOwn(METRICS, name), name);
 }
 
-Deno.test("a manager, peers and a comparison server show their runs", async () => {
+ioTest("a manager, peers and a comparison server show their runs", async () => {
   await using manager = startHere(["manager", "--listen", "127.0.0.1:0", ...SERVED]);
   const { address } = await manager.event("listening");
   const words = ["--manager", String(address), ...SERVED];
@@ -88,7 +89,7 @@ Deno.test("a manager, peers and a comparison server show their runs", async () =
   assert.equal((await compare.end()).code, 0);
 });
 
-Deno.test("members of a chat show their group", async () => {
+ioTest("members of a chat show their group", async () => {
   await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
   const { address } = await manager.event("listening");
   const words = ["--manager", String(address), ...SERVED];
@@ -111,7 +112,7 @@ Deno.test("members of a chat show their group", async () => {
   await assertShows(ben, { "mpcomm_group_multicast_messages_total": 1 });
 });
 
-Deno.test("a coordinator and its participants show what is stored", async () => {
+ioTest("a coordinator and its participants show what is stored", async () => {
   const words = ["--listen", "127.0.0.1:0", "--td", "60", "--store", ":memory:", ...SERVED];
   await using coordinator = startHere(["coordinator", ...words]);
   const { address } = await coordinator.event("listening");
@@ -132,7 +133,7 @@ Deno.test("a coordinator and its participants show what is stored", async () => 
   });
 });
 
-Deno.test("a node of a ring shows who has the lock", async () => {
+ioTest("a node of a ring shows who has the lock", async () => {
   await using ring = Ring.of("a");
   const node = ring.start("a", "--start", "--metrics", "127.0.0.1:0");
   await node.type("lock\n");
@@ -147,7 +148,7 @@ Deno.test("a node of a ring shows who has the lock", async () => {
   });
 });
 
-Deno.test("a gossip node shows the others, and their rumors", async () => {
+ioTest("a gossip node shows the others, and their rumors", async () => {
   await using network = new Gossips(["a", "b"]);
   const a = network.start("a", "--metrics", "127.0.0.1:0", "--peers", "b");
   const b = network.start("b");
@@ -161,7 +162,7 @@ Deno.test("a gossip node shows the others, and their rumors", async () => {
   });
 });
 
-Deno.test("a port that is taken is told before anything else happens", async () => {
+ioTest("a port that is taken is told before anything else happens", async () => {
   await using taken = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
   const { address } = await taken.event("listening");
   const line = `Port ${String(address).split(":")[1]} on 127.0.0.1 is already in use`;
@@ -169,7 +170,7 @@ Deno.test("a port that is taken is told before anything else happens", async () 
   await refuses(args, `mpcomm manager: ${line}`, 1);
 });
 
-Deno.test("only what serves has metrics", async () => {
+ioTest("only what serves has metrics", async () => {
   const metrics = ["--metrics", "127.0.0.1:0"];
   await refuses(
     ["tokenring", "--machines", "m.txt", ...metrics, "status"],

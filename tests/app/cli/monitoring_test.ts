@@ -15,6 +15,9 @@ import { BOUND_MS } from "../../news.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
 import { knownMetrics, metricsIn } from "./known_metrics.ts";
+import dashboard from "../../../examples/monitoring/dashboard.json" with { type: "json" };
+import ruleFile from "../../../examples/monitoring/mpcomm.rules.yml" with { type: "text" };
+import { ioTest } from "../../permissions.ts";
 
 const FOLDER = fileURLToPath(new URL("../../../examples/monitoring/", import.meta.url));
 
@@ -25,7 +28,7 @@ const because = isThere ? "" : " (skipped: there is no Prometheus)";
 /** What Prometheus is asked, by the dashboard and by the rules. */
 const QUESTIONS = [...dashboardQuestions(), ...ruleQuestions()];
 
-Deno.test("the dashboard and the rules ask for metrics that there are", async () => {
+ioTest("the dashboard and the rules ask for metrics that there are", async () => {
   const known = await knownMetrics();
   assert.ok(QUESTIONS.length > 30);
   for (const question of QUESTIONS) {
@@ -35,7 +38,7 @@ Deno.test("the dashboard and the rules ask for metrics that there are", async ()
   }
 });
 
-Deno.test(`Prometheus' tools accept the rules, which notice what they should${because}`, {
+ioTest(`Prometheus' tools accept the rules, which notice what they should${because}`, {
   ignore: !isThere,
 }, async () => {
   const checks = [
@@ -49,7 +52,7 @@ Deno.test(`Prometheus' tools accept the rules, which notice what they should${be
   }
 });
 
-Deno.test(`Prometheus has an answer to each question of the dashboard${because}`, {
+ioTest(`Prometheus has an answer to each question of the dashboard${because}`, {
   ignore: !isThere,
 }, async () => {
   await using programs = new AsyncDisposableStack();
@@ -86,13 +89,12 @@ Deno.test(`Prometheus has an answer to each question of the dashboard${because}`
 
 /** What the panels of the dashboard show. */
 function dashboardQuestions(): string[] {
-  const { panels } = JSON.parse(Deno.readTextFileSync(`${FOLDER}dashboard.json`));
-  return panels.flatMap(({ targets = [] }) => targets.map(({ expr }: { expr: string }) => expr));
+  return dashboard.panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
 }
 
 /** What the rules look at. */
 function ruleQuestions(): string[] {
-  const rules = Deno.readTextFileSync(`${FOLDER}mpcomm.rules.yml`).split("- alert:").slice(1);
+  const rules = ruleFile.split("- alert:").slice(1);
   return rules.map((rule) => /expr:(.*?)\n *(?:for|labels):/s.exec(rule)![1]!);
 }
 

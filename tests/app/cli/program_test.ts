@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { runProgram } from "../../../src/app/cli/program.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 import { TABLE } from "./program_fixture.ts";
+import { ioTest } from "../../permissions.ts";
 
 const FIXTURE = fileURLToPath(new URL("./program_fixture.ts", import.meta.url));
 
@@ -24,11 +25,11 @@ async function end(args: string, env: Record<string, string> = {}) {
   return { code, stdout: decoder.decode(stdout), stderr: decoder.decode(stderr) };
 }
 
-Deno.test("a command's code is the program's", async () => {
+ioTest("a command's code is the program's", async () => {
   assert.deepEqual(await end("violated"), { code: 3, stdout: "violated\n", stderr: "" });
 });
 
-Deno.test("every error is one line without a stack", async () => {
+ioTest("every error is one line without a stack", async () => {
   const lines: Readonly<Record<string, readonly [code: number, line: string]>> = {
     usage: [2, "mpcomm usage: peers.txt:3: No address"],
     failure: [1, "mpcomm failure: Port 5678 is in use on this machine"],
@@ -42,12 +43,12 @@ Deno.test("every error is one line without a stack", async () => {
   }
 });
 
-Deno.test("so is one that is thrown where nobody waits for it, and it ends the program", async () => {
+ioTest("so is one that is thrown where nobody waits for it, and it ends the program", async () => {
   const stderr = "mpcomm: Rejected where nobody waits\n";
   assert.deepEqual(await end("rejection"), { code: 1, stdout: "", stderr });
 });
 
-Deno.test("with --log-format json every error is a record, wherever it comes from", async () => {
+ioTest("with --log-format json every error is a record, wherever it comes from", async () => {
   const told: Readonly<Record<string, readonly [command: string, message: string]>> = {
     "failure --log-format json": ["mpcomm failure", "Port 5678 is in use on this machine"],
     "usage --log-format=json": ["mpcomm usage", "peers.txt:3: No address"],
@@ -63,7 +64,7 @@ Deno.test("with --log-format json every error is a record, wherever it comes fro
   }
 });
 
-Deno.test("who debugs sees the stack as well", async () => {
+ioTest("who debugs sees the stack as well", async () => {
   const { code, stdout, stderr } = await end("callback", { MPCOMM_DEBUG: "1" });
   assert.deepEqual({ code, stdout }, { code: 1, stdout: "" });
   assert.match(stderr, /^mpcomm: Thrown in a callback\nError: Thrown in a callback\n {4}at /);

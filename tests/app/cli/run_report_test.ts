@@ -8,6 +8,7 @@ import { type Order, ORDERS } from "../../../src/core/protocol/process.ts";
 import { writeRun } from "../../../src/multicast/host/run_folder.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 import { inFolder } from "../../core/cli/reports.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Runs the command in this process; returns its events and its sentences. */
 async function report(options: Pick<ReportOptions, "dir"> & Partial<ReportOptions>) {
@@ -30,54 +31,63 @@ async function writeMessages(folder: string, order: Order, messages: number): Pr
   await writeRun(folder, order, [journal], { ...facts, latencyOf: "last-delivery" });
 }
 
-Deno.test("a file that is only tried out is gone afterwards, and one that is there stays", () =>
-  inFolder(async (folder) => {
-    await refuseUnwritableFile(`${folder}/new.html`);
-    assert.deepEqual([...Deno.readDirSync(folder)], []);
-    await Deno.writeTextFile(`${folder}/empty.html`, "");
-    await refuseUnwritableFile(`${folder}/empty.html`);
-    assert.deepEqual([...Deno.readDirSync(folder)].map(({ name }) => name), ["empty.html"]);
-  }));
+ioTest(
+  "a file that is only tried out is gone afterwards, and one that is there stays",
+  () =>
+    inFolder(async (folder) => {
+      await refuseUnwritableFile(`${folder}/new.html`);
+      assert.deepEqual([...Deno.readDirSync(folder)], []);
+      await Deno.writeTextFile(`${folder}/empty.html`, "");
+      await refuseUnwritableFile(`${folder}/empty.html`);
+      assert.deepEqual([...Deno.readDirSync(folder)].map(({ name }) => name), ["empty.html"]);
+    }),
+);
 
-Deno.test("the page is in the folder, however many slashes its name ends with", () =>
-  inFolder(async (folder) => {
-    await writeMessages(folder, "fifo", 1);
-    const file = `${folder}/report.html`;
-    for (const dir of [folder, `${folder}/`, `${folder}//`]) {
-      const { events, said } = await report({ dir });
-      assert.deepEqual(events, [{ event: "report", file }]);
-      assert.deepEqual(said, [`Report: ${file}`]);
-    }
-    assert.ok((await Deno.stat(file)).size > 0);
-  }));
+ioTest(
+  "the page is in the folder, however many slashes its name ends with",
+  () =>
+    inFolder(async (folder) => {
+      await writeMessages(folder, "fifo", 1);
+      const file = `${folder}/report.html`;
+      for (const dir of [folder, `${folder}/`, `${folder}//`]) {
+        const { events, said } = await report({ dir });
+        assert.deepEqual(events, [{ event: "report", file }]);
+        assert.deepEqual(said, [`Report: ${file}`]);
+      }
+      assert.ok((await Deno.stat(file)).size > 0);
+    }),
+);
 
-Deno.test("of a file for ShiViz it is told how much of each run is in it", () =>
-  inFolder(async (folder) => {
-    const [none, fifo] = ORDERS;
-    const file = `${folder}/run.log`;
-    await writeMessages(folder, none, 2000);
-    await writeMessages(folder, fifo, 2000);
-    const both = await report({ dir: folder, shiviz: file });
-    assert.deepEqual(both.events, [{
-      event: "shiviz",
-      file,
-      runs: [
-        { title: none, events: 2500, total: 4000 },
-        { title: fifo, events: 2500, total: 4000 },
-      ],
-    }]);
-    const hint = /Use --order to include only one run/;
-    assert.equal(both.said[0], `For ShiViz: ${file}`);
-    assert.equal(both.said.length, 4);
-    assert.match(both.said[3]!, hint);
+ioTest(
+  "of a file for ShiViz it is told how much of each run is in it",
+  () =>
+    inFolder(async (folder) => {
+      const [none, fifo] = ORDERS;
+      const file = `${folder}/run.log`;
+      await writeMessages(folder, none, 2000);
+      await writeMessages(folder, fifo, 2000);
+      const both = await report({ dir: folder, shiviz: file });
+      assert.deepEqual(both.events, [{
+        event: "shiviz",
+        file,
+        runs: [
+          { title: none, events: 2500, total: 4000 },
+          { title: fifo, events: 2500, total: 4000 },
+        ],
+      }]);
+      const hint = /Use --order to include only one run/;
+      assert.equal(both.said[0], `For ShiViz: ${file}`);
+      assert.equal(both.said.length, 4);
+      assert.match(both.said[3]!, hint);
 
-    const whole = await report({ dir: folder, shiviz: file, order: fifo });
-    assert.deepEqual(whole.said, [`For ShiViz: ${file}`]);
-    await writeMessages(folder, fifo, 3000);
-    const cut = await report({ dir: folder, shiviz: file, order: fifo });
-    assert.equal(cut.said.length, 2, "there is no run that could be left out");
-    assert.doesNotMatch(cut.said[1]!, hint);
-    await writeMessages(folder, fifo, 1);
-    await writeMessages(folder, none, 1);
-    assert.equal((await report({ dir: folder, shiviz: file })).said.length, 1, "all is there");
-  }));
+      const whole = await report({ dir: folder, shiviz: file, order: fifo });
+      assert.deepEqual(whole.said, [`For ShiViz: ${file}`]);
+      await writeMessages(folder, fifo, 3000);
+      const cut = await report({ dir: folder, shiviz: file, order: fifo });
+      assert.equal(cut.said.length, 2, "there is no run that could be left out");
+      assert.doesNotMatch(cut.said[1]!, hint);
+      await writeMessages(folder, fifo, 1);
+      await writeMessages(folder, none, 1);
+      assert.equal((await report({ dir: folder, shiviz: file })).said.length, 1, "all is there");
+    }),
+);

@@ -6,6 +6,7 @@ import type { RingReport } from "../../../src/token_ring/report/ring_report.ts";
 import { assertRefused } from "../../core/cli/processes.ts";
 import { inFolder, readReport } from "../../core/cli/reports.ts";
 import { runHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Runs `mpcomm simulate` with a report, and reads it. */
 async function simulate(line: string, file: string) {
@@ -17,33 +18,36 @@ async function simulate(line: string, file: string) {
   return { code, events, report, facts: new Map(report.made.facts) };
 }
 
-Deno.test("a token ring's report shows the run that failed, and the command that repeats it", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/ring.html`;
-    const { code, events, report, facts } = await simulate(
-      "tokenring --bug start-twice --seed 1 --runs 4",
-      file,
-    );
-    assert.equal(code, 3);
-    const violation = events.find(({ event }) => event === "violation")!;
-    const { made, title, story } = report;
-    const ring = report.ring as RingReport | null;
-    assert.equal(ring!.run.seed, violation.seed);
-    const broken = ring!.run.properties.find(({ property }) => property === violation.property);
-    assert.equal(broken?.sentence, violation.witness);
-    const html = await Deno.readTextFile(file);
-    assert.match(html, /<noscript>.* was violated: .*<\/noscript>/);
-    assert.equal(made.command, `${violation.replay} --report ${file}`);
-    assert.equal(facts.get("Trace hash"), violation.traceHash);
-    assert.match(facts.get("Mistake")!, /^start-twice: each start makes a token/);
-    assert.match(title, /^A token ring of \d+ nodes, seed \d+$/);
-    assert.match(story.join(" "), /of 4 runs violated a promised property/);
-    assert.ok(ring!.focusAt !== null && ring!.requests.total > 0 && ring!.stays.total > 0);
-    assert.ok(ring!.faults.length > 0);
-    assert.deepEqual([report.gossip, report.persistent, report.orders], [null, null, []]);
-  }));
+ioTest(
+  "a token ring's report shows the run that failed, and the command that repeats it",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/ring.html`;
+      const { code, events, report, facts } = await simulate(
+        "tokenring --bug start-twice --seed 1 --runs 4",
+        file,
+      );
+      assert.equal(code, 3);
+      const violation = events.find(({ event }) => event === "violation")!;
+      const { made, title, story } = report;
+      const ring = report.ring as RingReport | null;
+      assert.equal(ring!.run.seed, violation.seed);
+      const broken = ring!.run.properties.find(({ property }) => property === violation.property);
+      assert.equal(broken?.sentence, violation.witness);
+      const html = await Deno.readTextFile(file);
+      assert.match(html, /<noscript>.* was violated: .*<\/noscript>/);
+      assert.equal(made.command, `${violation.replay} --report ${file}`);
+      assert.equal(facts.get("Trace hash"), violation.traceHash);
+      assert.match(facts.get("Mistake")!, /^start-twice: each start makes a token/);
+      assert.match(title, /^A token ring of \d+ nodes, seed \d+$/);
+      assert.match(story.join(" "), /of 4 runs violated a promised property/);
+      assert.ok(ring!.focusAt !== null && ring!.requests.total > 0 && ring!.stays.total > 0);
+      assert.ok(ring!.faults.length > 0);
+      assert.deepEqual([report.gossip, report.persistent, report.orders], [null, null, []]);
+    }),
+);
 
-Deno.test("a report of runs that all held shows the last one", () =>
+ioTest("a report of runs that all held shows the last one", () =>
   inFolder(async (folder) => {
     const { code, events, report } = await simulate(
       "persistent --swarm --seed 9 --runs 2",
@@ -65,7 +69,7 @@ Deno.test("a report of runs that all held shows the last one", () =>
     assert.equal(events.find(({ event }) => event === "simulation")?.runs, 2);
   }));
 
-Deno.test("a gossip network's report shows how far each rumor came", () =>
+ioTest("a gossip network's report shows how far each rumor came", () =>
   inFolder(async (folder) => {
     const { report } = await simulate("gossip --swarm --seed 6", `${folder}/g.html`);
     const { swarm, epidemic } = report.gossip as GossipReport;
@@ -79,33 +83,36 @@ Deno.test("a gossip network's report shows how far each rumor came", () =>
     assert.equal(cuts, counts.get("partitions and cut links"));
   }));
 
-Deno.test("a report of epidemics shows a curve and the figures for each k", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/epidemic.html`;
-    const { events, report } = await simulate(
-      "gossip --nodes 100 --k 1..3 --trials 20 --blind --seed 3",
-      file,
-    );
-    const { nodes, tables } = (report.gossip as GossipReport).epidemic!;
-    assert.equal(nodes, 100);
-    const printed = events.filter(({ event }) => event === "gossip");
-    assert.deepEqual(
-      tables[0]?.rows.map(({ k, residue, traffic }) => [k, residue.mean, traffic.mean]),
-      printed.map(({ k, residue, traffic }) => [k, residue, traffic]),
-    );
-    for (const { curve, residue } of tables[0]!.rows) {
-      assert.equal(curve.trials, 20);
-      assert.equal(curve.heard[0], 0.01);
-      assert.ok(Math.abs(1 - curve.heard.at(-1)! - residue.mean) < 1e-6);
-    }
-    assert.equal(
-      report.made.command,
-      "mpcomm simulate gossip --nodes 100 --mode push --blind --stop counter --k 1..3 --fanout 1 " +
-        `--trials 20 --seed 3 --report ${file}`,
-    );
-  }));
+ioTest(
+  "a report of epidemics shows a curve and the figures for each k",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/epidemic.html`;
+      const { events, report } = await simulate(
+        "gossip --nodes 100 --k 1..3 --trials 20 --blind --seed 3",
+        file,
+      );
+      const { nodes, tables } = (report.gossip as GossipReport).epidemic!;
+      assert.equal(nodes, 100);
+      const printed = events.filter(({ event }) => event === "gossip");
+      assert.deepEqual(
+        tables[0]?.rows.map(({ k, residue, traffic }) => [k, residue.mean, traffic.mean]),
+        printed.map(({ k, residue, traffic }) => [k, residue, traffic]),
+      );
+      for (const { curve, residue } of tables[0]!.rows) {
+        assert.equal(curve.trials, 20);
+        assert.equal(curve.heard[0], 0.01);
+        assert.ok(Math.abs(1 - curve.heard.at(-1)! - residue.mean) < 1e-6);
+      }
+      assert.equal(
+        report.made.command,
+        "mpcomm simulate gossip --nodes 100 --mode push --blind --stop counter --k 1..3 --fanout 1 " +
+          `--trials 20 --seed 3 --report ${file}`,
+      );
+    }),
+);
 
-Deno.test("a report beside the paper has its tables", () =>
+ioTest("a report beside the paper has its tables", () =>
   inFolder(async (folder) => {
     const { report } = await simulate(
       "gossip --against demers --trials 2 --seed 1",
@@ -119,14 +126,14 @@ Deno.test("a report beside the paper has its tables", () =>
     assert.match(summary!, /of 39 figures are within the tolerances/);
   }));
 
-Deno.test("people are told where the report is", () =>
+ioTest("people are told where the report is", () =>
   inFolder(async (folder) => {
     const file = `${folder}/ring.html`;
     const { stdout } = await runHere(["simulate", "tokenring", "--seed", "3", "--report", file]);
     assert.ok(stdout.includes(`Report: ${file}\n`), stdout);
   }));
 
-Deno.test("a report that can't be written is refused before anything runs", async () => {
+ioTest("a report that can't be written is refused before anything runs", async () => {
   for (
     const line of ["tokenring", "persistent", "gossip", "gossip --swarm", "gossip --against demers"]
   ) {

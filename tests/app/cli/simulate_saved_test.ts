@@ -18,6 +18,7 @@ import { planRings } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as ringCommand } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
 import { inFolder, readReport } from "../../core/cli/reports.ts";
 import { only, SimulateCommand } from "./simulations.ts";
+import { ioTest } from "../../permissions.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");
 const PERSISTENT = new SimulateCommand("simulate", "persistent");
@@ -61,85 +62,97 @@ for (const [name, plan] of Object.entries(SWARMS)) {
 for (const [command, bug, other] of CASES) {
   const name = command.words.slice(0, 2).join(" ");
 
-  Deno.test(`${name} shrinks a run and saves it, and repeats it without its seed`, () =>
-    inFolder(async (folder) => {
-      const file = `${folder}/run.json`;
-      const first = await command.run(`--bug ${bug} --seed 1 --shrink --save ${file}`);
-      assert.deepEqual([first.code, first.stderr], [3, ""]);
-      const { seed, property, witness, replay } = only(first, "shrunk");
-      assert.deepEqual(only(first, "saved"), { event: "saved", file, seed });
-      assert.ok(!String(replay).includes(" --swarm --seed") || command === GOSSIP);
-      await command.failsAgain({ event: "shrunk", seed, property, witness, replay });
+  ioTest(
+    `${name} shrinks a run and saves it, and repeats it without its seed`,
+    () =>
+      inFolder(async (folder) => {
+        const file = `${folder}/run.json`;
+        const first = await command.run(`--bug ${bug} --seed 1 --shrink --save ${file}`);
+        assert.deepEqual([first.code, first.stderr], [3, ""]);
+        const { seed, property, witness, replay } = only(first, "shrunk");
+        assert.deepEqual(only(first, "saved"), { event: "saved", file, seed });
+        assert.ok(!String(replay).includes(" --swarm --seed") || command === GOSSIP);
+        await command.failsAgain({ event: "shrunk", seed, property, witness, replay });
 
-      // Another seed in the file changes nothing that was drawn.
-      const text = await Deno.readTextFile(file);
-      await Deno.writeTextFile(file, text.replace(`"seed": ${seed}`, '"seed": 99'));
-      const page = `${folder}/run.html`;
-      const again = await command.run(`--replay ${file} --each --report ${page}`);
-      assert.deepEqual([again.code, again.stderr], [3, ""]);
-      const violation = again.events.find((event) =>
-        event.event === "violation" && event.property === property
-      )!;
-      assert.equal(violation.witness, witness);
-      assert.equal(violation.replay, `mpcomm ${command.words.join(" ")} --replay ${file}`);
-      const { same, violated } = only(again, "replayed");
-      assert.equal(same, true);
-      assert.ok((violated as string[]).includes(String(property)));
-      const { made } = await readReport(page);
-      assert.equal(made.command, `${violation.replay} --report ${page}`);
+        // Another seed in the file changes nothing that was drawn.
+        const text = await Deno.readTextFile(file);
+        await Deno.writeTextFile(file, text.replace(`"seed": ${seed}`, '"seed": 99'));
+        const page = `${folder}/run.html`;
+        const again = await command.run(`--replay ${file} --each --report ${page}`);
+        assert.deepEqual([again.code, again.stderr], [3, ""]);
+        const violation = again.events.find((event) =>
+          event.event === "violation" && event.property === property
+        )!;
+        assert.equal(violation.witness, witness);
+        assert.equal(violation.replay, `mpcomm ${command.words.join(" ")} --replay ${file}`);
+        const { same, violated } = only(again, "replayed");
+        assert.equal(same, true);
+        assert.ok((violated as string[]).includes(String(property)));
+        const { made } = await readReport(page);
+        assert.equal(made.command, `${violation.replay} --report ${page}`);
 
-      const reason = "can't be combined with --replay, which repeats a run as it was";
-      await command.refuses(`--replay ${file} ${other}`, `${other.split(" ")[0]}: ${reason}`);
-      await command.refuses(`--replay ${file} --seed 5`, `--seed: ${reason}`);
-    }));
+        const reason = "can't be combined with --replay, which repeats a run as it was";
+        await command.refuses(`--replay ${file} ${other}`, `${other.split(" ")[0]}: ${reason}`);
+        await command.refuses(`--replay ${file} --seed 5`, `--seed: ${reason}`);
+      }),
+  );
 }
 
-Deno.test("a run that goes another way than when it was saved says from when on", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/run.json`;
-    await RING.run(`--seed 1 --fault-period 2s --save ${file}`);
-    const run = JSON.parse(await Deno.readTextFile(file));
-    const hashes = run.marks.hashes.split(" ");
-    const half = hashes.length >> 1;
-    const changed = hashes.map((hash: string, i: number) => i < half ? hash : "0".repeat(16));
-    run.marks.hashes = changed.join(" ");
-    run.traceHash = "0".repeat(16);
-    await Deno.writeTextFile(file, JSON.stringify(run));
-    const { code, events } = await RING.run(`--replay ${file}`);
-    assert.equal(code, 0);
-    const { same, sameSeconds } = only({ events }, "replayed");
-    const { virtualSeconds } = only({ events }, "simulation");
-    assert.equal(same, false);
-    assert.ok(Number(sameSeconds) > 0 && Number(sameSeconds) < Number(virtualSeconds));
-    const { stdout } = await RING.runForPeople(`--replay ${file}`);
-    assert.match(stdout, new RegExp(`^After ${sameSeconds} s, this is no longer the run `, "m"));
-  }));
+ioTest(
+  "a run that goes another way than when it was saved says from when on",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/run.json`;
+      await RING.run(`--seed 1 --fault-period 2s --save ${file}`);
+      const run = JSON.parse(await Deno.readTextFile(file));
+      const hashes = run.marks.hashes.split(" ");
+      const half = hashes.length >> 1;
+      const changed = hashes.map((hash: string, i: number) => i < half ? hash : "0".repeat(16));
+      run.marks.hashes = changed.join(" ");
+      run.traceHash = "0".repeat(16);
+      await Deno.writeTextFile(file, JSON.stringify(run));
+      const { code, events } = await RING.run(`--replay ${file}`);
+      assert.equal(code, 0);
+      const { same, sameSeconds } = only({ events }, "replayed");
+      const { virtualSeconds } = only({ events }, "simulation");
+      assert.equal(same, false);
+      assert.ok(Number(sameSeconds) > 0 && Number(sameSeconds) < Number(virtualSeconds));
+      const { stdout } = await RING.runForPeople(`--replay ${file}`);
+      assert.match(stdout, new RegExp(`^After ${sameSeconds} s, this is no longer the run `, "m"));
+    }),
+);
 
-Deno.test("a run that was saved before members could change is still the same", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/run.json`;
-    await ORDER.run(`--seed 1 --pauses 2 --patience none --save ${file}`);
-    const text = await Deno.readTextFile(file);
-    await Deno.writeTextFile(file, text.replace(/ *"--patience=none",\n/, ""));
-    assert.notEqual(await Deno.readTextFile(file), text);
-    assert.equal(only(await ORDER.run(`--replay ${file}`), "replayed").same, true);
-  }));
+ioTest(
+  "a run that was saved before members could change is still the same",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/run.json`;
+      await ORDER.run(`--seed 1 --pauses 2 --patience none --save ${file}`);
+      const text = await Deno.readTextFile(file);
+      await Deno.writeTextFile(file, text.replace(/ *"--patience=none",\n/, ""));
+      assert.notEqual(await Deno.readTextFile(file), text);
+      assert.equal(only(await ORDER.run(`--replay ${file}`), "replayed").same, true);
+    }),
+);
 
-Deno.test("a topology is saved with the run, so its file may be gone", () =>
-  inFolder(async (folder) => {
-    const topology = `${folder}/topology.txt`;
-    const file = `${folder}/run.json`;
-    await Deno.writeTextFile(topology, "eu us delay=40ms,jitter=5ms,loss=3%\n");
-    const first = await ORDER.run(`--seed 1 --topology ${topology} --save ${file}`);
-    assert.deepEqual([first.code, first.stderr], [0, ""]);
-    await Deno.remove(topology);
-    const again = await ORDER.run(`--replay ${file} --history ${folder}/logs`);
-    assert.deepEqual([again.code, again.stderr], [0, ""]);
-    assert.equal(only(again, "replayed").same, true);
-    assert.equal(only(again, "simulation").traceHash, only(first, "simulation").traceHash);
-  }));
+ioTest(
+  "a topology is saved with the run, so its file may be gone",
+  () =>
+    inFolder(async (folder) => {
+      const topology = `${folder}/topology.txt`;
+      const file = `${folder}/run.json`;
+      await Deno.writeTextFile(topology, "eu us delay=40ms,jitter=5ms,loss=3%\n");
+      const first = await ORDER.run(`--seed 1 --topology ${topology} --save ${file}`);
+      assert.deepEqual([first.code, first.stderr], [0, ""]);
+      await Deno.remove(topology);
+      const again = await ORDER.run(`--replay ${file} --history ${folder}/logs`);
+      assert.deepEqual([again.code, again.stderr], [0, ""]);
+      assert.equal(only(again, "replayed").same, true);
+      assert.equal(only(again, "simulation").traceHash, only(first, "simulation").traceHash);
+    }),
+);
 
-Deno.test("what can't be repeated is refused in one line", () =>
+ioTest("what can't be repeated is refused in one line", () =>
   inFolder(async (folder) => {
     const file = `${folder}/run.json`;
     await RING.run(`--seed 1 --fault-period 1s --save ${file}`);
@@ -162,13 +175,16 @@ Deno.test("what can't be repeated is refused in one line", () =>
     await RING.refuses(`--replay ${folder}/no`, `--replay: ${folder}/no: no such file or folder`);
   }));
 
-Deno.test("--save refuses what it can't write before anything is simulated", () =>
-  inFolder(async (folder) => {
-    const other = `${folder}/diary.txt`;
-    await Deno.writeTextFile(other, "Dear diary");
-    const none = `${folder}/no/run.json`;
-    await RING.refuses(`--save ${none}`, `--save: Cannot write ${none}: no such file or folder`);
-    const reason = "already exists and is not a saved run, so it won't be overwritten";
-    await RING.refuses(`--save ${other}`, `--save: ${other} ${reason}`);
-    assert.equal(await Deno.readTextFile(other), "Dear diary");
-  }));
+ioTest(
+  "--save refuses what it can't write before anything is simulated",
+  () =>
+    inFolder(async (folder) => {
+      const other = `${folder}/diary.txt`;
+      await Deno.writeTextFile(other, "Dear diary");
+      const none = `${folder}/no/run.json`;
+      await RING.refuses(`--save ${none}`, `--save: Cannot write ${none}: no such file or folder`);
+      const reason = "already exists and is not a saved run, so it won't be overwritten";
+      await RING.refuses(`--save ${other}`, `--save: ${other} ${reason}`);
+      assert.equal(await Deno.readTextFile(other), "Dear diary");
+    }),
+);

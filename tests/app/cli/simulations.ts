@@ -14,6 +14,7 @@ import {
 import { SEED_VERSION } from "../../../src/core/cli/version.ts";
 import type { Mistake } from "../../../src/simulation/cli/campaign_plan.ts";
 import { runHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 type Counts = Readonly<Record<string, number>>;
 
@@ -182,7 +183,7 @@ export function testCampaign(command: SimulateCommand, cases: CampaignCases): vo
   const { mistakes, swarm, caught, replayed, told, uneventful, refused } = cases;
   const called = `mpcomm ${command.words.join(" ")}`;
 
-  Deno.test("a campaign prints one object with all that happened, and the same again", async () => {
+  ioTest("a campaign prints one object with all that happened, and the same again", async () => {
     const campaign = await command.repeats(swarm.line, swarm.seeds);
     const { protocol, seed, runs, violations, bug, faults } = campaign;
     assert.deepEqual(
@@ -193,11 +194,14 @@ export function testCampaign(command: SimulateCommand, cases: CampaignCases): vo
     swarm.check?.(campaign);
   });
 
-  Deno.test("a mistake is caught by what is said to catch it, and its replay fails again", async () => {
-    await command.catches(mistakes.get(caught)!);
-  });
+  ioTest(
+    "a mistake is caught by what is said to catch it, and its replay fails again",
+    async () => {
+      await command.catches(mistakes.get(caught)!);
+    },
+  );
 
-  Deno.test("a replay turns the knobs that were turned", async () => {
+  ioTest("a replay turns the knobs that were turned", async () => {
     const [bug, options] = replayed;
     const { events } = await command.run(`--bug ${bug} --seed 1 ${options}`);
     const violation = events.find(({ event }) => event === "violation");
@@ -206,22 +210,25 @@ export function testCampaign(command: SimulateCommand, cases: CampaignCases): vo
     assert.equal(violation?.replay, again);
   });
 
-  Deno.test("people get a table, the witness as a sentence, and the command to repeat it", async () => {
-    const [bug, sentence, row] = told;
-    const { code, stdout } = await command.runForPeople(`--bug ${bug} --seed 1`);
-    assert.equal(code, 3);
-    assert.match(stdout, sentence);
-    assert.match(stdout, new RegExp(`^ {2}${called} --seed \\d+ --bug ${bug}`, "m"));
-    assert.match(stdout, row);
-  });
+  ioTest(
+    "people get a table, the witness as a sentence, and the command to repeat it",
+    async () => {
+      const [bug, sentence, row] = told;
+      const { code, stdout } = await command.runForPeople(`--bug ${bug} --seed 1`);
+      assert.equal(code, 3);
+      assert.match(stdout, sentence);
+      assert.match(stdout, new RegExp(`^ {2}${called} --seed \\d+ --bug ${bug}`, "m"));
+      assert.match(stdout, row);
+    },
+  );
 
-  Deno.test("a world without faults says that it tested little", async () => {
+  ioTest("a world without faults says that it tested little", async () => {
     const { code, stdout } = await command.runForPeople(uneventful);
     assert.equal(code, 0);
     assert.match(stdout, /^There were no faults, so little was tested/m);
   });
 
-  Deno.test("--bug list explains each mistake in a sentence", async () => {
+  ioTest("--bug list explains each mistake in a sentence", async () => {
     await command.listsMistakes(mistakes);
   });
 
@@ -231,7 +238,7 @@ export function testCampaign(command: SimulateCommand, cases: CampaignCases): vo
 /** Tests that each line is refused in one line. */
 export function testRefusals(command: SimulateCommand, refused: readonly Refused[]): void {
   for (const [line, complaint] of refused) {
-    Deno.test(`${command.words.join(" ")} ${line} is refused in one line`, async () => {
+    ioTest(`${command.words.join(" ")} ${line} is refused in one line`, async () => {
       await command.refuses(line, complaint);
     });
   }

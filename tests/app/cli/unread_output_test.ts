@@ -12,10 +12,11 @@ import { runHere } from "../../core/cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { Gossips, hears } from "../../gossip/cli/gossips.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
+import { ioTest } from "../../permissions.ts";
 
 const TEXTS = Array.from({ length: 30 }, (_, i) => `line ${i}`);
 
-Deno.test("chat: the others read on", async () => {
+ioTest("chat: the others read on", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const reading = Promise.withResolvers<void>();
   const bob = chats.runUnread(chats.words("bob", "--json"), reading.promise);
@@ -31,7 +32,7 @@ Deno.test("chat: the others read on", async () => {
 /** Reads the first line of a process, and the rest once somebody writes to the pipe `$GO`. */
 const LATE_READER = '"$@" | { read -r line; echo "$line"; read -r go <"$GO"; cat; }';
 
-Deno.test("a process whose pipe is full takes part, and writes all before it ends", async () => {
+ioTest("a process whose pipe is full takes part, and writes all before it ends", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const go = `${chats.folder}/go`;
   assert.ok((await new Deno.Command("mkfifo", { args: [go] }).output()).success);
@@ -52,7 +53,7 @@ Deno.test("a process whose pipe is full takes part, and writes all before it end
   assert.deepEqual(linesOf(bob), linesOf(carol));
 });
 
-Deno.test("coordinator and participant: messages are stored, delivered and logged", async () => {
+ioTest("coordinator and participant: messages are stored, delivered and logged", async () => {
   await using programs = new Programs();
   const reading = Promise.withResolvers<void>();
   const place = `127.0.0.1:${freePort()}`;
@@ -84,7 +85,7 @@ Deno.test("coordinator and participant: messages are stored, delivered and logge
   for (const participant of [ada, ben]) await participant.stop(); // While there is a coordinator.
 });
 
-Deno.test("tokenring: the token goes around", async () => {
+ioTest("tokenring: the token goes around", async () => {
   await using ring = Ring.of("ada", "ben", "cem");
   const reading = Promise.withResolvers<void>();
   const ben = ring.runUnread(ring.words("ben", "--pace", "20ms", "--json"), reading.promise);
@@ -96,7 +97,7 @@ Deno.test("tokenring: the token goes around", async () => {
   await ben.event("token");
 });
 
-Deno.test("gossip: a rumor spreads by way of it", async () => {
+ioTest("gossip: a rumor spreads by way of it", async () => {
   await using nodes = Gossips.of("ada", "ben", "cem");
   const reading = Promise.withResolvers<void>();
   const ada = nodes.start("ada");
@@ -110,7 +111,7 @@ Deno.test("gossip: a rumor spreads by way of it", async () => {
   await hears(ben, "hello");
 });
 
-Deno.test("manager, peer and compare: the run comes to its end, and the next one too", async () => {
+ioTest("manager, peer and compare: the run comes to its end, and the next one too", async () => {
   await using programs = new Programs();
   const reading = Promise.withResolvers<void>();
   const place = `127.0.0.1:${freePort()}`;

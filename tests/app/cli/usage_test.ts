@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { assertRefused, runToEnd } from "../../core/cli/processes.ts";
 import { refuses } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** What is typed after `mpcomm`, and the line that says what is wrong with it. */
 const WRONG: Readonly<Record<string, string>> = {
@@ -85,7 +86,7 @@ const WRONG: Readonly<Record<string, string>> = {
     'mpcomm completion: SHELL: There is no completion for "tcsh": use bash, zsh or fish',
 };
 
-Deno.test("wrong usage is said in exactly one line on stderr, with exit code 2", async () => {
+ioTest("wrong usage is said in exactly one line on stderr, with exit code 2", async () => {
   for (const [words, line] of Object.entries(WRONG)) {
     await refuses(words.split(" "), line);
   }
@@ -93,17 +94,17 @@ Deno.test("wrong usage is said in exactly one line on stderr, with exit code 2",
   await refuses([], line);
 });
 
-Deno.test("the executable says it in the same way", async () => {
+ioTest("the executable says it in the same way", async () => {
   const [words, line] = Object.entries(WRONG).at(-1)!;
   assertRefused(await runToEnd(words.split(" ")), 2, line);
 });
 
-Deno.test("wrong usage is said in the same line where JSON is wanted", async () => {
+ioTest("wrong usage is said in the same line where JSON is wanted", async () => {
   const line = 'mpcomm lab: --peers: expected a whole number from 1 to 100, got "x"';
   await refuses(["lab", "--json", "--quiet", "--peers", "x"], line);
 });
 
-Deno.test("who debugs sees the stack of an error as well", async () => {
+ioTest("who debugs sees the stack of an error as well", async () => {
   const { code, stderr } = await runToEnd(["lab", "--peers", "x"], { env: { MPCOMM_DEBUG: "1" } });
   assert.equal(code, 2);
   assert.match(stderr, /^mpcomm lab: --peers: .*\nUsageError: .*\n {4}at /);

@@ -6,6 +6,7 @@ import { NameColors } from "../../../src/core/cli/terminal/name_colors.ts";
 import { Terminal, type TerminalOptions } from "../../../src/core/cli/terminal/terminal.ts";
 import type { ChatEvent } from "../../../src/chat/host/chat_host.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
+import { ioTest } from "../../permissions.ts";
 
 const EVENTS: readonly ChatEvent[] = [
   { type: "listening", address: { host: "::1", port: 7001 } },
@@ -225,7 +226,7 @@ Deno.test("who says goodbye before the chat has begun isn't told afterwards that
   assert.equal(streams.err, "Saying goodbye; lines still to be delivered: 2\n");
 });
 
-Deno.test("docs/chat.md has all events, with their fields", async () => {
+ioTest("docs/chat.md has all events, with their fields", async () => {
   const streams = printed({ json: true });
   using output = new ChatOutput(new Terminal({ command: "m", json: true, streams }), "alice");
   output.who([]);

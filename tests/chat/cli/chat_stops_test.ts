@@ -9,6 +9,7 @@ import { pause } from "../../../src/core/host/pause.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
 import { effort } from "../../effort.ts";
 import { assertFifo, Chats, delivered, linesOf } from "./chats.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Few in the gate. */
 const ROUNDS = effort(1) > 1 ? 200 : 3;
@@ -16,7 +17,7 @@ const ROUNDS = effort(1) > 1 ? 200 : 3;
 /** One stop in so many is long enough for the others to miss the member. */
 const LONG_EVERY = 20;
 
-Deno.test(`${ROUNDS} stops under load: everybody has all lines in one sequence`, async () => {
+ioTest(`${ROUNDS} stops under load: everybody has all lines in one sequence`, async () => {
   const names = ["alice", "bob", "carol"];
   await using chats = Chats.of(...names);
   const members = await chats.startProcesses();

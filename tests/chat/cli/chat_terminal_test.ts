@@ -7,13 +7,14 @@
 import assert from "node:assert/strict";
 import { Chats, delivered, inViewOf } from "./chats.ts";
 import { hasTerminal, ON_TERMINAL, Onlooker, TIMES } from "../../core/cli/on_terminal.ts";
+import { ioTest } from "../../permissions.ts";
 
 const person = new Onlooker(TIMES);
 
 /** What is said where the others take their time for a goodbye. */
 const LATE = "\nHH:MM:SS * The others haven't answered yet; press Ctrl-C to quit at once";
 
-Deno.test("on a terminal, what one types survives what others say", {
+ioTest("on a terminal, what one types survives what others say", {
   ignore: !await hasTerminal(),
 }, async () => {
   await using chats = Chats.of("alice", "bob");
@@ -43,7 +44,7 @@ Deno.test("on a terminal, what one types survives what others say", {
   await inViewOf(bob, "bob");
 });
 
-Deno.test("on a terminal Ctrl-D is a goodbye, also with --json", {
+ioTest("on a terminal Ctrl-D is a goodbye, also with --json", {
   ignore: !await hasTerminal(),
 }, async () => {
   await using chats = Chats.of("alice");
@@ -59,7 +60,7 @@ Deno.test("on a terminal Ctrl-D is a goodbye, also with --json", {
   assert.equal((await json.end()).code, 0);
 });
 
-Deno.test("who closes the window of the terminal says goodbye, and the others go on", {
+ioTest("who closes the window of the terminal says goodbye, and the others go on", {
   ignore: !await hasTerminal(),
 }, async () => {
   await using chats = Chats.of("alice", "bob");

@@ -4,8 +4,9 @@ import { assertFifo, begun, Chats, delivered, inViewOf, linesOf } from "./chats.
 import { assertBadMachines } from "../../core/cli/bad_machines.ts";
 import { assertRefused, type PrintedEvent, type Program } from "../../core/cli/processes.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("five at once, with loss, generated lines and one who leaves: one transcript", async () => {
+ioTest("five at once, with loss, generated lines and one who leaves: one transcript", async () => {
   const names = ["alice", "bob", "carol", "dave", "erin"];
   await using chats = Chats.of(...names);
   const members = names.toReversed().map((name): Program => {
@@ -53,7 +54,7 @@ Deno.test("five at once, with loss, generated lines and one who leaves: one tran
   for (const member of staying) assert.equal((await member.end()).code, 0);
 });
 
-Deno.test("members start in any sequence, and say for whom they wait", async () => {
+ioTest("members start in any sequence, and say for whom they wait", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const carol = chats.start("carol");
   const isFor = (...names: string[]) => (event: { readonly [key: string]: unknown }) =>
@@ -79,7 +80,7 @@ Deno.test("members start in any sequence, and say for whom they wait", async () 
   await alice.output(/^carol: said before anybody came\n/);
 });
 
-Deno.test("Ctrl-C is a goodbye too", async () => {
+ioTest("Ctrl-C is a goodbye too", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const alice = chats.startProcess("alice");
   const [bob, carol] = [chats.start("bob"), chats.start("carol")];
@@ -97,7 +98,7 @@ Deno.test("Ctrl-C is a goodbye too", async () => {
   await delivered(carol, "bob", "we go on");
 });
 
-Deno.test("who left may come back", async () => {
+ioTest("who left may come back", async () => {
   await using chats = Chats.of("alice", "bob");
   const [alice, bob] = [chats.start("alice"), chats.start("bob")];
   await begun(alice, bob);
@@ -110,7 +111,7 @@ Deno.test("who left may come back", async () => {
   await delivered(alice, "bob", "here I am again");
 });
 
-Deno.test("who is stopped is left out, and has missed nothing when she is back", async () => {
+ioTest("who is stopped is left out, and has missed nothing when she is back", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const [alice, bob] = [chats.start("alice"), chats.start("bob")];
   const carol = chats.startProcess("carol");
@@ -130,28 +131,31 @@ Deno.test("who is stopped is left out, and has missed nothing when she is back",
   for (const member of [alice, bob]) await member.event("heard", isCarol);
 });
 
-Deno.test("a chat of two waits for one who is stopped, and goes on when he has started again", async () => {
-  await using chats = Chats.of("alice", "bob");
-  const alice = chats.start("alice");
-  const bob = chats.startProcess("bob");
-  await begun(alice, bob);
-  bob.kill("SIGSTOP");
-  await alice.type("is he there?\n");
-  const isFor = (...names: string[]) => (event: PrintedEvent) =>
-    (event.for as string[]).join() === names.join();
-  await alice.event("blocked", isFor("bob"));
-  await alice.type("I go on typing\n");
-  assert.deepEqual(linesOf(alice), []);
-  bob.kill("SIGKILL");
-  await bob.end();
-  const again = chats.start("bob");
-  await alice.event("blocked", isFor());
-  await delivered(alice, "alice", "I go on typing");
-  assert.equal(linesOf(alice).length, 2);
-  await inViewOf(again, "alice", "bob");
-});
+ioTest(
+  "a chat of two waits for one who is stopped, and goes on when he has started again",
+  async () => {
+    await using chats = Chats.of("alice", "bob");
+    const alice = chats.start("alice");
+    const bob = chats.startProcess("bob");
+    await begun(alice, bob);
+    bob.kill("SIGSTOP");
+    await alice.type("is he there?\n");
+    const isFor = (...names: string[]) => (event: PrintedEvent) =>
+      (event.for as string[]).join() === names.join();
+    await alice.event("blocked", isFor("bob"));
+    await alice.type("I go on typing\n");
+    assert.deepEqual(linesOf(alice), []);
+    bob.kill("SIGKILL");
+    await bob.end();
+    const again = chats.start("bob");
+    await alice.event("blocked", isFor());
+    await delivered(alice, "alice", "I go on typing");
+    assert.equal(linesOf(alice).length, 2);
+    await inViewOf(again, "alice", "bob");
+  },
+);
 
-Deno.test("a chat of two with a witness goes on without one who is stopped", async () => {
+ioTest("a chat of two with a witness goes on without one who is stopped", async () => {
   await using chats = Chats.of("alice", "bob", "keeper");
   const keeper = chats.start("keeper", "--witness");
   const alice = chats.start("alice");
@@ -163,7 +167,7 @@ Deno.test("a chat of two with a witness goes on without one who is stopped", asy
   assert.deepEqual(linesOf(keeper), []);
 });
 
-Deno.test("a second one of a living member's name is told so, and ends", async () => {
+ioTest("a second one of a living member's name is told so, and ends", async () => {
   await using chats = Chats.of("alice", "bob");
   const [alice, bob] = [chats.start("alice"), chats.start("bob")];
   await begun(alice, bob);
@@ -181,7 +185,7 @@ Deno.test("a second one of a living member's name is told so, and ends", async (
   await delivered(bob, "alice", "nothing is wrong");
 });
 
-Deno.test("with a manager the first begins alone, and others join while it goes on", async () => {
+ioTest("with a manager the first begins alone, and others join while it goes on", async () => {
   await using running = new AsyncDisposableStack();
   const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });
   running.defer(() => manager.close());
@@ -218,7 +222,7 @@ Deno.test("with a manager the first begins alone, and others join while it goes 
   await delivered(carol, "bob", "she is gone");
 });
 
-Deno.test("the end of a script is no goodbye, except for a lab's child", async () => {
+ioTest("the end of a script is no goodbye, except for a lab's child", async () => {
   await using chats = Chats.of("alice", "bob");
   const script = chats.startProcess("alice");
   const child = chats.runProcess(chats.words("bob", "--json"), { env: { MPCOMM_LAB: "1" } });
@@ -234,7 +238,7 @@ Deno.test("the end of a script is no goodbye, except for a lab's child", async (
   assert.equal((await script.end()).code, 143);
 });
 
-Deno.test("lines are as they were typed, and others can't write to one's terminal", async () => {
+ioTest("lines are as they were typed, and others can't write to one's terminal", async () => {
   await using chats = Chats.of("alice", "bob");
   const alice = chats.run(chats.words("alice"));
   const bob = chats.start("bob");
@@ -251,7 +255,7 @@ Deno.test("lines are as they were typed, and others can't write to one's termina
   );
 });
 
-Deno.test("a seed generates the same lines again, and each name others", async () => {
+ioTest("a seed generates the same lines again, and each name others", async () => {
   const generated = async () => {
     await using chats = Chats.of("alice", "bob");
     const [alice, bob] = ["alice", "bob"].map((name) =>
@@ -271,11 +275,11 @@ Deno.test("a seed generates the same lines again, and each name others", async (
   assert.notDeepEqual(alice, bob);
 });
 
-Deno.test("bad files are refused with the line", async () => {
+ioTest("bad files are refused with the line", async () => {
   await assertBadMachines("chat", "--peers");
 });
 
-Deno.test("what is wrong with the options is said in one line", async () => {
+ioTest("what is wrong with the options is said in one line", async () => {
   await using chats = Chats.of("alice", "bob");
   const { file } = chats;
   const refused = async (code: number, line: string | RegExp, ...args: string[]) => {
@@ -304,7 +308,7 @@ Deno.test("what is wrong with the options is said in one line", async () => {
   assertRefused(ending, 1, `mpcomm chat: Port ${port} on 127.0.0.1 is already in use`);
 });
 
-Deno.test("who is killed is missed at once, comes back, and sees the last lines", async () => {
+ioTest("who is killed is missed at once, comes back, and sees the last lines", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const [alice, bob] = [chats.start("alice"), chats.startProcess("bob")];
   const carol = chats.start("carol");

@@ -7,8 +7,9 @@
 import assert from "node:assert/strict";
 import { begun, Chats, delivered } from "./chats.ts";
 import type { PrintedEvent } from "../../core/cli/processes.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("who quits while cut off is told which lines were lost, and so is a script", async () => {
+ioTest("who quits while cut off is told which lines were lost, and so is a script", async () => {
   await using chats = Chats.of("alice", "bob");
   const alice = chats.start("alice");
   const bob = chats.startProcess("bob");

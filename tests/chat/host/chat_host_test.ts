@@ -14,6 +14,7 @@ import {
 } from "../../../src/chat/wire/old_greeting.ts";
 import type { GroupSource, ListedMember } from "../../../src/multicast/host/standing_host.ts";
 import { encodeViewMessage, isViewDatagram } from "../../../src/multicast/wire/view_messages.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK = "127.0.0.1";
 
@@ -79,7 +80,7 @@ function staticGroup(...names: string[]): GroupSource {
   return { kind: "static", members: freeAddresses(names) };
 }
 
-Deno.test("five members with 5 % loss have five identical transcripts", async () => {
+ioTest("five members with 5 % loss have five identical transcripts", async () => {
   const names = ["ada", "ben", "cyd", "dot", "eve"];
   const group = staticGroup(...names);
   const link = { lossRate: 0.05, delayMs: 2, jitterMs: 2 };
@@ -101,42 +102,45 @@ Deno.test("five members with 5 % loss have five identical transcripts", async ()
   for (const each of members) assert.equal(each.host.malformed, 0);
 });
 
-Deno.test("a member says for whom it waits, leaves with its last line delivered, and comes back", async () => {
-  const group = staticGroup("ada", "ben", "cyd");
-  await using ada = await TestMember.open({ name: "ada", group });
-  await ada.until(() => ada.events.some(({ type }) => type === "waiting"));
-  assert.deepEqual(ada.events[1], { type: "waiting", names: ["ben", "cyd"] });
-  await using ben = await TestMember.open({ name: "ben", group });
-  await using cyd = await TestMember.open({ name: "cyd", group });
-  await Promise.all([ada, ben, cyd].map((each) => each.until(() => each.members.length === 3)));
-  assert.deepEqual(ada.host.who.map(({ name, state }) => `${name} ${state}`), [
-    "ada here",
-    "ben here",
-    "cyd here",
-  ]);
-  ben.host.say("my last word");
-  await ben.host.leave();
-  assert.throws(() => ben.host.say("one more"), /leaving/);
-  await ben.host.close();
-  await Promise.all([ada, cyd].map((each) => each.until(() => each.members.length === 2)));
-  assert.deepEqual(ben.transcript, ["ben:1:my last word"]);
-  assert.deepEqual(ada.transcript, ben.transcript);
-  const view = ada.events.findLast(({ type }) => type === "view");
-  assert.deepEqual(view, {
-    type: "view",
-    number: 2,
-    members: ["ada", "cyd"],
-    joined: [],
-    departed: [{ name: "ben", why: "left" }],
-  });
-  await using again = await TestMember.open({ name: "ben", group });
-  await Promise.all([ada, again].map((each) => each.until(() => each.members.length === 3)));
-  cyd.host.say("welcome");
-  await again.until(() => again.transcript.length === 1);
-  assert.deepEqual(again.transcript, ["cyd:1:welcome"]);
-});
+ioTest(
+  "a member says for whom it waits, leaves with its last line delivered, and comes back",
+  async () => {
+    const group = staticGroup("ada", "ben", "cyd");
+    await using ada = await TestMember.open({ name: "ada", group });
+    await ada.until(() => ada.events.some(({ type }) => type === "waiting"));
+    assert.deepEqual(ada.events[1], { type: "waiting", names: ["ben", "cyd"] });
+    await using ben = await TestMember.open({ name: "ben", group });
+    await using cyd = await TestMember.open({ name: "cyd", group });
+    await Promise.all([ada, ben, cyd].map((each) => each.until(() => each.members.length === 3)));
+    assert.deepEqual(ada.host.who.map(({ name, state }) => `${name} ${state}`), [
+      "ada here",
+      "ben here",
+      "cyd here",
+    ]);
+    ben.host.say("my last word");
+    await ben.host.leave();
+    assert.throws(() => ben.host.say("one more"), /leaving/);
+    await ben.host.close();
+    await Promise.all([ada, cyd].map((each) => each.until(() => each.members.length === 2)));
+    assert.deepEqual(ben.transcript, ["ben:1:my last word"]);
+    assert.deepEqual(ada.transcript, ben.transcript);
+    const view = ada.events.findLast(({ type }) => type === "view");
+    assert.deepEqual(view, {
+      type: "view",
+      number: 2,
+      members: ["ada", "cyd"],
+      joined: [],
+      departed: [{ name: "ben", why: "left" }],
+    });
+    await using again = await TestMember.open({ name: "ben", group });
+    await Promise.all([ada, again].map((each) => each.until(() => each.members.length === 3)));
+    cyd.host.say("welcome");
+    await again.until(() => again.transcript.length === 1);
+    assert.deepEqual(again.transcript, ["cyd:1:welcome"]);
+  },
+);
 
-Deno.test("members of a manager's chat find each other, beside a peer that is no chat", async () => {
+ioTest("members of a manager's chat find each other, beside a peer that is no chat", async () => {
   const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 });
   await using stack = new AsyncDisposableStack();
   stack.defer(() => manager.close());
@@ -170,7 +174,7 @@ Deno.test("members of a manager's chat find each other, beside a peer that is no
   assert.deepEqual(names, ["a peer", "ada", "ben"]);
 });
 
-Deno.test("with a manager nobody gets the name of somebody who is there, even alone", async () => {
+ioTest("with a manager nobody gets the name of somebody who is there, even alone", async () => {
   const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 });
   await using stack = new AsyncDisposableStack();
   stack.defer(() => manager.close());
@@ -188,42 +192,48 @@ Deno.test("with a manager nobody gets the name of somebody who is there, even al
   await Promise.all([ada, ben].map((each) => each.until(() => each.members.length === 2)));
 });
 
-Deno.test("who crashed without the manager's noticing gets the name again, at another address", async () => {
-  const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 });
-  await using stack = new AsyncDisposableStack();
-  stack.defer(() => manager.close());
-  const [was] = freeAddresses(["ada"]);
-  const former = await Registration.open(manager.address, {
-    name: "ada",
-    udp: was!.address,
-    control: was!.address,
-    region: null,
-    lasting: true,
-  });
-  stack.defer(() => former.close());
-  const group: GroupSource = { kind: "manager", manager: manager.address };
-  const ada = stack.use(await TestMember.open({ name: "ada", group }));
-  await ada.until(() => ada.members.length === 1);
-});
+ioTest(
+  "who crashed without the manager's noticing gets the name again, at another address",
+  async () => {
+    const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 });
+    await using stack = new AsyncDisposableStack();
+    stack.defer(() => manager.close());
+    const [was] = freeAddresses(["ada"]);
+    const former = await Registration.open(manager.address, {
+      name: "ada",
+      udp: was!.address,
+      control: was!.address,
+      region: null,
+      lasting: true,
+    });
+    stack.defer(() => former.close());
+    const group: GroupSource = { kind: "manager", manager: manager.address };
+    const ada = stack.use(await TestMember.open({ name: "ada", group }));
+    await ada.until(() => ada.members.length === 1);
+  },
+);
 
-Deno.test("who was put off the manager's list by a namesake returns when that one has gone", async () => {
-  const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 }, { leaseMs: 3000 });
-  await using stack = new AsyncDisposableStack();
-  stack.defer(() => manager.close());
-  const group: GroupSource = { kind: "manager", manager: manager.address };
-  const ada = stack.use(await TestMember.open({ name: "ada", group }));
-  const [other] = freeAddresses(["ada"]);
-  const { address } = other!;
-  const registrant = { name: "ada", udp: address, control: address, region: null };
-  const namesake = await Registration.open(manager.address, registrant);
-  await ada.until(() => ada.warnings.length > 0);
-  await namesake.close();
-  const ben = stack.use(await TestMember.open({ name: "ben", group }));
-  await Promise.all([ada, ben].map((each) => each.until(() => each.members.length === 2)));
-  assert.deepEqual(ada.warnings, ["another ada has registered in place of this process"]);
-});
+ioTest(
+  "who was put off the manager's list by a namesake returns when that one has gone",
+  async () => {
+    const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 }, { leaseMs: 3000 });
+    await using stack = new AsyncDisposableStack();
+    stack.defer(() => manager.close());
+    const group: GroupSource = { kind: "manager", manager: manager.address };
+    const ada = stack.use(await TestMember.open({ name: "ada", group }));
+    const [other] = freeAddresses(["ada"]);
+    const { address } = other!;
+    const registrant = { name: "ada", udp: address, control: address, region: null };
+    const namesake = await Registration.open(manager.address, registrant);
+    await ada.until(() => ada.warnings.length > 0);
+    await namesake.close();
+    const ben = stack.use(await TestMember.open({ name: "ben", group }));
+    await Promise.all([ada, ben].map((each) => each.until(() => each.members.length === 2)));
+    assert.deepEqual(ada.warnings, ["another ada has registered in place of this process"]);
+  },
+);
 
-Deno.test("a comparison server is told that a chat's member takes part in no run", async () => {
+ioTest("a comparison server is told that a chat's member takes part in no run", async () => {
   const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 });
   await using stack = new AsyncDisposableStack();
   stack.defer(() => manager.close());
@@ -241,7 +251,7 @@ Deno.test("a comparison server is told that a chat's member takes part in no run
   connection.close();
 });
 
-Deno.test("who can't listen, isn't in the list or finds no manager says so in one line", async () => {
+ioTest("who can't listen, isn't in the list or finds no manager says so in one line", async () => {
   const taken = Deno.listenDatagram({ transport: "udp", hostname: LOOPBACK, port: 0 });
   const { port } = taken.addr as Deno.NetAddr;
   const onEvent = () => {};
@@ -264,7 +274,7 @@ Deno.test("who can't listen, isn't in the list or finds no manager says so in on
   taken.close();
 });
 
-Deno.test("a host whose name nobody knows keeps the others waiting, and nobody crashes", async () => {
+ioTest("a host whose name nobody knows keeps the others waiting, and nobody crashes", async () => {
   const [ada] = freeAddresses(["ada"]);
   const ben = { name: "ben", address: { host: "nobody.invalid", port: 9 } };
   await using member = await TestMember.open({
@@ -276,7 +286,7 @@ Deno.test("a host whose name nobody knows keeps the others waiting, and nobody c
   await member.host.leave();
 });
 
-Deno.test("malformed datagrams are counted and change nothing", async () => {
+ioTest("malformed datagrams are counted and change nothing", async () => {
   const group = staticGroup("ada", "ben");
   await using ada = await TestMember.open({ name: "ada", group });
   const sender = Deno.listenDatagram({ transport: "udp", hostname: LOOPBACK, port: 0 });
@@ -298,7 +308,7 @@ Deno.test("malformed datagrams are counted and change nothing", async () => {
   assert.deepEqual(ada.members, []);
 });
 
-Deno.test("an older program is told that it can't join, and so is the user", async () => {
+ioTest("an older program is told that it can't join, and so is the user", async () => {
   const group = staticGroup("ada", "ben");
   const { address: { port } } = group.kind === "static" ? group.members[1]! : assert.fail();
   const older = Deno.listenDatagram({ transport: "udp", hostname: LOOPBACK, port });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { loadMembers, MEMBERS_MAX, parseMembers } from "../../../src/core/cli/members_file.ts";
 import { inFolder } from "./reports.ts";
+import { ioTest } from "../../permissions.ts";
 
 const ALICE = { name: "alice", address: { host: "127.0.0.1", port: 7001 } };
 const BOB = { name: "bob", address: { host: "::1", port: 7002 } };
@@ -17,7 +18,7 @@ Deno.test("members are read from lines with comments, blank lines and any line b
   }
 });
 
-Deno.test("members are read from a JSON object, in its sequence", async () => {
+ioTest("members are read from a JSON object, in its sequence", async () => {
   for (
     const text of [
       '{"alice": "127.0.0.1:7001", "bob": "[::1]:7002"}',
@@ -80,7 +81,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   "127.0.0.1:5000": 'f:1: expected NAME HOST:PORT, found "127.0.0.1:5000"',
 };
 
-Deno.test("what is wrong with a file is said with its line", async () => {
+ioTest("what is wrong with a file is said with its line", async () => {
   for (const [text, message] of Object.entries(REFUSED)) {
     await assert.rejects(parseMembers(text, "f"), { name: "SyntaxError", message }, text);
   }
@@ -95,7 +96,7 @@ Deno.test("a group has a bounded number of members", async () => {
   });
 });
 
-Deno.test("files that can't be read are named", () =>
+ioTest("files that can't be read are named", () =>
   inFolder(async (dir) => {
     const path = `${dir}/peers`;
     await assert.rejects(loadMembers(path), { message: `${path}: no such file or folder` });

@@ -9,6 +9,8 @@
  * @module
  */
 
+import { HAS_PERMISSIONS, NO_PERMISSIONS } from "../../permissions.ts";
+
 /** The switch, and the one for those that are cut off. */
 const HUB = "hub";
 const ASIDE = "aside";
@@ -89,6 +91,7 @@ export class Machines implements AsyncDisposable {
 
 /** Why there can be no namespaces here; null if there can. */
 export async function whyNoNamespaces(): Promise<string | null> {
+  if (!HAS_PERMISSIONS) return NO_PERMISSIONS;
   if (Deno.build.os !== "linux") return "network namespaces are there on Linux only";
   if (Deno.uid() !== 0) return "network namespaces take root";
   try {

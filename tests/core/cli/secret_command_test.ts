@@ -5,11 +5,12 @@ import { readSecret } from "../../../src/core/wire/sealing/secret.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { mpcommWords } from "./mpcomm.ts";
 import { refuses, runHere } from "./run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** What asks for no group that is there. */
 const LIST = ["manager", "list", "--manager", "127.0.0.1:1"];
 
-Deno.test("each secret is another one, and only its owner can read its file", async () => {
+ioTest("each secret is another one, and only its owner can read its file", async () => {
   using folder = new TemporaryFolder();
   const file = `${folder}/group.key`;
   const [command, ...args] = mpcommWords();
@@ -25,7 +26,7 @@ Deno.test("each secret is another one, and only its owner can read its file", as
   assert.notDeepEqual(one, other);
 });
 
-Deno.test("the same passphrase makes the same secret, however it is spaced", async () => {
+ioTest("the same passphrase makes the same secret, however it is spaced", async () => {
   const typed = ["grüner Hafen singt im Regen\n", " grüner  Hafen singt im Regen \r\n"];
   const made = [];
   for (const line of typed) made.push((await runHere(["secret", "--passphrase"], line)).stdout);
@@ -36,37 +37,43 @@ Deno.test("the same passphrase makes the same secret, however it is spaced", asy
   assert.match(stderr, /^mpcomm secret: a passphrase needs at least 16 characters.*\n$/);
 });
 
-Deno.test("a secret is found in a file as people save it; other files are refused by name", async () => {
-  using folder = new TemporaryFolder();
-  const { stdout: line } = await runHere(["secret"]);
-  const utf16 = new Uint8Array(new Uint16Array([0xfeff, ...Buffer.from(line)]).buffer);
-  const encode = (text: string) => new TextEncoder().encode(text);
-  const fine = [encode(line), encode(`\ufeff# ours\r\n\r\n  ${line.trim()}  \r\n`), utf16];
-  const file = `${folder}/group.key`;
-  for (const bytes of fine) {
-    await Deno.writeFile(file, bytes, { mode: 0o600 });
-    await refuses([...LIST, "--secret-file", file], /No manager at 127\.0\.0\.1:1/, 1);
-  }
-  const wrong = [
-    ["", /group\.key: this file is empty: make a secret with/],
-    ["hello\n", /group\.key: this is no secret: make one with/],
-    [line.slice(0, 40), /group\.key: this secret isn't whole: copy the file again/],
-    [line + line, /group\.key: there is more than a secret in it/],
-  ] as const;
-  for (const [text, message] of wrong) {
-    await Deno.writeTextFile(file, text);
-    await refuses([...LIST, "--secret-file", file], message);
-  }
-  await refuses(
-    [...LIST, "--secret-file", line.trim()],
-    /takes the name of a file, not the secret/,
-  );
-  await Deno.writeTextFile(file, line);
-  await Deno.chmod(file, 0o644);
-  const { stderr } = await runHere([...LIST, "--secret-file", file]);
-  assert.match(stderr, /warning: other users can read the secret in ".*group\.key": run chmod 600/);
-  await refuses([...LIST, "--secret-file", `${file}.old`], /group\.key\.old: no such file/);
-});
+ioTest(
+  "a secret is found in a file as people save it; other files are refused by name",
+  async () => {
+    using folder = new TemporaryFolder();
+    const { stdout: line } = await runHere(["secret"]);
+    const utf16 = new Uint8Array(new Uint16Array([0xfeff, ...Buffer.from(line)]).buffer);
+    const encode = (text: string) => new TextEncoder().encode(text);
+    const fine = [encode(line), encode(`\ufeff# ours\r\n\r\n  ${line.trim()}  \r\n`), utf16];
+    const file = `${folder}/group.key`;
+    for (const bytes of fine) {
+      await Deno.writeFile(file, bytes, { mode: 0o600 });
+      await refuses([...LIST, "--secret-file", file], /No manager at 127\.0\.0\.1:1/, 1);
+    }
+    const wrong = [
+      ["", /group\.key: this file is empty: make a secret with/],
+      ["hello\n", /group\.key: this is no secret: make one with/],
+      [line.slice(0, 40), /group\.key: this secret isn't whole: copy the file again/],
+      [line + line, /group\.key: there is more than a secret in it/],
+    ] as const;
+    for (const [text, message] of wrong) {
+      await Deno.writeTextFile(file, text);
+      await refuses([...LIST, "--secret-file", file], message);
+    }
+    await refuses(
+      [...LIST, "--secret-file", line.trim()],
+      /takes the name of a file, not the secret/,
+    );
+    await Deno.writeTextFile(file, line);
+    await Deno.chmod(file, 0o644);
+    const { stderr } = await runHere([...LIST, "--secret-file", file]);
+    assert.match(
+      stderr,
+      /warning: other users can read the secret in ".*group\.key": run chmod 600/,
+    );
+    await refuses([...LIST, "--secret-file", `${file}.old`], /group\.key\.old: no such file/);
+  },
+);
 
 /** Types these pieces, and returns what was read, and whether the terminal shows text again. */
 async function typeHidden(...pieces: string[]) {

@@ -4,11 +4,12 @@ import { catchSignals } from "../../../src/core/cli/signals.ts";
 import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
 import { FakeStreams } from "./fake_streams.ts";
 import { Program } from "./processes.ts";
+import { ioTest } from "../../permissions.ts";
 
 const WAITER = fileURLToPath(new URL("./signals_fixture.ts", import.meta.url));
 
 for (const [signal, code] of [["SIGHUP", 129], ["SIGINT", 130], ["SIGTERM", 143]] as const) {
-  Deno.test(`${signal} asks to stop and decides the exit code`, async () => {
+  ioTest(`${signal} asks to stop and decides the exit code`, async () => {
     await using program = new Program("waiter", start("graceful"));
     await program.output(/^waiting\n/);
     program.kill(signal);
@@ -18,7 +19,7 @@ for (const [signal, code] of [["SIGHUP", 129], ["SIGINT", 130], ["SIGTERM", 143]
   });
 }
 
-Deno.test("a program that was started to ignore SIGHUP ignores it", async () => {
+ioTest("a program that was started to ignore SIGHUP ignores it", async () => {
   await using program = new Program("waiter", start("graceful", "trap '' HUP"));
   await program.output(/^waiting\n/);
   program.kill("SIGHUP");
@@ -84,7 +85,7 @@ function inputOutputError(): Error {
 }
 
 for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
-  Deno.test(`a second ${signal} ends the program at once`, async () => {
+  ioTest(`a second ${signal} ends the program at once`, async () => {
     await using program = new Program("waiter", start("stubborn"), "SIGKILL");
     await program.output(/^waiting\n/);
     program.kill(signal);
@@ -96,7 +97,7 @@ for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
   });
 }
 
-Deno.test("a program whose output is closed stops quietly with code 141", async () => {
+ioTest("a program whose output is closed stops quietly with code 141", async () => {
   const child = start("flood");
   await child.stdin.close();
   const output = child.stdout.getReader();

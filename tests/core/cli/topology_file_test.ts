@@ -5,6 +5,7 @@ import { PERFECT_LINK } from "../../../src/core/host/links/link_spec.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../../src/core/host/links/topologies.ts";
 import { createTopology } from "../../../src/core/host/links/topology.ts";
 import { inFolder } from "./reports.ts";
+import { ioTest } from "../../permissions.ts";
 
 async function refuses(text: string, message: string): Promise<void> {
   await assert.rejects(parseTopology(text, "topology.txt"), { name: "SyntaxError", message });
@@ -97,7 +98,7 @@ Deno.test("a built-in topology is found by its name", async () => {
   }
 });
 
-Deno.test("any other name is a file", async () => {
+ioTest("any other name is a file", async () => {
   await inFolder(async (folder) => {
     const file = `${folder}/three regions.txt`;
     await Deno.writeTextFile(file, "a b delay=1ms\nb c dely=1ms\n");
@@ -112,7 +113,7 @@ Deno.test("any other name is a file", async () => {
   });
 });
 
-Deno.test("a file that can't be a topology is named in one line", async () => {
+ioTest("a file that can't be a topology is named in one line", async () => {
   await inFolder(async (folder) => {
     await assert.rejects(loadTopology(`${folder}/none`), {
       message: `No topology "${folder}/none": name a file or one of aws-2020, lan`,
@@ -132,7 +133,7 @@ Deno.test("a file that can't be a topology is named in one line", async () => {
   });
 });
 
-Deno.test("a file of the greatest length is refused at once", async () => {
+ioTest("a file of the greatest length is refused at once", async () => {
   // A pattern that looks for a comma behind each digit would take minutes.
   const delay = "9".repeat(2 ** 20);
   const text = `[{"from": "a", "to": "b", "delay": "${delay}"}]`;
@@ -149,7 +150,7 @@ Deno.test("a region is called what others can print", async () => {
   assert.equal(parseRegion("é-1"), "é-1");
 });
 
-Deno.test("a link may be written as people write it", async () => {
+ioTest("a link may be written as people write it", async () => {
   const wanted = await parseTopology("eu us delay=40ms,loss=1%\nus eu delay=30ms", "t");
   for (
     const text of [

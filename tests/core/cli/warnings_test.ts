@@ -10,6 +10,7 @@ import {
   warnIfHidden,
   warnIfUnreachable,
 } from "../../../src/core/cli/warnings.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** What is said to a, whose socket is at `host`, where the members' hosts are these. */
 function warning(host: string, ...hosts: string[]): string {
@@ -58,7 +59,7 @@ Deno.test("who can only be reached here is told so, unless the manager is here t
 /** Like many machines' own names, it leads to 127.0.0.1. */
 const OWN_NAME = "0x7f000001";
 
-Deno.test("a comparison server names members that other machines can't reach", async () => {
+ioTest("a comparison server names members that other machines can't reach", async () => {
   const warning = async (manager: string, ...hosts: string[]) => {
     const members = hosts.map((host, i) => ({ name: "abc"[i]!, udp: { host, port: 1 } }));
     const streams = new FakeStreams();

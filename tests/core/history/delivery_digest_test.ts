@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import page from "../../../docs/PROTOCOL.md" with { type: "text" };
 import fc from "fast-check";
 import {
   DeliveryDigest,
@@ -174,7 +175,7 @@ Deno.test("each half of a fingerprint alone tells messages apart", () => {
   assert.deepEqual(halves.map(({ size }) => size), [count, count]);
 });
 
-Deno.test("fingerprints are computed as docs/PROTOCOL.md says, its example too", async () => {
+Deno.test("fingerprints are computed as docs/PROTOCOL.md says, its example too", () => {
   const messages: Message[] = [[0, 1], [1, 1], [0, 2]];
   const [sequence, set] = [new SequenceHash(), new SetHash()];
   assert.deepEqual([sequence.hex, set.hex], ["0".repeat(16), "0".repeat(16)]);
@@ -183,7 +184,6 @@ Deno.test("fingerprints are computed as docs/PROTOCOL.md says, its example too",
     set.add(sender, seq);
   }
   assert.deepEqual([sequence.hex, set.hex], byThePage(messages));
-  const page = await Deno.readTextFile(new URL("../../../docs/PROTOCOL.md", import.meta.url));
   for (const hex of [sequence.hex, set.hex]) assert.ok(page.includes(`\`${hex}\``), hex);
 });
 

@@ -3,8 +3,9 @@ import {
   loopbackDatagramBytes,
   PATH_DATAGRAM_BYTES,
 } from "../../../src/core/host/datagram_sizes.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("this machine takes the datagrams that are meant for itself", async () => {
+ioTest("this machine takes the datagrams that are meant for itself", async () => {
   for (const isSealed of [false, true]) {
     const size = await loopbackDatagramBytes(isSealed);
     assert.ok(size > PATH_DATAGRAM_BYTES);

@@ -7,6 +7,7 @@ import { sealWith } from "../../../src/core/host/sealed_stream.ts";
 import { connectTcp } from "../../../src/core/host/tcp_client.ts";
 import type { TcpConnection } from "../../../src/core/host/tcp_connection.ts";
 import { TcpServer } from "../../../src/core/host/tcp_server.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
@@ -32,25 +33,31 @@ async function ask(server: TcpServer, door: Door, message: unknown): Promise<unk
   }
 }
 
-Deno.test("members of a closed group talk over sealed connections, in messages of any size", async () => {
-  const server = await TcpServer.listen(LOOPBACK, echo, { door: doorOf(7).door });
-  const { door } = doorOf(7);
-  for (const bytes of [0, 1, 100, 16_383, 16_384, 16_385, 1_000_000]) {
-    const message = new Uint8Array(bytes).map((_, i) => i);
-    assert.deepEqual(await ask(server, door, message), message, `${bytes} bytes`);
-  }
-  await server.close();
-});
+ioTest(
+  "members of a closed group talk over sealed connections, in messages of any size",
+  async () => {
+    const server = await TcpServer.listen(LOOPBACK, echo, { door: doorOf(7).door });
+    const { door } = doorOf(7);
+    for (const bytes of [0, 1, 100, 16_383, 16_384, 16_385, 1_000_000]) {
+      const message = new Uint8Array(bytes).map((_, i) => i);
+      assert.deepEqual(await ask(server, door, message), message, `${bytes} bytes`);
+    }
+    await server.close();
+  },
+);
 
-Deno.test("what is written into a sealed connection at once is read at once, in its order", async () => {
-  const server = await TcpServer.listen(LOOPBACK, echo, { door: doorOf(7).door });
-  using connection = await connectTcp("server", server.address, { door: doorOf(7).door });
-  for (let i = 0; i < 5000; i++) void connection.send(i);
-  for (let i = 0; i < 5000; i++) assert.equal(await connection.receive(), i);
-  await server.close();
-});
+ioTest(
+  "what is written into a sealed connection at once is read at once, in its order",
+  async () => {
+    const server = await TcpServer.listen(LOOPBACK, echo, { door: doorOf(7).door });
+    using connection = await connectTcp("server", server.address, { door: doorOf(7).door });
+    for (let i = 0; i < 5000; i++) void connection.send(i);
+    for (let i = 0; i < 5000; i++) assert.equal(await connection.receive(), i);
+    await server.close();
+  },
+);
 
-Deno.test("whoever accepts a connection may speak first", async () => {
+ioTest("whoever accepts a connection may speak first", async () => {
   const greet = async (connection: TcpConnection) => void await connection.send("welcome");
   const server = await TcpServer.listen(LOOPBACK, greet, { door: doorOf(7).door });
   for (let i = 0; i < 50; i++) {
@@ -60,7 +67,7 @@ Deno.test("whoever accepts a connection may speak first", async () => {
   await server.close();
 });
 
-Deno.test("who has no secret, or another one, is told, and so is the user of the server", async () => {
+ioTest("who has no secret, or another one, is told, and so is the user of the server", async () => {
   const { door, lines } = doorOf(7);
   const server = await TcpServer.listen(LOOPBACK, echo, { door });
   const reason = "this group is closed: give its secret with --secret-file";
@@ -80,7 +87,7 @@ Deno.test("who has no secret, or another one, is told, and so is the user of the
   assert.equal(server.counters.accepted, 0);
 });
 
-Deno.test("an open server and a closed client find out why they can't talk", async () => {
+ioTest("an open server and a closed client find out why they can't talk", async () => {
   const { door, lines } = doorOf(null);
   const server = await TcpServer.listen(LOOPBACK, echo, { door });
   assert.match(String(await ask(server, doorOf(7).door, "hello")), /it may have no secret/);
@@ -90,27 +97,30 @@ Deno.test("an open server and a closed client find out why they can't talk", asy
   ]);
 });
 
-Deno.test("who repeats a recorded greeting, or writes into a connection, is noticed, and not let in", async () => {
-  const { door } = doorOf(7);
-  const server = await TcpServer.listen(LOOPBACK, echo, { door });
-  const greeting = await recordGreeting(doorOf(7).door);
-  for (const next of ["", "\x00\x14 is how a record of 20 begins"]) {
-    using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
-    await conn.write(greeting);
-    assert.equal(await conn.read(new Uint8Array(100)), greeting.length, "the server answers");
-    if (next !== "") await conn.write(bytes(next));
-    await conn.closeWrite();
-    assert.equal(await conn.read(new Uint8Array(1)), null);
-  }
-  {
-    using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
-    await conn.write(greeting.subarray(0, 30));
-  }
-  assert.equal(await ask(server, doorOf(7).door, "hello"), "hello");
-  await server.close();
-  assert.deepEqual(door.refused, { repeated: 1, changed: 1 });
-  assert.equal(server.counters.accepted, 1);
-});
+ioTest(
+  "who repeats a recorded greeting, or writes into a connection, is noticed, and not let in",
+  async () => {
+    const { door } = doorOf(7);
+    const server = await TcpServer.listen(LOOPBACK, echo, { door });
+    const greeting = await recordGreeting(doorOf(7).door);
+    for (const next of ["", "\x00\x14 is how a record of 20 begins"]) {
+      using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
+      await conn.write(greeting);
+      assert.equal(await conn.read(new Uint8Array(100)), greeting.length, "the server answers");
+      if (next !== "") await conn.write(bytes(next));
+      await conn.closeWrite();
+      assert.equal(await conn.read(new Uint8Array(1)), null);
+    }
+    {
+      using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
+      await conn.write(greeting.subarray(0, 30));
+    }
+    assert.equal(await ask(server, doorOf(7).door, "hello"), "hello");
+    await server.close();
+    assert.deepEqual(door.refused, { repeated: 1, changed: 1 });
+    assert.equal(server.counters.accepted, 1);
+  },
+);
 
 /** What a client says before it has an answer. */
 async function recordGreeting(door: Door): Promise<Uint8Array> {
@@ -127,7 +137,7 @@ async function recordGreeting(door: Door): Promise<Uint8Array> {
   return greeting.subarray(0, count!);
 }
 
-Deno.test("a thousand connections that say nothing keep no member out", async () => {
+ioTest("a thousand connections that say nothing keep no member out", async () => {
   for (const secret of [null, 7]) {
     const { door } = doorOf(secret);
     const server = await TcpServer.listen(LOOPBACK, echo, { door, maxConnections: 20 });
@@ -181,7 +191,7 @@ function addressOf({ address: { host: hostname, port } }: DatagramSocket): Deno.
   return { transport: "udp", hostname, port };
 }
 
-Deno.test("sealed datagrams arrive, also at side ports and from them", async () => {
+ioTest("sealed datagrams arrive, also at side ports and from them", async () => {
   await using sockets = new Sockets();
   const [a, b] = [await sockets.open("a", doorOf(7).door), await sockets.open("b", doorOf(7).door)];
   a.send(bytes("hello"), addressOf(b));
@@ -192,7 +202,7 @@ Deno.test("sealed datagrams arrive, also at side ports and from them", async () 
   await sockets.until("a: from all");
 });
 
-Deno.test("sockets that can't understand each other say so once, on both sides", async () => {
+ioTest("sockets that can't understand each other say so once, on both sides", async () => {
   const cases = [
     [7, null, /has no secret, so it can't take part/, /has a secret, and this process has none/],
     [null, 7, /has a secret, and this process has none/, /has no secret, so it can't take part/],

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { overwrite } from "../../../src/core/host/files.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("a file that can't be written as a whole is as it was", async () => {
+ioTest("a file that can't be written as a whole is as it was", async () => {
   using dir = new TemporaryFolder();
   const file = `${dir}/page.html`;
   const fail = async () => {

@@ -5,6 +5,7 @@ import {
   startError,
 } from "../../../src/core/host/find_command.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Asserts that a command isn't found, with this exit code and reason. */
 async function refused(
@@ -16,7 +17,7 @@ async function refused(
   await assert.rejects(findCommand(command, path), { name: "CommandError", exitCode, message });
 }
 
-Deno.test("a command is the first file in PATH that can be run", {
+ioTest("a command is the first file in PATH that can be run", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   using folder = new TemporaryFolder();

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { counter, each, gauge, type Metrics } from "../../../src/core/host/metrics.ts";
 import { MetricsServer } from "../../../src/core/host/metrics_server.ts";
 import { formatAddress } from "../../../src/core/protocol/address.ts";
+import { ioTest } from "../../permissions.ts";
 
 interface State {
   readonly done: number;
@@ -27,7 +28,7 @@ async function valuesAt(url: string): Promise<Record<string, number>> {
   }));
 }
 
-Deno.test("metrics are read when somebody asks, and what has gone isn't told any more", async () => {
+ioTest("metrics are read when somebody asks, and what has gone isn't told any more", async () => {
   await using server = await MetricsServer.open(HERE);
   const url = `http://${formatAddress(server.address)}`;
   assert.deepEqual(await valuesAt(url), {});
@@ -49,7 +50,7 @@ Deno.test("metrics are read when somebody asks, and what has gone isn't told any
   assert.equal(looks, 2, "once for all metrics");
 });
 
-Deno.test("there is one page, which can only be read", async () => {
+ioTest("there is one page, which can only be read", async () => {
   await using server = await MetricsServer.open(HERE);
   const url = `http://${formatAddress(server.address)}`;
   const statusOf = async (path: string, method = "GET") => {
@@ -71,7 +72,7 @@ Deno.test("there is one page, which can only be read", async () => {
   assert.deepEqual([broken.status, await broken.text()], [500, "out of order\n"]);
 });
 
-Deno.test("an address that is taken is named in one line", async () => {
+ioTest("an address that is taken is named in one line", async () => {
   await using server = await MetricsServer.open(HERE);
   const { port } = server.address;
   const message = `Port ${port} on 127.0.0.1 is already in use`;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { loadBetween, loadCounts, readLoadCounts } from "../../../src/core/host/process_load.ts";
+import { ioTest } from "../../permissions.ts";
 
 const FILES =
   `   sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode ref pointer drops            
@@ -22,7 +23,7 @@ Deno.test("a process is busy while it runs, and while it waits for a processor",
   assert.deepEqual(loadBetween(after, before, [0x93], 2000), { dropped: 0, busyRate: 0 });
 });
 
-Deno.test(
+ioTest(
   "what nobody reads in time is counted, and so is the time in which there was something to do",
   {
     ignore: Deno.build.os !== "linux",

@@ -8,6 +8,7 @@ import {
   parseProcesses,
   type ProcessTable,
 } from "../../../src/core/host/process_table.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A table of processes: number, parent, group and the group that has the terminal. */
 function tableOf(...rows: [number, number, number, number][]): ProcessTable {
@@ -16,7 +17,7 @@ function tableOf(...rows: [number, number, number, number][]): ProcessTable {
   }));
 }
 
-Deno.test("this process and what lists it are where they should be", {
+ioTest("this process and what lists it are where they should be", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   const table = await listProcesses();

@@ -3,6 +3,7 @@ import * as net from "node:net";
 import fc from "fast-check";
 import { isIP, isIPv6, resolveHost } from "../../../src/core/host/resolve.ts";
 import { BOUND_MS } from "../../news.ts";
+import { ioTest } from "../../permissions.ts";
 
 Deno.test("an IP literal is its own address", async () => {
   for (const host of ["127.0.0.1", "0.0.0.0", "::1", "::", "2001:db8::1"]) {
@@ -20,7 +21,7 @@ Deno.test("a literal of the other family is refused", async () => {
   );
 });
 
-Deno.test("localhost is known without a name server", async () => {
+ioTest("localhost is known without a name server", async () => {
   assert.equal(await resolveHost("localhost"), "127.0.0.1");
   assert.equal(await resolveHost("localhost", { family: 4 }), "127.0.0.1");
 });

@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import config from "../../../deno.json" with { type: "json" };
 import { BUNDLE_FLAGS, PERMISSIONS, selfCommand } from "../../../src/core/host/self_command.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 Deno.test("the source tree starts its own main.ts with its configuration", () => {
   const root = new URL("../../../", import.meta.url);
@@ -13,7 +14,7 @@ Deno.test("the source tree starts its own main.ts with its configuration", () =>
   assert.equal(args[args.indexOf("--config") + 1], fileURLToPath(new URL("deno.json", root)));
 });
 
-Deno.test("a copy from the source tree starts, whatever folder it is started in", async () => {
+ioTest("a copy from the source tree starts, whatever folder it is started in", async () => {
   const { command, args } = selfCommand(["--version"]);
   using folder = new TemporaryFolder();
   const copy = new Deno.Command(command, { args, cwd: `${folder}`, stdin: "null" });

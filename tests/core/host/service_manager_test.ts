@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { tellServiceManager } from "../../../src/core/host/service_manager.ts";
 import { startHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Receives as systemd does. */
 class Receiver implements Disposable {
@@ -21,7 +22,7 @@ class Receiver implements Disposable {
   }
 }
 
-Deno.test("systemd is told at a path, and at a name without a file", async () => {
+ioTest("systemd is told at a path, and at a name without a file", async () => {
   using folder = new TemporaryFolder();
   const name = `mpcomm-test-${crypto.randomUUID()}`;
   for (const [path, address] of [[`${folder}/notify`], [`\0${name}`, `@${name}`]]) {
@@ -36,7 +37,7 @@ Deno.test("without systemd, and where it is out of reach, nobody is told", async
   await assert.rejects(tellServiceManager("READY=1", "/no/such/socket"));
 });
 
-Deno.test("a command tells it as soon as it does its work", async () => {
+ioTest("a command tells it as soon as it does its work", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/notify`;
   using systemd = new Receiver(path);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { shellQuote } from "../../../src/core/host/shell_quote.ts";
+import { ioTest } from "../../permissions.ts";
 
 const WORDS = [
   ...["", "plain", "a b", "it's", "''", "'\\''", '"', "--", "x=y", "ü 日本"],
@@ -7,7 +8,7 @@ const WORDS = [
   ...["a\nb", "\n", "\t", "*", "?", "~", "!", "#", "|"],
 ];
 
-Deno.test(
+ioTest(
   "a shell reads quoted words as they were",
   { ignore: Deno.build.os === "windows" },
   async () => {

@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { type ConnectionOptions, TcpConnection } from "../../../src/core/host/tcp_connection.ts";
 import { encodeFrame } from "../../../src/core/wire/framing.ts";
 import { joined } from "../wire/hex.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK = { hostname: "127.0.0.1", port: 0 };
 
@@ -47,7 +48,7 @@ async function receiveAll(connection: TcpConnection): Promise<unknown[]> {
   return await Array.fromAsync(connection);
 }
 
-Deno.test("messages come in order, split anywhere, until the other side closes", async () => {
+ioTest("messages come in order, split anywhere, until the other side closes", async () => {
   using both = await pair();
   const messages = Array.from({ length: 200 }, (_, i) => ({ i, text: "x".repeat(i) }));
   const received = receiveAll(both.ours);
@@ -61,19 +62,22 @@ Deno.test("messages come in order, split anywhere, until the other side closes",
   assert.equal(both.ours.malformed, false);
 });
 
-Deno.test("a thousand writes of one byte, and then ten thousand frames in one write, are all read", async () => {
-  using both = await pair();
-  const frame = encodeFrame(null);
-  const received = receiveAll(both.ours);
-  for (let i = 0; i < 200; i++) {
-    for (const byte of frame) await writeAll(both.theirs, Uint8Array.of(byte));
-  }
-  await writeAll(both.theirs, joined(...Array<Uint8Array>(10_000).fill(frame)));
-  both.theirs.close();
-  assert.equal((await received).length, 10_200);
-});
+ioTest(
+  "a thousand writes of one byte, and then ten thousand frames in one write, are all read",
+  async () => {
+    using both = await pair();
+    const frame = encodeFrame(null);
+    const received = receiveAll(both.ours);
+    for (let i = 0; i < 200; i++) {
+      for (const byte of frame) await writeAll(both.theirs, Uint8Array.of(byte));
+    }
+    await writeAll(both.theirs, joined(...Array<Uint8Array>(10_000).fill(frame)));
+    both.theirs.close();
+    assert.equal((await received).length, 10_200);
+  },
+);
 
-Deno.test("what is sent arrives in order, whether it is awaited or not", async () => {
+ioTest("what is sent arrives in order, whether it is awaited or not", async () => {
   using both = await pair();
   const arrived = readToEnd(both.theirs);
   const frames: Uint8Array[] = [];
@@ -86,7 +90,7 @@ Deno.test("what is sent arrives in order, whether it is awaited or not", async (
   assert.equal((await arrived).toHex(), joined(...frames).toHex());
 });
 
-Deno.test("a message may be sent in answer after the other side has closed its half", async () => {
+ioTest("a message may be sent in answer after the other side has closed its half", async () => {
   using both = await pair();
   await writeAll(both.theirs, encodeFrame("question"));
   await both.theirs.closeWrite();
@@ -96,7 +100,7 @@ Deno.test("a message may be sent in answer after the other side has closed its h
   assert.equal((await readToEnd(both.theirs)).toHex(), encodeFrame("answer").toHex());
 });
 
-Deno.test("binaries of earlier messages stay as they were", async () => {
+ioTest("binaries of earlier messages stay as they were", async () => {
   using both = await pair();
   await writeAll(
     both.theirs,
@@ -109,26 +113,29 @@ Deno.test("binaries of earlier messages stay as they were", async () => {
   assert.deepEqual(first, Uint8Array.of(1, 2));
 });
 
-Deno.test("a frame that breaks the rules ends the connection and is counted, after those before it", async () => {
-  const cases: [string, Uint8Array, RegExp][] = [
-    ["length 0", new Uint8Array(4), /^malformed: A frame announces 0 bytes$/],
-    ["oversize", Uint8Array.of(0, 0, 1, 1), /^malformed: A frame announces 257 bytes/],
-    ["http", new TextEncoder().encode("GET / HTTP/1.1\r\n\r\n"), /announces 1195725856 bytes/],
-    ["not msgpack", Uint8Array.of(0, 0, 0, 1, 0xc1), /^malformed: Byte 0: 0xc1 is never used$/],
-    ["two values", Uint8Array.of(0, 0, 0, 2, 1, 1), /^malformed: Byte 1: the value ends here/],
-    ["an extension", Uint8Array.of(0, 0, 0, 3, 0xd4, 0x72, 0x40), /extension types are refused/],
-  ];
-  for (const [name, bytes, reason] of cases) {
-    using both = await pair({ maxFrameBytes: 256 });
-    await writeAll(both.theirs, joined(encodeFrame("before"), bytes, encodeFrame("after")));
-    assert.deepEqual(await receiveAll(both.ours), ["before"], name);
-    assert.match(both.ours.ending ?? "", reason, name);
-    assert.equal(both.ours.malformed, true, name);
-    assert.equal(await both.ours.send("late"), false);
-  }
-});
+ioTest(
+  "a frame that breaks the rules ends the connection and is counted, after those before it",
+  async () => {
+    const cases: [string, Uint8Array, RegExp][] = [
+      ["length 0", new Uint8Array(4), /^malformed: A frame announces 0 bytes$/],
+      ["oversize", Uint8Array.of(0, 0, 1, 1), /^malformed: A frame announces 257 bytes/],
+      ["http", new TextEncoder().encode("GET / HTTP/1.1\r\n\r\n"), /announces 1195725856 bytes/],
+      ["not msgpack", Uint8Array.of(0, 0, 0, 1, 0xc1), /^malformed: Byte 0: 0xc1 is never used$/],
+      ["two values", Uint8Array.of(0, 0, 0, 2, 1, 1), /^malformed: Byte 1: the value ends here/],
+      ["an extension", Uint8Array.of(0, 0, 0, 3, 0xd4, 0x72, 0x40), /extension types are refused/],
+    ];
+    for (const [name, bytes, reason] of cases) {
+      using both = await pair({ maxFrameBytes: 256 });
+      await writeAll(both.theirs, joined(encodeFrame("before"), bytes, encodeFrame("after")));
+      assert.deepEqual(await receiveAll(both.ours), ["before"], name);
+      assert.match(both.ours.ending ?? "", reason, name);
+      assert.equal(both.ours.malformed, true, name);
+      assert.equal(await both.ours.send("late"), false);
+    }
+  },
+);
 
-Deno.test("a frame cut off by the end of the connection is malformed", async () => {
+ioTest("a frame cut off by the end of the connection is malformed", async () => {
   for (const length of [1, 3, 4, 5]) {
     using both = await pair();
     await writeAll(both.theirs, encodeFrame("hello").subarray(0, length));
@@ -139,7 +146,7 @@ Deno.test("a frame cut off by the end of the connection is malformed", async () 
   }
 });
 
-Deno.test("random bytes end the connection or are messages, and nothing throws", async () => {
+ioTest("random bytes end the connection or are messages, and nothing throws", async () => {
   await fc.assert(
     fc.asyncProperty(fc.uint8Array({ maxLength: 300 }), async (bytes) => {
       using both = await pair();
@@ -152,33 +159,39 @@ Deno.test("random bytes end the connection or are messages, and nothing throws",
   );
 });
 
-Deno.test("a client that says nothing is cut off by its deadline", async () => {
+ioTest("a client that says nothing is cut off by its deadline", async () => {
   using both = await pair({ deadlineMs: 20 });
   assert.equal(await both.ours.receive(), undefined);
   assert.equal(both.ours.ending, "no message came within 20 ms");
   assert.equal((await readToEnd(both.theirs)).length, 0);
 });
 
-Deno.test("what came while this process stood still is read, although its deadline is over", async () => {
-  using both = await pair({ deadlineMs: 30 });
-  const received = both.ours.receive();
-  await writeAll(both.theirs, encodeFrame("in time"));
-  const end = performance.now() + 60;
-  while (performance.now() < end);
-  assert.equal(await received, "in time");
-});
+ioTest(
+  "what came while this process stood still is read, although its deadline is over",
+  async () => {
+    using both = await pair({ deadlineMs: 30 });
+    const received = both.ours.receive();
+    await writeAll(both.theirs, encodeFrame("in time"));
+    const end = performance.now() + 60;
+    while (performance.now() < end);
+    assert.equal(await received, "in time");
+  },
+);
 
-Deno.test("a client that sends byte after byte and then nothing is cut off by its deadline", async () => {
-  using both = await pair({ deadlineMs: 1000 });
-  const received = both.ours.receive();
-  for (const byte of encodeFrame("x".repeat(1000)).subarray(0, 200)) {
-    await writeAll(both.theirs, Uint8Array.of(byte));
-  }
-  assert.equal(await received, undefined);
-  assert.equal(both.ours.ending, "no message came within 1000 ms");
-});
+ioTest(
+  "a client that sends byte after byte and then nothing is cut off by its deadline",
+  async () => {
+    using both = await pair({ deadlineMs: 1000 });
+    const received = both.ours.receive();
+    for (const byte of encodeFrame("x".repeat(1000)).subarray(0, 200)) {
+      await writeAll(both.theirs, Uint8Array.of(byte));
+    }
+    assert.equal(await received, undefined);
+    assert.equal(both.ours.ending, "no message came within 1000 ms");
+  },
+);
 
-Deno.test("a client on a slow line has the time that its message takes", async () => {
+ioTest("a client on a slow line has the time that its message takes", async () => {
   using both = await pair({ deadlineMs: 600, firstDeadlineMs: 500 });
   const message = "x".repeat(100_000);
   const frame = encodeFrame(message);
@@ -193,17 +206,20 @@ Deno.test("a client on a slow line has the time that its message takes", async (
   assert.equal(both.ours.ending, "no message came within 600 ms");
 });
 
-Deno.test("the deadline counts from when a message is awaited, not while one is being handled", async () => {
-  using both = await pair({ deadlineMs: 500 });
-  await writeAll(both.theirs, joined(encodeFrame(1), encodeFrame(2)));
-  assert.equal(await both.ours.receive(), 1);
-  using slower = await pair({ deadlineMs: 600 });
-  await slower.ours.receive(); // Handling beyond the deadline: when this one is cut off, it is over.
-  assert.equal(await both.ours.receive(), 2);
-  assert.equal(both.ours.ending, null);
-});
+ioTest(
+  "the deadline counts from when a message is awaited, not while one is being handled",
+  async () => {
+    using both = await pair({ deadlineMs: 500 });
+    await writeAll(both.theirs, joined(encodeFrame(1), encodeFrame(2)));
+    assert.equal(await both.ours.receive(), 1);
+    using slower = await pair({ deadlineMs: 600 });
+    await slower.ours.receive(); // Handling beyond the deadline: when this one is cut off, it is over.
+    assert.equal(await both.ours.receive(), 2);
+    assert.equal(both.ours.ending, null);
+  },
+);
 
-Deno.test("a client that doesn't read what is sent to it is cut off by its deadline", async () => {
+ioTest("a client that doesn't read what is sent to it is cut off by its deadline", async () => {
   using both = await pair({ deadlineMs: 50 });
   // What the system takes of a message puts off its deadline, by a second at most for one of this size.
   const message = new Uint8Array(8000);
@@ -213,7 +229,7 @@ Deno.test("a client that doesn't read what is sent to it is cut off by its deadl
   assert.equal(both.ours.ending, "it read nothing within 50 ms");
 });
 
-Deno.test("a queue that nobody empties is bounded: the connection is closed", async () => {
+ioTest("a queue that nobody empties is bounded: the connection is closed", async () => {
   using both = await pair({ maxQueuedBytes: 5_100_000 });
   const sends: Promise<boolean>[] = [];
   for (let i = 0; i < 100 && both.ours.ending === null; i++) {
@@ -228,7 +244,7 @@ Deno.test("a queue that nobody empties is bounded: the connection is closed", as
   assert.equal((await Promise.all(sends)).at(-1), false);
 });
 
-Deno.test("a single message larger than the queue's limit is sent", async () => {
+ioTest("a single message larger than the queue's limit is sent", async () => {
   using both = await pair({ maxQueuedBytes: 10 });
   const arrived = readToEnd(both.theirs);
   assert.equal(await both.ours.send("x".repeat(1000)), true);
@@ -236,7 +252,7 @@ Deno.test("a single message larger than the queue's limit is sent", async () => 
   assert.equal((await arrived).length, 4 + 3 + 1000);
 });
 
-Deno.test("closing ends what waits to be received and to be sent", async () => {
+ioTest("closing ends what waits to be received and to be sent", async () => {
   using both = await pair();
   const received = both.ours.receive();
   const sends = Array.from({ length: 10 }, () => both.ours.send(new Uint8Array(1_000_000)));
@@ -249,7 +265,7 @@ Deno.test("closing ends what waits to be received and to be sent", async () => {
   assert.equal(await both.ours.receive(), undefined);
 });
 
-Deno.test("a reset by the other side ends the connection like any other end", async () => {
+ioTest("a reset by the other side ends the connection like any other end", async () => {
   using both = await pair();
   await both.ours.send("unread");
   // Closing with unread bytes makes the system send a reset.
@@ -260,7 +276,7 @@ Deno.test("a reset by the other side ends the connection like any other end", as
   assert.equal(both.ours.malformed, false);
 });
 
-Deno.test("what is rejected gets its answer, and nothing more is received", async () => {
+ioTest("what is rejected gets its answer, and nothing more is received", async () => {
   using both = await pair();
   await writeAll(both.theirs, joined(encodeFrame("nonsense"), encodeFrame("more")));
   assert.equal(await both.ours.receive(), "nonsense");
@@ -271,7 +287,7 @@ Deno.test("what is rejected gets its answer, and nothing more is received", asyn
   assert.equal(both.ours.ending, "nonsense isn't a request");
 });
 
-Deno.test("a connection has one reader", async () => {
+ioTest("a connection has one reader", async () => {
   using both = await pair();
   const first = both.ours.receive();
   await assert.rejects(both.ours.receive(), /already being read/);
@@ -279,14 +295,17 @@ Deno.test("a connection has one reader", async () => {
   assert.equal(await first, undefined);
 });
 
-Deno.test("a message that can't be encoded is the caller's mistake, and the connection goes on", async () => {
-  using both = await pair({ maxFrameBytes: 100 });
-  assert.throws(() => void both.ours.send(new Date()), TypeError);
-  assert.throws(() => void both.ours.send("x".repeat(200)), RangeError);
-  assert.equal(await both.ours.send("ok"), true);
-});
+ioTest(
+  "a message that can't be encoded is the caller's mistake, and the connection goes on",
+  async () => {
+    using both = await pair({ maxFrameBytes: 100 });
+    assert.throws(() => void both.ours.send(new Date()), TypeError);
+    assert.throws(() => void both.ours.send("x".repeat(200)), RangeError);
+    assert.equal(await both.ours.send("ok"), true);
+  },
+);
 
-Deno.test("both ends know each other's address, on IPv6 too", async () => {
+ioTest("both ends know each other's address, on IPv6 too", async () => {
   for (const hostname of ["127.0.0.1", "::1"]) {
     using both = await pair({}, { hostname, port: 0 });
     assert.deepEqual(both.ours.remote, { host: hostname, port: both.theirs.localAddr.port });

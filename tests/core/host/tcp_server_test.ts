@@ -3,6 +3,7 @@ import { connectTcp } from "../../../src/core/host/tcp_client.ts";
 import type { TcpConnection } from "../../../src/core/host/tcp_connection.ts";
 import { type Acceptor, TcpServer } from "../../../src/core/host/tcp_server.ts";
 import type { Address } from "../../../src/core/protocol/address.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };
 
@@ -22,7 +23,7 @@ async function roundTrip(server: TcpServer, message: unknown): Promise<unknown> 
   return answer;
 }
 
-Deno.test("a server serves many connections at once, on IPv4 and on IPv6", async () => {
+ioTest("a server serves many connections at once, on IPv4 and on IPv6", async () => {
   for (const host of ["127.0.0.1", "::1", "localhost"]) {
     const server = await TcpServer.listen({ host, port: 0 }, echo);
     assert.ok(server.address.port > 0);
@@ -34,7 +35,7 @@ Deno.test("a server serves many connections at once, on IPv4 and on IPv6", async
   }
 });
 
-Deno.test("a handler that throws ends its connection and nothing else", async () => {
+ioTest("a handler that throws ends its connection and nothing else", async () => {
   const errors: unknown[] = [];
   const server = await TcpServer.listen(LOOPBACK, async (connection) => {
     const message = await connection.receive();
@@ -48,7 +49,7 @@ Deno.test("a handler that throws ends its connection and nothing else", async ()
   assert.deepEqual(errors.map((error) => (error as Error).message), ["boom"]);
 });
 
-Deno.test("malformed input is counted, and the server goes on", async () => {
+ioTest("malformed input is counted, and the server goes on", async () => {
   const server = await TcpServer.listen(LOOPBACK, echo);
   for (const bytes of [[0, 0, 0, 0], [255, 255, 255, 255], [0, 0, 0, 1, 0xc1], [0, 0]]) {
     const { host: hostname, port } = server.address;
@@ -63,27 +64,30 @@ Deno.test("malformed input is counted, and the server goes on", async () => {
   assert.equal(server.counters.malformed, 4);
 });
 
-Deno.test("connections beyond the limit are closed at once, and there is room again later", async () => {
-  const server = await TcpServer.listen(LOOPBACK, echo, { maxConnections: 2 });
-  const first = await connectTcp("server", server.address);
-  const second = await connectTcp("server", server.address);
-  for (const [i, connection] of [first, second].entries()) {
-    await connection.send(i);
-    assert.equal(await connection.receive(), i);
-  }
-  assert.equal(await roundTrip(server, "third"), undefined);
-  assert.equal(server.counters.turnedAway, 1);
-  await first.send("still there");
-  assert.equal(await first.receive(), "still there");
+ioTest(
+  "connections beyond the limit are closed at once, and there is room again later",
+  async () => {
+    const server = await TcpServer.listen(LOOPBACK, echo, { maxConnections: 2 });
+    const first = await connectTcp("server", server.address);
+    const second = await connectTcp("server", server.address);
+    for (const [i, connection] of [first, second].entries()) {
+      await connection.send(i);
+      assert.equal(await connection.receive(), i);
+    }
+    assert.equal(await roundTrip(server, "third"), undefined);
+    assert.equal(server.counters.turnedAway, 1);
+    await first.send("still there");
+    assert.equal(await first.receive(), "still there");
 
-  first.close();
-  // The place is free once the server has noticed; until then it turns away.
-  while (await roundTrip(server, "fourth") !== "fourth");
-  second.close();
-  await server.close();
-});
+    first.close();
+    // The place is free once the server has noticed; until then it turns away.
+    while (await roundTrip(server, "fourth") !== "fourth");
+    second.close();
+    await server.close();
+  },
+);
 
-Deno.test("closing ends connections and waits for their handlers", async () => {
+ioTest("closing ends connections and waits for their handlers", async () => {
   let handled = 0;
   const server = await TcpServer.listen(LOOPBACK, async (connection) => {
     await echo(connection);
@@ -105,7 +109,7 @@ Deno.test("closing ends connections and waits for their handlers", async () => {
   await server.close();
 });
 
-Deno.test("a failing accept, as when file descriptors run out, doesn't stop the server", async () => {
+ioTest("a failing accept, as when file descriptors run out, doesn't stop the server", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   let failures = 3;
   const flaky: Acceptor = {
@@ -138,7 +142,7 @@ Deno.test("a server can be closed while accept keeps failing", async () => {
   await server.close();
 });
 
-Deno.test("a port in use is named", async () => {
+ioTest("a port in use is named", async () => {
   const server = await TcpServer.listen(LOOPBACK, echo);
   const { port } = server.address;
   await assert.rejects(
@@ -148,7 +152,7 @@ Deno.test("a port in use is named", async () => {
   await server.close();
 });
 
-Deno.test("an address that isn't ours, and a host that doesn't exist, are named", async () => {
+ioTest("an address that isn't ours, and a host that doesn't exist, are named", async () => {
   await assert.rejects(
     TcpServer.listen({ host: "192.0.2.1", port: 0 }, echo),
     /^Error: 192.0.2.1 is not an address of this machine$/,
@@ -159,7 +163,7 @@ Deno.test("an address that isn't ours, and a host that doesn't exist, are named"
   );
 });
 
-Deno.test("connecting where nobody listens names what was sought and where", async () => {
+ioTest("connecting where nobody listens names what was sought and where", async () => {
   for (const host of ["127.0.0.1", "::1"]) {
     const server = await TcpServer.listen({ host, port: 0 }, echo);
     const { address } = server;
@@ -178,7 +182,7 @@ Deno.test("connecting where nobody listens names what was sought and where", asy
   );
 });
 
-Deno.test("connecting can be given up", async () => {
+ioTest("connecting can be given up", async () => {
   const signal = AbortSignal.abort(new Error("interrupted"));
   await assert.rejects(
     connectTcp("manager", { host: "127.0.0.1", port: 1 }, { signal }),

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { DatagramSocket } from "../../../src/core/host/datagram_socket.ts";
 import { WakeUpTimer } from "../../../src/core/host/wake_up_timer.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A timer, and a promise of its next ring. */
 function timerAndRing(): { timer: WakeUpTimer; rung: Promise<void>; rings: () => number } {
@@ -39,7 +40,7 @@ Deno.test("a timer that is stopped doesn't ring, and can't be set", async () => 
   assert.equal(rings(), 0);
 });
 
-Deno.test("what has arrived while the process stood still comes before what is due", {
+ioTest("what has arrived while the process stood still comes before what is due", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   const heard: string[] = [];

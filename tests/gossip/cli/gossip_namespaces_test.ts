@@ -4,6 +4,7 @@ import { Gossips, heardBy, upOf } from "./gossips.ts";
 import { ask } from "../../core/cli/nodes.ts";
 import { Machines, whyNoNamespaces } from "../../core/cli/network_namespaces.ts";
 import type { Program } from "../../core/cli/processes.ts";
+import { ioTest } from "../../permissions.ts";
 
 const reason = await whyNoNamespaces();
 /** Says in the list of tests why some are skipped. */
@@ -20,7 +21,7 @@ async function listOf(node: Program): Promise<string[]> {
   return (rumors as { text: string }[]).map(({ text }) => text).sort();
 }
 
-Deno.test(`with 20 % loss and a partition that heals, all have all that was said${skipped}`, {
+ioTest(`with 20 % loss and a partition that heals, all have all that was said${skipped}`, {
   ignore: reason !== null,
 }, async () => {
   await using machines = await Machines.create(COUNT);

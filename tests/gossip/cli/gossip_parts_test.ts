@@ -14,6 +14,7 @@ import type { GossipReport, Rumor } from "../../../src/gossip/host/gossip_host.t
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 import type { PrintedEvent } from "../../core/cli/processes.ts";
 import { inFolder } from "../../core/cli/reports.ts";
+import { ioTest } from "../../permissions.ts";
 
 const REPORT: GossipReport = {
   unheard: 0,
@@ -209,7 +210,7 @@ Deno.test("there are words enough, all plain, each once", async () => {
   for (const word of words) assert.match(word, /^[a-z]{2,10}$/);
 });
 
-Deno.test("words are the lines of a file, whatever ends them", () =>
+ioTest("words are the lines of a file, whatever ends them", () =>
   inFolder(async (folder) => {
     const file = `${folder}/words.txt`;
     for (const text of ["a b\n#c\n", "\uFEFFa b \r\n\r\n#c", "a b\r\u00a0#c\r"]) {

@@ -9,11 +9,12 @@ import { Gossips, hears } from "./gossips.ts";
 import { ask } from "../../core/cli/nodes.ts";
 import { RunningProcess } from "../../core/cli/processes.ts";
 import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../core/cli/on_terminal.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** No complaint is broken, however long the name of the file is. */
 const person = new Onlooker(PORTS, 400);
 
-Deno.test("on a terminal a node asks who it is, how many to add, and for their names one by one", {
+ioTest("on a terminal a node asks who it is, how many to add, and for their names one by one", {
   ignore: !await hasTerminal(),
 }, async () => {
   await using network = Gossips.of("a", "b", "c");

@@ -4,6 +4,7 @@ import { ask } from "../../core/cli/nodes.ts";
 import { assertBadMachines } from "../../core/cli/bad_machines.ts";
 import { assertRefused, type Program } from "../../core/cli/processes.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 const isPosix = Deno.build.os !== "windows";
 
@@ -21,61 +22,64 @@ async function listOf(node: Program): Promise<Listed[]> {
   return rumors as Listed[];
 }
 
-Deno.test("the story: one adds another, who then knows it too; what one says, all hear once", async () => {
-  await using network = Gossips.of("a", "b", "c");
-  const [a, b, c] = [network.start("a"), network.start("b"), network.startProcess("c")];
-  const { address, name } = await a.event("listening");
-  assert.deepEqual({ address, name }, { address: network.addresses[0], name: "a" });
-  await Promise.all([b, c].map((node) => node.event("listening")));
-  assert.equal((await ask(a, "add a")).reason, "a is this node");
-  const unknown = await ask(a, "add z");
-  assert.equal(unknown.reason, `there is no "z" in ${network.file}, only a, b and c`);
-  assert.deepEqual(await ask(a, "add b"), { event: "ok", command: "add", name: "b" });
-  await a.event("peer", (event) => event.name === "b" && event.state === "up");
-  await b.event("peer", (event) => event.name === "a" && event.state === "up");
-  assert.equal((await ask(a, "add b")).reason, "b has already been added");
-  assert.equal((await ask(c, "add b")).event, "ok");
-  await network.meet([a, b, c]);
+ioTest(
+  "the story: one adds another, who then knows it too; what one says, all hear once",
+  async () => {
+    await using network = Gossips.of("a", "b", "c");
+    const [a, b, c] = [network.start("a"), network.start("b"), network.startProcess("c")];
+    const { address, name } = await a.event("listening");
+    assert.deepEqual({ address, name }, { address: network.addresses[0], name: "a" });
+    await Promise.all([b, c].map((node) => node.event("listening")));
+    assert.equal((await ask(a, "add a")).reason, "a is this node");
+    const unknown = await ask(a, "add z");
+    assert.equal(unknown.reason, `there is no "z" in ${network.file}, only a, b and c`);
+    assert.deepEqual(await ask(a, "add b"), { event: "ok", command: "add", name: "b" });
+    await a.event("peer", (event) => event.name === "b" && event.state === "up");
+    await b.event("peer", (event) => event.name === "a" && event.state === "up");
+    assert.equal((await ask(a, "add b")).reason, "b has already been added");
+    assert.equal((await ask(c, "add b")).event, "ok");
+    await network.meet([a, b, c]);
 
-  const said = await ask(a, "say  hello, world ");
-  for (const node of [a, b, c]) {
-    const { id, from, hops } = await hears(node, " hello, world ");
-    assert.deepEqual({ id, from }, { id: said.id, from: "a" });
-    assert.ok(node === a ? hops === 0 : Number(hops) >= 1);
-  }
-  await ask(c, "say good day");
-  for (const node of [a, b, c]) await hears(node, "good day");
-  for (const node of [a, b, c]) {
-    const list = await listOf(node);
-    assert.deepEqual(list.map(({ text }) => text), [" hello, world ", "good day"]);
-    assert.deepEqual(list.map(({ from }) => from), ["a", "c"]);
-    const rumors = node.events("rumor").map(({ event: _, ...rumor }) => rumor);
-    assert.deepEqual(rumors, list);
-  }
+    const said = await ask(a, "say  hello, world ");
+    for (const node of [a, b, c]) {
+      const { id, from, hops } = await hears(node, " hello, world ");
+      assert.deepEqual({ id, from }, { id: said.id, from: "a" });
+      assert.ok(node === a ? hops === 0 : Number(hops) >= 1);
+    }
+    await ask(c, "say good day");
+    for (const node of [a, b, c]) await hears(node, "good day");
+    for (const node of [a, b, c]) {
+      const list = await listOf(node);
+      assert.deepEqual(list.map(({ text }) => text), [" hello, world ", "good day"]);
+      assert.deepEqual(list.map(({ from }) => from), ["a", "c"]);
+      const rumors = node.events("rumor").map(({ event: _, ...rumor }) => rumor);
+      assert.deepEqual(rumors, list);
+    }
 
-  const status = await ask(b, "status");
-  assert.deepEqual([status.up, status.down, status.rumors, status.kept], [2, 0, 2, 2]);
-  const peers = status.peers as { name: string; state: string }[];
-  // Whoever doesn't answer at once is suspect for a moment.
-  assert.match(
-    peers.map(({ name, state }) => `${name} ${state}`).join(),
-    /^a (alive|suspect),c (alive|suspect)$/,
-  );
+    const status = await ask(b, "status");
+    assert.deepEqual([status.up, status.down, status.rumors, status.kept], [2, 0, 2, 2]);
+    const peers = status.peers as { name: string; state: string }[];
+    // Whoever doesn't answer at once is suspect for a moment.
+    assert.match(
+      peers.map(({ name, state }) => `${name} ${state}`).join(),
+      /^a (alive|suspect),c (alive|suspect)$/,
+    );
 
-  assert.equal((await ask(c, "quit")).event, "ok");
-  const ending = await c.end();
-  assert.equal(ending.code, 0);
-  const summary = ending.events.at(-1)!;
-  assert.deepEqual([summary.event, summary.rumors], ["summary", 2]);
-  assert.ok(Number(summary.sent) > 0 && Number(summary.traffic) === Number(summary.sent) / 2);
-  assert.equal(summary.followed, 1);
-  assert.ok(Number(summary.missing) <= Number(summary.residue) && Number(summary.residue) <= 1);
-  for (const node of [a, b]) {
-    await node.event("peer", (event) => event.name === "c" && event.state === "down");
-  }
-});
+    assert.equal((await ask(c, "quit")).event, "ok");
+    const ending = await c.end();
+    assert.equal(ending.code, 0);
+    const summary = ending.events.at(-1)!;
+    assert.deepEqual([summary.event, summary.rumors], ["summary", 2]);
+    assert.ok(Number(summary.sent) > 0 && Number(summary.traffic) === Number(summary.sent) / 2);
+    assert.equal(summary.followed, 1);
+    assert.ok(Number(summary.missing) <= Number(summary.residue) && Number(summary.residue) <= 1);
+    for (const node of [a, b]) {
+      await node.event("peer", (event) => event.name === "c" && event.state === "down");
+    }
+  },
+);
 
-Deno.test("in a tree of six, as in the original, all get every word, each once", async () => {
+ioTest("in a tree of six, as in the original, all get every word, each once", async () => {
   const names = ["a", "b", "c", "d", "e", "f"];
   await using network = Gossips.of(...names);
   const parents = [null, "a", "a", "b", "b", "c"];
@@ -99,7 +103,7 @@ function idsOf(node: Program): Set<unknown> {
   return new Set(node.events("rumor").map(({ id }) => id));
 }
 
-Deno.test("what was said before and after a node came is in all lists, each once", async () => {
+ioTest("what was said before and after a node came is in all lists, each once", async () => {
   await using network = Gossips.of("a", "b", "c", "d");
   const a = network.start("a");
   const [b, c] = [network.start("b", "--peers", "a"), network.start("c", "--peers", "a")];
@@ -116,7 +120,7 @@ Deno.test("what was said before and after a node came is in all lists, each once
   }
 });
 
-Deno.test("kill -9 is noticed by all; who comes back is told what it missed", {
+ioTest("kill -9 is noticed by all; who comes back is told what it missed", {
   ignore: !isPosix,
 }, async () => {
   await using network = Gossips.of("a", "b", "c", "d", "e");
@@ -138,7 +142,7 @@ Deno.test("kill -9 is noticed by all; who comes back is told what it missed", {
   }
 });
 
-Deno.test("Ctrl-C is a goodbye", { ignore: !isPosix }, async () => {
+ioTest("Ctrl-C is a goodbye", { ignore: !isPosix }, async () => {
   await using network = Gossips.of("a", "b", "c");
   const [a, ...others] = await network.startWithProcess();
   a.kill("SIGINT");
@@ -154,7 +158,7 @@ Deno.test("Ctrl-C is a goodbye", { ignore: !isPosix }, async () => {
   await network.meet([again, ...others]);
 });
 
-Deno.test("the end of a script is no quit", async () => {
+ioTest("the end of a script is no quit", async () => {
   await using network = Gossips.of("a", "b");
   const a = network.startProcess("a");
   await a.type("say hello");
@@ -165,7 +169,7 @@ Deno.test("the end of a script is no quit", async () => {
   await hears(a, "goodbye");
 });
 
-Deno.test("a rumor of 1 MiB arrives as it was said, and a longer one is refused", async () => {
+ioTest("a rumor of 1 MiB arrives as it was said, and a longer one is refused", async () => {
   await using network = Gossips.of("a", "b", "c");
   const [a, ...others] = await network.startAll() as [Program, ...Program[]];
   const text = "a long story; ".repeat(2 ** 20 / 14 + 1).slice(0, 2 ** 20);
@@ -177,7 +181,7 @@ Deno.test("a rumor of 1 MiB arrives as it was said, and a longer one is refused"
   for (const node of others) assert.equal(node.events("rumor").length, 1);
 });
 
-Deno.test("--generate takes words from a file", async () => {
+ioTest("--generate takes words from a file", async () => {
   await using network = Gossips.of("a", "b");
   const words = `${network.folder}/words.txt`;
   await Deno.writeTextFile(words, "\r\n  first word \r\n\r\nzweites Wort\n");
@@ -190,7 +194,7 @@ Deno.test("--generate takes words from a file", async () => {
   assert.deepEqual(a.events("ok"), [], "nobody has given a command");
 });
 
-Deno.test("for people and pipes a rumor is a line, with who said it and its hops", async () => {
+ioTest("for people and pipes a rumor is a line, with who said it and its hops", async () => {
   await using network = Gossips.of("a", "b");
   await using a = startHere(network.words("a"));
   await a.complaint(/^a at 127\.0\.0\.1:\d+: add another node, or wait until one adds this one\n/);
@@ -222,7 +226,7 @@ Deno.test("for people and pipes a rumor is a line, with who said it and its hops
   assert.match(stderr, /^Rumors: 2, sent /m);
 });
 
-Deno.test("a node whose port is taken says so", async () => {
+ioTest("a node whose port is taken says so", async () => {
   await using network = Gossips.of("a", "b");
   const a = network.start("a");
   await a.event("listening");
@@ -231,7 +235,7 @@ Deno.test("a node whose port is taken says so", async () => {
   assertRefused(await runHere(network.words("a")), 1, line);
 });
 
-Deno.test("of two nodes with one name the earlier one says so, sums up and ends", async () => {
+ioTest("of two nodes with one name the earlier one says so, sums up and ends", async () => {
   await using network = Gossips.of("a", "b", "c");
   const [a, b] = [network.start("a"), network.start("b", "--peers", "a")];
   await network.meet([a, b]);
@@ -252,7 +256,7 @@ Deno.test("of two nodes with one name the earlier one says so, sums up and ends"
   assert.equal(stderr, `mpcomm gossip: ${complaint}\n`);
 });
 
-Deno.test("bad files are refused with the line", async () => {
+ioTest("bad files are refused with the line", async () => {
   await using network = Gossips.of("a", "b");
   await assertBadMachines("gossip", "--machines");
   const crowd = Array.from({ length: 1001 }, (_, i) => `n${i}`);
@@ -276,7 +280,7 @@ Deno.test("bad files are refused with the line", async () => {
   assertRefused(gone, 2, "mpcomm gossip: --words: /none: no such file or folder");
 });
 
-Deno.test("the bounds that the help tells are those that are kept", async () => {
+ioTest("the bounds that the help tells are those that are kept", async () => {
   await using network = Gossips.of("a", "b");
   const { stdout } = await runHere(["gossip", "--help"]);
   const help = stdout.replace(/\s+/g, " ");
@@ -297,7 +301,7 @@ Deno.test("the bounds that the help tells are those that are kept", async () => 
   }
 });
 
-Deno.test("what doesn't go together is refused in one line", async () => {
+ioTest("what doesn't go together is refused in one line", async () => {
   await using network = Gossips.of("a", "b");
   const { file } = network;
   const cases: [words: string[], complaint: RegExp][] = [

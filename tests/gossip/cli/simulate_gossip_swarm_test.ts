@@ -3,6 +3,7 @@ import { GOSSIP_BUGS } from "../../../src/gossip/simulator/gossip_bugs.ts";
 import { assertRefused } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { only, SimulateCommand, testCampaign } from "../../app/cli/simulations.ts";
+import { ioTest } from "../../permissions.ts";
 
 const SWARM = new SimulateCommand("simulate", "gossip", "--swarm");
 
@@ -41,7 +42,7 @@ testCampaign(SWARM, {
   ],
 });
 
-Deno.test("without anti-entropy not everybody has everything, which nobody promised", async () => {
+ioTest("without anti-entropy not everybody has everything, which nobody promised", async () => {
   const ending = await SWARM.run(
     "--seed 1 --plain --k 1 --fanout 1 --nodes 10 --anti-entropy off --liveness 15s",
   );
@@ -53,7 +54,7 @@ Deno.test("without anti-entropy not everybody has everything, which nobody promi
   assert.ok(Number(residue) > 0.05);
 });
 
-Deno.test("the knobs of a swarm need --swarm", async () => {
+ioTest("the knobs of a swarm need --swarm", async () => {
   const ending = await runHere(["simulate", "gossip", "--loss", "5%"]);
   assertRefused(ending, 2, "mpcomm simulate gossip: --swarm is missing");
 });

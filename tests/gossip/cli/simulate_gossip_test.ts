@@ -9,6 +9,7 @@ import {
 } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { SimulateCommand, testRefusals } from "../../app/cli/simulations.ts";
+import { ioTest } from "../../permissions.ts";
 
 const GOSSIP = ["simulate", "gossip"];
 
@@ -23,7 +24,7 @@ async function simulate(
   return ending.events;
 }
 
-Deno.test("each k has one line, with what the trials came to", async () => {
+ioTest("each k has one line, with what the trials came to", async () => {
   const line = "--nodes 1000 --mode push --feedback --stop counter --k 1..3 --trials 5 --seed 5";
   const events = await simulate(line);
   assert.deepEqual(events.map(({ event, k }) => [event, k]), [1, 2, 3].map((k) => ["gossip", k]));
@@ -43,7 +44,7 @@ Deno.test("each k has one line, with what the trials came to", async () => {
   );
 });
 
-Deno.test("the same seed does the same, and another one something else", async () => {
+ioTest("the same seed does the same, and another one something else", async () => {
   const line = "--nodes 50 --mode pull --blind --stop coin --k 2 --trials 20 --seed";
   const [first, second, other] = await Promise.all(
     [simulate(`${line} 1`), simulate(`${line} 1`, runToEnd), simulate(`${line} 2`)],
@@ -52,7 +53,7 @@ Deno.test("the same seed does the same, and another one something else", async (
   assert.notDeepEqual(first[0]!.traffic, other[0]!.traffic);
 });
 
-Deno.test("every option makes a difference", async () => {
+ioTest("every option makes a difference", async () => {
   const line = "--nodes 200 --k 3 --trials 20 --seed 1";
   const changed = [
     "--mode pull",
@@ -72,7 +73,7 @@ Deno.test("every option makes a difference", async () => {
   assert.deepEqual(plain, said, "feedback is the default");
 });
 
-Deno.test("one trial has no error that is known", async () => {
+ioTest("one trial has no error that is known", async () => {
   const [event] = await simulate("--nodes 2 --k 1 --trials 1 --seed 1");
   assert.deepEqual(
     [event!.residue, event!.traffic, event!.tLast, event!.tAverage],
@@ -83,7 +84,7 @@ Deno.test("one trial has no error that is known", async () => {
   });
 });
 
-Deno.test("people get a table, and are told what its columns are", async () => {
+ioTest("people get a table, and are told what its columns are", async () => {
   const line = "--nodes 100 --k 1..2 --trials 20 --seed 3";
   const { code, stdout, stderr } = await runHere([...GOSSIP, ...line.split(" ")]);
   assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
@@ -99,7 +100,7 @@ Deno.test("people get a table, and are told what its columns are", async () => {
   assert.equal(lines.length, 5);
 });
 
-Deno.test("a seed that isn't given is told", async () => {
+ioTest("a seed that isn't given is told", async () => {
   const { stdout } = await runHere([...GOSSIP, "--nodes", "20", "--k", "2", "--trials", "5"]);
   const seed = /from seed (\d+)$/m.exec(stdout)?.[1];
   const again = await runHere(
@@ -108,49 +109,57 @@ Deno.test("a seed that isn't given is told", async () => {
   assert.equal(again.stdout, stdout);
 });
 
-Deno.test("against the paper: each row has the paper's figures and how far ours are from them", async () => {
-  const events = await simulate("--against demers --trials 30 --seed 1");
-  const rows = events.filter(({ event }) => event === "gossip");
-  assert.deepEqual(
-    rows.map(({ table, k, paper }) => ({ table, k, paper })),
-    PAPER_TABLES.flatMap(({ number, rows }) =>
-      rows.map((paper, i) => ({ table: number, k: i + 1, paper }))
-    ),
-  );
-  const verdicts = { within: 0, beyond: 0, undecided: 0 };
-  for (const { residue, traffic, tLast, nodes, trials, paper, deviation, verdict } of rows) {
-    assert.deepEqual([nodes, trials], [1000, 30]);
-    const ours = { residue, traffic, tLast } as Record<string, number>;
-    const theirs = paper as Record<string, number>;
-    for (const [measure, value] of Object.entries(deviation as Record<string, number>)) {
-      const distance = ours[measure]! - theirs[measure]!;
-      const expected = measure === "tLast" ? distance : distance / theirs[measure]!;
-      assert.ok(Math.abs(value - expected) < 1e-9, measure);
+ioTest(
+  "against the paper: each row has the paper's figures and how far ours are from them",
+  async () => {
+    const events = await simulate("--against demers --trials 30 --seed 1");
+    const rows = events.filter(({ event }) => event === "gossip");
+    assert.deepEqual(
+      rows.map(({ table, k, paper }) => ({ table, k, paper })),
+      PAPER_TABLES.flatMap(({ number, rows }) =>
+        rows.map((paper, i) => ({ table: number, k: i + 1, paper }))
+      ),
+    );
+    const verdicts = { within: 0, beyond: 0, undecided: 0 };
+    for (const { residue, traffic, tLast, nodes, trials, paper, deviation, verdict } of rows) {
+      assert.deepEqual([nodes, trials], [1000, 30]);
+      const ours = { residue, traffic, tLast } as Record<string, number>;
+      const theirs = paper as Record<string, number>;
+      for (const [measure, value] of Object.entries(deviation as Record<string, number>)) {
+        const distance = ours[measure]! - theirs[measure]!;
+        const expected = measure === "tLast" ? distance : distance / theirs[measure]!;
+        assert.ok(Math.abs(value - expected) < 1e-9, measure);
+      }
+      for (const one of Object.values(verdict as Record<string, "within">)) verdicts[one]++;
     }
-    for (const one of Object.values(verdict as Record<string, "within">)) verdicts[one]++;
-  }
-  assert.deepEqual(events.at(-1), {
-    ...{ event: "against", paper: "demers", figures: 39, ...verdicts },
-  });
-  assert.ok(verdicts.within >= 25, JSON.stringify(verdicts));
-});
+    assert.deepEqual(events.at(-1), {
+      ...{ event: "against", paper: "demers", figures: 39, ...verdicts },
+    });
+    assert.ok(verdicts.within >= 25, JSON.stringify(verdicts));
+  },
+);
 
-Deno.test("against the paper: people get its three tables beside ours, and whether all are within", async () => {
-  const line = "--against demers --trials 5 --seed 1";
-  const { code, stdout, stderr } = await runHere([...GOSSIP, ...line.split(" ")]);
-  assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
-  for (const title of ["push, feedback, counter", "push, blind, coin", "pull, feedback, counter"]) {
-    assert.match(stdout, new RegExp(`^Table \\d: ${title}\nk +residue +paper +traffic`, "m"));
-  }
-  assert.match(stdout, /^1 +0\.1\d+ +0\.18 +[+-]\d+\.\d% +1\.\d+ +1\.7 /m);
-  const last = stdout.trimEnd().split("\n").at(-1)!;
-  assert.match(
-    last,
-    /^(All 39|\d\d of 39) figures are within the tolerances\. .*Tolerances: residue 10 %/,
-  );
-});
+ioTest(
+  "against the paper: people get its three tables beside ours, and whether all are within",
+  async () => {
+    const line = "--against demers --trials 5 --seed 1";
+    const { code, stdout, stderr } = await runHere([...GOSSIP, ...line.split(" ")]);
+    assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
+    for (
+      const title of ["push, feedback, counter", "push, blind, coin", "pull, feedback, counter"]
+    ) {
+      assert.match(stdout, new RegExp(`^Table \\d: ${title}\nk +residue +paper +traffic`, "m"));
+    }
+    assert.match(stdout, /^1 +0\.1\d+ +0\.18 +[+-]\d+\.\d% +1\.\d+ +1\.7 /m);
+    const last = stdout.trimEnd().split("\n").at(-1)!;
+    assert.match(
+      last,
+      /^(All 39|\d\d of 39) figures are within the tolerances\. .*Tolerances: residue 10 %/,
+    );
+  },
+);
 
-Deno.test("Ctrl-C ends it after what has been done", async () => {
+ioTest("Ctrl-C ends it after what has been done", async () => {
   const line = "--nodes 200 --k 1..1000 --trials 300 --seed 1 --json";
   await using running = RunningProcess.start([...GOSSIP, ...line.split(" ")]);
   await running.count("gossip", 2);
@@ -161,7 +170,7 @@ Deno.test("Ctrl-C ends it after what has been done", async () => {
   assert.match(stderr, /^ *2 +0\.03/m);
 });
 
-Deno.test("Ctrl-C leaves a trial that takes long", async () => {
+ioTest("Ctrl-C leaves a trial that takes long", async () => {
   const line = "--nodes 100000 --mode pull --k 1000 --trials 1000000";
   await using running = RunningProcess.start([...GOSSIP, ...line.split(" ")]);
   await running.output(/^Simulating/);

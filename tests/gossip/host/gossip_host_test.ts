@@ -12,6 +12,7 @@ import { encodeGossip } from "../../../src/gossip/wire/gossip_messages.ts";
 import { freePort } from "../../free_ports.ts";
 import { BOUND_MS, News } from "../../news.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** What a test may choose. */
 type Choice = Partial<Omit<GossipHostOptions, "onEvent">>;
@@ -107,7 +108,7 @@ class Nodes extends AsyncDisposableStack {
   }
 }
 
-Deno.test("nodes in a row of acquaintances all know all, and hear all that is said", async () => {
+ioTest("nodes in a row of acquaintances all know all, and hear all that is said", async () => {
   await using nodes = await Nodes.open(6);
   for (const node of nodes.all) node.host.say(`from ${node.name}`);
   for (const node of nodes.all) {
@@ -125,7 +126,7 @@ Deno.test("nodes in a row of acquaintances all know all, and hear all that is sa
 for (const mode of ["push", "pull", "push-pull"] as const) {
   for (const reaction of ["feedback", "blind"] as const) {
     for (const stop of ["counter", "coin"] as const) {
-      Deno.test(`everybody hears a rumor with ${mode}, ${reaction} and ${stop}`, async () => {
+      ioTest(`everybody hears a rumor with ${mode}, ${reaction} and ${stop}`, async () => {
         await using nodes = await Nodes.open(5, { mode, reaction, stop, k: 2 });
         nodes.all[0]!.host.say("hello");
         for (const node of nodes.all) await node.hears("hello");
@@ -134,7 +135,7 @@ for (const mode of ["push", "pull", "push-pull"] as const) {
   }
 }
 
-Deno.test("rumors of up to 1 MiB arrive, and none beyond that is taken", async () => {
+ioTest("rumors of up to 1 MiB arrive, and none beyond that is taken", async () => {
   await using nodes = await Nodes.open(4);
   const [first, second] = nodes.all as [Node, Node];
   const texts = ["x".repeat(MAX_RUMOR_BYTES), "€".repeat(50_000), "tab\tNUL\0\r\n \u2028"];
@@ -147,7 +148,7 @@ Deno.test("rumors of up to 1 MiB arrive, and none beyond that is taken", async (
   await first.hears("half a \ufffd character");
 });
 
-Deno.test("who comes late gets all by anti-entropy", async () => {
+ioTest("who comes late gets all by anti-entropy", async () => {
   await using nodes = await Nodes.open(3);
   for (let i = 0; i < 1000; i++) nodes.all[i % 3]!.host.say(`word ${i}`);
   for (const node of nodes.all) {
@@ -161,37 +162,43 @@ Deno.test("who comes late gets all by anti-entropy", async () => {
   assert.equal(late.host.report.supplied, 1000);
 });
 
-Deno.test("a goodbye is heard at once; who comes back is up again, with rumors of its own", async () => {
-  await using nodes = await Nodes.open(3);
-  const [first, second, third] = nodes.all as [Node, Node, Node];
-  third.host.say("before");
-  await first.hears("before");
-  await third.host.leave();
-  for (const node of [first, second]) {
-    await node.until(() => node.fateOf("n2") === "up down");
-  }
-  await using again = await Node.open("n2", { address: third.address });
-  again.add(first);
-  await again.hears("before");
-  again.host.say("after");
-  for (const node of [first, second]) {
-    await node.hears("after");
-    assert.equal(node.fateOf("n2"), "up down up");
-  }
-});
+ioTest(
+  "a goodbye is heard at once; who comes back is up again, with rumors of its own",
+  async () => {
+    await using nodes = await Nodes.open(3);
+    const [first, second, third] = nodes.all as [Node, Node, Node];
+    third.host.say("before");
+    await first.hears("before");
+    await third.host.leave();
+    for (const node of [first, second]) {
+      await node.until(() => node.fateOf("n2") === "up down");
+    }
+    await using again = await Node.open("n2", { address: third.address });
+    again.add(first);
+    await again.hears("before");
+    again.host.say("after");
+    for (const node of [first, second]) {
+      await node.hears("after");
+      assert.equal(node.fateOf("n2"), "up down up");
+    }
+  },
+);
 
-Deno.test("who was killed is down, and up again when it is started again, though it adds nobody", async () => {
-  await using nodes = await Nodes.open(3);
-  const [first, second, third] = nodes.all as [Node, Node, Node];
-  await third.host.close();
-  for (const node of [first, second]) await node.until(() => node.fateOf("n2") === "up down");
-  first.host.say("meanwhile");
-  await using again = await Node.open("n2", { address: third.address });
-  await again.hears("meanwhile");
-  await second.until(() => second.fateOf("n2") === "up down up");
-});
+ioTest(
+  "who was killed is down, and up again when it is started again, though it adds nobody",
+  async () => {
+    await using nodes = await Nodes.open(3);
+    const [first, second, third] = nodes.all as [Node, Node, Node];
+    await third.host.close();
+    for (const node of [first, second]) await node.until(() => node.fateOf("n2") === "up down");
+    first.host.say("meanwhile");
+    await using again = await Node.open("n2", { address: third.address });
+    await again.hears("meanwhile");
+    await second.until(() => second.fateOf("n2") === "up down up");
+  },
+);
 
-Deno.test("of two with one name at two addresses, the one that was started first ends", async () => {
+ioTest("of two with one name at two addresses, the one that was started first ends", async () => {
   await using nodes = await Nodes.open(2);
   await using namesake = await Node.open("n0");
   namesake.add(nodes.all[1]!);
@@ -202,7 +209,7 @@ Deno.test("of two with one name at two addresses, the one that was started first
   });
 });
 
-Deno.test("what is kept is bounded, and the oldest go first", async () => {
+ioTest("what is kept is bounded, and the oldest go first", async () => {
   await using node = await Node.open("a", { keepRumors: 3, keepBytes: 10_000_000 });
   for (let i = 0; i < 5; i++) node.host.say(`word ${i}`);
   assert.deepEqual(node.host.rumors.map(({ text }) => text), ["word 2", "word 3", "word 4"]);
@@ -213,7 +220,7 @@ Deno.test("what is kept is bounded, and the oldest go first", async () => {
   assert.ok(kept > 10 && kept <= 50, `${kept}`);
 });
 
-Deno.test("who says something finds out whom it reached, and what that cost", async () => {
+ioTest("who says something finds out whom it reached, and what that cost", async () => {
   await using nodes = await Nodes.open(5);
   const [first] = nodes.all as [Node];
   first.host.say("hello");
@@ -231,7 +238,7 @@ Deno.test("who says something finds out whom it reached, and what that cost", as
   assert.deepEqual(peers.map(({ name }) => name), ["n1", "n2", "n3", "n4"]);
 });
 
-Deno.test("a node alone talks to itself and ends at once", async () => {
+ioTest("a node alone talks to itself and ends at once", async () => {
   await using node = await Node.open("a");
   node.host.say("anybody there?");
   assert.deepEqual(node.texts, ["anybody there?"]);
@@ -239,7 +246,7 @@ Deno.test("a node alone talks to itself and ends at once", async () => {
   node.host.close();
 });
 
-Deno.test("a node lives on whatever strangers send, and counts what makes no sense", async () => {
+ioTest("a node lives on whatever strangers send, and counts what makes no sense", async () => {
   await using nodes = await Nodes.open(2);
   const [first, second] = nodes.all as [Node, Node];
   const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
@@ -260,7 +267,7 @@ Deno.test("a node lives on whatever strangers send, and counts what makes no sen
   await second.hears("still here");
 });
 
-Deno.test("two can't have one address", async () => {
+ioTest("two can't have one address", async () => {
   await using a = await Node.open("a");
   await assert.rejects(Node.open("b", { address: a.address }), {
     message: `Port ${a.address.port} on 127.0.0.1 is already in use`,

@@ -13,6 +13,7 @@ import type { LinkSpec } from "../../../src/core/host/links/link_spec.ts";
 import { freePort } from "../../free_ports.ts";
 import { BOUND_MS, News } from "../../news.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A transport, and what it was told. */
 class End implements GossipHandler, AsyncDisposable {
@@ -80,7 +81,7 @@ function push(length: number, seq = 1): GossipMessage {
   });
 }
 
-Deno.test("small messages go as datagrams, large ones over one kept connection", async () => {
+ioTest("small messages go as datagrams, large ones over one kept connection", async () => {
   await using a = await End.open();
   await using b = await End.open();
   const room = MAX_UDP_BYTES - encodeGossip(push(1000)).length + 1000;
@@ -102,7 +103,7 @@ Deno.test("small messages go as datagrams, large ones over one kept connection",
   assert.ok(b.turns > 0);
 });
 
-Deno.test("a connection is opened anew when the other side was started again", async () => {
+ioTest("a connection is opened anew when the other side was started again", async () => {
   await using a = await End.open();
   const port = freePort();
   {
@@ -117,7 +118,7 @@ Deno.test("a connection is opened anew when the other side was started again", a
   await b.until(() => b.heard.length > 0);
 });
 
-Deno.test("what nobody is there for is lost, and counted where that is known at once", async () => {
+ioTest("what nobody is there for is lost, and counted where that is known at once", async () => {
   await using a = await End.open();
   a.transport.send(`127.0.0.1:${freePort()}`, push(10));
   a.transport.send(`127.0.0.1:${freePort()}`, push(5000));
@@ -128,7 +129,7 @@ Deno.test("what nobody is there for is lost, and counted where that is known at 
   assert.equal(a.transport.traffic.unsent, 2);
 });
 
-Deno.test("what waits for who doesn't read is bounded", async () => {
+ioTest("what waits for who doesn't read is bounded", async () => {
   await using a = await End.open();
   const silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = silent.addr as Deno.NetAddr;
@@ -145,7 +146,7 @@ Deno.test("what waits for who doesn't read is bounded", async () => {
   silent.close();
 });
 
-Deno.test("what waits for all who don't read is bounded too, and so are connections", async () => {
+ioTest("what waits for all who don't read is bounded too, and so are connections", async () => {
   await using a = await End.open();
   const listeners = Array.from(
     { length: 70 },
@@ -170,7 +171,7 @@ Deno.test("what waits for all who don't read is bounded too, and so are connecti
   await b.until(() => b.heard.length === 70);
 });
 
-Deno.test("who is gone is told from who is there", async () => {
+ioTest("who is gone is told from who is there", async () => {
   await using a = await End.open();
   await using b = await End.open();
   const gone = `127.0.0.1:${freePort()}`;
@@ -186,7 +187,7 @@ Deno.test("who is gone is told from who is there", async () => {
   assert.equal(b.transport.traffic.malformed, 0, "a look is no message");
 });
 
-Deno.test("what makes no sense is counted, and ends a connection", async () => {
+ioTest("what makes no sense is counted, and ends a connection", async () => {
   await using a = await End.open();
   const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
   const { host, port } = a.transport.address;
@@ -215,7 +216,7 @@ Deno.test("what makes no sense is counted, and ends a connection", async () => {
   assert.equal(a.heard.length, 1);
 });
 
-Deno.test("a taken port is refused in one line, be it taken for UDP or for TCP", async () => {
+ioTest("a taken port is refused in one line, be it taken for UDP or for TCP", async () => {
   const port = freePort();
   const address = { host: "127.0.0.1", port };
   const message = `Port ${port} on 127.0.0.1 is already in use`;
@@ -229,7 +230,7 @@ Deno.test("a taken port is refused in one line, be it taken for UDP or for TCP",
   await transport.close();
 });
 
-Deno.test("messages find their way by IPv6 and by name", async () => {
+ioTest("messages find their way by IPv6 and by name", async () => {
   await using a = await End.open();
   await using b = await End.open({ host: "::1" });
   await using c = await End.open({ host: "::1" });
@@ -246,7 +247,7 @@ Deno.test("messages find their way by IPv6 and by name", async () => {
   await a.until(() => a.heard.length > 0);
 });
 
-Deno.test("an emulated network loses datagrams, and leaves connections alone", async () => {
+ioTest("an emulated network loses datagrams, and leaves connections alone", async () => {
   await using b = await End.open();
   await using a = await End.open({ link: { lossRate: 1 } });
   for (let i = 0; i < 100; i++) a.transport.send(b.address, push(10));
@@ -256,7 +257,7 @@ Deno.test("an emulated network loses datagrams, and leaves connections alone", a
   assert.deepEqual(b.heard, [push(5000)]);
 });
 
-Deno.test("every kind of message arrives as it was sent", async () => {
+ioTest("every kind of message arrives as it was sent", async () => {
   await using a = await End.open();
   await using b = await End.open();
   const all = Object.values(GOSSIP_BODIES).map((body) => gossip(body));

@@ -3,6 +3,7 @@ import { assertClean, type Ending, runsOf, runToEnd } from "../../core/cli/proce
 import { readRuns, readTrace } from "../../../src/multicast/host/log_directory.ts";
 import { inFolder } from "../../core/cli/reports.ts";
 import { FakeHosts } from "./fake_hosts.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LAB = ["lab", "--topology", "lan", "--interval", "5-15ms", "--json"];
 
@@ -11,41 +12,47 @@ function newsOf({ events }: Ending, ...kinds: string[]) {
   return events.filter(({ event }) => kinds.includes(event as string));
 }
 
-Deno.test("a process that is killed comes back with the log of all others, in each order", async () => {
-  await inFolder(async (out) => {
+ioTest(
+  "a process that is killed comes back with the log of all others, in each order",
+  async () => {
+    await inFolder(async (out) => {
+      const ending = await runToEnd([
+        ...[...LAB, "--peers", "3", "--order", "lamport,fifo", "--out", out],
+        ...["--crash", "2@200ms", "--restart", "2@400ms"],
+      ]);
+      assert.equal(ending.code, 0, ending.stderr);
+      const runs = runsOf(ending);
+      assert.equal(runs.length, 2);
+      for (const run of runs) assertClean(run, run.rounds);
+      for (const { run: { returns, journals } } of await readRuns(out)) {
+        assert.deepEqual(returns, new Map([[3, 2]]));
+        assert.deepEqual(journals.get(0)!.views.at(-1)!.members, [0, 1, 3]);
+      }
+      const changes = newsOf(ending, "crash", "restart").map((
+        { event, process },
+      ) => [event, process]);
+      assert.deepEqual(changes, [["crash", 2], ["restart", 3], ["crash", 2], ["restart", 3]]);
+    });
+  },
+);
+
+ioTest(
+  "a minority that is cut off stops, and has the same log as all when it is back",
+  async () => {
     const ending = await runToEnd([
-      ...[...LAB, "--peers", "3", "--order", "lamport,fifo", "--out", out],
-      ...["--crash", "2@200ms", "--restart", "2@400ms"],
+      ...[...LAB, "--peers", "3", "--order", "lamport"],
+      ...["--cut", "0/1,2@200ms-3s", "--patience", "300ms"],
     ]);
     assert.equal(ending.code, 0, ending.stderr);
-    const runs = runsOf(ending);
-    assert.equal(runs.length, 2);
-    for (const run of runs) assertClean(run, run.rounds);
-    for (const { run: { returns, journals } } of await readRuns(out)) {
-      assert.deepEqual(returns, new Map([[3, 2]]));
-      assert.deepEqual(journals.get(0)!.views.at(-1)!.members, [0, 1, 3]);
-    }
-    const changes = newsOf(ending, "crash", "restart").map((
-      { event, process },
-    ) => [event, process]);
-    assert.deepEqual(changes, [["crash", 2], ["restart", 3], ["crash", 2], ["restart", 3]]);
-  });
-});
+    const [run] = runsOf(ending);
+    assertClean(run, run!.rounds);
+    const left = newsOf(ending, "view").flatMap((view) => view.left as { process: number }[]);
+    assert.deepEqual(left.map(({ process }) => process), [0]);
+    assert.deepEqual((newsOf(ending, "view").at(-1)!.members as number[]).toSorted(), [0, 1, 2]);
+  },
+);
 
-Deno.test("a minority that is cut off stops, and has the same log as all when it is back", async () => {
-  const ending = await runToEnd([
-    ...[...LAB, "--peers", "3", "--order", "lamport"],
-    ...["--cut", "0/1,2@200ms-3s", "--patience", "300ms"],
-  ]);
-  assert.equal(ending.code, 0, ending.stderr);
-  const [run] = runsOf(ending);
-  assertClean(run, run!.rounds);
-  const left = newsOf(ending, "view").flatMap((view) => view.left as { process: number }[]);
-  assert.deepEqual(left.map(({ process }) => process), [0]);
-  assert.deepEqual((newsOf(ending, "view").at(-1)!.members as number[]).toSorted(), [0, 1, 2]);
-});
-
-Deno.test("a group of which nobody is left has failed", async () => {
+ioTest("a group of which nobody is left has failed", async () => {
   await inFolder(async (out) => {
     const ending = await runToEnd([
       ...[...LAB, "--peers", "2", "--order", "fifo", "--out", out],
@@ -59,7 +66,7 @@ Deno.test("a group of which nobody is left has failed", async () => {
   });
 });
 
-Deno.test("a process that is killed on another host is started again there", {
+ioTest("a process that is killed on another host is started again there", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   await using hosts = await FakeHosts.create("us-east-1", "eu-central-1", "us-east-1");

@@ -11,6 +11,7 @@ import {
 } from "../../core/cli/processes.ts";
 import { readReport } from "../../core/cli/reports.ts";
 import { runHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 const linux = Deno.build.os === "linux";
 const REGIONS = ["us-east-1", "eu-central-1", "us-east-1"] as const;
@@ -23,7 +24,7 @@ function test(
   fn: (hosts: FakeHosts, t: Deno.TestContext) => Promise<void>,
   isIgnored = Deno.build.os === "windows",
 ): void {
-  Deno.test({
+  ioTest({
     name,
     ignore: isIgnored,
     async fn(t) {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { BOUND_MS } from "../../news.ts";
 import { ProcessTag, RunningProcess, runsOf } from "../../core/cli/processes.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A run that goes on until somebody ends it. */
 const LONG = [
@@ -11,7 +12,7 @@ const LONG = [
 const LONG_PROCESSES = 4;
 const ignore = Deno.build.os !== "linux";
 
-Deno.test(
+ioTest(
   "Ctrl-C at a terminal ends a lab gracefully, with what has happened judged",
   { ignore },
   async () => {
@@ -32,7 +33,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ioTest(
   "a second Ctrl-C ends a lab at once, though a process of it hangs",
   { ignore },
   async () => {
@@ -55,7 +56,7 @@ Deno.test(
   },
 );
 
-Deno.test("a lab that is killed takes its processes with it", { ignore }, async () => {
+ioTest("a lab that is killed takes its processes with it", { ignore }, async () => {
   const tag = new ProcessTag();
   await using lab = await startLong(tag);
   const others = (await tag.processes()).filter((pid) => pid !== lab.pid);
@@ -69,7 +70,7 @@ Deno.test("a lab that is killed takes its processes with it", { ignore }, async 
   assert.equal((await lab.end()).signal, "SIGKILL");
 });
 
-Deno.test(
+ioTest(
   "a lab that is interrupted while its processes start leaves none behind",
   { ignore },
   async () => {

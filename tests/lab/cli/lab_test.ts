@@ -1,48 +1,52 @@
 import assert from "node:assert/strict";
 import { assertRefused, ProcessTag, runToEnd } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("a lab runs all orders unless told otherwise, tells people, and leaves no process behind", async () => {
-  const tag = new ProcessTag();
-  const { code, stdout, stderr } = await runToEnd(
-    ["lab", "--peers", "3", "--messages", "20", "--loss", "10%"],
-    { env: tag.env },
-  );
-  if (Deno.build.os === "linux") assert.deepEqual(await tag.processes(), []);
-  const [first] = stdout.split("\n");
-  assert.equal(
-    first,
-    "Starting 3 processes on this machine, with the network of aws-2020 between them: us-east-1, " +
-      "us-west-2 and sa-east-1 (every link: loss=10%).",
-  );
-  const row = (name: string) =>
-    stdout.match(new RegExp(`^${name} +(.*)$`, "m"))?.[1]?.split(/ {2,}/) ?? [];
-  assert.match(stdout, /^ +none +fifo +causal +lamport +sequencer$/m);
-  assert.deepEqual(row("rounds").slice(1), Array(4).fill("60"));
-  const [none, ...reliable] = row("lost").map(Number);
-  assert.ok(none! > 0, "a tenth of the datagrams doesn't come");
-  assert.deepEqual(reliable, Array(4).fill(0));
-  for (const property of ["integrity", "validity"]) {
-    assert.deepEqual(row(property), Array(5).fill("* holds"));
-  }
-  assert.deepEqual(row("fifo").slice(1), Array(4).fill("* holds"));
-  assert.deepEqual(row("causal").slice(2), Array(3).fill("* holds"));
-  assert.deepEqual(row("total"), [...Array(3).fill("violated"), ...Array(2).fill("* holds")]);
-  for (const name of ["latency p50", "latency p99"]) {
-    assert.equal(row(name).length, 5);
-    for (const cell of row(name)) assert.match(cell, /^\d+\.\d ms$/);
-  }
-  for (const cell of row("datagrams per message")) assert.match(cell, /^\d+\.\d$/);
-  for (const cell of row("bytes per message")) assert.match(cell, /^\d+$/);
-  assert.match(
-    stdout,
-    /With lamport and sequencer, all 3 processes delivered the same 60 messages/,
-  );
-  assert.equal(stderr, "");
-  assert.equal(code, 0);
-});
+ioTest(
+  "a lab runs all orders unless told otherwise, tells people, and leaves no process behind",
+  async () => {
+    const tag = new ProcessTag();
+    const { code, stdout, stderr } = await runToEnd(
+      ["lab", "--peers", "3", "--messages", "20", "--loss", "10%"],
+      { env: tag.env },
+    );
+    if (Deno.build.os === "linux") assert.deepEqual(await tag.processes(), []);
+    const [first] = stdout.split("\n");
+    assert.equal(
+      first,
+      "Starting 3 processes on this machine, with the network of aws-2020 between them: us-east-1, " +
+        "us-west-2 and sa-east-1 (every link: loss=10%).",
+    );
+    const row = (name: string) =>
+      stdout.match(new RegExp(`^${name} +(.*)$`, "m"))?.[1]?.split(/ {2,}/) ?? [];
+    assert.match(stdout, /^ +none +fifo +causal +lamport +sequencer$/m);
+    assert.deepEqual(row("rounds").slice(1), Array(4).fill("60"));
+    const [none, ...reliable] = row("lost").map(Number);
+    assert.ok(none! > 0, "a tenth of the datagrams doesn't come");
+    assert.deepEqual(reliable, Array(4).fill(0));
+    for (const property of ["integrity", "validity"]) {
+      assert.deepEqual(row(property), Array(5).fill("* holds"));
+    }
+    assert.deepEqual(row("fifo").slice(1), Array(4).fill("* holds"));
+    assert.deepEqual(row("causal").slice(2), Array(3).fill("* holds"));
+    assert.deepEqual(row("total"), [...Array(3).fill("violated"), ...Array(2).fill("* holds")]);
+    for (const name of ["latency p50", "latency p99"]) {
+      assert.equal(row(name).length, 5);
+      for (const cell of row(name)) assert.match(cell, /^\d+\.\d ms$/);
+    }
+    for (const cell of row("datagrams per message")) assert.match(cell, /^\d+\.\d$/);
+    for (const cell of row("bytes per message")) assert.match(cell, /^\d+$/);
+    assert.match(
+      stdout,
+      /With lamport and sequencer, all 3 processes delivered the same 60 messages/,
+    );
+    assert.equal(stderr, "");
+    assert.equal(code, 0);
+  },
+);
 
-Deno.test("an --out that can't be written is refused before anything runs", async () => {
+ioTest("an --out that can't be written is refused before anything runs", async () => {
   const file = await Deno.makeTempFile();
   try {
     const out = `${file}/logs`;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { LabPlace } from "../../../src/lab/host/lab_place.ts";
 import { LabProcesses, type Received } from "../../../src/lab/host/lab_processes.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A place where every process is this script. */
 function placeOf(script: string): LabPlace {
@@ -31,13 +32,13 @@ async function run(script: string, received: Received, signal = new AbortControl
 const NOISY = "echo 'disks are full' >&2;";
 const ignore = Deno.build.os === "windows";
 
-Deno.test("the exit code of a process that said something is its own, whatever a shell says", {
+ioTest("the exit code of a process that said something is its own, whatever a shell says", {
   ignore,
 }, async () => {
   for (const code of [0, 1, 3]) assert.equal(await run(`${NOISY} exit ${code}`, "all"), code);
 });
 
-Deno.test(
+ioTest(
   "if not all comes of what a process has to say, there is a reason",
   { ignore },
   async () => {
@@ -54,7 +55,7 @@ Deno.test(
   },
 );
 
-Deno.test("a process that is to stop and says nothing any more is ended, and that is told", {
+ioTest("a process that is to stop and says nothing any more is ended, and that is told", {
   ignore,
 }, async () => {
   await assert.rejects(

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { startHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("a program may have last words after its member was asked to stop", async () => {
+ioTest("a program may have last words after its member was asked to stop", async () => {
   using folder = new TemporaryFolder();
   await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
   const at = String((await manager.event("listening")).address);

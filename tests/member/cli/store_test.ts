@@ -6,6 +6,7 @@ import { ProgramFolder } from "../../app/cli/program_folder.ts";
 import { RunningProcess } from "../../core/cli/processes.ts";
 import { StoreClient } from "./store_clients.ts";
 import { EXAMPLE, PYTHON, Stores } from "./stores.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Multicasts more than a group takes at once, while it reads what comes of that. */
 const GROWING = `
@@ -31,7 +32,7 @@ async def main():
 asyncio.run(main())
 `;
 
-Deno.test("a Python program that multicasts too much waits, and reads on meanwhile", async () => {
+ioTest("a Python program that multicasts too much waits, and reads on meanwhile", async () => {
   await using manager = RunningProcess.start(["manager", "--listen", "127.0.0.1:0", "--json"]);
   const { address } = await manager.event("listening");
   await using programs = await ProgramFolder.create();
@@ -43,7 +44,7 @@ Deno.test("a Python program that multicasts too much waits, and reads on meanwhi
   assert.deepEqual({ code, printed, complaints }, { code: 0, printed: "1000\n", complaints: "" });
 });
 
-Deno.test("a store says in one line what is missing", async () => {
+ioTest("a store says in one line what is missing", async () => {
   const refused = async (...args: string[]) => {
     const { code, stderr } = await new Deno.Command(PYTHON, {
       args: [`${EXAMPLE}/store.py`, ...args],
@@ -61,7 +62,7 @@ Deno.test("a store says in one line what is missing", async () => {
   );
 });
 
-Deno.test("a store goes on without a killed replica, which comes back with everything", async () => {
+ioTest("a store goes on without a killed replica, which comes back with everything", async () => {
   await using stores = await Stores.start(3);
   const [first, killed, last] = stores.replicas;
   const history: Operation[] = [];

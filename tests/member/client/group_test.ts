@@ -9,6 +9,7 @@ import { type Group, type GroupEvent, type GroupOptions, joinGroup } from "mpcom
 import { startHere } from "../../core/cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 type Delivery = GroupEvent & { type: "deliver" };
 
@@ -42,12 +43,12 @@ function hasMembers(count: number): (event: GroupEvent) => boolean {
 const says = (text: string) => (event: GroupEvent) =>
   event.type === "deliver" && event.text === text;
 
-Deno.test("a program that isn't mpcomm is an error, and no more", async () => {
+ioTest("a program that isn't mpcomm is an error, and no more", async () => {
   const options = { group: "g", manager: "127.0.0.1:1", fromNowOn: true } as const;
   await assert.rejects(joinGroup({ ...options, executable: "/bin/echo" }), /isn't mpcomm/);
 });
 
-Deno.test("all get texts and bytes in the same order, and know their own", async () => {
+ioTest("all get texts and bytes in the same order, and know their own", async () => {
   await using owned = new AsyncDisposableStack();
   const options = { manager: await startManager(owned), group: "g", fromNowOn: true } as const;
   const [ada, ben] = await Promise.all(
@@ -82,7 +83,7 @@ Deno.test("all get texts and bytes in the same order, and know their own", async
   assert.deepEqual(fromAda[1]!.bytes, all);
 });
 
-Deno.test("a program that is busy for seconds stays in its group", async () => {
+ioTest("a program that is busy for seconds stays in its group", async () => {
   await using owned = new AsyncDisposableStack();
   const options = { manager: await startManager(owned), group: "g", fromNowOn: true } as const;
   const ada = owned.use(await joinGroup(options));
@@ -95,7 +96,7 @@ Deno.test("a program that is busy for seconds stays in its group", async () => {
   }
 });
 
-Deno.test("who sends faster than the group can take it has to wait, and loses nothing", async () => {
+ioTest("who sends faster than the group can take it has to wait, and loses nothing", async () => {
   await using owned = new AsyncDisposableStack();
   const manager = await startManager(owned);
   const group = owned.use(await joinGroup({ manager, group: "g", fromNowOn: true }));
@@ -113,7 +114,7 @@ Deno.test("who sends faster than the group can take it has to wait, and loses no
   await sending;
 });
 
-Deno.test("who leaves has first sent everything, and nothing afterwards", async () => {
+ioTest("who leaves has first sent everything, and nothing afterwards", async () => {
   await using owned = new AsyncDisposableStack();
   const options = { manager: await startManager(owned), group: "g", fromNowOn: true } as const;
   const ada = owned.use(await joinGroup({ ...options, name: "ada" }));
@@ -136,7 +137,7 @@ Deno.test("who leaves has first sent everything, and nothing afterwards", async 
   });
 });
 
-Deno.test("who comes late gets a snapshot instead of a long past", async () => {
+ioTest("who comes late gets a snapshot instead of a long past", async () => {
   await using owned = new AsyncDisposableStack();
   const manager = await startManager(owned);
   const join = async () => {
@@ -165,7 +166,7 @@ Deno.test("who comes late gets a snapshot instead of a long past", async () => {
   assert.ok(ben.state.restored > 0, "it has begun with a snapshot");
 });
 
-Deno.test("a state that couldn't be saved or restored is the next loop's first task", async () => {
+ioTest("a state that couldn't be saved or restored is the next loop's first task", async () => {
   await using owned = new AsyncDisposableStack();
   const manager = await startManager(owned);
   const join = async () => {
@@ -198,7 +199,7 @@ Deno.test("a state that couldn't be saved or restored is the next loop's first t
   await countTo(ben, sent.length + 1);
 });
 
-Deno.test("what can't be is said in one line", async () => {
+ioTest("what can't be is said in one line", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const manager = `127.0.0.1:${listener.addr.port}`;
   listener.close();
@@ -235,7 +236,7 @@ async function joinWith(folder: TemporaryFolder, script: string): Promise<Group>
   return await joinGroup({ executable, fromNowOn: true });
 }
 
-Deno.test("the loop ends with an error if the member can't go on", async () => {
+ioTest("the loop ends with an error if the member can't go on", async () => {
   using folder = new TemporaryFolder();
   await using group = await joinWith(folder, 'echo "no more" >&2; exit 1');
   await group.multicast("");
@@ -243,7 +244,7 @@ Deno.test("the loop ends with an error if the member can't go on", async () => {
   await assert.rejects(group.multicast(""), { message: "no more" });
 });
 
-Deno.test("what is wrong first is told, not what comes of it", async () => {
+ioTest("what is wrong first is told, not what comes of it", async () => {
   using folder = new TemporaryFolder();
   const group = await joinWith(folder, "echo hello; exec cat");
   await group.multicast("");

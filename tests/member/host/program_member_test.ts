@@ -18,6 +18,7 @@ import { freePort } from "../../free_ports.ts";
 import { News } from "../../news.ts";
 import { Registration } from "../../../src/multicast/host/manager_client.ts";
 import { ManagerServer } from "../../../src/multicast/host/manager_server.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** An event that a program reads. */
 type Event = { readonly event: string } & Record<string, unknown>;
@@ -112,7 +113,7 @@ async function withManager(
   }
 }
 
-Deno.test("three programs read the same messages in the same order, whoever sent them", async () => {
+ioTest("three programs read the same messages in the same order, whoever sent them", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     await using b = await TestProgram.start({ name: "b", group });
@@ -132,34 +133,40 @@ Deno.test("three programs read the same messages in the same order, whoever sent
   });
 });
 
-Deno.test("binary messages arrive as they are, and in base64 where a program speaks JSON", async () => {
-  await withManager(async (group) => {
-    await using a = await TestProgram.start({ name: "a", group });
-    await using b = await TestProgram.start({ name: "b", group, format: "msgpack" });
-    for (const program of [a, b]) await program.untilTogether("a", "b");
-    const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
-    b.input.write(encodeFrame({ multicast: bytes }));
-    for (const program of [a, b]) await program.until(() => program.texts.length === 1);
-    assert.equal(a.of("deliver")[0]!.base64, bytes.toBase64());
-    assert.deepEqual(b.of("deliver")[0]!.bytes, bytes);
-  });
-});
+ioTest(
+  "binary messages arrive as they are, and in base64 where a program speaks JSON",
+  async () => {
+    await withManager(async (group) => {
+      await using a = await TestProgram.start({ name: "a", group });
+      await using b = await TestProgram.start({ name: "b", group, format: "msgpack" });
+      for (const program of [a, b]) await program.untilTogether("a", "b");
+      const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
+      b.input.write(encodeFrame({ multicast: bytes }));
+      for (const program of [a, b]) await program.until(() => program.texts.length === 1);
+      assert.equal(a.of("deliver")[0]!.base64, bytes.toBase64());
+      assert.deepEqual(b.of("deliver")[0]!.bytes, bytes);
+    });
+  },
+);
 
-Deno.test("whoever comes later reads everything from the beginning, before its first view", async () => {
-  await withManager(async (group) => {
-    await using a = await TestProgram.start({ name: "a", group });
-    await a.untilTogether("a");
-    for (const text of ["one", "two", "three"]) a.say({ multicast: text });
-    await a.until(() => a.texts.length === 3);
-    await using b = await TestProgram.start({ name: "b", group });
-    await b.untilTogether("a", "b");
-    const types = b.events.map(({ event }) => event).filter((type) => type !== "waiting");
-    assert.deepEqual(types, ["listening", "deliver", "deliver", "deliver", "view"]);
-    assert.deepEqual(b.texts, ["one", "two", "three"]);
-  });
-});
+ioTest(
+  "whoever comes later reads everything from the beginning, before its first view",
+  async () => {
+    await withManager(async (group) => {
+      await using a = await TestProgram.start({ name: "a", group });
+      await a.untilTogether("a");
+      for (const text of ["one", "two", "three"]) a.say({ multicast: text });
+      await a.until(() => a.texts.length === 3);
+      await using b = await TestProgram.start({ name: "b", group });
+      await b.untilTogether("a", "b");
+      const types = b.events.map(({ event }) => event).filter((type) => type !== "waiting");
+      assert.deepEqual(types, ["listening", "deliver", "deliver", "deliver", "view"]);
+      assert.deepEqual(b.texts, ["one", "two", "three"]);
+    });
+  },
+);
 
-Deno.test("with --from-now-on, newcomers read nothing of what was before", async () => {
+ioTest("with --from-now-on, newcomers read nothing of what was before", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group, keepsLog: false });
     await a.untilTogether("a");
@@ -173,7 +180,7 @@ Deno.test("with --from-now-on, newcomers read nothing of what was before", async
   });
 });
 
-Deno.test("whoever means another order by the same group is told so, and isn't let in", async () => {
+ioTest("whoever means another order by the same group is told so, and isn't let in", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     await using c = await TestProgram.start({ name: "c", group });
@@ -188,23 +195,26 @@ Deno.test("whoever means another order by the same group is told so, and isn't l
   });
 });
 
-Deno.test("nobody begins a second group beside a member whose firewall refuses connections", async () => {
-  await withManager(async (group) => {
-    const udp = { host: "127.0.0.1", port: freePort() };
-    const hidden = await Registration.open(group.manager, {
-      ...{ name: "test/hidden", udp, control: { ...udp, port: 1 }, region: null, lasting: true },
-    });
-    await using a = await TestProgram.start({ name: "a", group });
-    await a.until(() => a.of("warning").length > 0 && a.of("waiting").length > 0);
-    assert.deepEqual(a.of("waiting")[0]!.for, ["hidden"]);
-    assert.match(String(a.of("warning")[0]!.reason), /hidden .* refuses connections/);
-    assert.deepEqual(a.of("view"), []);
-    await hidden.close();
-    await a.untilTogether("a");
-  }, 600);
-});
+ioTest(
+  "nobody begins a second group beside a member whose firewall refuses connections",
+  async () => {
+    await withManager(async (group) => {
+      const udp = { host: "127.0.0.1", port: freePort() };
+      const hidden = await Registration.open(group.manager, {
+        ...{ name: "test/hidden", udp, control: { ...udp, port: 1 }, region: null, lasting: true },
+      });
+      await using a = await TestProgram.start({ name: "a", group });
+      await a.until(() => a.of("warning").length > 0 && a.of("waiting").length > 0);
+      assert.deepEqual(a.of("waiting")[0]!.for, ["hidden"]);
+      assert.match(String(a.of("warning")[0]!.reason), /hidden .* refuses connections/);
+      assert.deepEqual(a.of("view"), []);
+      await hidden.close();
+      await a.untilTogether("a");
+    }, 600);
+  },
+);
 
-Deno.test("what a program says by mistake is answered with what would be right", async () => {
+ioTest("what a program says by mistake is answered with what would be right", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     a.input.write('hello\n{"multicast":5}\n{"snapshot":1}\n{}\n[]\n\n');
@@ -222,7 +232,7 @@ Deno.test("what a program says by mistake is answered with what would be right",
   });
 });
 
-Deno.test("the end of a program's output leaves the group, after all that it has said", async () => {
+ioTest("the end of a program's output leaves the group, after all that it has said", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     await using b = await TestProgram.start({ name: "b", group });
@@ -237,7 +247,7 @@ Deno.test("the end of a program's output leaves the group, after all that it has
   });
 });
 
-Deno.test("what a program says after its goodbye is refused", async () => {
+ioTest("what a program says after its goodbye is refused", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     await using b = await TestProgram.start({ name: "b", group });
@@ -253,7 +263,7 @@ Deno.test("what a program says after its goodbye is refused", async () => {
   });
 });
 
-Deno.test("a program that has ended before its member listens leaves all the same", async () => {
+ioTest("a program that has ended before its member listens leaves all the same", async () => {
   await withManager(async (group) => {
     const input = new PassThrough();
     input.end();
@@ -264,7 +274,7 @@ Deno.test("a program that has ended before its member listens leaves all the sam
   });
 });
 
-Deno.test("a program that sends without end is told to pause, and nothing is lost", async () => {
+ioTest("a program that sends without end is told to pause, and nothing is lost", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     await using b = await TestProgram.start({ name: "b", group });
@@ -279,7 +289,7 @@ Deno.test("a program that sends without end is told to pause, and nothing is los
   });
 });
 
-Deno.test("everybody waits for a program that doesn't read, until it does", async () => {
+ioTest("everybody waits for a program that doesn't read, until it does", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     await using b = await TestProgram.start({ name: "b", group });
@@ -298,7 +308,7 @@ Deno.test("everybody waits for a program that doesn't read, until it does", asyn
   });
 });
 
-Deno.test("who has left says nothing more, whatever its program goes on to say", async () => {
+ioTest("who has left says nothing more, whatever its program goes on to say", async () => {
   await withManager(async (group) => {
     const told: string[] = [];
     const news = new News();
@@ -326,7 +336,7 @@ Deno.test("who has left says nothing more, whatever its program goes on to say",
   });
 });
 
-Deno.test({
+ioTest({
   name: "who leaves at once doesn't say afterwards that it waits",
   sanitizeOps: true, // It sees the timer for that.
   fn: () =>

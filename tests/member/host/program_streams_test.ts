@@ -6,8 +6,9 @@ import { setImmediate } from "node:timers/promises";
 import { text } from "node:stream/consumers";
 import { openStreams } from "../../../src/member/host/program_streams.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("a program at a Unix socket reads on when it has said all", async () => {
+ioTest("a program at a Unix socket reads on when it has said all", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/member`;
   const opening = openStreams(path, new AbortController().signal);
@@ -23,7 +24,7 @@ Deno.test("a program at a Unix socket reads on when it has said all", async () =
   assert.ok(!existsSync(path));
 });
 
-Deno.test("who is stopped while no program has come opens nothing", async () => {
+ioTest("who is stopped while no program has come opens nothing", async () => {
   using folder = new TemporaryFolder();
   const stop = new AbortController();
   const opening = openStreams(`${folder}/member`, stop.signal);
@@ -32,7 +33,7 @@ Deno.test("who is stopped while no program has come opens nothing", async () => 
   assert.equal(await openStreams(`${folder}/member`, stop.signal), null);
 });
 
-Deno.test("of two programs that come at once, one is turned away", async () => {
+ioTest("of two programs that come at once, one is turned away", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/member`;
   const opening = openStreams(path, new AbortController().signal);
@@ -43,30 +44,33 @@ Deno.test("of two programs that come at once, one is turned away", async () => {
   await Promise.all(programs.map((program) => program.closed || once(program, "close")));
 });
 
-Deno.test("the socket of a member that was killed is taken over, and that of a living one isn't", async () => {
-  using folder = new TemporaryFolder();
-  const path = `${folder}/member`;
-  const { signal } = new AbortController();
-  const code =
-    `Deno.listen({ transport: "unix", path: "${path}" }); Deno.kill(Deno.pid, "SIGKILL")`;
-  await new Deno.Command(Deno.execPath(), { args: ["eval", code] }).output();
-  assert.ok(existsSync(path));
-  const opening = openStreams(path, signal);
-  let program: Deno.UnixConn | null = null;
-  while (program === null) {
-    await setImmediate();
-    program = await Deno.connect({ transport: "unix", path }).catch(() => null);
-  }
-  program.close();
-  (await opening)!.output.destroy();
+ioTest(
+  "the socket of a member that was killed is taken over, and that of a living one isn't",
+  async () => {
+    using folder = new TemporaryFolder();
+    const path = `${folder}/member`;
+    const { signal } = new AbortController();
+    const code =
+      `Deno.listen({ transport: "unix", path: "${path}" }); Deno.kill(Deno.pid, "SIGKILL")`;
+    await new Deno.Command(Deno.execPath(), { args: ["eval", code] }).output();
+    assert.ok(existsSync(path));
+    const opening = openStreams(path, signal);
+    let program: Deno.UnixConn | null = null;
+    while (program === null) {
+      await setImmediate();
+      program = await Deno.connect({ transport: "unix", path }).catch(() => null);
+    }
+    program.close();
+    (await opening)!.output.destroy();
 
-  using living = Deno.listen({ transport: "unix", path });
-  await assert.rejects(openStreams(path, signal), /there is already a file with this name/);
-  assert.equal(Deno.readDirSync(`${folder}`).toArray().length, 1);
-  assert.equal(living.addr.path, path);
-});
+    using living = Deno.listen({ transport: "unix", path });
+    await assert.rejects(openStreams(path, signal), /there is already a file with this name/);
+    assert.equal(Deno.readDirSync(`${folder}`).toArray().length, 1);
+    assert.equal(living.addr.path, path);
+  },
+);
 
-Deno.test("a path that is taken is named", async () => {
+ioTest("a path that is taken is named", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/notes.txt`;
   await Deno.writeTextFile(path, "mine");

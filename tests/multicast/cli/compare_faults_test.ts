@@ -10,6 +10,7 @@ import { untilFile } from "../../file_text.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { DatagramTap } from "./datagram_tap.ts";
 import { addressOf, assertNothingViolated, Group, inMidRun, plain } from "./group.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LAN = ["--topology", "lan"];
 /** A run that would go on for minutes. */
@@ -19,7 +20,7 @@ const WHILE = ["--messages", "800", "--interval", "2-5ms"];
 /** One after a fault. */
 const NEXT = ["--messages", "20", "--interval", "1-3ms", "--peers", "3"];
 
-Deno.test("a peer that is registered but gone is named, and nothing waits for ever", async () => {
+ioTest("a peer that is registered but gone is named, and nothing waits for ever", async () => {
   await using group = await Group.start(...plain(2));
   await group.registerDead("p2");
   const ending = await group.compare(
@@ -48,7 +49,7 @@ Deno.test("a peer that is registered but gone is named, and nothing waits for ev
   );
 });
 
-Deno.test("a comparison server that is gone leaves the peers free for the next", async () => {
+ioTest("a comparison server that is gone leaves the peers free for the next", async () => {
   await using tap = DatagramTap.open();
   await using group = await groupBehind(tap);
   const gone = group.startCompare(...LONG);
@@ -59,7 +60,7 @@ Deno.test("a comparison server that is gone leaves the peers free for the next",
   await group.comparesCleanly(60, ...NEXT);
 });
 
-Deno.test("a comparison server that is interrupted judges what there is", async () => {
+ioTest("a comparison server that is interrupted judges what there is", async () => {
   await using tap = DatagramTap.open();
   await using group = await groupBehind(tap);
   const compare = group.startCompare(...LONG);
@@ -73,7 +74,7 @@ Deno.test("a comparison server that is interrupted judges what there is", async 
   await group.comparesCleanly(60, ...NEXT);
 });
 
-Deno.test("a second comparison server is refused, and the first one's run holds", async () => {
+ioTest("a second comparison server is refused, and the first one's run holds", async () => {
   await using tap = DatagramTap.open();
   await using group = await groupBehind(tap);
   const first = group.compare("--messages", "150", "--interval", "5-15ms");
@@ -104,7 +105,7 @@ async function groupBehind(tap: DatagramTap): Promise<Group> {
   return group;
 }
 
-Deno.test("a peer killed in mid-run is named and has kept its log, and the others go on", async () => {
+ioTest("a peer killed in mid-run is named and has kept its log, and the others go on", async () => {
   using dir = new TemporaryFolder();
   const log = (process: number) => `${dir}/${process}.jsonl`;
   await using tap = DatagramTap.open();
@@ -130,7 +131,7 @@ Deno.test("a peer killed in mid-run is named and has kept its log, and the other
   assert.doesNotMatch(killed!, /"event":"end"/);
 });
 
-Deno.test("whoever starts a killed peer again sees it join the run", async () => {
+ioTest("whoever starts a killed peer again sees it join the run", async () => {
   await using group = await Group.start(LAN, LAN);
   const victim = group.startPeer("--name", "p2", ...LAN);
   await victim.event("listening");
@@ -149,7 +150,7 @@ Deno.test("whoever starts a killed peer again sees it join the run", async () =>
   assert.deepEqual(problems(ending), []);
 });
 
-Deno.test("a peer that is killed by hand, and started again, is no problem", async () => {
+ioTest("a peer that is killed by hand, and started again, is no problem", async () => {
   await using group = await Group.start(LAN, LAN);
   const [planned, other] = ["p2", "p3"].map((name) => group.startPeer("--name", name, ...LAN));
   await Promise.all([planned!.event("listening"), other!.event("listening")]);
@@ -170,7 +171,7 @@ Deno.test("a peer that is killed by hand, and started again, is no problem", asy
   assertClean(run, run!.rounds);
 });
 
-Deno.test("a peer that hangs for good is left out, and named", async () => {
+ioTest("a peer that hangs for good is left out, and named", async () => {
   await using tap = DatagramTap.open();
   await using group = await Group.start(LAN, LAN);
   const victim = await startVictim(group, tap);
@@ -188,7 +189,7 @@ Deno.test("a peer that hangs for good is left out, and named", async () => {
   await group.comparesCleanly(60, ...NEXT);
 });
 
-Deno.test("a pause of a second in mid-run costs a second and nothing else", async () => {
+ioTest("a pause of a second in mid-run costs a second and nothing else", async () => {
   await using tap = DatagramTap.open();
   await using group = await Group.start(LAN, LAN);
   const paused = await startVictim(group, tap);

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { inFolder, readReport } from "../../core/cli/reports.ts";
 import { assertRefused, type Ending, runsOf } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Judges logs with these names and texts. */
 async function judge(
@@ -25,7 +26,7 @@ async function judge(
 const AGREEING = "process,sender,seq\nP1,P1,1\nP1,P2,1\nP2,P1,1\nP2,P2,1\n";
 const DISAGREEING = "process,sender,seq\nP1,P1,1\nP1,P2,1\nP2,P2,1\nP2,P1,1\n";
 
-Deno.test("deliveries alone are enough for the properties that --check names", async () => {
+ioTest("deliveries alone are enough for the properties that --check names", async () => {
   const right = await judge({ "a.csv": AGREEING }, "--check", "total,fifo,agreement");
   assert.equal(right.code, 0);
   const [run] = runsOf(right);
@@ -53,7 +54,7 @@ Deno.test("deliveries alone are enough for the properties that --check names", a
   );
 });
 
-Deno.test("logs that say nothing are not judged, and that is an error", async () => {
+ioTest("logs that say nothing are not judged, and that is an error", async () => {
   const strange = await judge({
     "0.jsonl": '{"event":"Deliver","process":0,"sender":0,"seq":1}\n',
   });
@@ -76,7 +77,7 @@ Deno.test("logs that say nothing are not judged, and that is an error", async ()
   );
 });
 
-Deno.test("the same fault in many lines and files takes a few lines to tell", async () => {
+ioTest("the same fault in many lines and files takes a few lines to tell", async () => {
   const lines = Array.from({ length: 20 }, (_, i) => `started ${i}\n`).join("");
   const delivery = '{"event":"deliver","sender":1,"seq":1}\n';
   const files = [1, 2, 3, 4, 5, 6].map((process) => [`${process}.log`, lines + delivery]);
@@ -94,7 +95,7 @@ Deno.test("the same fault in many lines and files takes a few lines to tell", as
   }
 });
 
-Deno.test("a report names processes as the logs do", () =>
+ioTest("a report names processes as the logs do", () =>
   inFolder(async (dir) => {
     await Deno.writeTextFile(`${dir}/a.csv`, DISAGREEING);
     const { code } = await runHere(["report", dir]);
@@ -106,7 +107,7 @@ Deno.test("a report names processes as the logs do", () =>
     assert.match(total!.sentence!, /^process P1 delivered P1:1 before P2:1/);
   }));
 
-Deno.test("a report on logs that say nothing claims nothing", () =>
+ioTest("a report on logs that say nothing claims nothing", () =>
   inFolder(async (dir) => {
     await Deno.writeTextFile(
       `${dir}/all.csv`,
@@ -125,7 +126,7 @@ Deno.test("a report on logs that say nothing claims nothing", () =>
     assert.deepEqual(new Set(reasons), new Set(["inconclusive: nothing can be judged"]));
   }));
 
-Deno.test("runs that a folder's own logs hide are named", () =>
+ioTest("runs that a folder's own logs hide are named", () =>
   inFolder(async (dir) => {
     await Deno.writeTextFile(`${dir}/a.csv`, AGREEING);
     for (const name of ["lamport", "round-2", "notes"]) await Deno.mkdir(`${dir}/${name}`);
@@ -138,7 +139,7 @@ Deno.test("runs that a folder's own logs hide are named", () =>
     );
   }));
 
-Deno.test("of several runs in the same logs, the one without events is meant", async () => {
+ioTest("of several runs in the same logs, the one without events is meant", async () => {
   const marks = (run: string, events = "") =>
     `{"event":"start","run":"${run}","order":"fifo","process":0,"peers":1,"name":"a"}\n${events}` +
     `{"event":"end","run":"${run}","process":0,"complete":${events !== ""}}\n`;

@@ -12,12 +12,13 @@ import {
 import { refuses, runHere, startHere } from "../../core/cli/run_here.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import { inFolder, readReport } from "../../core/cli/reports.ts";
+import { ioTest } from "../../permissions.ts";
 
 const QUESTION = "Messages per peer (0 to quit):";
 /** Quick runs. */
 const FAST = ["--interval", "1-3ms"];
 
-Deno.test("compare asks for the number of messages until it is 0, which ends the peers", async () => {
+ioTest("compare asks for the number of messages until it is 0, which ends the peers", async () => {
   await using group = await Group.start(...plain(3));
   const { code, stdout, stderr } = await runHere(
     ["compare", "--manager", group.address, ...FAST],
@@ -36,32 +37,35 @@ Deno.test("compare asks for the number of messages until it is 0, which ends the
   assert.deepEqual(group.manager.members(), [], "who is ended is off the list");
 });
 
-Deno.test("each round has its own logs and report, and the next command replaces the logs", () =>
-  inFolder(async (dir) => {
-    await using group = await Group.start(...plain(2));
-    const places = ["--out", `${dir}/logs`, "--report", `${dir}/r.html`];
-    const args = ["compare", "--manager", group.address, ...places, ...FAST];
-    const { code, stdout } = await runHere(args, "1\n2\n3\n");
-    assert.equal(code, 0);
-    const rounds = ["", "/round-2", "/round-3"].map((round) => `${dir}/logs${round}`);
-    assert.deepEqual(stdout.match(/(?<=^Logs: ).*/mg), rounds.slice(1));
-    const reports = ["r", "r-2", "r-3"].map((name) => `${dir}/${name}.html`);
-    assert.deepEqual(stdout.match(/(?<=^Report: ).*/mg), reports);
-    for (const [i, round] of rounds.entries()) {
-      const [logged] = await readRuns(round);
-      assert.equal(logged!.notes.messagesPerPeer, i + 1);
-      assert.equal((await readReport(reports[i]!)).orders[0]!.event.messagesPerPeer, i + 1);
-    }
-    await Deno.writeTextFile(`${rounds[1]}/lamport/mine.jsonl`, "");
-    const refusal =
-      /^mpcomm compare: --out: \S+\/round-2\/lamport\/mine\.jsonl isn't as mpcomm wrote/;
-    assertRefused(await runHere([...args, "--messages", "4"]), 2, refusal);
-    await Deno.remove(`${rounds[1]}/lamport/mine.jsonl`);
-    assert.equal((await runHere([...args, "--messages", "4"])).code, 0);
-    assert.deepEqual([...Deno.readDirSync(rounds[0]!)].map(({ name }) => name), ["lamport"]);
-  }));
+ioTest(
+  "each round has its own logs and report, and the next command replaces the logs",
+  () =>
+    inFolder(async (dir) => {
+      await using group = await Group.start(...plain(2));
+      const places = ["--out", `${dir}/logs`, "--report", `${dir}/r.html`];
+      const args = ["compare", "--manager", group.address, ...places, ...FAST];
+      const { code, stdout } = await runHere(args, "1\n2\n3\n");
+      assert.equal(code, 0);
+      const rounds = ["", "/round-2", "/round-3"].map((round) => `${dir}/logs${round}`);
+      assert.deepEqual(stdout.match(/(?<=^Logs: ).*/mg), rounds.slice(1));
+      const reports = ["r", "r-2", "r-3"].map((name) => `${dir}/${name}.html`);
+      assert.deepEqual(stdout.match(/(?<=^Report: ).*/mg), reports);
+      for (const [i, round] of rounds.entries()) {
+        const [logged] = await readRuns(round);
+        assert.equal(logged!.notes.messagesPerPeer, i + 1);
+        assert.equal((await readReport(reports[i]!)).orders[0]!.event.messagesPerPeer, i + 1);
+      }
+      await Deno.writeTextFile(`${rounds[1]}/lamport/mine.jsonl`, "");
+      const refusal =
+        /^mpcomm compare: --out: \S+\/round-2\/lamport\/mine\.jsonl isn't as mpcomm wrote/;
+      assertRefused(await runHere([...args, "--messages", "4"]), 2, refusal);
+      await Deno.remove(`${rounds[1]}/lamport/mine.jsonl`);
+      assert.equal((await runHere([...args, "--messages", "4"])).code, 0);
+      assert.deepEqual([...Deno.readDirSync(rounds[0]!)].map(({ name }) => name), ["lamport"]);
+    }),
+);
 
-Deno.test("a round without results leaves its place to the next", () =>
+ioTest("a round without results leaves its place to the next", () =>
   inFolder(async (dir) => {
     await using group = await Group.start();
     await group.registerDead("gone");
@@ -74,7 +78,7 @@ Deno.test("a round without results leaves its place to the next", () =>
     assert.equal(stderr.match(/^mpcomm compare: No manager at /mg)?.length, 2);
   }));
 
-Deno.test("results are told though their logs can't be written", () =>
+ioTest("results are told though their logs can't be written", () =>
   inFolder(async (dir) => {
     await using group = await Group.start(...plain(2));
     const args = ["compare", "--manager", group.address, "--messages", "2", ...FAST];
@@ -88,25 +92,33 @@ Deno.test("results are told though their logs can't be written", () =>
     assert.equal((await readRuns(dir)).length, 1);
   }));
 
-Deno.test("who compares a process with nobody is told so, unless that is what was asked for", async () => {
-  await using group = await Group.start([]);
-  const alone = await group.compare("--messages", "1", ...FAST);
-  assert.match(alone.stderr, /warning: only one process takes part, which proves nothing: /);
-  assert.equal(alone.code, 0);
-  const asked = await group.compare("--messages", "1", "--peers", "1", ...FAST);
-  assert.doesNotMatch(asked.stderr, /warning/);
-});
+ioTest(
+  "who compares a process with nobody is told so, unless that is what was asked for",
+  async () => {
+    await using group = await Group.start([]);
+    const alone = await group.compare("--messages", "1", ...FAST);
+    assert.match(alone.stderr, /warning: only one process takes part, which proves nothing: /);
+    assert.equal(alone.code, 0);
+    const asked = await group.compare("--messages", "1", "--peers", "1", ...FAST);
+    assert.doesNotMatch(asked.stderr, /warning/);
+  },
+);
 
-Deno.test("if compare is there first, it waits for those who come after the first process", async () => {
-  await using group = await Group.start();
-  const compare = group.startCompareHere("--messages", "1", ...FAST);
-  await compare.complaint(/^Waiting for processes to register: the run begins 5 s after the last/);
-  for (const name of ["ada", "ben"]) await group.join("--name", name).event("listening");
-  const ending = await compare.end();
-  assert.equal(runsOf(ending)[0]!.peers, 2);
-});
+ioTest(
+  "if compare is there first, it waits for those who come after the first process",
+  async () => {
+    await using group = await Group.start();
+    const compare = group.startCompareHere("--messages", "1", ...FAST);
+    await compare.complaint(
+      /^Waiting for processes to register: the run begins 5 s after the last/,
+    );
+    for (const name of ["ada", "ben"]) await group.join("--name", name).event("listening");
+    const ending = await compare.end();
+    assert.equal(runsOf(ending)[0]!.peers, 2);
+  },
+);
 
-Deno.test("the end of the input ends compare and leaves the peers alone", async () => {
+ioTest("the end of the input ends compare and leaves the peers alone", async () => {
   await using group = await Group.start(...plain(2));
   const compare = group.startCompareHere(...FAST);
   await compare.type("2");
@@ -117,7 +129,7 @@ Deno.test("the end of the input ends compare and leaves the peers alone", async 
   await group.comparesCleanly(4, "--peers", "2", "--messages", "2", ...FAST);
 });
 
-Deno.test("compare takes those that it is told, and says whom it leaves out", async () => {
+ioTest("compare takes those that it is told, and says whom it leaves out", async () => {
   await using group = await Group.start(...plain(3));
   const few = ["--messages", "2", ...FAST];
   const { code, stderr, events } = await group.compare("--names", "p2,p0", ...few);
@@ -138,7 +150,7 @@ Deno.test("compare takes those that it is told, and says whom it leaves out", as
   assertRefused(both, 2, /--peers: --names already says how many processes there are/);
 });
 
-Deno.test("answers that are no number of messages are refused in one line each", async () => {
+ioTest("answers that are no number of messages are refused in one line each", async () => {
   await using group = await Group.start(...plain(1));
   const answers = ["", "-1", "1.5", "1e3", "10000001", "1 2", "99999999999999999999"];
   const { code, stderr, events } = await runHere(
@@ -153,7 +165,7 @@ Deno.test("answers that are no number of messages are refused in one line each",
   assert.equal(code, 0);
 });
 
-Deno.test("compare waits for peers that register later", async () => {
+ioTest("compare waits for peers that register later", async () => {
   await using group = await Group.start(...plain(1));
   const comparing = group.compare("--peers", "3", "--messages", "5", ...FAST);
   // The third comes only when the second is there and the run could have begun by mistake.
@@ -166,29 +178,32 @@ Deno.test("compare waits for peers that register later", async () => {
   assert.equal(ending.code, 0);
 });
 
-Deno.test("a peer that is there is rather taken than a dead one that is still listed", async () => {
+ioTest("a peer that is there is rather taken than a dead one that is still listed", async () => {
   await using group = await Group.start();
   await group.registerDead("p0");
   await group.join("--name", "p1").event("listening");
   await group.comparesCleanly(2, "--peers", "1", "--messages", "2", ...FAST);
 });
 
-Deno.test("compare gives up when too few peers are registered in time, and says how many", async () => {
-  await using group = await Group.start(...plain(1));
-  const { code, events, stderr } = await group.compare(
-    ...["--peers", "3", "--messages", "5", "--timeout", "300ms"],
-  );
-  assert.deepEqual(events, []);
-  assert.equal(
-    stderr,
-    "Waiting for 3 processes to register\n" +
-      "mpcomm compare: only 1 of 3 processes registered in time with the manager at " +
-      `${group.address}\n`,
-  );
-  assert.equal(code, 1);
-});
+ioTest(
+  "compare gives up when too few peers are registered in time, and says how many",
+  async () => {
+    await using group = await Group.start(...plain(1));
+    const { code, events, stderr } = await group.compare(
+      ...["--peers", "3", "--messages", "5", "--timeout", "300ms"],
+    );
+    assert.deepEqual(events, []);
+    assert.equal(
+      stderr,
+      "Waiting for 3 processes to register\n" +
+        "mpcomm compare: only 1 of 3 processes registered in time with the manager at " +
+        `${group.address}\n`,
+    );
+    assert.equal(code, 1);
+  },
+);
 
-Deno.test("a signal ends the wait for peers, though the manager hangs", async () => {
+ioTest("a signal ends the wait for peers, though the manager hangs", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const address = `127.0.0.1:${listener.addr.port}`;
   const args = ["compare", "--manager", address, "--messages", "5", "--json"];
@@ -201,7 +216,7 @@ Deno.test("a signal ends the wait for peers, though the manager hangs", async ()
   assert.equal(code, 143);
 });
 
-Deno.test("without a manager there is one line that names its address", async () => {
+ioTest("without a manager there is one line that names its address", async () => {
   const address = `127.0.0.1:${freePort()}`;
   const ending = await runHere(["compare", "--manager", address, "--messages", "1", "--json"]);
   assertRefused(
@@ -211,19 +226,19 @@ Deno.test("without a manager there is one line that names its address", async ()
   );
 });
 
-Deno.test("a server that is no manager is named", async () => {
+ioTest("a server that is no manager is named", async () => {
   await using group = await Group.start(...plain(1));
   const { control } = await group.peers[0]!.event("listening");
   const args = ["compare", "--manager", control as string, "--messages", "1", "--json"];
   await refuses(args, new RegExp(`^mpcomm compare: .*${control}`), 1);
 });
 
-Deno.test("a name that no name server knows is named", async () => {
+ioTest("a name that no name server knows is named", async () => {
   const args = ["compare", "--manager", "no-such-host.invalid:5678", "--messages", "1", "--json"];
   await refuses(args, /^mpcomm compare: .*no-such-host\.invalid/, 1);
 });
 
-Deno.test("peers on [::1] are as good as others", async () => {
+ioTest("peers on [::1] are as good as others", async () => {
   const listen = ["--listen", "[::1]:0"];
   await using group = await Group.start(listen, listen, listen);
   for (const peer of group.peers) {
@@ -232,87 +247,99 @@ Deno.test("peers on [::1] are as good as others", async () => {
   await group.comparesCleanly(60, "--peers", "3", "--messages", "20", ...FAST);
 });
 
-Deno.test("logs that are kept give the same verdicts when they are judged again", () =>
-  inFolder(async (dir) => {
-    const lan = ["--topology", "lan"];
-    await using group = await Group.start(lan, lan, lan);
-    const { code, events } = await group.compare(
-      ...["--messages", "40", "--order", "none,lamport", "--out", dir, "--peers", "3", ...FAST],
-    );
-    assert.equal(code, 0);
-    const again = await judgeLogs(dir);
-    assert.deepEqual(runsOf(again), runsOf({ events }).map(withoutTraffic));
-    assert.equal(again.stderr.match(/rounds out of order/g)?.length, 1, "one table");
-    assert.equal(again.code, 0);
+ioTest(
+  "logs that are kept give the same verdicts when they are judged again",
+  () =>
+    inFolder(async (dir) => {
+      const lan = ["--topology", "lan"];
+      await using group = await Group.start(lan, lan, lan);
+      const { code, events } = await group.compare(
+        ...["--messages", "40", "--order", "none,lamport", "--out", dir, "--peers", "3", ...FAST],
+      );
+      assert.equal(code, 0);
+      const again = await judgeLogs(dir);
+      assert.deepEqual(runsOf(again), runsOf({ events }).map(withoutTraffic));
+      assert.equal(again.stderr.match(/rounds out of order/g)?.length, 1, "one table");
+      assert.equal(again.code, 0);
 
-    await swapDeliveries(`${dir}/lamport/2.jsonl`);
-    const swapped = await judgeLogs(dir);
-    const [none, lamport] = runsOf(swapped);
-    assert.deepEqual(none, runsOf(again)[0]);
-    assert.equal(lamport?.properties.total, "violated");
-    assert.equal(lamport.roundsOutOfOrder, 2);
-    assert.match(
-      lamport.witness!.sentence,
-      // Where one of the two depends on the other, that is the worse of the two faults.
-      /^process 2 delivered [0-2]:\d+ before [0-2]:\d+, which process |, but process 2 delivered \S+ first$/,
-    );
-    assert.ok(lamport.witness!.processes.includes(2));
-    assert.match(swapped.stderr, /lamport: total was violated \(although promised\): process/);
-    assert.equal(swapped.code, 3);
+      await swapDeliveries(`${dir}/lamport/2.jsonl`);
+      const swapped = await judgeLogs(dir);
+      const [none, lamport] = runsOf(swapped);
+      assert.deepEqual(none, runsOf(again)[0]);
+      assert.equal(lamport?.properties.total, "violated");
+      assert.equal(lamport.roundsOutOfOrder, 2);
+      assert.match(
+        lamport.witness!.sentence,
+        // Where one of the two depends on the other, that is the worse of the two faults.
+        /^process 2 delivered [0-2]:\d+ before [0-2]:\d+, which process |, but process 2 delivered \S+ first$/,
+      );
+      assert.ok(lamport.witness!.processes.includes(2));
+      assert.match(swapped.stderr, /lamport: total was violated \(although promised\): process/);
+      assert.equal(swapped.code, 3);
 
-    await Deno.writeTextFile(`${dir}/lamport/0.jsonl`, '{"event":"deliver","proc\n\u0000\n', {
-      append: true,
-    });
-    const damaged = await judgeLogs(`${dir}/lamport`);
-    const lines = (await Deno.readTextFile(`${dir}/lamport/0.jsonl`)).split("\n").length - 1;
-    assert.match(damaged.stderr, new RegExp(`lamport/0\\.jsonl:${lines - 1}: Not JSON\n`));
-    assert.match(damaged.stderr, new RegExp(`lamport/0\\.jsonl:${lines}: Not JSON\n`));
-    assert.equal(damaged.code, 3, "what is broken in the other logs is found nevertheless");
-  }));
+      await Deno.writeTextFile(`${dir}/lamport/0.jsonl`, '{"event":"deliver","proc\n\u0000\n', {
+        append: true,
+      });
+      const damaged = await judgeLogs(`${dir}/lamport`);
+      const lines = (await Deno.readTextFile(`${dir}/lamport/0.jsonl`)).split("\n").length - 1;
+      assert.match(damaged.stderr, new RegExp(`lamport/0\\.jsonl:${lines - 1}: Not JSON\n`));
+      assert.match(damaged.stderr, new RegExp(`lamport/0\\.jsonl:${lines}: Not JSON\n`));
+      assert.equal(damaged.code, 3, "what is broken in the other logs is found nevertheless");
+    }),
+);
 
-Deno.test("logs from elsewhere are judged, and those that aren't there named", () =>
-  inFolder(async (dir) => {
-    assertRefused(
-      await judgeLogs(dir),
-      2,
-      `mpcomm compare: --logs: No logs (*.jsonl, *.csv, *.log) in ${dir}`,
-    );
-    const missing = `${dir}/missing`;
-    assertRefused(await judgeLogs(missing), 2, `mpcomm compare: --logs: There is no ${missing}`);
+ioTest(
+  "logs from elsewhere are judged, and those that aren't there named",
+  () =>
+    inFolder(async (dir) => {
+      assertRefused(
+        await judgeLogs(dir),
+        2,
+        `mpcomm compare: --logs: No logs (*.jsonl, *.csv, *.log) in ${dir}`,
+      );
+      const missing = `${dir}/missing`;
+      assertRefused(await judgeLogs(missing), 2, `mpcomm compare: --logs: There is no ${missing}`);
 
-    const log = (process: number, order: string[]) =>
-      order.map((message) => {
-        const [sender, seq] = message.split(":").map(Number);
-        return JSON.stringify({ event: "deliver", process, sender, seq });
-      }).join("\n");
-    const multicast = (process: number) => `{"event":"multicast","process":${process},"seq":1}\n`;
-    await Deno.writeTextFile(`${dir}/a.jsonl`, multicast(0) + log(0, ["0:1", "1:1"]));
-    await Deno.writeTextFile(`${dir}/b.jsonl`, multicast(1) + log(1, ["1:1", "0:1"]));
-    const bad = await judgeLogs(dir);
-    assert.equal(runsOf(bad)[0]?.order, "lamport");
-    assert.equal(runsOf(bad)[0]?.properties.total, "violated");
-    assert.equal(bad.code, 3);
-    const none = await judgeLogs(dir, "--order", "none");
-    assert.equal(runsOf(none)[0]?.properties.total, "violated");
-    assert.equal(none.code, 0, "none has promised no order");
+      const log = (process: number, order: string[]) =>
+        order.map((message) => {
+          const [sender, seq] = message.split(":").map(Number);
+          return JSON.stringify({ event: "deliver", process, sender, seq });
+        }).join("\n");
+      const multicast = (process: number) => `{"event":"multicast","process":${process},"seq":1}\n`;
+      await Deno.writeTextFile(`${dir}/a.jsonl`, multicast(0) + log(0, ["0:1", "1:1"]));
+      await Deno.writeTextFile(`${dir}/b.jsonl`, multicast(1) + log(1, ["1:1", "0:1"]));
+      const bad = await judgeLogs(dir);
+      assert.equal(runsOf(bad)[0]?.order, "lamport");
+      assert.equal(runsOf(bad)[0]?.properties.total, "violated");
+      assert.equal(bad.code, 3);
+      const none = await judgeLogs(dir, "--order", "none");
+      assert.equal(runsOf(none)[0]?.properties.total, "violated");
+      assert.equal(none.code, 0, "none has promised no order");
 
-    await Deno.writeTextFile(`${dir}/b.jsonl`, multicast(1) + log(1, ["0:1", "1:1"]));
-    assert.equal((await judgeLogs(dir)).code, 0);
+      await Deno.writeTextFile(`${dir}/b.jsonl`, multicast(1) + log(1, ["0:1", "1:1"]));
+      assert.equal((await judgeLogs(dir)).code, 0);
 
-    await Deno.remove(`${dir}/a.jsonl`);
-    const alone = await judgeLogs(dir);
-    assert.equal(runsOf(alone)[0]?.properties.agreement, "inconclusive");
-    assert.equal(alone.code, 1, "what was promised can't be judged");
+      await Deno.remove(`${dir}/a.jsonl`);
+      const alone = await judgeLogs(dir);
+      assert.equal(runsOf(alone)[0]?.properties.agreement, "inconclusive");
+      assert.equal(alone.code, 1, "what was promised can't be judged");
 
-    const both = [multicast(0), log(0, ["0:1", "1:1"]), "\n", multicast(1), log(1, ["0:1", "1:1"])];
-    await Deno.writeTextFile(`${dir}/b.jsonl`, both.join(""));
-    assert.equal((await judgeLogs(dir)).code, 0, "one file may hold the events of all");
+      const both = [
+        multicast(0),
+        log(0, ["0:1", "1:1"]),
+        "\n",
+        multicast(1),
+        log(1, ["0:1", "1:1"]),
+      ];
+      await Deno.writeTextFile(`${dir}/b.jsonl`, both.join(""));
+      assert.equal((await judgeLogs(dir)).code, 0, "one file may hold the events of all");
 
-    await Deno.writeTextFile(`${dir}/b.jsonl`, "\ngarbage\n", { append: true });
-    const damaged = await judgeLogs(dir);
-    const problem = { event: "problem", file: `${dir}/b.jsonl`, line: 7, reason: "Not JSON" };
-    assert.deepEqual(damaged.events[0], problem);
-  }));
+      await Deno.writeTextFile(`${dir}/b.jsonl`, "\ngarbage\n", { append: true });
+      const damaged = await judgeLogs(dir);
+      const problem = { event: "problem", file: `${dir}/b.jsonl`, line: 7, reason: "Not JSON" };
+      assert.deepEqual(damaged.events[0], problem);
+    }),
+);
 
 async function judgeLogs(dir: string, ...more: string[]): Promise<Ending> {
   return await runHere(["compare", "--logs", dir, "--json", ...more]);

@@ -4,6 +4,7 @@ import { ACCEPTED, END, FakePeer, handOver } from "../host/fake_peer.ts";
 import { Group } from "./group.ts";
 import { runsOf } from "../../core/cli/processes.ts";
 import { startHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A group of two peers of which each delivers its own message first, whatever the order. */
 async function withForgedPeers(test: (group: Group) => Promise<void>): Promise<void> {
@@ -33,7 +34,7 @@ async function withForgedPeers(test: (group: Group) => Promise<void>): Promise<v
 
 const COMPARE = ["--peers", "2", "--messages", "1"];
 
-Deno.test("an order that isn't kept ends compare with code 3", () =>
+ioTest("an order that isn't kept ends compare with code 3", () =>
   withForgedPeers(async (group) => {
     const broken = await group.startCompare(...COMPARE, "--order", "lamport,fifo").end();
     assert.deepEqual(runsOf(broken).map(({ properties }) => properties.total), [
@@ -45,7 +46,7 @@ Deno.test("an order that isn't kept ends compare with code 3", () =>
     assert.equal((await group.compare(...COMPARE, "--order", "fifo")).code, 0);
   }));
 
-Deno.test("it does so too where somebody looks on", () =>
+ioTest("it does so too where somebody looks on", () =>
   withForgedPeers(async ({ address }) => {
     const compare = startHere(["compare", "--manager", address, ...COMPARE, "--live", "--json"]);
     const url = String((await compare.event("live"))["url"]);

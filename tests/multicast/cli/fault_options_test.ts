@@ -3,6 +3,7 @@ import { NO_PLAN } from "../../../src/core/protocol/fault_plan.ts";
 import { faultWords, messagesFor } from "../../../src/multicast/cli/fault_options.ts";
 import { assertRefused } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 const INTERVAL = { minMs: 5, maxMs: 15 };
 
@@ -33,7 +34,7 @@ Deno.test("a plan can be written as options again", () => {
   assert.ok(defaults.every((value) => value === undefined));
 });
 
-Deno.test("a plan that can't be played is refused before anything starts", async () => {
+ioTest("a plan that can't be played is refused before anything starts", async () => {
   const refusals: Readonly<Record<string, RegExp>> = {
     "--crash 6@3s": /--crash: there is no process 6, only 0 to 5/,
     "--crash 2@3s --order lamport,none": /--crash: with the order none, members never change/,

@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { inFolder } from "../../core/cli/reports.ts";
 import type { Ending } from "../../core/cli/processes.ts";
 import { refuses, runHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 const ONE = '{"client":"c1","op":"put","key":"x","value":1,"start":1,"end":2}\n';
 const TWO = '{"client":"c1","op":"put","key":"x","value":2,"start":3,"end":4}\n';
@@ -26,7 +27,7 @@ async function judge(texts: readonly string[], ...options: string[]): Promise<En
   return ending!;
 }
 
-Deno.test("several files are one history, and a violation ends with exit code 3", async () => {
+ioTest("several files are one history, and a violation ends with exit code 3", async () => {
   const right = await judge([ONE, STALE]);
   assert.deepEqual({ ...right }, {
     ...right,
@@ -40,7 +41,7 @@ Deno.test("several files are one history, and a violation ends with exit code 3"
   assert.equal(wrong.stdout, `Not linearizable:\n${SENTENCE}.\n`);
 });
 
-Deno.test("with --json there is one object, which has the operations as they were noted", async () => {
+ioTest("with --json there is one object, which has the operations as they were noted", async () => {
   const { code, stdout, stderr } = await judge([ONE + TWO + STALE], "--json", "--quiet");
   assert.deepEqual([code, stderr], [3, ""]);
   assert.deepEqual(JSON.parse(stdout), {
@@ -54,7 +55,7 @@ Deno.test("with --json there is one object, which has the operations as they wer
   });
 });
 
-Deno.test("what can't be read may explain everything, so nothing is certain", async () => {
+ioTest("what can't be read may explain everything, so nothing is certain", async () => {
   const { code, stdout, stderr } = await judge([`${ONE}${TWO}hello\n${STALE}`]);
   assert.equal(code, 1);
   assert.match(stderr, /^mpcomm judge: warning: \S+c0\.jsonl:3: Not JSON\n$/);
@@ -72,7 +73,7 @@ Deno.test("what can't be read may explain everything, so nothing is certain", as
   assert.match(empty.stdout, /\nInconclusive: there are no operations\.\n$/);
 });
 
-Deno.test("a file that isn't there, or none at all, is wrong usage", async () => {
+ioTest("a file that isn't there, or none at all, is wrong usage", async () => {
   await refuses(["judge"], "mpcomm judge: FILE is missing: what the clients noted");
   await refuses(["judge", "none.jsonl"], "mpcomm judge: none.jsonl: no such file or folder");
 });

@@ -10,6 +10,7 @@ import { runOver } from "../../report/page/live_feed.ts";
 import { News } from "../../news.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 import { look, ofType } from "./live_viewer.ts";
+import { ioTest } from "../../permissions.ts";
 
 const NEVER = new AbortController().signal;
 
@@ -64,7 +65,7 @@ function progressOf(...processes: RunProgress["processes"]): RunProgress {
   return { multicast: 0, delivered: 0, processes, awaited: new Map(), slowest: null };
 }
 
-Deno.test("viewers are told how far each process is, at once and then now and then", async () => {
+ioTest("viewers are told how far each process is, at once and then now and then", async () => {
   const messages = await toldOf(async (show, seen) => {
     show.order(RUN);
     show.progress(progressOf({ multicast: 1, delivered: 2 }, { multicast: 3, delivered: 4 }));
@@ -83,7 +84,7 @@ Deno.test("viewers are told how far each process is, at once and then now and th
   });
 });
 
-Deno.test("viewers are told who comes back, and of views", async () => {
+ioTest("viewers are told who comes back, and of views", async () => {
   const address = { host: "127.0.0.1", port: 9 };
   const [, b] = MEMBERS as [unknown, { name: string; region: string }];
   const messages = await toldOf(async (show, seen) => {
@@ -103,7 +104,7 @@ Deno.test("viewers are told who comes back, and of views", async () => {
   assert.ok(view!.at < 20_000, "counted from the beginning of the run");
 });
 
-Deno.test("viewers are told that no events come where no logs are kept", async () => {
+ioTest("viewers are told that no events come where no logs are kept", async () => {
   const messages = await toldOf((show) => {
     show.order(RUN);
     show.order({ ...RUN, log: false });
@@ -111,7 +112,7 @@ Deno.test("viewers are told that no events come where no logs are kept", async (
   assert.deepEqual(ofType(messages, "order").map(({ maxEvents }) => maxEvents), [20_000, 0]);
 });
 
-Deno.test("viewers are told who has registered whenever that changes", async () => {
+ioTest("viewers are told who has registered whenever that changes", async () => {
   const messages = await toldOf(async (show, seen) => {
     show.members([MEMBERS[0]!]);
     await seen("members", 1);
@@ -129,7 +130,7 @@ Deno.test("viewers are told who has registered whenever that changes", async () 
   ]);
 });
 
-Deno.test("viewers are told which processes have one clock, and no machine's name", async () => {
+ioTest("viewers are told which processes have one clock, and no machine's name", async () => {
   const messages = await toldOf((show) => {
     const { onJoined } = show.order(RUN);
     onJoined(0, "eu", "one");
@@ -143,7 +144,7 @@ Deno.test("viewers are told which processes have one clock, and no machine's nam
   ]);
 });
 
-Deno.test("after the end nothing is a failure any more", async () => {
+ioTest("after the end nothing is a failure any more", async () => {
   const messages = await toldOf((show) => {
     show.verdict(runOver("fifo", 2, 10), []);
     show.report(multicastReport([], { version: "1.2.3", command: null, facts: [] }), true);
@@ -152,7 +153,7 @@ Deno.test("after the end nothing is a failure any more", async () => {
   assert.deepEqual(messages.slice(-2).map(({ type }) => type), ["report", "end"]);
 });
 
-Deno.test("a viewer is waited for once", async () => {
+ioTest("a viewer is waited for once", async () => {
   await using live = await open({ waitMs: 1 });
   const { show, streams } = live;
   await show.waitForViewer(NEVER);
@@ -160,7 +161,7 @@ Deno.test("a viewer is waited for once", async () => {
   assert.equal(streams.out.match(/Nobody has opened the page: starting anyway/g)?.length, 1);
 });
 
-Deno.test("Enter starts without a viewer", async () => {
+ioTest("Enter starts without a viewer", async () => {
   const streams = new FakeStreams(["stdin", "stdout", "stderr"], ["\r\n"]);
   await using live = await open({ streams, waitMs: 60_000 });
   await live.show.waitForViewer(NEVER);
@@ -168,7 +169,7 @@ Deno.test("Enter starts without a viewer", async () => {
   assert.doesNotMatch(streams.out, /Nobody/);
 });
 
-Deno.test("the end of the input doesn't start anything", async () => {
+ioTest("the end of the input doesn't start anything", async () => {
   const streams = new FakeStreams(["stdin", "stdout", "stderr"]);
   await using live = await open({ streams, waitMs: 60_000 });
   let hasStarted = false;
@@ -181,7 +182,7 @@ Deno.test("the end of the input doesn't start anything", async () => {
   await viewer.body!.cancel();
 });
 
-Deno.test("who can press Ctrl-C is told so, with --quiet too", async () => {
+ioTest("who can press Ctrl-C is told so, with --quiet too", async () => {
   const streams = new FakeStreams(["stderr"]);
   await using live = await open({ streams, quiet: true });
   const { show, url } = live;
@@ -192,7 +193,7 @@ Deno.test("who can press Ctrl-C is told so, with --quiet too", async () => {
   await staying;
 });
 
-Deno.test("whom the page is open to is warned of", async () => {
+ioTest("whom the page is open to is warned of", async () => {
   for (
     const [host, warning] of [["0.0.0.0", /^mpcomm: warning: .*0\.0\.0\.0/], [
       "127.0.0.1",

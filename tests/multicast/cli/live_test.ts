@@ -6,6 +6,7 @@ import { hasTerminal, ON_TERMINAL } from "../../core/cli/on_terminal.ts";
 import { assertClean, assertRefused, RunningProcess, runsOf } from "../../core/cli/processes.ts";
 import { inFolder } from "../../core/cli/reports.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 const RUNS = ["--live", "--messages", "10", "--order", "none,lamport"];
 
@@ -14,7 +15,7 @@ async function urlOf(process: Pick<RunningProcess, "event">): Promise<string> {
   return String((await process.event("live"))["url"]);
 }
 
-Deno.test("a comparison that nobody looks at runs as any other", async () => {
+ioTest("a comparison that nobody looks at runs as any other", async () => {
   await using group = await Group.start(...plain(2));
   const { code, events, stderr } = await group.compare(...RUNS, "--live-wait", "1ms");
   assert.deepEqual(events.map(({ event }) => event), ["live", "run", "run"]);
@@ -24,7 +25,7 @@ Deno.test("a comparison that nobody looks at runs as any other", async () => {
   assert.equal(code, 0);
 });
 
-Deno.test("who looks on sees all from the first registration to the report", async () => {
+ioTest("who looks on sees all from the first registration to the report", async () => {
   await using group = await Group.start();
   const compare = startHere([
     ...["compare", "--json", "--manager", group.address, "--peers", "2", ...RUNS],
@@ -52,7 +53,7 @@ Deno.test("who looks on sees all from the first registration to the report", asy
   assert.equal(code, 0);
 });
 
-Deno.test("Ctrl-C during a run ends it as always, and who looks on is told", async () => {
+ioTest("Ctrl-C during a run ends it as always, and who looks on is told", async () => {
   await using group = await Group.start(...plain(2));
   const compare = group.startCompareHere("--live", "--messages", "1000", "--interval", "1s");
   let isFirst = true;
@@ -72,24 +73,27 @@ Deno.test("Ctrl-C during a run ends it as always, and who looks on is told", asy
   assert.match(report.orders[0]!.problems![0]!, cut);
 });
 
-Deno.test("Ctrl-C while a viewer is waited for ends the lab, and no process is started", () =>
-  inFolder(async (folder) => {
-    const topology = join(folder, "topology");
-    await Deno.writeTextFile(topology, "here here delay=1ms\n");
-    await using lab = RunningProcess.start([
-      ...["lab", "--peers", "3", "--live", "--json", "--topology", topology],
-    ]);
-    await urlOf(lab);
-    // A process that is started now complains.
-    await Deno.remove(topology);
-    lab.kill("SIGINT");
-    const { code, events, stderr } = await lab.end();
-    assert.deepEqual(runsOf({ events }), []);
-    assert.doesNotMatch(stderr, /topology "/i);
-    assert.equal(code, 130);
-  }));
+ioTest(
+  "Ctrl-C while a viewer is waited for ends the lab, and no process is started",
+  () =>
+    inFolder(async (folder) => {
+      const topology = join(folder, "topology");
+      await Deno.writeTextFile(topology, "here here delay=1ms\n");
+      await using lab = RunningProcess.start([
+        ...["lab", "--peers", "3", "--live", "--json", "--topology", topology],
+      ]);
+      await urlOf(lab);
+      // A process that is started now complains.
+      await Deno.remove(topology);
+      lab.kill("SIGINT");
+      const { code, events, stderr } = await lab.end();
+      assert.deepEqual(runsOf({ events }), []);
+      assert.doesNotMatch(stderr, /topology "/i);
+      assert.equal(code, 130);
+    }),
+);
 
-Deno.test("a comparison that comes to nothing says so to who looks on", async () => {
+ioTest("a comparison that comes to nothing says so to who looks on", async () => {
   await using group = await Group.start();
   const compare = startHere([
     ...[
@@ -111,7 +115,7 @@ Deno.test("a comparison that comes to nothing says so to who looks on", async ()
   assert.equal((await compare.end()).code, 1);
 });
 
-Deno.test("an address that can't be had, or that has no page, is refused", async () => {
+ioTest("an address that can't be had, or that has no page, is refused", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;
   const taken = await runHere([
@@ -132,7 +136,7 @@ Deno.test("an address that can't be had, or that has no page, is refused", async
   }
 });
 
-Deno.test("on a terminal Enter starts a lab, and its report stays until Ctrl-C", {
+ioTest("on a terminal Enter starts a lab, and its report stays until Ctrl-C", {
   ignore: !await hasTerminal(),
 }, async () => {
   const args = ["lab", "--peers", "2", "--topology", "lan", ...RUNS, "--no-color"];

@@ -5,10 +5,11 @@ import { assertClean, runsOf } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { inFolder } from "../../core/cli/reports.ts";
 import { assertNothingViolated, Group, plain } from "./group.ts";
+import { ioTest } from "../../permissions.ts";
 
 const FAST = ["--interval", "1-3ms"];
 
-Deno.test("without logs all orders are judged, and what can't be is said", async () => {
+ioTest("without logs all orders are judged, and what can't be is said", async () => {
   await using group = await Group.start(...Array(3).fill(["--link", "loss=5%"]));
   const { code, events, stderr } = await group.compare(
     ...["--order", "none,fifo,causal,lamport,sequencer", "--messages", "300", "--interval", "0ms"],
@@ -41,7 +42,7 @@ Deno.test("without logs all orders are judged, and what can't be is said", async
   assert.equal(code, 0, "what can't be judged is no failure");
 });
 
-Deno.test("without logs people get the same table, with dashes for what is not known", async () => {
+ioTest("without logs people get the same table, with dashes for what is not known", async () => {
   await using group = await Group.start(...plain(3));
   const { code, stdout } = await runHere([
     ...["compare", "--manager", group.address, "--log", "none", "--messages", "20", ...FAST],
@@ -56,7 +57,7 @@ Deno.test("without logs people get the same table, with dashes for what is not k
   assert.equal(code, 0);
 });
 
-Deno.test("where one process alone multicasts, causal order is judged without logs too", async () => {
+ioTest("where one process alone multicasts, causal order is judged without logs too", async () => {
   await using group = await Group.start(...plain(3));
   await group.comparesCleanly(20, ...[
     "--log",
@@ -69,29 +70,32 @@ Deno.test("where one process alone multicasts, causal order is judged without lo
   ]);
 });
 
-Deno.test("a peer's own log gets nothing of a run without logs, and the peer says so", () =>
-  inFolder(async (dir) => {
-    const log = `${dir}/own.jsonl`;
-    await using group = await Group.start(["--log", log], ...plain(1));
-    const without = await group.compare("--messages", "10", "--log", "none", ...FAST);
-    assert.equal(without.code, 0);
-    const [peer] = group.peers;
-    await peer!.complaint(
-      /warning: this run records no log, so nothing is added to the file in --log/,
-    );
-    const out = `${dir}/out`;
-    const again = await group.compare("--messages", "3", "--out", out, ...FAST);
-    assertClean(runsOf(again)[0], 6);
-    assert.equal(runsOf(again)[0]!.log, undefined);
-    await peer!.stop();
-    const kept = await Deno.readTextFile(`${out}/lamport/0.jsonl`);
-    const own = await Deno.readTextFile(log);
-    // Between the lines that begin and end the run, after its first view.
-    const events = own.split("\n").slice(2, -2).join("\n") + "\n";
-    assert.equal(events, kept, "the second run and nothing else");
-  }));
+ioTest(
+  "a peer's own log gets nothing of a run without logs, and the peer says so",
+  () =>
+    inFolder(async (dir) => {
+      const log = `${dir}/own.jsonl`;
+      await using group = await Group.start(["--log", log], ...plain(1));
+      const without = await group.compare("--messages", "10", "--log", "none", ...FAST);
+      assert.equal(without.code, 0);
+      const [peer] = group.peers;
+      await peer!.complaint(
+        /warning: this run records no log, so nothing is added to the file in --log/,
+      );
+      const out = `${dir}/out`;
+      const again = await group.compare("--messages", "3", "--out", out, ...FAST);
+      assertClean(runsOf(again)[0], 6);
+      assert.equal(runsOf(again)[0]!.log, undefined);
+      await peer!.stop();
+      const kept = await Deno.readTextFile(`${out}/lamport/0.jsonl`);
+      const own = await Deno.readTextFile(log);
+      // Between the lines that begin and end the run, after its first view.
+      const events = own.split("\n").slice(2, -2).join("\n") + "\n";
+      assert.equal(events, kept, "the second run and nothing else");
+    }),
+);
 
-Deno.test("a process that leaves a run without logs is named, and the others are judged", async () => {
+ioTest("a process that leaves a run without logs is named, and the others are judged", async () => {
   await using group = await Group.start(...plain(3));
   const comparing = group.compare("--messages", "100000", "--log", "none", "--timeout", "60s");
   await Promise.all(group.peers.map((peer) => peer.event("started")));
@@ -105,7 +109,7 @@ Deno.test("a process that leaves a run without logs is named, and the others are
   assert.equal(ending.code, 1);
 });
 
-Deno.test("a run without logs that is interrupted is judged by what there is", async () => {
+ioTest("a run without logs that is interrupted is judged by what there is", async () => {
   await using group = await Group.start(...plain(2));
   const compare = group.startCompareHere("--messages", "100000", "--log", "none");
   await Promise.all(group.peers.map((peer) => peer.event("started")));
@@ -134,7 +138,7 @@ for (
     ],
   ] as const
 ) {
-  Deno.test(`a peer that ${what} is named in a run without logs`, async () => {
+  ioTest(`a peer that ${what} is named in a run without logs`, async () => {
     await using group = await Group.start();
     await using _peer = await startStrangePeer(group.address, more);
     const ending = await group.compare("--messages", "1", "--log", "none", "--timeout", "5s");

@@ -6,6 +6,7 @@ import type { ReportData } from "../../../src/report/report_data.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 import { inFolder } from "../../core/cli/reports.ts";
 import { judgeLogged } from "../../../src/multicast/cli/judge_run.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Lines of a log: `m1` multicasts message 1, `d0:1` delivers message 1 of process 0; a number behind
  * `+` is the time in milliseconds. */
@@ -36,31 +37,37 @@ async function report(folder: string, order?: string): Promise<ReportData> {
   return await loggedReport(runs.map((run) => judgeLogged(run)), terminal, { dir: folder });
 }
 
-Deno.test("the title counts all messages where senders multicast different numbers of them", () =>
-  inFolder(async (folder) => {
-    const { title } = await reportOn(folder, {
-      "0.jsonl": log(0, "m1 m2 m3 d0:1 d0:2 d0:3 d1:1"),
-      "1.jsonl": log(1, "m1 d0:1 d0:2 d0:3 d1:1"),
-    });
-    assert.equal(title, "2 processes, 4 messages in all");
-  }));
+ioTest(
+  "the title counts all messages where senders multicast different numbers of them",
+  () =>
+    inFolder(async (folder) => {
+      const { title } = await reportOn(folder, {
+        "0.jsonl": log(0, "m1 m2 m3 d0:1 d0:2 d0:3 d1:1"),
+        "1.jsonl": log(1, "m1 d0:1 d0:2 d0:3 d1:1"),
+      });
+      assert.equal(title, "2 processes, 4 messages in all");
+    }),
+);
 
-Deno.test("what a damaged log doesn't say is neither lost nor out of order", () =>
-  inFolder(async (folder) => {
-    const { story, orders } = await reportOn(folder, {
-      "0.jsonl": log(0, "m1 d0:1"),
-      "1.jsonl": "garbage\n",
-    });
-    const [{ event, processes }] = orders as [typeof orders[0]];
-    assert.deepEqual([event.lost, event.roundsOutOfOrder], [0, 0]);
-    assert.deepEqual(story, [
-      "lamport: what p1 did is only partly known: its log has lines that can't be read, and messages " +
-      "that may have been in them don't count as lost or out of order.",
-    ]);
-    assert.deepEqual(processes.map(({ hasHoles }) => hasHoles === true), [false, true]);
-  }));
+ioTest(
+  "what a damaged log doesn't say is neither lost nor out of order",
+  () =>
+    inFolder(async (folder) => {
+      const { story, orders } = await reportOn(folder, {
+        "0.jsonl": log(0, "m1 d0:1"),
+        "1.jsonl": "garbage\n",
+      });
+      const [{ event, processes }] = orders as [typeof orders[0]];
+      assert.deepEqual([event.lost, event.roundsOutOfOrder], [0, 0]);
+      assert.deepEqual(story, [
+        "lamport: what p1 did is only partly known: its log has lines that can't be read, and messages " +
+        "that may have been in them don't count as lost or out of order.",
+      ]);
+      assert.deepEqual(processes.map(({ hasHoles }) => hasHoles === true), [false, true]);
+    }),
+);
 
-Deno.test("times that make no sense are remarked", () =>
+ioTest("times that make no sense are remarked", () =>
   inFolder(async (folder) => {
     const { story } = await reportOn(folder, { "0.jsonl": log(0, "m1+1000 d0:1+500") });
     assert.match(story.join(" "), /delivered before they were multicast\. A clock was changed, or/);
@@ -68,29 +75,32 @@ Deno.test("times that make no sense are remarked", () =>
     assert.doesNotMatch(sound.join(" "), /clock/);
   }));
 
-Deno.test("the command that made the logs makes the report again if it makes the same runs", () =>
-  inFolder(async (folder) => {
-    const command = "mpcomm lab --order fifo,lamport --seed 7";
-    const notes = (order: string) =>
-      JSON.stringify({ order, command: `${command} --report 'a b.html' --topology lan` });
-    const files = (order: string) => ({
-      [`${order}/0.jsonl`]: log(0, "m1 d0:1"),
-      [`${order}/run.json`]: notes(order),
-    });
-    const { made } = await reportOn(folder, { ...files("fifo"), ...files("lamport") });
-    assert.deepEqual(
-      [made.command, made.facts],
-      [`${command} --report 'a b.html' --topology lan`, []],
-    );
-    const part = (await report(folder, "fifo")).made;
-    assert.deepEqual(
-      [part.command, part.facts],
-      [`mpcomm report ${folder}`, [["The logs were made by", `${command} --topology lan`]]],
-    );
-    await Deno.writeTextFile(`${folder}/fifo/run.json`, notes("causal"));
-    assert.equal(
-      (await report(folder)).made.command,
-      `mpcomm report ${folder}`,
-      "another order was promised",
-    );
-  }));
+ioTest(
+  "the command that made the logs makes the report again if it makes the same runs",
+  () =>
+    inFolder(async (folder) => {
+      const command = "mpcomm lab --order fifo,lamport --seed 7";
+      const notes = (order: string) =>
+        JSON.stringify({ order, command: `${command} --report 'a b.html' --topology lan` });
+      const files = (order: string) => ({
+        [`${order}/0.jsonl`]: log(0, "m1 d0:1"),
+        [`${order}/run.json`]: notes(order),
+      });
+      const { made } = await reportOn(folder, { ...files("fifo"), ...files("lamport") });
+      assert.deepEqual(
+        [made.command, made.facts],
+        [`${command} --report 'a b.html' --topology lan`, []],
+      );
+      const part = (await report(folder, "fifo")).made;
+      assert.deepEqual(
+        [part.command, part.facts],
+        [`mpcomm report ${folder}`, [["The logs were made by", `${command} --topology lan`]]],
+      );
+      await Deno.writeTextFile(`${folder}/fifo/run.json`, notes("causal"));
+      assert.equal(
+        (await report(folder)).made.command,
+        `mpcomm report ${folder}`,
+        "another order was promised",
+      );
+    }),
+);

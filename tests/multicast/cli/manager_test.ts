@@ -5,8 +5,9 @@ import { encodeFrame } from "../../../src/core/wire/framing.ts";
 import { addressOf, Group, plain, startManager } from "./group.ts";
 import { assertRefused, type Ending } from "../../core/cli/processes.ts";
 import { refuses, runHere, startHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("manager list prints the group, for people and for programs", async () => {
+ioTest("manager list prints the group, for people and for programs", async () => {
   await using group = await Group.start(
     ["--topology", "aws-2020", "--region", "eu-west-1"],
     ["--advertise", "192.0.2.7:7001"],
@@ -44,7 +45,7 @@ Deno.test("manager list prints the group, for people and for programs", async ()
   assert.match(rows.toSorted()[1]!, /^p1 +192\.0\.2\.7:7001 +192\.0\.2\.7:\d+ +- +\d+ s ago$/);
 });
 
-Deno.test("a manager without a group says so", async () => {
+ioTest("a manager without a group says so", async () => {
   await using group = await Group.start();
   assert.deepEqual(await list(group.address), {
     code: 0,
@@ -56,7 +57,7 @@ Deno.test("a manager without a group says so", async () => {
   assert.equal((await list(group.address, "--json", "--quiet")).stdout, "");
 });
 
-Deno.test("manager list without a manager is one line", async () => {
+ioTest("manager list without a manager is one line", async () => {
   assertRefused(
     await list("127.0.0.1:1"),
     1,
@@ -64,7 +65,7 @@ Deno.test("manager list without a manager is one line", async () => {
   );
 });
 
-Deno.test("a manager's port that is in use is named, and so is another manager there", async () => {
+ioTest("a manager's port that is in use is named, and so is another manager there", async () => {
   await using group = await Group.start();
   const { port } = group.manager.address;
   const inUse = `mpcomm manager: Port ${port} on 127.0.0.1 is already in use`;
@@ -75,7 +76,7 @@ Deno.test("a manager's port that is in use is named, and so is another manager t
   );
 });
 
-Deno.test("whatever else uses a manager's port isn't taken for a manager", async () => {
+ioTest("whatever else uses a manager's port isn't taken for a manager", async () => {
   using other = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const served = other.accept().then((connection) => connection.close());
   const { port } = other.addr;
@@ -87,7 +88,7 @@ Deno.test("whatever else uses a manager's port isn't taken for a manager", async
   await served;
 });
 
-Deno.test("who leaves is off the list at once, and who is silent for long is given up", async () => {
+ioTest("who leaves is off the list at once, and who is silent for long is given up", async () => {
   await using manager = startManager();
   const address = await addressOf(manager);
   await using leaving = startHere(["peer", "--manager", address, "--name", "p0"]);
@@ -111,7 +112,7 @@ Deno.test("who leaves is off the list at once, and who is silent for long is giv
   assert.equal(code, 143);
 });
 
-Deno.test("registering again under the same name replaces", async () => {
+ioTest("registering again under the same name replaces", async () => {
   await using group = await Group.start(...plain(2));
   const next = group.join("--name", "p1");
   await next.event("listening");
@@ -121,7 +122,7 @@ Deno.test("registering again under the same name replaces", async () => {
   assert.equal(group.peers[1]!.events("started").length, 0);
 });
 
-Deno.test("peers outlive their manager, and register with the next one at its address", async () => {
+ioTest("peers outlive their manager, and register with the next one at its address", async () => {
   await using group = await Group.start(...plain(2));
   await group.manager.close();
   await using manager = startHere(["manager", "--listen", group.address, "--json"]);

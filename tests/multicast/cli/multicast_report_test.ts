@@ -16,6 +16,7 @@ import { runOf } from "../checkers/script.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 import { inFolder } from "../../core/cli/reports.ts";
 import { judgeLogged, runEvent } from "../../../src/multicast/cli/judge_run.ts";
+import { ioTest } from "../../permissions.ts";
 
 const MADE = { version: "1.2.3", command: null, facts: [] };
 
@@ -75,21 +76,24 @@ Deno.test("of many processes that have something the matter, five are named", as
   );
 });
 
-Deno.test("a report on logs names the version that made them, where one is noted", () =>
-  inFolder(async (folder) => {
-    const terminal = new Terminal({ command: "mpcomm report", streams: new FakeStreams() });
-    const versionOf = async () => {
-      const runs = await readRuns(folder);
-      const judged = runs.map((run) => judgeLogged(run));
-      return (await loggedReport(judged, terminal, { dir: folder })).made.version;
-    };
-    const multicast = { event: "multicast", process: 0, seq: 1 };
-    await Deno.writeTextFile(`${folder}/0.jsonl`, `${JSON.stringify(multicast)}\n`);
-    assert.equal(await versionOf(), BUILD);
-    const facts = { processes: 1, incomplete: [], latencyOf: "own-delivery", version: "0.0.9" };
-    await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(facts));
-    assert.equal(await versionOf(), "0.0.9");
-  }));
+ioTest(
+  "a report on logs names the version that made them, where one is noted",
+  () =>
+    inFolder(async (folder) => {
+      const terminal = new Terminal({ command: "mpcomm report", streams: new FakeStreams() });
+      const versionOf = async () => {
+        const runs = await readRuns(folder);
+        const judged = runs.map((run) => judgeLogged(run));
+        return (await loggedReport(judged, terminal, { dir: folder })).made.version;
+      };
+      const multicast = { event: "multicast", process: 0, seq: 1 };
+      await Deno.writeTextFile(`${folder}/0.jsonl`, `${JSON.stringify(multicast)}\n`);
+      assert.equal(await versionOf(), BUILD);
+      const facts = { processes: 1, incomplete: [], latencyOf: "own-delivery", version: "0.0.9" };
+      await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(facts));
+      assert.equal(await versionOf(), "0.0.9");
+    }),
+);
 
 Deno.test("of a run that was interrupted a report tells that, and no story as of a whole one", async () => {
   const cutShort = `lamport: ${CUT_SHORT}.`;

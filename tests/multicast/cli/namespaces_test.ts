@@ -12,6 +12,7 @@ import {
   runsOf,
   runToEnd,
 } from "../../core/cli/processes.ts";
+import { ioTest } from "../../permissions.ts";
 
 const reason = await whyNoNamespaces();
 /** Says in the list of tests why some are skipped. */
@@ -19,7 +20,7 @@ const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 
 const OPEN = /warning: anybody who can reach \S+ can take part and read along: close the group/;
 
-Deno.test(`manager, peers and comparison server on four machines find each other${skipped}`, {
+ioTest(`manager, peers and comparison server on four machines find each other${skipped}`, {
   ignore: reason !== null,
 }, async () => {
   await using machines = await Machines.create(4);
@@ -71,7 +72,7 @@ Deno.test(`manager, peers and comparison server on four machines find each other
   assert.equal(ending6.code, 0);
 });
 
-Deno.test(`a closed group is there for other machines by default${skipped}`, {
+ioTest(`a closed group is there for other machines by default${skipped}`, {
   ignore: reason !== null,
 }, async () => {
   await using machines = await Machines.create(2);
@@ -99,7 +100,7 @@ Deno.test(`a closed group is there for other machines by default${skipped}`, {
   for (const { stderr } of [await p0.stop(), await p1.stop()]) assert.doesNotMatch(stderr, /warn/);
 });
 
-Deno.test(`processes of a closed group are found again after their machine has moved${skipped}`, {
+ioTest(`processes of a closed group are found again after their machine has moved${skipped}`, {
   ignore: reason !== null,
 }, async () => {
   await using machines = await Machines.create(1);

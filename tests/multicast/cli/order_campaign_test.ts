@@ -12,6 +12,7 @@ import { simulateOrder } from "../../../src/multicast/simulator/order_simulation
 import { withoutLimits } from "../../../src/multicast/simulator/order_simulation_options.ts";
 import { replayCommand } from "../../../src/simulation/cli/replay_command.ts";
 import { inFolder } from "../../core/cli/reports.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** The plan of a command line, and its seed. */
 async function planOf(line: string): Promise<{ plan: OrderPlan; seed: number }> {
@@ -146,7 +147,7 @@ Deno.test("seeds wrap around where the option ends", () => {
   assert.deepEqual([seedOf(7, 0), seedOf(7, 5), seedOf(2 ** 32 - 1, 2)], [7, 12, 1]);
 });
 
-Deno.test("names of files are quoted for the shell", async () => {
+ioTest("names of files are quoted for the shell", async () => {
   const file = await Deno.makeTempFile({ prefix: "it's a topology " });
   try {
     await Deno.writeTextFile(file, "a b delay=5ms\n");
@@ -161,27 +162,32 @@ Deno.test("names of files are quoted for the shell", async () => {
   }
 });
 
-Deno.test("no simulated datagram is faster than the least delay that is noted of its link", () =>
-  inFolder(async (folder) => {
-    const topology = `${folder}/wild.txt`;
-    await Deno.writeTextFile(topology, "a b delay=9ms,jitter=6ms\nb a delay=3ms,jitter=5ms\n");
-    const { plan } = await planOf(
-      "mpcomm simulate order --peers 2 --messages 200 --order fifo --interval 3ms " +
-        `--topology ${topology} --delay-min 2ms`,
-    );
-    const options = plan.run(7);
-    const recorder = new NetworkRecorder(options);
-    const result = simulateOrder(options, recorder);
-    const run = { options, result, verdict: { violations: [], notDemanded: [] }, tookMs: 1 };
-    const tally = new SimulationTally([], noFaultCounts());
-    const shown = { run: run as never, plan, tally, isShrunk: false, command: "" };
-    const { delaysMs } = simulationNotes(shown);
-    assert.deepEqual(delaysMs, [[null, 2 + 3], [2, null]]);
-    for (const [from, to] of [[0, 1], [1, 0]] as const) {
-      const took = recorder.trace().flights.flatMap((flight) =>
-        flight.from === from && flight.arrivedAt !== null ? [flight.arrivedAt - flight.sentAt] : []
+ioTest(
+  "no simulated datagram is faster than the least delay that is noted of its link",
+  () =>
+    inFolder(async (folder) => {
+      const topology = `${folder}/wild.txt`;
+      await Deno.writeTextFile(topology, "a b delay=9ms,jitter=6ms\nb a delay=3ms,jitter=5ms\n");
+      const { plan } = await planOf(
+        "mpcomm simulate order --peers 2 --messages 200 --order fifo --interval 3ms " +
+          `--topology ${topology} --delay-min 2ms`,
       );
-      const [least, noted] = [Math.min(...took), delaysMs![from]![to]!];
-      assert.ok(least >= noted - 1e-6 && least < noted + 1, `${least} of ${noted}`);
-    }
-  }));
+      const options = plan.run(7);
+      const recorder = new NetworkRecorder(options);
+      const result = simulateOrder(options, recorder);
+      const run = { options, result, verdict: { violations: [], notDemanded: [] }, tookMs: 1 };
+      const tally = new SimulationTally([], noFaultCounts());
+      const shown = { run: run as never, plan, tally, isShrunk: false, command: "" };
+      const { delaysMs } = simulationNotes(shown);
+      assert.deepEqual(delaysMs, [[null, 2 + 3], [2, null]]);
+      for (const [from, to] of [[0, 1], [1, 0]] as const) {
+        const took = recorder.trace().flights.flatMap((flight) =>
+          flight.from === from && flight.arrivedAt !== null
+            ? [flight.arrivedAt - flight.sentAt]
+            : []
+        );
+        const [least, noted] = [Math.min(...took), delaysMs![from]![to]!];
+        assert.ok(least >= noted - 1e-6 && least < noted + 1, `${least} of ${noted}`);
+      }
+    }),
+);

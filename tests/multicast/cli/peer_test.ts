@@ -5,10 +5,11 @@ import { assertRefused, type Ending, RunningProcess } from "../../core/cli/proce
 import { hasTerminal, ON_TERMINAL } from "../../core/cli/on_terminal.ts";
 import { inFolder, readReport } from "../../core/cli/reports.ts";
 import { runHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 const FAST = ["--interval", "1-3ms"];
 
-Deno.test("a peer whose name another one takes ends, and says so", async () => {
+ioTest("a peer whose name another one takes ends, and says so", async () => {
   await using group = await Group.start([]);
   const [first] = group.peers;
   const second = group.join("--name", "p0");
@@ -23,7 +24,7 @@ Deno.test("a peer whose name another one takes ends, and says so", async () => {
   assert.equal(ending.code, 0);
 });
 
-Deno.test("a peer on a terminal shows how far it is", {
+ioTest("a peer on a terminal shows how far it is", {
   ignore: !await hasTerminal(),
 }, async () => {
   await using group = await Group.start(...plain(1));
@@ -42,7 +43,7 @@ Deno.test("a peer on a terminal shows how far it is", {
   await peer.prints((output) => output.includes("The run was cut short"));
 });
 
-Deno.test("a peer keeps its own log, one run behind the other", () =>
+ioTest("a peer keeps its own log, one run behind the other", () =>
   inFolder(async (dir) => {
     const log = `${dir}/own.jsonl`;
     await using group = await Group.start(...plain(1));
@@ -76,7 +77,7 @@ function around(run: string, events: string): string {
     `${events}{"event":"end","run":"${run}","process":1,"complete":true}\n`;
 }
 
-Deno.test("a peer tells with whom its group goes on, and without whom", async () => {
+ioTest("a peer tells with whom its group goes on, and without whom", async () => {
   await using group = await Group.start(...plain(2));
   const killed = group.startPeer("--name", "p2");
   await killed.event("listening");
@@ -90,7 +91,7 @@ Deno.test("a peer tells with whom its group goes on, and without whom", async ()
   await comparing;
 });
 
-Deno.test("peers are told where others are reached by --advertise", async () => {
+ioTest("peers are told where others are reached by --advertise", async () => {
   await using tap = DatagramTap.open();
   await using group = await Group.start(["--advertise", tap.address], ...plain(2));
   tap.forwardTo(await addressOf(group.peers[0]!));
@@ -98,7 +99,7 @@ Deno.test("peers are told where others are reached by --advertise", async () => 
   assert.ok(tap.count > 0, "what is meant for process 0 goes the way that was advertised");
 });
 
-Deno.test("port 0 in --advertise stands for the port of --listen", async () => {
+ioTest("port 0 in --advertise stands for the port of --listen", async () => {
   await using group = await Group.start(["--advertise", "localhost:0"], ...plain(1));
   const [port] = (await addressOf(group.peers[0]!)).split(":").slice(-1);
   const advertised = group.manager.members().find(({ name }) => name === "p0")!.udp;
@@ -106,7 +107,7 @@ Deno.test("port 0 in --advertise stands for the port of --listen", async () => {
   await group.comparesCleanly(10, "--messages", "5", ...FAST);
 });
 
-Deno.test("a port of --listen is the control port's number too", async () => {
+ioTest("a port of --listen is the control port's number too", async () => {
   await using group = await Group.start(...plain(1));
   const { control } = await group.peers[0]!.event("listening");
   // Nobody has taken the UDP port of that number, or else the next peer says so.
@@ -122,7 +123,7 @@ Deno.test("a port of --listen is the control port's number too", async () => {
   assert.notEqual(listening.control, control);
 });
 
-Deno.test("what is wrong with a peer's options is said in one line", async () => {
+ioTest("what is wrong with a peer's options is said in one line", async () => {
   await using group = await Group.start();
   const dir = await Deno.makeTempDir();
   try {
@@ -149,7 +150,7 @@ Deno.test("what is wrong with a peer's options is said in one line", async () =>
   assert.deepEqual(group.manager.members(), [], "none of them has registered");
 });
 
-Deno.test("a region without a topology is a label, for lists and reports", async () => {
+ioTest("a region without a topology is a label, for lists and reports", async () => {
   await using group = await Group.start(["--region", "mars"], []);
   await inFolder(async (folder) => {
     const report = `${folder}/report.html`;
@@ -161,7 +162,7 @@ Deno.test("a region without a topology is a label, for lists and reports", async
   assert.deepEqual(listed.toSorted(), ["p0 mars", "p1 null"]);
 });
 
-Deno.test("a peer without a manager is told so", async () => {
+ioTest("a peer without a manager is told so", async () => {
   assertRefused(
     await peer("127.0.0.1:1"),
     1,

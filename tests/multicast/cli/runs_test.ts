@@ -9,6 +9,7 @@ import type { RunEvent } from "../../../src/report/run_event.ts";
 import { assertClean, type Ending, runsOf } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { Group, RUN_KEYS, usualKeys } from "./group.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Lets so many processes run, on a local network with these faults. */
 async function run(peers: number, args: readonly string[], link?: string): Promise<Ending> {
@@ -17,41 +18,47 @@ async function run(peers: number, args: readonly string[], link?: string): Promi
   return await group.compare(...args);
 }
 
-Deno.test("on a terrible network nothing is lost, doubled or out of the order that is promised", async () => {
-  const args = ["--messages", "60", "--order", "fifo,causal,lamport,sequencer", "--seed", "2"];
-  const ending = await run(5, args, "loss=20%,duplicate=10%,reorder=20%");
-  const runs = runsOf(ending);
-  assert.equal(runs.length, 4);
-  for (const run of runs) {
-    assertClean(run, 300);
-    // A slow machine packs many messages into one datagram; of a hundred some are always lost.
-    assert.ok(run.datagrams! >= 100, `${run.datagrams} datagrams, of which a fifth was lost`);
-  }
-  const { order, properties } = runs[2]!;
-  assert.equal(order, "lamport");
-  assert.deepEqual(new Set(Object.values(properties)), new Set(["holds"]));
-  assert.equal(ending.code, 0);
-});
+ioTest(
+  "on a terrible network nothing is lost, doubled or out of the order that is promised",
+  async () => {
+    const args = ["--messages", "60", "--order", "fifo,causal,lamport,sequencer", "--seed", "2"];
+    const ending = await run(5, args, "loss=20%,duplicate=10%,reorder=20%");
+    const runs = runsOf(ending);
+    assert.equal(runs.length, 4);
+    for (const run of runs) {
+      assertClean(run, 300);
+      // A slow machine packs many messages into one datagram; of a hundred some are always lost.
+      assert.ok(run.datagrams! >= 100, `${run.datagrams} datagrams, of which a fifth was lost`);
+    }
+    const { order, properties } = runs[2]!;
+    assert.equal(order, "lamport");
+    assert.deepEqual(new Set(Object.values(properties)), new Set(["holds"]));
+    assert.equal(ending.code, 0);
+  },
+);
 
-Deno.test("only the first processes multicast where it is told so, one message at a time", async () => {
-  const ending = await run(4, [
-    ...["--messages", "30", "--order", "none,lamport"],
-    ...["--interval", "0ms", "--outstanding", "1", "--senders", "2"],
-  ]);
-  const runs = runsOf(ending);
-  for (const run of runs) {
-    assertClean(run, 60);
-    assert.equal(run.messagesPerPeer, 30);
-    assert.equal(run.senders, 2);
-    assert.equal(run.messages, 60);
-  }
-  const lamport = runs[1]!;
-  // A message waits for an answer, and with nothing else under way for hardly more.
-  assert.ok(lamport.ownLatencyMs!.p50 > 0 && lamport.ownLatencyMs!.p50 <= lamport.latencyMs!.max);
-  assert.equal(ending.code, 0);
-});
+ioTest(
+  "only the first processes multicast where it is told so, one message at a time",
+  async () => {
+    const ending = await run(4, [
+      ...["--messages", "30", "--order", "none,lamport"],
+      ...["--interval", "0ms", "--outstanding", "1", "--senders", "2"],
+    ]);
+    const runs = runsOf(ending);
+    for (const run of runs) {
+      assertClean(run, 60);
+      assert.equal(run.messagesPerPeer, 30);
+      assert.equal(run.senders, 2);
+      assert.equal(run.messages, 60);
+    }
+    const lamport = runs[1]!;
+    // A message waits for an answer, and with nothing else under way for hardly more.
+    assert.ok(lamport.ownLatencyMs!.p50 > 0 && lamport.ownLatencyMs!.p50 <= lamport.latencyMs!.max);
+    assert.equal(ending.code, 0);
+  },
+);
 
-Deno.test("an order that delivers at once sends one message after the other too", async () => {
+ioTest("an order that delivers at once sends one message after the other too", async () => {
   const ending = await run(2, [
     ...["--messages", "6", "--order", "none,fifo,sequencer", "--senders", "1"],
     ...["--interval", "0ms", "--outstanding", "1"],
@@ -63,7 +70,7 @@ Deno.test("an order that delivers at once sends one message after the other too"
   assert.equal(ending.code, 0);
 });
 
-Deno.test("runs to warm up come before those that count", async () => {
+ioTest("runs to warm up come before those that count", async () => {
   await using group = await Group.start([], []);
   const ending = await group.compare(
     ...["--messages", "10", "--order", "fifo,lamport", "--interval", "0ms", "--warm-up", "2"],
@@ -92,7 +99,7 @@ const SIZES: readonly (readonly [peers: number, messages: number, more: readonly
 
 for (const [peers, messages, more] of SIZES) {
   const args = ["--messages", `${messages}`, ...more];
-  Deno.test(`a group of ${peers} keeps all orders with ${args.join(" ")}`, async () => {
+  ioTest(`a group of ${peers} keeps all orders with ${args.join(" ")}`, async () => {
     const ending = await run(peers, [...args, "--order", ORDERS.join(",")]);
     const runs = runsOf(ending);
     assert.deepEqual(runs.map(({ order }) => order), ORDERS);
@@ -110,7 +117,7 @@ for (const [peers, messages, more] of SIZES) {
   });
 }
 
-Deno.test("with no interval the rate is told, and thousands of messages hold", async () => {
+ioTest("with no interval the rate is told, and thousands of messages hold", async () => {
   const ending = await run(3, [
     ...["--messages", "3000", "--payload", "64", "--interval", "0ms", "--order", "lamport"],
   ]);
@@ -121,7 +128,7 @@ Deno.test("with no interval the rate is told, and thousands of messages hold", a
   assert.equal(ending.code, 0);
 });
 
-Deno.test("of a run that ended before it began, nothing is said to hold", async () => {
+ioTest("of a run that ended before it began, nothing is said to hold", async () => {
   const args = ["--messages", "5", "--order", "causal", "--timeout", "1s"];
   const ending = await run(2, args, "loss=100%");
   const [event] = runsOf(ending);
@@ -135,7 +142,7 @@ const LAN = ["--topology", "lan"];
 const MESSAGES = 20;
 const FAST = ["--interval", "1-3ms"];
 
-Deno.test("the tenth run of a comparison server is as clean as the first", async () => {
+ioTest("the tenth run of a comparison server is as clean as the first", async () => {
   await using group = await Group.start(LAN, LAN, LAN);
   const { code, events, stderr } = await runHere(
     ["compare", "--manager", group.address, "--order", "none,lamport", "--json", ...FAST],
@@ -153,7 +160,7 @@ Deno.test("the tenth run of a comparison server is as clean as the first", async
   }
 });
 
-Deno.test("the tenth comparison server has as clean a run as the first", async () => {
+ioTest("the tenth comparison server has as clean a run as the first", async () => {
   await using group = await Group.start(LAN, LAN, LAN);
   for (let i = 0; i < 10; i++) {
     const order = i % 2 === 0 ? "lamport" : "none";

@@ -6,6 +6,7 @@ import { readRuns, readTrace } from "../../../src/multicast/host/log_directory.t
 import { runOf } from "../checkers/script.ts";
 import { inFolder } from "../../core/cli/reports.ts";
 import { judgeLogged } from "../../../src/multicast/cli/judge_run.ts";
+import { ioTest } from "../../permissions.ts";
 
 const EXPERIMENT: Experiment = {
   ...{ peers: 3, messages: 1, order: ["fifo"], interval: { minMs: 0, maxMs: 0 } },
@@ -67,7 +68,7 @@ async function keepAndRead(experiment: Experiment, compared: ComparedRun) {
   return read[0]!;
 }
 
-Deno.test("run.json has all that a report on the logs needs", async () => {
+ioTest("run.json has all that a report on the logs needs", async () => {
   const { notes, latencyOf, metadata } = await keepAndRead(EXPERIMENT, COMPARED);
   assert.equal(latencyOf, "last-delivery");
   assert.deepEqual([metadata.order, metadata.seed, metadata.outstanding], ["fifo", 7, 4]);
@@ -94,12 +95,17 @@ Deno.test("run.json has all that a report on the logs needs", async () => {
   assert.deepEqual(facts.filter(([name]) => name === "Senders"), [["Senders", "the first 2"]]);
 });
 
-Deno.test("run.json says nothing of senders where all are, and of payloads that are right", async () => {
-  const experiment = { ...EXPERIMENT, senders: undefined, interval: { minMs: 1, maxMs: 5 } };
-  const { metadata, notes } = await keepAndRead(experiment, {
-    ...COMPARED,
-    ...{ clockJumpMs: 0, corrupted: new Map(), problems: [] },
-  });
-  assert.ok(!("senders" in metadata) && !("corrupted" in metadata) && !("clockJumpMs" in metadata));
-  assert.equal(notes.isUnpaced, false);
-});
+ioTest(
+  "run.json says nothing of senders where all are, and of payloads that are right",
+  async () => {
+    const experiment = { ...EXPERIMENT, senders: undefined, interval: { minMs: 1, maxMs: 5 } };
+    const { metadata, notes } = await keepAndRead(experiment, {
+      ...COMPARED,
+      ...{ clockJumpMs: 0, corrupted: new Map(), problems: [] },
+    });
+    assert.ok(
+      !("senders" in metadata) && !("corrupted" in metadata) && !("clockJumpMs" in metadata),
+    );
+    assert.equal(notes.isUnpaced, false);
+  },
+);

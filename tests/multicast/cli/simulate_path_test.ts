@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { PATH_BUGS } from "../../../src/multicast/simulator/path_bugs.ts";
 import { only, SimulateCommand, testRefusals } from "../../app/cli/simulations.ts";
 import { inFolder } from "../../core/cli/reports.ts";
+import { ioTest } from "../../permissions.ts";
 
 const PATH = new SimulateCommand("simulate", "path");
 
-Deno.test("a path is measured, for programs and for people", async () => {
+ioTest("a path is measured, for programs and for people", async () => {
   const line = "--rate 10Mbit --delay 10ms --time 10s --cut 1s --beside group --seed 1 --seconds";
   const ending = await PATH.run(line);
   const { protocol, order, faults, virtualSeconds } = only(ending, "simulation");
@@ -21,25 +22,31 @@ Deno.test("a path is measured, for programs and for people", async () => {
   assert.match(stdout, /^ +20( +[\d.]+){3}$/m);
 });
 
-Deno.test("a run is repeated by its seed, from a file, and by its options", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/run.json`;
-    const line = "--swarm --seed 5 --time 10s";
-    const first = only(await PATH.run(`${line} --save ${file}`), "simulation");
-    assert.equal(only(await PATH.run(line), "simulation").traceHash, first.traceHash);
-    const again = await PATH.run(`--replay ${file}`);
-    assert.equal(only(again, "replayed").same, true);
-    const { options } = JSON.parse(await Deno.readTextFile(file));
-    const stated = await PATH.run(`--seed 5 ${options.join(" ")}`);
-    assert.equal(only(stated, "simulation").traceHash, first.traceHash);
-  }));
+ioTest(
+  "a run is repeated by its seed, from a file, and by its options",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/run.json`;
+      const line = "--swarm --seed 5 --time 10s";
+      const first = only(await PATH.run(`${line} --save ${file}`), "simulation");
+      assert.equal(only(await PATH.run(line), "simulation").traceHash, first.traceHash);
+      const again = await PATH.run(`--replay ${file}`);
+      assert.equal(only(again, "replayed").same, true);
+      const { options } = JSON.parse(await Deno.readTextFile(file));
+      const stated = await PATH.run(`--seed 5 ${options.join(" ")}`);
+      assert.equal(only(stated, "simulation").traceHash, first.traceHash);
+    }),
+);
 
-Deno.test("--bug list explains each mistake", () => PATH.listsMistakes(PATH_BUGS));
+ioTest("--bug list explains each mistake", () => PATH.listsMistakes(PATH_BUGS));
 
 for (const mistake of PATH_BUGS.values()) {
-  Deno.test(`${mistake.name} is caught by ${mistake.caughtBy}, and its replay fails again`, async () => {
-    await PATH.catches(mistake, "--time 10s");
-  });
+  ioTest(
+    `${mistake.name} is caught by ${mistake.caughtBy}, and its replay fails again`,
+    async () => {
+      await PATH.catches(mistake, "--time 10s");
+    },
+  );
 }
 
 testRefusals(PATH, [

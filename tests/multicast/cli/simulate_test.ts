@@ -5,10 +5,11 @@ import { assertRefused, RunningProcess } from "../../core/cli/processes.ts";
 import { inFolder } from "../../core/cli/reports.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { only, SimulateCommand, testRefusals } from "../../app/cli/simulations.ts";
+import { ioTest } from "../../permissions.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");
 
-Deno.test("a campaign prints one object with all that happened, and the same again", async () => {
+ioTest("a campaign prints one object with all that happened, and the same again", async () => {
   const { faults, eventsPerSecond, virtualSeconds, ...rest } = await ORDER.repeats(
     "--order lamport --swarm",
     [1, 2, 3, 4],
@@ -23,7 +24,7 @@ Deno.test("a campaign prints one object with all that happened, and the same aga
   }
 });
 
-Deno.test("without a seed a new one is drawn and printed, and it repeats the campaign", async () => {
+ioTest("without a seed a new one is drawn and printed, and it repeats the campaign", async () => {
   const [a, b] = await Promise.all([ORDER.run("--swarm --runs 3"), ORDER.run("--swarm --runs 3")]);
   const [first, second] = [only(a, "simulation"), only(b, "simulation")];
   assert.notEqual(first.seed, second.seed);
@@ -40,7 +41,7 @@ const SHRUNK = [...ORDER_BUGS.values()].filter(({ name }) =>
 
 for (const mistake of SHRUNK) {
   const { name, caughtBy } = mistake;
-  Deno.test(`${name} is caught by ${caughtBy}, and its replays fail again`, async () => {
+  ioTest(`${name} is caught by ${caughtBy}, and its replays fail again`, async () => {
     const ending = await ORDER.catches(mistake, "--shrink");
     const shrunk = only(ending, "shrunk");
     assert.equal(shrunk.property, caughtBy);
@@ -50,7 +51,7 @@ for (const mistake of SHRUNK) {
   });
 }
 
-Deno.test("what an order doesn't promise is shown and counted, and fails only on demand", async () => {
+ioTest("what an order doesn't promise is shown and counted, and fails only on demand", async () => {
   const ending = await ORDER.run("--order none --swarm --seed 1 --runs 30");
   const { violations, notPromised } = only(ending, "simulation");
   assert.equal(ending.code, 0);
@@ -69,7 +70,7 @@ Deno.test("what an order doesn't promise is shown and counted, and fails only on
 });
 
 for (const line of ["--bug deliver-without-acks --seed 3", "--swarm --order none --seed 6"]) {
-  Deno.test(`compare judges the logs of ${line} alike`, () =>
+  ioTest(`compare judges the logs of ${line} alike`, () =>
     inFolder(async (folder) => {
       const ending = await ORDER.run(`${line} --history ${folder}`);
       const { order } = only(ending, "simulation");
@@ -87,22 +88,25 @@ for (const line of ["--bug deliver-without-acks --seed 3", "--swarm --order none
     }));
 }
 
-Deno.test("logs of a run with a crash say who did not come to the end", () =>
-  inFolder(async (folder) => {
-    const line = `--peers 4 --crashes 1 --fault-period 300ms --seed 2 --history ${folder}`;
-    // What a crashed process would have delivered can't be judged, unless the others left it out.
-    for (const [patience, code] of [["none", 1], ["1s", 0]] as const) {
-      const ending = await ORDER.run(`${line} --patience ${patience}`);
-      assert.equal(ending.code, 0);
-      const facts = JSON.parse(await Deno.readTextFile(`${folder}/lamport/run.json`));
-      assert.ok(facts.incomplete.length >= 1);
-      const judged = await runHere(["compare", "--logs", folder, "--quiet"]);
-      assert.equal(judged.code, code, `patience ${patience}`);
-      assert.equal((await ORDER.replay(facts.replay)).code, 0);
-    }
-  }));
+ioTest(
+  "logs of a run with a crash say who did not come to the end",
+  () =>
+    inFolder(async (folder) => {
+      const line = `--peers 4 --crashes 1 --fault-period 300ms --seed 2 --history ${folder}`;
+      // What a crashed process would have delivered can't be judged, unless the others left it out.
+      for (const [patience, code] of [["none", 1], ["1s", 0]] as const) {
+        const ending = await ORDER.run(`${line} --patience ${patience}`);
+        assert.equal(ending.code, 0);
+        const facts = JSON.parse(await Deno.readTextFile(`${folder}/lamport/run.json`));
+        assert.ok(facts.incomplete.length >= 1);
+        const judged = await runHere(["compare", "--logs", folder, "--quiet"]);
+        assert.equal(judged.code, code, `patience ${patience}`);
+        assert.equal((await ORDER.replay(facts.replay)).code, 0);
+      }
+    }),
+);
 
-Deno.test("people get a table, the witness as a sentence, and the command to repeat it", async () => {
+ioTest("people get a table, the witness as a sentence, and the command to repeat it", async () => {
   const { code, stdout, stderr } = await ORDER.runForPeople("--bug sort-at-end --seed 1");
   assert.equal(stderr, "");
   assert.match(stdout, /^seed \d+: total was violated: process \d .*\.$/m);
@@ -113,23 +117,23 @@ Deno.test("people get a table, the witness as a sentence, and the command to rep
   assert.equal(code, 3);
 });
 
-Deno.test("a run in which nothing went wrong says that it tested little", async () => {
+ioTest("a run in which nothing went wrong says that it tested little", async () => {
   const { code, stdout } = await ORDER.runForPeople("--peers 2 --seed 1");
   assert.match(stdout, /^There were no faults, so little was tested/m);
   assert.equal(code, 0);
 });
 
-Deno.test("--bug list explains each mistake in a sentence", async () => {
+ioTest("--bug list explains each mistake in a sentence", async () => {
   await ORDER.listsMistakes(ORDER_BUGS);
 });
 
-Deno.test("a swarm with large messages leaves room for them", async () => {
+ioTest("a swarm with large messages leaves room for them", async () => {
   // What this seed draws has little room, and datagrams of which each message needs hundreds.
   const ending = await ORDER.run("--swarm --payload 100KiB --messages 3 --seed 21");
   assert.deepEqual([ending.stderr, ending.code], ["", 0]);
 });
 
-Deno.test("Ctrl-C ends a campaign with what has been found so far", async () => {
+ioTest("Ctrl-C ends a campaign with what has been found so far", async () => {
   await using running = RunningProcess.start(
     [...ORDER.words, "--swarm", "--runs", "forever", "--seed", "1", "--each", "--json"],
   );
@@ -142,7 +146,7 @@ Deno.test("Ctrl-C ends a campaign with what has been found so far", async () => 
   assert.equal(running.events("seed").length, runs);
 });
 
-Deno.test("Ctrl-C is heard in the middle of a long run", async () => {
+ioTest("Ctrl-C is heard in the middle of a long run", async () => {
   await using running = RunningProcess.start(
     [...ORDER.words, "--peers", "20", "--messages", "100000", "--seed", "1", "--json"],
   );
@@ -173,7 +177,7 @@ testRefusals(ORDER, [
   ["--topology nowhere", '--topology: No topology "nowhere": name a file or one of aws-2020, lan'],
 ]);
 
-Deno.test("simulate alone says what there is to simulate", async () => {
+ioTest("simulate alone says what there is to simulate", async () => {
   assertRefused(
     await runHere(["simulate"]),
     2,

@@ -13,6 +13,7 @@ import { PeerHost } from "../../../src/multicast/host/peer_host.ts";
 import { TcpServer } from "../../../src/core/host/tcp_server.ts";
 import type { Member } from "../../../src/multicast/wire/manager_messages.ts";
 import { ACCEPTED, END, FakePeer, handOver, type PeerScript } from "./fake_peer.ts";
+import { ioTest } from "../../permissions.ts";
 
 const SPEC: RunSpec = {
   order: "lamport",
@@ -89,7 +90,7 @@ function columnsOf(journal: Journal) {
   return Object.values(columns).map((column) => column.slice());
 }
 
-Deno.test("who looks on sees while it happens what the journals say afterwards", async () => {
+ioTest("who looks on sees while it happens what the journals say afterwards", async () => {
   const { seen, looks, compared } = await watch(20_000);
   assert.ok(looks > 3, "more than the journals as a whole");
   for (const journal of seen) {
@@ -100,14 +101,17 @@ Deno.test("who looks on sees while it happens what the journals say afterwards",
   assert.equal(compared.run.incomplete.size, 0);
 });
 
-Deno.test("who looks on sees no more than the limit; the journals are whole all the same", async () => {
-  const { seen, compared } = await watch(120);
-  for (const journal of seen) {
-    assert.equal(journal.length, 40);
-    assert.deepEqual(columnsOf(journal), beginning(compared, journal.process, 40));
-    assert.equal(compared.run.journals.get(journal.process)!.length, 180);
-  }
-});
+ioTest(
+  "who looks on sees no more than the limit; the journals are whole all the same",
+  async () => {
+    const { seen, compared } = await watch(120);
+    for (const journal of seen) {
+      assert.equal(journal.length, 40);
+      assert.deepEqual(columnsOf(journal), beginning(compared, journal.process, 40));
+      assert.equal(compared.run.journals.get(journal.process)!.length, 180);
+    }
+  },
+);
 
 /** What a comparison server says to a peer first. */
 async function firstRequest(isWatched: boolean): Promise<Record<string, unknown>> {
@@ -129,7 +133,7 @@ async function firstRequest(isWatched: boolean): Promise<Record<string, unknown>
   return await heard.promise;
 }
 
-Deno.test("where nobody looks on, nothing is different on the wire", async () => {
+ioTest("where nobody looks on, nothing is different on the wire", async () => {
   const before = ["type", "order", "messages", "outstanding", "intervalMinMs", "intervalMaxMs"];
   const more = ["payloadBytes", "seed", "log", "run", "members", "process", "silenceMs"];
   const all = [...before, ...more].sort();
@@ -161,7 +165,7 @@ function writeOne(journal: Journal): void {
   journal.deliver(0, 1, NaN, 1001);
 }
 
-Deno.test("what a peer still says of the run before is no part of this one", async () => {
+ioTest("what a peer still says of the run before is no part of this one", async () => {
   const { compared, seen } = await runWith(async (say) => {
     const old = handOver(0, (journal) => {
       for (let seq = 1; seq <= 5; seq++) journal.deliver(0, seq, NaN, seq);
@@ -176,18 +180,21 @@ Deno.test("what a peer still says of the run before is no part of this one", asy
   assert.deepEqual(compared.problems, []);
 });
 
-Deno.test("a peer's clock that jumped during the run is told, and none by peers that don't know", async () => {
-  const jumpOf = async (end: typeof END) => {
-    const { compared } = await runWith(async (say) => {
-      for (const reply of [ACCEPTED, ...handOver(0, writeOne), end]) await say(reply);
-    });
-    return compared.clockJumpMs;
-  };
-  assert.equal(await jumpOf({ ...END, clockJumpMs: 7300.5 }), 7300.5);
-  assert.equal(await jumpOf(END), 0);
-});
+ioTest(
+  "a peer's clock that jumped during the run is told, and none by peers that don't know",
+  async () => {
+    const jumpOf = async (end: typeof END) => {
+      const { compared } = await runWith(async (say) => {
+        for (const reply of [ACCEPTED, ...handOver(0, writeOne), end]) await say(reply);
+      });
+      return compared.clockJumpMs;
+    };
+    assert.equal(await jumpOf({ ...END, clockJumpMs: 7300.5 }), 7300.5);
+    assert.equal(await jumpOf(END), 0);
+  },
+);
 
-Deno.test("it is told how far each process is", async () => {
+ioTest("it is told how far each process is", async () => {
   const { progress } = await runWith(async (say) => {
     await say(ACCEPTED);
     const state = { type: "progress", state: "running", waitingFor: [] } as const;
@@ -199,7 +206,7 @@ Deno.test("it is told how far each process is", async () => {
   assert.deepEqual(known.at(-1), [3, 2]);
 });
 
-Deno.test("a log whose process failed while it handed it over lacks its end", async () => {
+ioTest("a log whose process failed while it handed it over lacks its end", async () => {
   const { compared: { run } } = await runWith(async (say) => {
     for (const reply of [ACCEPTED, ...handOver(0, writeOne)]) await say(reply);
     await say({ type: "error", reason: "The disk is on fire" });
@@ -208,7 +215,7 @@ Deno.test("a log whose process failed while it handed it over lacks its end", as
   assert.equal(run.journals.get(0)!.length, 2);
 });
 
-Deno.test("who keeps the others from going faster is told while that is so", async () => {
+ioTest("who keeps the others from going faster is told while that is so", async () => {
   const found = Promise.withResolvers<void>();
   const slowTo = (to: number, limitedBy: "sender" | "path") => ({
     ...{ to, roundTripMs: 40, bytesPerSecond: 1e6, lostRate: 0, datagramBytes: 1400 },
@@ -238,7 +245,7 @@ Deno.test("who keeps the others from going faster is told while that is so", asy
   await comparison.close();
 });
 
-Deno.test("what both ends know of a path is put together", async () => {
+ioTest("what both ends know of a path is put together", async () => {
   const path = { roundTripMs: 40, bytesPerSecond: 1e6, lostRate: 0.02, datagramBytes: 1400 };
   const compare = async (more: (start: Start) => Partial<End>) => {
     const script: PeerScript = async (say, start) => {

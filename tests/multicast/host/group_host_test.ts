@@ -10,6 +10,7 @@ import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { NaiveClient } from "../../docs/naive_client.ts";
 import { NaiveSeal } from "../../docs/naive_seal.ts";
 import { News } from "../../news.ts";
+import { ioTest } from "../../permissions.ts";
 
 const ANY = { host: "127.0.0.1", port: 0 };
 const PAYLOAD_BYTES = 40;
@@ -108,10 +109,10 @@ async function runWithClient(secret: Uint8Array | null): Promise<void> {
   await once(socket, "close");
 }
 
-Deno.test("a group with an older client works, and its members never change", async () => {
+ioTest("a group with an older client works, and its members never change", async () => {
   await runWithClient(null);
 });
 
-Deno.test("a client that seals as docs/PROTOCOL.md says takes part in a closed group", async () => {
+ioTest("a client that seals as docs/PROTOCOL.md says takes part in a closed group", async () => {
   await runWithClient(new Uint8Array(32).fill(7));
 });

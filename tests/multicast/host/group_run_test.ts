@@ -7,6 +7,7 @@ import type { RunSpec } from "../../../src/multicast/host/run_spec.ts";
 import type { ControlReply, Progress } from "../../../src/multicast/wire/control_messages.ts";
 import type { Member } from "../../../src/multicast/wire/manager_messages.ts";
 import { ACCEPTED, END, FakePeer, handOver, type PeerScript } from "./fake_peer.ts";
+import { ioTest } from "../../permissions.ts";
 
 const SPEC: RunSpec = {
   ...{ order: "lamport", messages: 1, senders: 3, outstanding: null, payloadBytes: 16, seed: 7 },
@@ -66,7 +67,7 @@ async function open(
   return peers;
 }
 
-Deno.test("a group that can go on does so without a process that ends, whose log counts", async () => {
+ioTest("a group that can go on does so without a process that ends, whose log counts", async () => {
   await using stack = new AsyncDisposableStack();
   const gone = Promise.withResolvers<void>();
   const survive: PeerScript = async (say, { process }) => {
@@ -93,28 +94,31 @@ Deno.test("a group that can go on does so without a process that ends, whose log
   for (const peer of peers.slice(0, 2)) assert.ok(!peer.requests.includes("finish"));
 });
 
-Deno.test("with one old member, and without order or logs, nobody is told how patient to be", async () => {
-  const told = async (more: Partial<Member>, change: Partial<RunSpec>) => {
-    await using stack = new AsyncDisposableStack();
-    const script: PeerScript = async (say) => {
-      for (const reply of [ACCEPTED, END]) await say(reply);
+ioTest(
+  "with one old member, and without order or logs, nobody is told how patient to be",
+  async () => {
+    const told = async (more: Partial<Member>, change: Partial<RunSpec>) => {
+      await using stack = new AsyncDisposableStack();
+      const script: PeerScript = async (say) => {
+        for (const reply of [ACCEPTED, END]) await say(reply);
+      };
+      const peers = [
+        ...await open(stack, [script]),
+        ...await open(stack, [script], { ...more, name: "p1" }),
+      ];
+      await run(peers, change);
+      const [first, second] = peers.map(({ start }) => [start!.patienceMs, start!.probes]);
+      assert.deepEqual(first, second);
+      return first;
     };
-    const peers = [
-      ...await open(stack, [script]),
-      ...await open(stack, [script], { ...more, name: "p1" }),
-    ];
-    await run(peers, change);
-    const [first, second] = peers.map(({ start }) => [start!.patienceMs, start!.probes]);
-    assert.deepEqual(first, second);
-    return first;
-  };
-  assert.deepEqual(await told(LASTING, {}), [50, undefined]);
-  assert.deepEqual(await told({}, {}), [undefined, undefined]);
-  assert.deepEqual(await told(LASTING, { order: "none" }), [undefined, undefined]);
-  // But datagrams may still be large.
-  assert.deepEqual(await told(LASTING, { log: false }), [undefined, true]);
-  assert.deepEqual(await told({}, { log: false }), [undefined, undefined]);
-});
+    assert.deepEqual(await told(LASTING, {}), [50, undefined]);
+    assert.deepEqual(await told({}, {}), [undefined, undefined]);
+    assert.deepEqual(await told(LASTING, { order: "none" }), [undefined, undefined]);
+    // But datagrams may still be large.
+    assert.deepEqual(await told(LASTING, { log: false }), [undefined, true]);
+    assert.deepEqual(await told({}, { log: false }), [undefined, undefined]);
+  },
+);
 
 Deno.test("an older manager says of nobody whether it can go on", () => {
   const address = { host: "127.0.0.1", port: 1 };
@@ -126,51 +130,54 @@ Deno.test("an older manager says of nobody whether it can go on", () => {
   assert.equal(outdated(undefined, undefined), "the manager");
 });
 
-Deno.test("who crashes as planned is no problem, and whoever is started again takes the place", async () => {
-  await using stack = new AsyncDisposableStack();
-  const back = Promise.withResolvers<void>();
-  const stay: PeerScript = async (say, { process }) => {
-    for (const reply of [PLAYS, { ...RUNNING, multicast: 1 }, ...ownMessage(process)]) {
-      await say(reply);
-    }
-    await peers[2]!.asked("crash");
-    await say(view(2, [0, 1], [2]));
-    await back.promise;
-    await say(view(3, [0, 1, 3], []));
-    const progress = setInterval(() => void say(RUNNING), 20);
-    await peers[process]!.asked("stop");
-    clearInterval(progress);
-    await say(END);
-  };
-  const peers: FakePeer[] = await open(stack, [stay, stay, async (say, { process }) => {
-    for (const reply of [PLAYS, { ...RUNNING, multicast: 1 }, ...ownMessage(process)]) {
-      await say(reply);
-    }
-    await peers[2]!.asked("crash");
-    await peers[2]![Symbol.asyncDispose]();
-  }]);
-  const [again] = await open(stack, [async (say) => {
-    for (const reply of [PLAYS, RUNNING]) await say(reply);
-    back.resolve();
-    await again!.asked("stop");
-    await say(END);
-  }], { ...LASTING, name: "p2" });
-  const plan: FaultPlan = {
-    ...NO_PLAN,
-    crashes: [{ process: 2, atMs: 20 }],
-    restarts: [{ process: 2, atMs: 40 }],
-  };
-  const { compared, news } = await run(peers, { plan, messages: 5 }, [again!]);
-  assert.deepEqual(compared.problems, []);
-  assert.equal(compared.run.processes, 4);
-  assert.deepEqual(compared.run.returns, new Map([[3, 2]]));
-  assert.deepEqual(compared.names, ["p0", "p1", "p2", "p2"]);
-  const { process, members, joins, stays, messages } = again!.start!;
-  assert.deepEqual([process, members.length, joins, stays, messages], [3, 4, true, true, 4]);
-  assert.deepEqual(news.map(({ type }) => type), ["crash", "view", "restart", "view"]);
-});
+ioTest(
+  "who crashes as planned is no problem, and whoever is started again takes the place",
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const back = Promise.withResolvers<void>();
+    const stay: PeerScript = async (say, { process }) => {
+      for (const reply of [PLAYS, { ...RUNNING, multicast: 1 }, ...ownMessage(process)]) {
+        await say(reply);
+      }
+      await peers[2]!.asked("crash");
+      await say(view(2, [0, 1], [2]));
+      await back.promise;
+      await say(view(3, [0, 1, 3], []));
+      const progress = setInterval(() => void say(RUNNING), 20);
+      await peers[process]!.asked("stop");
+      clearInterval(progress);
+      await say(END);
+    };
+    const peers: FakePeer[] = await open(stack, [stay, stay, async (say, { process }) => {
+      for (const reply of [PLAYS, { ...RUNNING, multicast: 1 }, ...ownMessage(process)]) {
+        await say(reply);
+      }
+      await peers[2]!.asked("crash");
+      await peers[2]![Symbol.asyncDispose]();
+    }]);
+    const [again] = await open(stack, [async (say) => {
+      for (const reply of [PLAYS, RUNNING]) await say(reply);
+      back.resolve();
+      await again!.asked("stop");
+      await say(END);
+    }], { ...LASTING, name: "p2" });
+    const plan: FaultPlan = {
+      ...NO_PLAN,
+      crashes: [{ process: 2, atMs: 20 }],
+      restarts: [{ process: 2, atMs: 40 }],
+    };
+    const { compared, news } = await run(peers, { plan, messages: 5 }, [again!]);
+    assert.deepEqual(compared.problems, []);
+    assert.equal(compared.run.processes, 4);
+    assert.deepEqual(compared.run.returns, new Map([[3, 2]]));
+    assert.deepEqual(compared.names, ["p0", "p1", "p2", "p2"]);
+    const { process, members, joins, stays, messages } = again!.start!;
+    assert.deepEqual([process, members.length, joins, stays, messages], [3, 4, true, true, 4]);
+    assert.deepEqual(news.map(({ type }) => type), ["crash", "view", "restart", "view"]);
+  },
+);
 
-Deno.test("what is planned is asked of those whom it concerns", async () => {
+ioTest("what is planned is asked of those whom it concerns", async () => {
   await using stack = new AsyncDisposableStack();
   const script: PeerScript = async (say, { process }) => {
     await say(PLAYS);
@@ -191,7 +198,7 @@ Deno.test("what is planned is asked of those whom it concerns", async () => {
   assert.deepEqual(news.map(({ type }) => type).sort(), ["cut", "stop"]);
 });
 
-Deno.test("who is left out when the others have finished is not waited for", async () => {
+ioTest("who is left out when the others have finished is not waited for", async () => {
   await using stack = new AsyncDisposableStack();
   const finish: PeerScript = async (say, { process }) => {
     for (const reply of [PLAYS, ...ownMessage(process), view(2, [0, 1], [2]), END]) {
@@ -209,7 +216,7 @@ Deno.test("who is left out when the others have finished is not waited for", asy
   assert.ok(news.every(({ type }) => type !== "lost"), "the others have finished");
 });
 
-Deno.test("a run ends soon if too few have survived, and says so", async () => {
+ioTest("a run ends soon if too few have survived, and says so", async () => {
   const survivors = async (dead: number) => {
     await using stack = new AsyncDisposableStack();
     const peers: FakePeer[] = await open(

@@ -4,6 +4,7 @@ import { formatJournal } from "../../../src/core/history/json_lines.ts";
 import { JournalFile } from "../../../src/multicast/host/journal_file.ts";
 import { untilFile } from "../../file_text.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 const START = { run: 0xabc, order: "fifo", process: 1, size: 2, name: "b" } as const;
 const FIRST_LINE =
@@ -23,7 +24,7 @@ function fullDisk(): Disposable {
   return { [Symbol.dispose]: () => Deno.FsFile.prototype.write = write };
 }
 
-Deno.test("a run's events are in the file while it goes on, each once", async () => {
+ioTest("a run's events are in the file while it goes on, each once", async () => {
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
   const log = await JournalFile.open(path, refuseTrouble);
@@ -41,7 +42,7 @@ Deno.test("a run's events are in the file while it goes on, each once", async ()
   assert.equal(await Deno.readTextFile(path), FIRST_LINE + events + lastLine(true));
 });
 
-Deno.test("views are in the file where they began, each once", async () => {
+ioTest("views are in the file where they began, each once", async () => {
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
   const log = await JournalFile.open(path, refuseTrouble);
@@ -62,7 +63,7 @@ Deno.test("views are in the file where they began, each once", async () => {
   assert.equal(await Deno.readTextFile(path), FIRST_LINE + lines + lastLine(true));
 });
 
-Deno.test("a run goes on a line of its own behind what a killed process left", async () => {
+ioTest("a run goes on a line of its own behind what a killed process left", async () => {
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
   await Deno.writeTextFile(path, '{"event":"deli');
@@ -76,7 +77,7 @@ Deno.test("a run goes on a line of its own behind what a killed process left", a
   );
 });
 
-Deno.test("a full disk is reported for each run, and nobody waits for it", async () => {
+ioTest("a full disk is reported for each run, and nobody waits for it", async () => {
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
   const troubles: string[] = [];

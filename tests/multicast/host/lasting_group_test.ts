@@ -6,6 +6,7 @@
 
 import assert from "node:assert/strict";
 import { PeerGroup, type PeerProcess } from "./peer_processes.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Whether all of these know that exactly these are in the group. */
 function isView(peers: readonly PeerProcess[], ...members: readonly number[]): boolean {
@@ -22,7 +23,7 @@ function haveDelivered(peers: readonly PeerProcess[], count: number): boolean {
   return peers.every(({ deliveredCount }) => deliveredCount >= count);
 }
 
-Deno.test("one of five is killed under load, and the others go on", async () => {
+ioTest("one of five is killed under load, and the others go on", async () => {
   await using group = await PeerGroup.start(5, { messages: 2000, patienceMs: 20_000 });
   const killed = group.peers[2]!;
   const others = group.peers.filter((peer) => peer !== killed);
@@ -41,7 +42,7 @@ Deno.test("one of five is killed under load, and the others go on", async () => 
   }
 });
 
-Deno.test("a process that is started again joins, and has the log of all others", async () => {
+ioTest("a process that is started again joins, and has the log of all others", async () => {
   await using group = await PeerGroup.start(3, { messages: 500, patienceMs: 20_000 });
   const [first, second, killed] = group.peers as [PeerProcess, PeerProcess, PeerProcess];
   await group.until("load", () => haveDelivered([first, second], 100));
@@ -56,7 +57,7 @@ Deno.test("a process that is started again joins, and has the log of all others"
   assert.deepEqual(first.deliveries.slice(0, killed.deliveries.length), killed.deliveries);
 });
 
-Deno.test("a process that stands still is left out, and comes back when it wakes up", async () => {
+ioTest("a process that stands still is left out, and comes back when it wakes up", async () => {
   await using group = await PeerGroup.start(3, { messages: 500, patienceMs: 300 });
   const [first, second, still] = group.peers as [PeerProcess, PeerProcess, PeerProcess];
   await group.until("load", () => haveDelivered(group.peers, 100));
@@ -69,7 +70,7 @@ Deno.test("a process that stands still is left out, and comes back when it wakes
   assert.equal(first.deliveries.length, 1500);
 });
 
-Deno.test("a process that is to stand still does so, and goes on", async () => {
+ioTest("a process that is to stand still does so, and goes on", async () => {
   await using group = await PeerGroup.start(3, { messages: 100, patienceMs: 300 });
   const [first, second, still] = group.peers as [PeerProcess, PeerProcess, PeerProcess];
   await group.until("group", () => haveDelivered(group.peers, 300));
@@ -80,7 +81,7 @@ Deno.test("a process that is to stand still does so, and goes on", async () => {
   assertSameLogs(group.peers);
 });
 
-Deno.test("who is cut off stops, says from whom, and comes back when the cut is over", async () => {
+ioTest("who is cut off stops, says from whom, and comes back when the cut is over", async () => {
   await using group = await PeerGroup.start(3, { messages: 100, patienceMs: 300 });
   const [first, second, alone] = group.peers as [PeerProcess, PeerProcess, PeerProcess];
   await group.until("group", () => haveDelivered(group.peers, 300));

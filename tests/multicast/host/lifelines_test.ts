@@ -5,6 +5,7 @@ import { connectTcp } from "../../../src/core/host/tcp_client.ts";
 import { type ConnectionHandler, TcpServer } from "../../../src/core/host/tcp_server.ts";
 import { freePort } from "../../free_ports.ts";
 import { News } from "../../news.ts";
+import { ioTest } from "../../permissions.ts";
 
 const GROUP = 5;
 const SELF: Member = { id: 0, life: 0, name: "a", host: "127.0.0.1", port: 1 };
@@ -79,7 +80,7 @@ async function serve(member: Member, handler: ConnectionHandler) {
   return { untilAsked, close: () => server.close() };
 }
 
-Deno.test("a process that is killed is known to have ended", async () => {
+ioTest("a process that is killed is known to have ended", async () => {
   const member = memberAt(freePort());
   const process = new MemberProcess(member);
   await process.until(0);
@@ -90,7 +91,7 @@ Deno.test("a process that is killed is known to have ended", async () => {
   await watcher.untilEnded(member);
 });
 
-Deno.test("a connection that breaks proves nothing while somebody listens", async () => {
+ioTest("a connection that breaks proves nothing while somebody listens", async () => {
   const member = memberAt(freePort());
   const { untilAsked, close } = await serve(member, async (connection) => {
     await connection.receive();
@@ -104,7 +105,7 @@ Deno.test("a connection that breaks proves nothing while somebody listens", asyn
   await watcher.untilEnded(member);
 });
 
-Deno.test("another program at the port proves nothing, nor does a port where nobody was", async () => {
+ioTest("another program at the port proves nothing, nor does a port where nobody was", async () => {
   const other = memberAt(freePort());
   const { untilAsked, close } = await serve(other, async (connection) => {
     await connection.receive();
@@ -124,7 +125,7 @@ Deno.test("another program at the port proves nothing, nor does a port where nob
   assert.deepEqual(watcher.ended, [last]);
 });
 
-Deno.test("a process answers those who mean it, as soon as it is who they mean", async () => {
+ioTest("a process answers those who mean it, as soon as it is who they mean", async () => {
   const member = memberAt(freePort());
   await using watched = new Watcher();
   await watched.lifelines.listen(member);
@@ -148,7 +149,7 @@ Deno.test("a process answers those who mean it, as soon as it is who they mean",
   assert.deepEqual(await confused.receive(), { type: "error", reason });
 });
 
-Deno.test("a process whose port number another program has on TCP works without it", async () => {
+ioTest("a process whose port number another program has on TCP works without it", async () => {
   const handler = { receive() {}, endTurn() {} };
   const address = { host: "127.0.0.1", port: freePort() };
   const other = Deno.listen({ hostname: address.host, port: address.port });

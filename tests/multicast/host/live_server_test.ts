@@ -3,6 +3,7 @@ import { setImmediate } from "node:timers";
 import { LiveFeed, type LiveFeedOptions } from "../../../src/multicast/host/live_feed.ts";
 import { LiveServer } from "../../../src/multicast/host/live_server.ts";
 import { inTime } from "../../news.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
@@ -94,7 +95,7 @@ function timersByHand(): { runAll(): void } & Disposable {
   };
 }
 
-Deno.test("who comes late is told everything that still matters, in order", async () => {
+ioTest("who comes late is told everything that still matters, in order", async () => {
   await using live = await open();
   const { server, feed } = live;
   let isFirst = false;
@@ -119,7 +120,7 @@ Deno.test("who comes late is told everything that still matters, in order", asyn
   assert.equal(feed.readers, 0);
 });
 
-Deno.test("who comes again goes on where it was; of another server it begins anew", async () => {
+ioTest("who comes again goes on where it was; of another server it begins anew", async () => {
   await using live = await open();
   const { server, feed } = live;
   for (let n = 1; n <= 3; n++) feed.publish({ n });
@@ -155,7 +156,7 @@ function publishMuch(feed: LiveServer["feed"]): { readonly ids: number[]; readon
   return { ids, bytes: text.length * ids.length };
 }
 
-Deno.test("who takes nothing is sent away", async () => {
+ioTest("who takes nothing is sent away", async () => {
   await using live = await open({ stallMs: 2000 });
   const { server, feed, port } = live;
   using _ = await stall(port);
@@ -169,7 +170,7 @@ Deno.test("who takes nothing is sent away", async () => {
   await next.leave();
 });
 
-Deno.test("who has taken everything may wait for news as long as it takes", async () => {
+ioTest("who has taken everything may wait for news as long as it takes", async () => {
   using timers = timersByHand();
   const feed = new LiveFeed();
   const reader = feed.read(null).getReader();
@@ -187,7 +188,7 @@ Deno.test("who has taken everything may wait for news as long as it takes", asyn
   await reader.cancel();
 });
 
-Deno.test("who takes nothing holds nobody up", async () => {
+ioTest("who takes nothing holds nobody up", async () => {
   await using live = await open({ stallMs: 60_000 });
   const { server, feed, port } = live;
   using _ = await stall(port);
@@ -201,7 +202,7 @@ Deno.test("who takes nothing holds nobody up", async () => {
   await reader.cancel();
 });
 
-Deno.test("there is room for so many viewers, and then again when one has left", async () => {
+ioTest("there is room for so many viewers, and then again when one has left", async () => {
   await using live = await open();
   const { server, feed } = live;
   const places = Array.from({ length: 16 }, () => Viewer.open(server.url));
@@ -217,7 +218,7 @@ Deno.test("there is room for so many viewers, and then again when one has left",
   for (const other of others) await other.read();
 });
 
-Deno.test("the page is served to who asks by an address, and nothing else to anybody", async () => {
+ioTest("the page is served to who asks by an address, and nothing else to anybody", async () => {
   await using live = await open();
   const { server, port } = live;
   const page = await fetch(server.url);
@@ -269,7 +270,7 @@ const ASKED_PLAINLY: typeof ASKED = [
   ["a frame", ["Accept: text/html,application/xhtml+xml,*/*;q=0.8"], 200, 403],
 ];
 
-Deno.test("other sites can link to the page, but neither frame it nor look on", async () => {
+ioTest("other sites can link to the page, but neither frame it nor look on", async () => {
   await using live = await open();
   const { port, server } = live;
   const asked = ASKED.map(([who, words, ...codes]) =>
@@ -287,7 +288,7 @@ Deno.test("other sites can link to the page, but neither frame it nor look on", 
   await body!.cancel();
 });
 
-Deno.test("it is asked for by the name that it was given, too", async () => {
+ioTest("it is asked for by the name that it was given, too", async () => {
   // No address as browsers write them, and no name either that a server would have to be asked for.
   const server = await LiveServer.open({ host: "127.1", port: 0 }, "");
   const port = Number(new URL(server.url).port);
@@ -298,7 +299,7 @@ Deno.test("it is asked for by the name that it was given, too", async () => {
   await server.close(1000);
 });
 
-Deno.test("it ends in time, although somebody takes nothing", async () => {
+ioTest("it ends in time, although somebody takes nothing", async () => {
   const { server, feed, port } = await open({ stallMs: 3_600_000 });
   const connection = await stall(port);
   await untilReaders(feed, 1);
@@ -309,7 +310,7 @@ Deno.test("it ends in time, although somebody takes nothing", async () => {
   await untilReaders(feed, 0);
 });
 
-Deno.test("it ends when the last viewer has everything", async () => {
+ioTest("it ends when the last viewer has everything", async () => {
   const server = await LiveServer.open(LOOPBACK, "");
   const viewer = await Viewer.open(server.url);
   server.feed.publish({ text: "x".repeat(5_000_000) });
@@ -319,7 +320,7 @@ Deno.test("it ends when the last viewer has everything", async () => {
   await assert.rejects(fetch(server.url));
 });
 
-Deno.test("a port that is taken is named, and IPv6 addresses have their brackets", async () => {
+ioTest("a port that is taken is named, and IPv6 addresses have their brackets", async () => {
   await using live = await open();
   const { port } = live;
   await assert.rejects(
@@ -335,7 +336,7 @@ Deno.test("a port that is taken is named, and IPv6 addresses have their brackets
   await any.close(1000);
 });
 
-Deno.test("in a closed group, only those who have the link see the page and its events", async () => {
+ioTest("in a closed group, only those who have the link see the page and its events", async () => {
   const server = await LiveServer.open(LOOPBACK, "<p>the page</p>", { isClosed: true });
   const { origin, pathname } = new URL(server.url);
   assert.match(pathname, /^\/[\w-]{22}\/$/);

@@ -6,6 +6,7 @@ import { readRuns, readTrace } from "../../../src/multicast/host/log_directory.t
 import { writeRun } from "../../../src/multicast/host/run_folder.ts";
 import type { RunFacts } from "../../../src/core/history/run.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 const FACTS: RunFacts = {
   processes: 3,
@@ -24,7 +25,7 @@ function journalOf(process: number, seqs: number[]): Journal {
 const LINE = (process: number, seq = 1) =>
   `{"event":"deliver","process":${process},"sender":0,"seq":${seq}}\n`;
 
-Deno.test("runs come back as they were written, one folder an order", async () => {
+ioTest("runs come back as they were written, one folder an order", async () => {
   using dir = new TemporaryFolder();
   const journals = [journalOf(0, [1, 2]), journalOf(1, [1]), journalOf(2, [])];
   await writeRun(`${dir}`, "lamport", journals, FACTS);
@@ -42,18 +43,21 @@ Deno.test("runs come back as they were written, one folder an order", async () =
   }
 });
 
-Deno.test("a smaller run leaves nothing of the larger one before it, and other files alone", async () => {
-  using dir = new TemporaryFolder();
-  await writeRun(`${dir}`, "none", [0, 1, 2].map((p) => journalOf(p, [1])), FACTS);
-  await Deno.writeTextFile(`${dir}/none/notes.txt`, "mine");
-  await writeRun(`${dir}`, "none", [journalOf(0, [1])], {
-    ...FACTS,
-    processes: 1,
-    incomplete: new Set(),
-  });
-  const names = [...Deno.readDirSync(`${dir}/none`)].map(({ name }) => name).sort();
-  assert.deepEqual(names, ["0.jsonl", "notes.txt", "run.json"]);
-});
+ioTest(
+  "a smaller run leaves nothing of the larger one before it, and other files alone",
+  async () => {
+    using dir = new TemporaryFolder();
+    await writeRun(`${dir}`, "none", [0, 1, 2].map((p) => journalOf(p, [1])), FACTS);
+    await Deno.writeTextFile(`${dir}/none/notes.txt`, "mine");
+    await writeRun(`${dir}`, "none", [journalOf(0, [1])], {
+      ...FACTS,
+      processes: 1,
+      incomplete: new Set(),
+    });
+    const names = [...Deno.readDirSync(`${dir}/none`)].map(({ name }) => name).sort();
+    assert.deepEqual(names, ["0.jsonl", "notes.txt", "run.json"]);
+  },
+);
 
 const TRACE: NetworkTrace = {
   flights: [{
@@ -72,7 +76,7 @@ const TRACE: NetworkTrace = {
   healedAt: null,
 };
 
-Deno.test("what the network did stays beside the logs until there are others", async () => {
+ioTest("what the network did stays beside the logs until there are others", async () => {
   using dir = new TemporaryFolder();
   const folder = await writeRun(`${dir}`, "fifo", [journalOf(0, [1])], FACTS, TRACE);
   assert.deepEqual(await readTrace(folder, 3), TRACE);
@@ -81,7 +85,7 @@ Deno.test("what the network did stays beside the logs until there are others", a
   assert.equal(await readTrace(folder, 3), null);
 });
 
-Deno.test("what is no trace is one line that names it", async () => {
+ioTest("what is no trace is one line that names it", async () => {
   using dir = new TemporaryFolder();
   const file = `${dir}/network.json`;
   await Deno.writeTextFile(file, "{}");
@@ -96,7 +100,7 @@ Deno.test("what is no trace is one line that names it", async () => {
   assert.equal(await readTrace(`${dir}/nowhere`, 3), null);
 });
 
-Deno.test("a folder's own logs are one run of the order given, whatever their names", async () => {
+ioTest("a folder's own logs are one run of the order given, whatever their names", async () => {
   using dir = new TemporaryFolder();
   await Deno.writeTextFile(`${dir}/berlin.jsonl`, LINE(1));
   await Deno.writeTextFile(`${dir}/7.jsonl`, LINE(0));
@@ -109,7 +113,7 @@ Deno.test("a folder's own logs are one run of the order given, whatever their na
   assert.equal((await readRuns(`${dir}`))[0]!.order, "lamport");
 });
 
-Deno.test("without run.json the highest number seen is the last process", async () => {
+ioTest("without run.json the highest number seen is the last process", async () => {
   using dir = new TemporaryFolder();
   await Deno.writeTextFile(
     `${dir}/0.jsonl`,
@@ -124,7 +128,7 @@ Deno.test("without run.json the highest number seen is the last process", async 
   assert.equal((damaged as Set<number>).size, 0);
 });
 
-Deno.test("a log that was cut off is damaged, and what it had is said", async () => {
+ioTest("a log that was cut off is damaged, and what it had is said", async () => {
   using dir = new TemporaryFolder();
   const journals = [journalOf(0, [1, 2]), journalOf(1, [1, 2]), journalOf(2, [])];
   const folder = await writeRun(`${dir}`, "fifo", journals, { ...FACTS, incomplete: new Set() });
@@ -144,7 +148,7 @@ Deno.test("a log that was cut off is damaged, and what it had is said", async ()
   }
 });
 
-Deno.test("a damaged log is read, and its process is damaged and incomplete", async () => {
+ioTest("a damaged log is read, and its process is damaged and incomplete", async () => {
   using dir = new TemporaryFolder();
   await Deno.writeTextFile(`${dir}/0.jsonl`, LINE(0) + "??\n" + LINE(0, 2));
   await Deno.writeTextFile(`${dir}/1.jsonl`, LINE(1) + LINE(1, 2).slice(0, 20));
@@ -160,7 +164,7 @@ Deno.test("a damaged log is read, and its process is damaged and incomplete", as
   assert.equal(read!.run.journals.get(0)!.length, 2);
 });
 
-Deno.test("a run.json that makes no sense is reported, and does not count", async () => {
+ioTest("a run.json that makes no sense is reported, and does not count", async () => {
   using dir = new TemporaryFolder();
   await Deno.writeTextFile(`${dir}/0.jsonl`, LINE(0));
   await Deno.writeTextFile(`${dir}/1.jsonl`, LINE(1));
@@ -181,7 +185,7 @@ Deno.test("a run.json that makes no sense is reported, and does not count", asyn
   }
 });
 
-Deno.test("a file that can't be told to be anybody's is reported, and the rest is read", async () => {
+ioTest("a file that can't be told to be anybody's is reported, and the rest is read", async () => {
   using dir = new TemporaryFolder();
   await Deno.writeTextFile(`${dir}/empty.jsonl`, "");
   await Deno.writeTextFile(`${dir}/0.jsonl`, LINE(0));
@@ -192,7 +196,7 @@ Deno.test("a file that can't be told to be anybody's is reported, and the rest i
   assert.equal(read!.unreadable, 1);
 });
 
-Deno.test("what can't be judged is one line that names the culprit", async () => {
+ioTest("what can't be judged is one line that names the culprit", async () => {
   using dir = new TemporaryFolder();
   const fails = async (path: string, message: string) => {
     await assert.rejects(readRuns(path), { name: "Error", message });
@@ -223,7 +227,7 @@ Deno.test("what can't be judged is one line that names the culprit", async () =>
   );
 });
 
-Deno.test("a folder that can't be written to is one line that names it", async () => {
+ioTest("a folder that can't be written to is one line that names it", async () => {
   using dir = new TemporaryFolder();
   await Deno.writeTextFile(`${dir}/none`, "a file in the way");
   await assert.rejects(writeRun(`${dir}`, "none", [], FACTS), (error: Error) => {
@@ -232,7 +236,7 @@ Deno.test("a folder that can't be written to is one line that names it", async (
   });
 });
 
-Deno.test("later rounds are read too, and numbered", async () => {
+ioTest("later rounds are read too, and numbered", async () => {
   using dir = new TemporaryFolder();
   const rounds = [`${dir}`, `${dir}/round-2`, `${dir}/round-10`];
   for (const [i, round] of rounds.entries()) {
@@ -254,7 +258,7 @@ function toUtf16(text: string): Uint8Array {
   return new Uint8Array(Uint16Array.from(`\ufeff${text}`, (char) => char.charCodeAt(0)).buffer);
 }
 
-Deno.test("logs and run.json may be in UTF-16, have a byte order mark, or be packed", async () => {
+ioTest("logs and run.json may be in UTF-16, have a byte order mark, or be packed", async () => {
   using dir = new TemporaryFolder();
   const folder = await writeRun(
     `${dir}`,
@@ -283,7 +287,7 @@ Deno.test("logs and run.json may be in UTF-16, have a byte order mark, or be pac
   assert.deepEqual(await readRuns(`${dir}`), expected);
 });
 
-Deno.test("logs may have other endings if there are no others", async () => {
+ioTest("logs may have other endings if there are no others", async () => {
   using dir = new TemporaryFolder();
   for (const process of [0, 1]) await Deno.writeTextFile(`${dir}/p${process}.log`, LINE(process));
   assert.equal((await readRuns(`${dir}`))[0]!.run.journals.size, 2);

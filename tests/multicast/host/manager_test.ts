@@ -20,6 +20,7 @@ import {
   type Registrant,
 } from "../../../src/multicast/wire/manager_messages.ts";
 import { BOUND_MS } from "../../news.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };
 
@@ -58,7 +59,7 @@ async function names(address: Address): Promise<string[]> {
 /** However busy the machine is, nobody gives up. */
 const PATIENT = { timeoutMs: BOUND_MS, closeMs: BOUND_MS };
 
-Deno.test("who registers is in the list, who deregisters isn't", async () => {
+ioTest("who registers is in the list, who deregisters isn't", async () => {
   const { manager, clock, address } = await stoppedManager();
   assert.deepEqual(await listMembers(address), []);
   const ada = await Registration.open(
@@ -83,7 +84,7 @@ Deno.test("who registers is in the list, who deregisters isn't", async () => {
   await manager.close();
 });
 
-Deno.test("many processes can register at once", async () => {
+ioTest("many processes can register at once", async () => {
   const { manager, address } = await stoppedManager();
   const group = await Promise.all(
     Array.from(
@@ -97,7 +98,7 @@ Deno.test("many processes can register at once", async () => {
   await manager.close();
 });
 
-Deno.test("a process that doesn't renew disappears when its lease ends", async () => {
+ioTest("a process that doesn't renew disappears when its lease ends", async () => {
   const changes = new Events<MembershipChange>();
   const { manager, clock, address } = await stoppedManager({ onChange: changes.push });
   await askManager(address, { type: "register", ...registrant("ada", 1000) });
@@ -127,7 +128,7 @@ Deno.test("a process that doesn't renew disappears when its lease ends", async (
   await manager.close();
 });
 
-Deno.test("the end of a lease is noticed even if nobody asks", async () => {
+ioTest("the end of a lease is noticed even if nobody asks", async () => {
   const changes = new Events<MembershipChange>();
   const manager = await ManagerServer.listen(LOOPBACK, { leaseMs: 20, onChange: changes.push });
   await askManager(manager.address, { type: "register", ...registrant("ada", 1000) });
@@ -136,7 +137,7 @@ Deno.test("the end of a lease is noticed even if nobody asks", async () => {
   await manager.close();
 });
 
-Deno.test("a registration outlives its lease many times over, because it renews", async () => {
+ioTest("a registration outlives its lease many times over, because it renews", async () => {
   const events = new Events<string>();
   const { manager, clock, address } = await stoppedManager({
     leaseMs: 90,
@@ -161,7 +162,7 @@ Deno.test("a registration outlives its lease many times over, because it renews"
   await manager.close();
 });
 
-Deno.test("a registration comes back after the manager was started anew", async () => {
+ioTest("a registration comes back after the manager was started anew", async () => {
   const states = new Events<RegistrationState>();
   const first = await ManagerServer.listen(LOOPBACK, { leaseMs: 60 });
   const { address } = first;
@@ -185,7 +186,7 @@ Deno.test("a registration comes back after the manager was started anew", async 
   await second.close();
 });
 
-Deno.test("a process that was paused beyond its lease registers again", async () => {
+ioTest("a process that was paused beyond its lease registers again", async () => {
   const changes = new Events<MembershipChange>();
   const { manager, clock, address } = await stoppedManager({ leaseMs: 60, onChange: changes.push });
   const registration = await Registration.open(address, registrant("ada", 1000));
@@ -197,7 +198,7 @@ Deno.test("a process that was paused beyond its lease registers again", async ()
   await manager.close();
 });
 
-Deno.test("the latest of two processes with one name wins, and the other gives up", async () => {
+ioTest("the latest of two processes with one name wins, and the other gives up", async () => {
   const states = new Events<RegistrationState>();
   const { manager } = await stoppedManager({ leaseMs: 300 });
   const first = await Registration.open(manager.address, registrant("ada", 1000), {
@@ -213,7 +214,7 @@ Deno.test("the latest of two processes with one name wins, and the other gives u
   await manager.close();
 });
 
-Deno.test("the latest of two processes behind one UDP address wins", async () => {
+ioTest("the latest of two processes behind one UDP address wins", async () => {
   const states = new Events<RegistrationState>();
   const { manager } = await stoppedManager({ leaseMs: 300 });
   const first = await Registration.open(manager.address, registrant("ada", 1000), {
@@ -227,7 +228,7 @@ Deno.test("the latest of two processes behind one UDP address wins", async () =>
   await manager.close();
 });
 
-Deno.test("an unspecified host becomes the one that the registration came from", async () => {
+ioTest("an unspecified host becomes the one that the registration came from", async () => {
   for (const [listen, any] of [["127.0.0.1", "0.0.0.0"], ["::1", "::"]] as const) {
     const manager = await ManagerServer.listen({ host: listen, port: 0 });
     const registration = await Registration.open(manager.address, {
@@ -244,7 +245,7 @@ Deno.test("an unspecified host becomes the one that the registration came from",
   }
 });
 
-Deno.test("a manager on all addresses sees IPv4 visitors as such", async () => {
+ioTest("a manager on all addresses sees IPv4 visitors as such", async () => {
   const manager = await ManagerServer.listen({ host: "::", port: 0 });
   const address = { host: "127.0.0.1", port: manager.address.port };
   await askManager(address, { type: "register", ...registrant("ada", 1000, "0.0.0.0") });
@@ -252,7 +253,7 @@ Deno.test("a manager on all addresses sees IPv4 visitors as such", async () => {
   await manager.close();
 });
 
-Deno.test("a member that others can't reach where it says is told so once", async () => {
+ioTest("a member that others can't reach where it says is told so once", async () => {
   const own = outwardHosts(4)[0]; // Machines without a network have none.
   const cases = [
     ["127.0.0.1", { reachedAt: "192.0.2.1" }, /can't reach 127.0.0.1: .* --manager 192.0.2.1:\d+$/],
@@ -282,7 +283,7 @@ Deno.test("a member that others can't reach where it says is told so once", asyn
   }
 });
 
-Deno.test("a full group says so, and a place that gets free can be taken", async () => {
+ioTest("a full group says so, and a place that gets free can be taken", async () => {
   const { manager, address } = await stoppedManager({ maxMembers: 1 });
   const ada = await Registration.open(address, registrant("ada", 1000));
   await assert.rejects(
@@ -296,7 +297,7 @@ Deno.test("a full group says so, and a place that gets free can be taken", async
   await manager.close();
 });
 
-Deno.test("where there is no manager, one line says so", async () => {
+ioTest("where there is no manager, one line says so", async () => {
   const { manager, address } = await stoppedManager();
   await manager.close();
   const message =
@@ -305,7 +306,7 @@ Deno.test("where there is no manager, one line says so", async () => {
   await assert.rejects(Registration.open(address, registrant("ada", 1000)), { message });
 });
 
-Deno.test("a server that isn't a manager is named", async () => {
+ioTest("a server that isn't a manager is named", async () => {
   const answers: [unknown, RegExp][] = [
     ["hello", /doesn't answer like a manager \(A message must be a map\)$/],
     [{ type: "members" }, /\(In message members: Field members must be an array/],
@@ -330,7 +331,7 @@ Deno.test("a server that isn't a manager is named", async () => {
   await silent.close();
 });
 
-Deno.test("closing a registration doesn't wait for a manager that hangs", async () => {
+ioTest("closing a registration doesn't wait for a manager that hangs", async () => {
   let hang = false;
   const hanging = Promise.withResolvers<void>();
   const server = await TcpServer.listen(LOOPBACK, async (connection) => {
@@ -349,7 +350,7 @@ Deno.test("closing a registration doesn't wait for a manager that hangs", async 
   await server.close();
 });
 
-Deno.test("whose lease has expired is said to be lost, until somebody takes its place", async () => {
+ioTest("whose lease has expired is said to be lost, until somebody takes its place", async () => {
   const { manager, clock, address } = await stoppedManager({ leaseMs: 1000 });
   const ada = { name: "g/ada", udp: { host: "10.0.0.1", port: 7 }, region: null };
   const register = { type: "register", ...ada, control: ada.udp } as const;
@@ -362,26 +363,29 @@ Deno.test("whose lease has expired is said to be lost, until somebody takes its 
   await manager.close();
 });
 
-Deno.test("requests may be pipelined on one connection; a wrong one is answered and ends it", async () => {
-  const { manager, address } = await stoppedManager();
-  const conn = await Deno.connect({ hostname: address.host, port: address.port });
-  const expected = [
-    { type: "members", members: [], upMs: 0 },
-    { type: "members", members: [], upMs: 0 },
-    {
-      type: "error",
-      reason: "In message renew: Field lease must be a string of 1 to 64 characters",
-    },
-  ];
-  const requests = [{ type: "list" }, { type: "list" }, { type: "renew", name: "ada" }];
-  for (const request of requests) await conn.write(encodeFrame(request));
-  const bytes = await new Response(conn.readable).bytes();
-  assert.equal(bytes.toHex(), expected.map((reply) => encodeFrame(reply).toHex()).join(""));
-  await manager.close();
-  assert.equal(manager.counters.malformed, 1);
-});
+ioTest(
+  "requests may be pipelined on one connection; a wrong one is answered and ends it",
+  async () => {
+    const { manager, address } = await stoppedManager();
+    const conn = await Deno.connect({ hostname: address.host, port: address.port });
+    const expected = [
+      { type: "members", members: [], upMs: 0 },
+      { type: "members", members: [], upMs: 0 },
+      {
+        type: "error",
+        reason: "In message renew: Field lease must be a string of 1 to 64 characters",
+      },
+    ];
+    const requests = [{ type: "list" }, { type: "list" }, { type: "renew", name: "ada" }];
+    for (const request of requests) await conn.write(encodeFrame(request));
+    const bytes = await new Response(conn.readable).bytes();
+    assert.equal(bytes.toHex(), expected.map((reply) => encodeFrame(reply).toHex()).join(""));
+    await manager.close();
+    assert.equal(manager.counters.malformed, 1);
+  },
+);
 
-Deno.test("garbage, silence and half a request at the manager's port disturb nobody", async () => {
+ioTest("garbage, silence and half a request at the manager's port disturb nobody", async () => {
   const manager = await ManagerServer.listen(LOOPBACK);
   const { host: hostname, port } = manager.address;
   const inputs = [

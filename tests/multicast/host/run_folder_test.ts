@@ -4,6 +4,7 @@ import type { RunFacts } from "../../../src/core/history/run.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import { makeRoom, roundFolder, writeRun } from "../../../src/multicast/host/run_folder.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Writes a run of so many processes, which all deliver `messages` messages. */
 async function write(dir: string, processes: number, messages = 2): Promise<string> {
@@ -29,7 +30,7 @@ function filesIn(folder: string, prefix = ""): string[] {
   ).toSorted();
 }
 
-Deno.test("a log that isn't ours is named before a run, and stays", async () => {
+ioTest("a log that isn't ours is named before a run, and stays", async () => {
   using dir = new TemporaryFolder();
   const folder = await write(`${dir}`, 3);
   const own = await Deno.readTextFile(`${folder}/1.jsonl`);
@@ -57,7 +58,7 @@ Deno.test("a log that isn't ours is named before a run, and stays", async () => 
   assert.deepEqual(filesIn(folder), ["0.jsonl", "notes.txt", "run.json"]);
 });
 
-Deno.test("a folder with a run.json that a person wrote is left alone", async () => {
+ioTest("a folder with a run.json that a person wrote is left alone", async () => {
   using dir = new TemporaryFolder();
   await Deno.mkdir(`${dir}/fifo`);
   await Deno.writeTextFile(`${dir}/fifo/0.jsonl`, '{"event":"multicast","seq":1}\n');
@@ -65,7 +66,7 @@ Deno.test("a folder with a run.json that a person wrote is left alone", async ()
   await assert.rejects(makeRoom(`${dir}`, ["fifo"]), /fifo\/0\.jsonl isn't as mpcomm wrote it/);
 });
 
-Deno.test("a run that b6ae84b wrote is replaced, unless its logs have changed", async () => {
+ioTest("a run that b6ae84b wrote is replaced, unless its logs have changed", async () => {
   using dir = new TemporaryFolder();
   const folder = await write(`${dir}`, 3);
   const facts = JSON.parse(await Deno.readTextFile(`${folder}/run.json`));
@@ -80,7 +81,7 @@ Deno.test("a run that b6ae84b wrote is replaced, unless its logs have changed", 
   assert.deepEqual(filesIn(folder), ["0.jsonl", "run.json"]);
 });
 
-Deno.test("a run without events replaces no other one, unless nothing was to be done", async () => {
+ioTest("a run without events replaces no other one, unless nothing was to be done", async () => {
   using dir = new TemporaryFolder();
   const facts: RunFacts = {
     ...{ processes: 2, incomplete: new Set([0, 1]), latencyOf: "last-delivery" },
@@ -100,18 +101,23 @@ Deno.test("a run without events replaces no other one, unless nothing was to be 
   assert.deepEqual(filesIn(folder), ["0.jsonl", "run.json"]);
 });
 
-Deno.test("of commands that write to the same folder at once, the last one's run is whole", async () => {
-  using dir = new TemporaryFolder();
-  await Promise.all([
-    ...[1, 2, 3, 4].map((processes) => write(`${dir}`, processes, 500)),
-    ...[1, 2, 3, 4].map(() => makeRoom(`${dir}`, ["fifo"])),
-  ]);
-  const [{ run, problems }] = await readRuns(`${dir}`) as [Awaited<ReturnType<typeof readRuns>>[0]];
-  assert.deepEqual([run.journals.size, problems], [run.processes, []]);
-  assert.equal(filesIn(`${dir}`).length, run.processes + 1);
-});
+ioTest(
+  "of commands that write to the same folder at once, the last one's run is whole",
+  async () => {
+    using dir = new TemporaryFolder();
+    await Promise.all([
+      ...[1, 2, 3, 4].map((processes) => write(`${dir}`, processes, 500)),
+      ...[1, 2, 3, 4].map(() => makeRoom(`${dir}`, ["fifo"])),
+    ]);
+    const [{ run, problems }] = await readRuns(`${dir}`) as [
+      Awaited<ReturnType<typeof readRuns>>[0],
+    ];
+    assert.deepEqual([run.journals.size, problems], [run.processes, []]);
+    assert.equal(filesIn(`${dir}`).length, run.processes + 1);
+  },
+);
 
-Deno.test("a new command's run replaces those of all earlier rounds, and nothing else", async () => {
+ioTest("a new command's run replaces those of all earlier rounds, and nothing else", async () => {
   using dir = new TemporaryFolder();
   for (const round of [1, 2, 3]) await write(roundFolder(`${dir}`, round), 2, round);
   assert.equal(filesIn(`${dir}`).length, 9);
@@ -120,7 +126,7 @@ Deno.test("a new command's run replaces those of all earlier rounds, and nothing
   assert.deepEqual(filesIn(`${dir}`), ["fifo/0.jsonl", "fifo/run.json", "round-2/fifo/notes.txt"]);
 });
 
-Deno.test("wherever a process is killed while it replaces a run, one of both is whole", async () => {
+ioTest("wherever a process is killed while it replaces a run, one of both is whole", async () => {
   let outcomes = "";
   for (let actions = 0; !outcomes.endsWith("."); actions++) {
     using dir = new TemporaryFolder();

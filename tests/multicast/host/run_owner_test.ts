@@ -6,6 +6,7 @@ import { Comparison } from "../../../src/multicast/host/comparison.ts";
 import { PeerHost } from "../../../src/multicast/host/peer_host.ts";
 import type { ControlReply } from "../../../src/multicast/wire/control_messages.ts";
 import { ACCEPTED, END, FakePeer } from "./fake_peer.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
@@ -35,7 +36,7 @@ async function start(connection: TcpConnection, more: object = {}): Promise<unkn
   return connection.ending;
 }
 
-Deno.test("a comparison server that promised signs of life and gives none loses its run", async () => {
+ioTest("a comparison server that promised signs of life and gives none loses its run", async () => {
   await using open = await openPeer();
   using silent = await open.connect();
   assert.equal(await start(silent, { silenceMs: 300 }), "accepted");
@@ -46,21 +47,24 @@ Deno.test("a comparison server that promised signs of life and gives none loses 
   assert.equal(silent.ending, "closed by the other side");
 });
 
-Deno.test("one that says that it is there keeps its run, and so does one that promised nothing", async () => {
-  await using open = await openPeer();
-  using owner = await open.connect();
-  assert.equal(await start(owner, { silenceMs: 60_000 }), "accepted");
-  using next = await open.connect();
-  const answer = start(next);
-  const alive = setInterval(() => owner.send({ type: "alive" }), 20);
-  assert.equal(await answer, "It takes part in another run");
-  clearInterval(alive);
-  void owner.send({ type: "release" });
-  assert.equal(await start(owner), "accepted");
-  assert.equal(await start(next), "It takes part in another run");
-});
+ioTest(
+  "one that says that it is there keeps its run, and so does one that promised nothing",
+  async () => {
+    await using open = await openPeer();
+    using owner = await open.connect();
+    assert.equal(await start(owner, { silenceMs: 60_000 }), "accepted");
+    using next = await open.connect();
+    const answer = start(next);
+    const alive = setInterval(() => owner.send({ type: "alive" }), 20);
+    assert.equal(await answer, "It takes part in another run");
+    clearInterval(alive);
+    void owner.send({ type: "release" });
+    assert.equal(await start(owner), "accepted");
+    assert.equal(await start(next), "It takes part in another run");
+  },
+);
 
-Deno.test("of two that start a run at the same moment one gets the peer", async () => {
+ioTest("of two that start a run at the same moment one gets the peer", async () => {
   await using open = await openPeer();
   using one = await open.connect();
   using other = await open.connect();
@@ -68,30 +72,33 @@ Deno.test("of two that start a run at the same moment one gets the peer", async 
   assert.deepEqual(answers.sort(), ["It takes part in another run", "accepted"]);
 });
 
-Deno.test("a comparison server says that it is there, but only to peers that understand it", async () => {
-  const released = Promise.withResolvers<void>();
-  await using knowing = await FakePeer.open("a", async (say) => {
-    await say({ ...ACCEPTED, hearsAlive: true } as ControlReply);
-    void released.promise.then(() => say(END));
-  });
-  await using old = await FakePeer.open("b", async (say) => {
-    await say(ACCEPTED);
-    void released.promise.then(() => say(END));
-  });
-  const { signal } = new AbortController();
-  const comparison = await Comparison.connect([knowing.member, old.member], 2, signal);
-  const look = setInterval(() => {
-    if (knowing.requests.includes("alive")) released.resolve();
-  }, 20);
-  await comparison.run(
-    {
-      ...{ order: "fifo", messages: 0, senders: 2, outstanding: null, payloadBytes: 0, seed: 7 },
-      ...{ intervalMinMs: 0, intervalMaxMs: 0, log: true, timeoutMs: 60_000 },
-      ...{ patienceMs: 1000, plan: NO_PLAN },
-    },
-    { signal, onProgress: () => {} },
-  );
-  clearInterval(look);
-  await comparison.close();
-  assert.ok(!old.requests.includes("alive"));
-});
+ioTest(
+  "a comparison server says that it is there, but only to peers that understand it",
+  async () => {
+    const released = Promise.withResolvers<void>();
+    await using knowing = await FakePeer.open("a", async (say) => {
+      await say({ ...ACCEPTED, hearsAlive: true } as ControlReply);
+      void released.promise.then(() => say(END));
+    });
+    await using old = await FakePeer.open("b", async (say) => {
+      await say(ACCEPTED);
+      void released.promise.then(() => say(END));
+    });
+    const { signal } = new AbortController();
+    const comparison = await Comparison.connect([knowing.member, old.member], 2, signal);
+    const look = setInterval(() => {
+      if (knowing.requests.includes("alive")) released.resolve();
+    }, 20);
+    await comparison.run(
+      {
+        ...{ order: "fifo", messages: 0, senders: 2, outstanding: null, payloadBytes: 0, seed: 7 },
+        ...{ intervalMinMs: 0, intervalMaxMs: 0, log: true, timeoutMs: 60_000 },
+        ...{ patienceMs: 1000, plan: NO_PLAN },
+      },
+      { signal, onProgress: () => {} },
+    );
+    clearInterval(look);
+    await comparison.close();
+    assert.ok(!old.requests.includes("alive"));
+  },
+);

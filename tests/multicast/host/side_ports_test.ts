@@ -4,6 +4,7 @@ import { MemberLinks } from "../../../src/multicast/host/member_links.ts";
 import { SidePorts } from "../../../src/multicast/host/side_ports.ts";
 import { decodePorts, encodePorts } from "../../../src/multicast/wire/port_datagram.ts";
 import { News } from "../../news.ts";
+import { ioTest } from "../../permissions.ts";
 
 const RUN = 77;
 const [SELF, OTHER] = [0, 1];
@@ -125,7 +126,7 @@ Deno.test("only members of the run are told the ports of a process", () => {
   assert.equal(pair.ports.receive(new TextEncoder().encode("mpcomm probe 1 2"), 0), false);
 });
 
-Deno.test("a socket receives at its side ports too, until it is closed", async () => {
+ioTest("a socket receives at its side ports too, until it is closed", async () => {
   const news = new News();
   const received: string[] = [];
   const socket = await DatagramSocket.open({ host: "127.0.0.1", port: 0 }, {

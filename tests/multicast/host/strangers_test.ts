@@ -7,6 +7,7 @@ import { NO_PLAN } from "../../../src/core/protocol/fault_plan.ts";
 import { Comparison } from "../../../src/multicast/host/comparison.ts";
 import { PeerHost } from "../../../src/multicast/host/peer_host.ts";
 import type { Member } from "../../../src/multicast/wire/manager_messages.ts";
+import { ioTest } from "../../permissions.ts";
 
 const SPEC = {
   order: "lamport",
@@ -55,34 +56,37 @@ async function flood({ udp, control }: PeerHost): Promise<Deno.TcpConn[]> {
 }
 
 for (const isClosed of [true, false]) {
-  Deno.test(`${isClosed ? "a closed" : "an open"} group works while strangers flood its ports`, async () => {
-    const open = () => new Door(isClosed ? sealWith(new Uint8Array(32).fill(7)) : null);
-    const doors = [open(), open(), open()];
-    const peers = await Promise.all(doors.map((door) =>
-      PeerHost.open({
-        listen: { host: "127.0.0.1", port: 0 },
-        ...{ controlPort: 0, topology: null, region: null, link: null, door },
-      })
-    ));
-    const members = peers.map(({ udp, control }, p): Member => ({
-      ...{ name: `p${p}`, udp, control, region: null, ageMs: 0 },
-    }));
-    const { signal } = new AbortController();
-    const comparison = await Comparison.connect(members, 3, signal, [], open());
-    const running = comparison.run(SPEC, { signal, onProgress() {} });
-    const strangers = (await Promise.all(peers.map(flood))).flat();
-    const { run, problems } = await running;
-    assert.deepEqual(problems, []);
-    assert.equal(run.incomplete.size, 0);
-    for (const { length } of run.journals.values()) assert.ok(length >= 2 * 1200);
-    await comparison.close();
-    for (const stranger of strangers) stranger.close();
-    for (const peer of peers) await peer.close();
-    for (const { refused } of doors) {
-      // Both kinds of datagrams and connections are counted.
-      const { open = 0, foreign = 0, flood = 0, sealed = 0 } = refused;
-      if (isClosed) assert.ok(open > 0 && foreign + flood > 0, JSON.stringify(refused));
-      else assert.ok(sealed > 0, JSON.stringify(refused));
-    }
-  });
+  ioTest(
+    `${isClosed ? "a closed" : "an open"} group works while strangers flood its ports`,
+    async () => {
+      const open = () => new Door(isClosed ? sealWith(new Uint8Array(32).fill(7)) : null);
+      const doors = [open(), open(), open()];
+      const peers = await Promise.all(doors.map((door) =>
+        PeerHost.open({
+          listen: { host: "127.0.0.1", port: 0 },
+          ...{ controlPort: 0, topology: null, region: null, link: null, door },
+        })
+      ));
+      const members = peers.map(({ udp, control }, p): Member => ({
+        ...{ name: `p${p}`, udp, control, region: null, ageMs: 0 },
+      }));
+      const { signal } = new AbortController();
+      const comparison = await Comparison.connect(members, 3, signal, [], open());
+      const running = comparison.run(SPEC, { signal, onProgress() {} });
+      const strangers = (await Promise.all(peers.map(flood))).flat();
+      const { run, problems } = await running;
+      assert.deepEqual(problems, []);
+      assert.equal(run.incomplete.size, 0);
+      for (const { length } of run.journals.values()) assert.ok(length >= 2 * 1200);
+      await comparison.close();
+      for (const stranger of strangers) stranger.close();
+      for (const peer of peers) await peer.close();
+      for (const { refused } of doors) {
+        // Both kinds of datagrams and connections are counted.
+        const { open = 0, foreign = 0, flood = 0, sealed = 0 } = refused;
+        if (isClosed) assert.ok(open > 0 && foreign + flood > 0, JSON.stringify(refused));
+        else assert.ok(sealed > 0, JSON.stringify(refused));
+      }
+    },
+  );
 }

@@ -9,29 +9,35 @@
 
 import assert from "node:assert/strict";
 import { play } from "./runner.ts";
+import { ioTest, optionalEnv } from "../../permissions.ts";
 
 const FOLDER = new URL("./", import.meta.url);
-const UPDATE = Deno.args.includes("--update") || Deno.env.get("MPCOMM_UPDATE") === "1";
+const UPDATE = Deno.args.includes("--update") || optionalEnv("MPCOMM_UPDATE") === "1";
+
+function scenarioNames(): string[] {
+  return [...Deno.readDirSync(FOLDER)].map(({ name }) => name)
+    .filter((name) => name.endsWith(".txt")).sort();
+}
 
 /** The first line of a scenario is its title. */
 function titleOf(text: string): string {
   return text.split("\n", 1)[0]!.replace(/^#\s*/, "");
 }
 
-const names = [...Deno.readDirSync(FOLDER)].map(({ name }) => name)
-  .filter((name) => name.endsWith(".txt")).sort();
+ioTest("every scenario runs as it is written", async (t) => {
+  for (const name of scenarioNames()) {
+    const file = new URL(name, FOLDER);
+    const text = Deno.readTextFileSync(file);
+    await t.step(`${name}: ${titleOf(text)}`, () => {
+      const played = play(name, text);
+      if (UPDATE && played.text !== text) Deno.writeTextFileSync(file, played.text);
+      else assert.ok(played.text === text, played.difference || `${name}: the layout differs`);
+    });
+  }
+});
 
-for (const name of names) {
-  const file = new URL(name, FOLDER);
-  const text = Deno.readTextFileSync(file);
-  Deno.test(`${name}: ${titleOf(text)}`, () => {
-    const played = play(name, text);
-    if (UPDATE && played.text !== text) Deno.writeTextFileSync(file, played.text);
-    else assert.ok(played.text === text, played.difference || `${name}: the layout differs`);
-  });
-}
-
-Deno.test("there is a scenario for each way in which naive protocols fail", () => {
+ioTest("there is a scenario for each way in which naive protocols fail", () => {
+  const names = scenarioNames();
   // 11 and 12 belong to the streams of TCP and to the checkers, and are tested there.
   for (const item of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 13, 14, 15, 16, 17]) {
     const prefix = `${String(item).padStart(2, "0")}_`;

@@ -4,11 +4,12 @@ import { runToEnd } from "../../core/cli/processes.ts";
 import { freePort } from "../../free_ports.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../nats_cluster.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
+import { ioTest } from "../../permissions.ts";
 
 const COORDINATOR = ["coordinator", "--listen", "127.0.0.1:0", "--td", "60"];
 const WITH_SERVER = { ignore: NATS_SERVER === null };
 
-Deno.test("a store in memory is refused where more is asked for", async () => {
+ioTest("a store in memory is refused where more is asked for", async () => {
   for (const level of ["disk", "majority"]) {
     const words = [...COORDINATOR, "--store", ":memory:", "--acknowledge", level];
     const { code, stderr } = await runHere(words);
@@ -17,7 +18,7 @@ Deno.test("a store in memory is refused where more is asked for", async () => {
   }
 });
 
-Deno.test("servers that don't sync are named, and refused for disk", WITH_SERVER, async () => {
+ioTest("servers that don't sync are named, and refused for disk", WITH_SERVER, async () => {
   await using cluster = await NatsCluster.start({ size: 1, syncs: false });
   const why = CAN_SYNC ? /n1 runs without sync_interval: always/ : /n1 is NATS 2\.9\.\d+, and only/;
   const refused = await runToEnd([...COORDINATOR, ...cluster.words(), "--acknowledge", "disk"]);
@@ -30,7 +31,7 @@ Deno.test("servers that don't sync are named, and refused for disk", WITH_SERVER
   assert.match(stdout, /at the only server, where a power cut may lose them: n1 /);
 });
 
-Deno.test(
+ioTest(
   "a server before 2.10 needs no monitoring to be known",
   { ignore: !OLD_SERVER },
   async () => {
@@ -47,7 +48,7 @@ Deno.test(
   },
 );
 
-Deno.test("a server isn't taken to sync without its word", { ignore: !CAN_SYNC }, async () => {
+ioTest("a server isn't taken to sync without its word", { ignore: !CAN_SYNC }, async () => {
   await using cluster = await NatsCluster.start({ size: 1 });
   const monitor = `127.0.0.1:${freePort()}`;
   await using group = new ReplicatedGroup(["--store", cluster.url(), "--monitor", monitor], 1);
@@ -59,7 +60,7 @@ Deno.test("a server isn't taken to sync without its word", { ignore: !CAN_SYNC }
   });
 });
 
-Deno.test(
+ioTest(
   "what a server has said doesn't count after a restart",
   { ignore: !CAN_SYNC },
   async () => {
@@ -74,7 +75,7 @@ Deno.test(
   },
 );
 
-Deno.test("disk is demanded of every server that is there", { ignore: !CAN_SYNC }, async () => {
+ioTest("disk is demanded of every server that is there", { ignore: !CAN_SYNC }, async () => {
   await using cluster = await NatsCluster.start();
   await using group = new ReplicatedGroup([...cluster.words(), "--acknowledge", "disk"], 1);
   await (await group.startCoordinator(0)).complaint(/are on disk at 2 or more of 3 servers/);

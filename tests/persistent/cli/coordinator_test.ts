@@ -8,6 +8,7 @@ import type { Address } from "../../../src/core/protocol/address.ts";
 import { assertRefused, type Program, RunningProcess, runToEnd } from "../../core/cli/processes.ts";
 import { inFolder } from "../../core/cli/reports.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 
 const IN_MEMORY = ["--td", "2", "--store", ":memory:"];
 
@@ -38,37 +39,43 @@ async function msend(client: CoordinatorClient, sizeBytes: number): Promise<Repl
   return await client.ask({ type: "msend", request: newRequestId(), id: "ada", payload });
 }
 
-Deno.test("a coordinator runs from its config file, and shows its members on command", () =>
-  inFolder(async (dir) => {
-    await Deno.writeTextFile(`${dir}/c.conf`, "# the original's two lines\r\n0\r\n1.5\r\n");
-    const store = ["--store", `${dir}/group.db`];
-    await using coordinator = startHere(["coordinator", `${dir}/c.conf`, ...store, "--json"]);
-    const client = await clientOf(coordinator);
-    assert.equal((await coordinator.event("listening")).td, 1.5);
-    assert.equal((await register(client)).type, "ok");
-    await coordinator.event("member", ({ id, change }) => id === "ada" && change === "registered");
-    await coordinator.event("link", ({ state }) => state === "lost");
-    await msend(client, 10);
-    await coordinator.type("status\n");
-    const { lastSeq, members } = await coordinator.event("status");
-    assert.equal(lastSeq, 1);
-    const [{ lastAckAgeMs: _, offlineMs, ...ada }] = members as [Record<string, unknown>];
-    assert.deepEqual(ada, {
-      id: "ada",
-      address: "127.0.0.1:1",
-      state: "offline",
-      connected: false,
-      backlog: 1,
-      inFlight: 0,
-    });
-    assert.ok(Number(offlineMs) >= 0);
-    await coordinator.type("dance\n");
-    await coordinator.complaint(/unknown command "dance": status, remove ID or quit/);
-    await coordinator.type("quit\n");
-    assert.equal((await coordinator.end()).code, 0);
-  }));
+ioTest(
+  "a coordinator runs from its config file, and shows its members on command",
+  () =>
+    inFolder(async (dir) => {
+      await Deno.writeTextFile(`${dir}/c.conf`, "# the original's two lines\r\n0\r\n1.5\r\n");
+      const store = ["--store", `${dir}/group.db`];
+      await using coordinator = startHere(["coordinator", `${dir}/c.conf`, ...store, "--json"]);
+      const client = await clientOf(coordinator);
+      assert.equal((await coordinator.event("listening")).td, 1.5);
+      assert.equal((await register(client)).type, "ok");
+      await coordinator.event(
+        "member",
+        ({ id, change }) => id === "ada" && change === "registered",
+      );
+      await coordinator.event("link", ({ state }) => state === "lost");
+      await msend(client, 10);
+      await coordinator.type("status\n");
+      const { lastSeq, members } = await coordinator.event("status");
+      assert.equal(lastSeq, 1);
+      const [{ lastAckAgeMs: _, offlineMs, ...ada }] = members as [Record<string, unknown>];
+      assert.deepEqual(ada, {
+        id: "ada",
+        address: "127.0.0.1:1",
+        state: "offline",
+        connected: false,
+        backlog: 1,
+        inFlight: 0,
+      });
+      assert.ok(Number(offlineMs) >= 0);
+      await coordinator.type("dance\n");
+      await coordinator.complaint(/unknown command "dance": status, remove ID or quit/);
+      await coordinator.type("quit\n");
+      assert.equal((await coordinator.end()).code, 0);
+    }),
+);
 
-Deno.test("coordinator status prints a table, or one event", async () => {
+ioTest("coordinator status prints a table, or one event", async () => {
   await using coordinator = startHere(words(...IN_MEMORY));
   const address = await addressOf(coordinator);
   const status = ["coordinator", "status", "--coordinator", address];
@@ -84,7 +91,7 @@ Deno.test("coordinator status prints a table, or one event", async () => {
   assert.deepEqual(json.events.map(({ event, tdMs }) => [event, tdMs]), [["status", 2000]]);
 });
 
-Deno.test("the end of stdin doesn't end a coordinator, and a signal does", async () => {
+ioTest("the end of stdin doesn't end a coordinator, and a signal does", async () => {
   await using coordinator = RunningProcess.start(words(...IN_MEMORY));
   const client = await clientOf(coordinator);
   await coordinator.closeInput();
@@ -95,32 +102,35 @@ Deno.test("the end of stdin doesn't end a coordinator, and a signal does", async
   assert.match(stderr, /nothing is stored on disk/);
 });
 
-Deno.test("after kill -9 a coordinator goes on where it was, and with --fresh it doesn't", () =>
-  inFolder(async (dir) => {
-    const store = ["--td", "2", "--store", `${dir}/s.db`];
-    {
-      await using coordinator = RunningProcess.start(words(...store));
-      const client = await clientOf(coordinator);
-      await register(client);
-      for (let i = 0; i < 5; i++) await msend(client, 10);
-      coordinator.kill("SIGKILL");
-      await coordinator.end();
-    }
-    {
-      await using coordinator = startHere(words(...store));
+ioTest(
+  "after kill -9 a coordinator goes on where it was, and with --fresh it doesn't",
+  () =>
+    inFolder(async (dir) => {
+      const store = ["--td", "2", "--store", `${dir}/s.db`];
+      {
+        await using coordinator = RunningProcess.start(words(...store));
+        const client = await clientOf(coordinator);
+        await register(client);
+        for (let i = 0; i < 5; i++) await msend(client, 10);
+        coordinator.kill("SIGKILL");
+        await coordinator.end();
+      }
+      {
+        await using coordinator = startHere(words(...store));
+        const { lastSeq, members } = await (await clientOf(coordinator)).status();
+        assert.deepEqual([lastSeq, members.length], [5, 1]);
+        const complaint = /^mpcomm coordinator: --store: .*another process is using this store\n$/;
+        assertRefused(await runToEnd(words(...store)), 2, complaint);
+        assertRefused(await runHere(words(...store, "--fresh")), 2, complaint);
+        assert.equal((await msend(await clientOf(coordinator), 10)).type, "ok");
+      }
+      await using coordinator = startHere(words(...store, "--fresh"));
       const { lastSeq, members } = await (await clientOf(coordinator)).status();
-      assert.deepEqual([lastSeq, members.length], [5, 1]);
-      const complaint = /^mpcomm coordinator: --store: .*another process is using this store\n$/;
-      assertRefused(await runToEnd(words(...store)), 2, complaint);
-      assertRefused(await runHere(words(...store, "--fresh")), 2, complaint);
-      assert.equal((await msend(await clientOf(coordinator), 10)).type, "ok");
-    }
-    await using coordinator = startHere(words(...store, "--fresh"));
-    const { lastSeq, members } = await (await clientOf(coordinator)).status();
-    assert.deepEqual([lastSeq, members.length], [0, 0]);
-  }));
+      assert.deepEqual([lastSeq, members.length], [0, 0]);
+    }),
+);
 
-Deno.test("what a coordinator can't use is refused in one line", () =>
+ioTest("what a coordinator can't use is refused in one line", () =>
   inFolder(async (dir) => {
     await Deno.writeTextFile(`${dir}/notes.txt`, "not a store\n".repeat(20));
     const cases: [args: string[], line: RegExp][] = [
@@ -160,7 +170,7 @@ Deno.test("what a coordinator can't use is refused in one line", () =>
     );
   }));
 
-Deno.test({
+ioTest({
   name: "on a full disk nothing is acknowledged that isn't stored, until there is room again",
   ignore: !await canMount(),
   fn: () =>
@@ -192,6 +202,7 @@ function onSmallDisk(dir: string): string[] {
 }
 
 async function canMount(): Promise<boolean> {
+  if (!HAS_PERMISSIONS) return false;
   const dir = await Deno.makeTempDir();
   try {
     const [command, ...words] = [...onSmallDisk(dir), "true"];

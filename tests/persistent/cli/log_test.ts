@@ -6,6 +6,7 @@ import { runHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { formatMessageLine } from "../host/message_line.ts";
 import { PersistentGroup } from "./persistent_group.ts";
+import { ioTest } from "../../permissions.ts";
 
 const HEAD = "# store s after 0 for a\n";
 const TIME = "2026-11-21T12:34:03.475Z";
@@ -22,7 +23,7 @@ async function read(files: Readonly<Record<string, string | Uint8Array>>, ...arg
   return { ...ending, stderr: ending.stderr.replaceAll(`${folder}/`, "") };
 }
 
-Deno.test("a log in parts reads like one in a single file", async () => {
+ioTest("a log in parts reads like one in a single file", async () => {
   const end = "# deregistered\n";
   const again = "# store s after 2 for a\n";
   const whole = await read({ "": HEAD + line(1) + line(2) + end + again + line(3) }, "--json");
@@ -43,7 +44,7 @@ Deno.test("a log in parts reads like one in a single file", async () => {
   assert.deepEqual([parts.stdout, parts.stderr], [whole.stdout, ""]);
 });
 
-Deno.test("a log may be saved by an editor, torn, or have gaps", async () => {
+ioTest("a log may be saved by an editor, torn, or have gaps", async () => {
   const text = HEAD + line(1);
   const torn = "mpcomm log: warning: a.log:3: left out an incomplete last line\n";
   for (
@@ -62,7 +63,7 @@ Deno.test("a log may be saved by an editor, torn, or have gaps", async () => {
   assert.equal((await read({ ".2026-11-21.000001": text })).stdout, shown(1));
 });
 
-Deno.test("any bytes can be had back from JSON, and none controls a terminal", async () => {
+ioTest("any bytes can be had back from JSON, and none controls a terminal", async () => {
   const payloads = [
     ...fc.sample(fc.uint8Array(), 200),
     Buffer.from("\ufeff\x1b[2J\u009b\u202e\\n\r"),
@@ -84,7 +85,7 @@ Deno.test("any bytes can be had back from JSON, and none controls a terminal", a
   }
 });
 
-Deno.test("a wrong file gets one line with the cause", async () => {
+ioTest("a wrong file gets one line with the cause", async () => {
   for (
     const [content, cause] of [
       [null, "a.log: no such file or folder"],
@@ -106,7 +107,7 @@ Deno.test("a wrong file gets one line with the cause", async () => {
   }
 });
 
-Deno.test("a closed pipe ends the reading without a word", async () => {
+ioTest("a closed pipe ends the reading without a word", async () => {
   using folder = new TemporaryFolder();
   const lines = Array.from({ length: 50_000 }, (_, i) => line(i + 1));
   await Deno.writeTextFile(`${folder}/a.log`, `${HEAD}${lines.join("")}never reached\n`);
@@ -116,7 +117,7 @@ Deno.test("a closed pipe ends the reading without a word", async () => {
   assert.deepEqual([stdout, stderr], [shown(1), ""]);
 });
 
-Deno.test("a participant that rotates and is killed has each message in its log once", async () => {
+ioTest("a participant that rotates and is killed has each message in its log once", async () => {
   await using group = await PersistentGroup.start();
   await group.start("a", "--exec", "join; quit").end();
   const [b] = await group.startAll("b");

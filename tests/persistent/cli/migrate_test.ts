@@ -12,9 +12,10 @@ import { TemporaryFolder } from "../../temporary_folder.ts";
 import { NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
 import { got, tell } from "./persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
+import { ioTest } from "../../permissions.ts";
 
 function withServer(name: string, test: (cluster: NatsCluster, folder: string) => Promise<void>) {
-  Deno.test(`coordinator migrate: ${name}`, { ignore: NATS_SERVER === null }, async () => {
+  ioTest(`coordinator migrate: ${name}`, { ignore: NATS_SERVER === null }, async () => {
     await using cluster = await NatsCluster.start({ size: 1 });
     using folder = new TemporaryFolder();
     await test(cluster, `${folder}`);
@@ -163,7 +164,7 @@ withServer("half a copy serves nobody, and is made again", async (cluster, folde
   assert.equal((await group.status()).lastSeq, 10_000);
 });
 
-Deno.test("coordinator migrate needs a file on one side and servers on the other", async () => {
+ioTest("coordinator migrate needs a file on one side and servers on the other", async () => {
   for (const [from, to] of [["a.db", "b.db"], ["nats://a", "nats://b"], [":memory:", "nats://b"]]) {
     const { code, stderr } = await runHere([
       "coordinator",

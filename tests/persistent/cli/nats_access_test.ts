@@ -8,6 +8,7 @@ import { startHere } from "../../core/cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
+import { ioTest } from "../../permissions.ts";
 
 const WITH_SERVER = { ignore: NATS_SERVER === null };
 
@@ -21,7 +22,7 @@ function words(cluster: NatsCluster, start = "nats://", name = ""): string[] {
   ];
 }
 
-Deno.test("a coordinator waits for its servers, until it is told to stop", async () => {
+ioTest("a coordinator waits for its servers, until it is told to stop", async () => {
   await using coordinator = startHere([
     ...["coordinator", "--listen", "127.0.0.1:0", "--td", "60"],
     ...["--store", `nats://127.0.0.1:${freePort()}`],
@@ -30,7 +31,7 @@ Deno.test("a coordinator waits for its servers, until it is told to stop", async
   assert.equal((await coordinator.stop()).code, 143);
 });
 
-Deno.test(
+ioTest(
   "a login comes from the URL or the environment, and is never shown",
   WITH_SERVER,
   async () => {
@@ -49,7 +50,7 @@ Deno.test(
   },
 );
 
-Deno.test(
+ioTest(
   "the documented permissions are enough, and a missing one is named",
   WITH_SERVER,
   async () => {
@@ -70,7 +71,7 @@ Deno.test(
   },
 );
 
-Deno.test("a server's certificate must be for the address that is named", WITH_SERVER, async () => {
+ioTest("a server's certificate must be for the address that is named", WITH_SERVER, async () => {
   using folder = new TemporaryFolder();
   const openssl = async (line: string) => {
     const options = { args: line.split(" "), cwd: `${folder}` };
@@ -95,7 +96,7 @@ Deno.test("a server's certificate must be for the address that is named", WITH_S
   }
 });
 
-Deno.test(
+ioTest(
   "another program's stream or bucket is neither used nor deleted",
   WITH_SERVER,
   async () => {

@@ -9,6 +9,7 @@ import type { Program } from "../../core/cli/processes.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { PersistentGroup, tell } from "./persistent_group.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** The reasons of the warnings so far. */
 function warnings(participant: Program): unknown[] {
@@ -23,7 +24,7 @@ async function join(group: PersistentGroup, id: string, ...more: string[]): Prom
   return participant;
 }
 
-Deno.test("join makes a member, and brings back one with all that it missed", async () => {
+ioTest("join makes a member, and brings back one with all that it missed", async () => {
   await using group = await PersistentGroup.start();
   const mia = await join(group, "mia");
   const noa = await join(group, "noa");
@@ -39,7 +40,7 @@ Deno.test("join makes a member, and brings back one with all that it missed", as
   assert.match(String((await ask(again, "join")).reason), /^noa is already online$/);
 });
 
-Deno.test("register is refused while messages are waiting, with their number", async () => {
+ioTest("register is refused while messages are waiting, with their number", async () => {
   await using group = await PersistentGroup.start();
   const [mia, noa] = await group.startAll("mia", "noa");
   await tell(noa!, "disconnect", "register", "disconnect");
@@ -51,7 +52,7 @@ Deno.test("register is refused while messages are waiting, with their number", a
   assert.deepEqual(group.texts("noa"), []);
 });
 
-Deno.test("without a coordinator, join waits, says so once, and can be told to stop", async () => {
+ioTest("without a coordinator, join waits, says so once, and can be told to stop", async () => {
   using folder = new TemporaryFolder();
   const address = `127.0.0.1:${freePort()}`;
   const words = (id: string) => [
@@ -74,7 +75,7 @@ Deno.test("without a coordinator, join waits, says so once, and can be told to s
   );
 });
 
-Deno.test("join says what a log lacks that is new, cut or older than the store", async () => {
+ioTest("join says what a log lacks that is new, cut or older than the store", async () => {
   await using group = await PersistentGroup.start();
   const mia = await join(group, "mia");
   const away = async (id: string, meddle: (log: string) => void) => {
@@ -101,7 +102,7 @@ Deno.test("join says what a log lacks that is new, cut or older than the store",
   assert.match(String(await away("pia", another)), /the coordinator has a different store/);
 });
 
-Deno.test("a member that the coordinator has forgotten joins anew, and says so", async () => {
+ioTest("a member that the coordinator has forgotten joins anew, and says so", async () => {
   await using group = await PersistentGroup.start();
   const mia = await join(group, "mia");
   const noa = await join(group, "noa");
@@ -121,7 +122,7 @@ Deno.test("a member that the coordinator has forgotten joins anew, and says so",
   );
 });
 
-Deno.test("while another process has the log, join waits for its end and goes on there", async () => {
+ioTest("while another process has the log, join waits for its end and goes on there", async () => {
   await using group = await PersistentGroup.start();
   const first = await join(group, "noa");
   const second = group.start("noa", "--exec", "join");
@@ -135,7 +136,7 @@ Deno.test("while another process has the log, join waits for its end and goes on
   assert.deepEqual(group.texts("noa"), ["1", "2"]);
 });
 
-Deno.test("a store restored from an older copy loses nothing that is sent from then on", async () => {
+ioTest("a store restored from an older copy loses nothing that is sent from then on", async () => {
   using folder = new TemporaryFolder();
   const place = `127.0.0.1:${freePort()}`;
   const store = `${folder}/group.db`;

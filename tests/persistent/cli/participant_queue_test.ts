@@ -5,25 +5,29 @@ import { ask, Programs } from "../../core/cli/nodes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { FakeCoordinator, ok } from "../host/fake_coordinator.ts";
 import { got, PersistentGroup, tell } from "./persistent_group.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("what is sent offline goes out in order after reconnect, before anything later", async () => {
-  await using group = await PersistentGroup.start();
-  const [a] = await group.startAll("a");
-  const queued = await tell(a!, "disconnect", "msend one", "msend two");
-  assert.deepEqual(queued, { event: "ok", command: "msend", queued: true, waiting: 2 });
-  assert.equal((await tell(a!, "status")).queued, 2);
-  assert.match(String((await ask(a!, "deregister")).reason), /^2 queued messages would be lost/);
-  assert.equal((await tell(a!, "reconnect", "msend three")).seq, 3);
-  assert.deepEqual(a!.events("sent"), [
-    { event: "sent", seq: 1, text: "one", waiting: 1 },
-    { event: "sent", seq: 2, text: "two", waiting: 0 },
-  ]);
-  await got(a!, "three");
-  assert.deepEqual(group.texts("a"), ["one", "two", "three"]);
-  assert.ok(!existsSync(`${group.logPath("a")}.queue`));
-});
+ioTest(
+  "what is sent offline goes out in order after reconnect, before anything later",
+  async () => {
+    await using group = await PersistentGroup.start();
+    const [a] = await group.startAll("a");
+    const queued = await tell(a!, "disconnect", "msend one", "msend two");
+    assert.deepEqual(queued, { event: "ok", command: "msend", queued: true, waiting: 2 });
+    assert.equal((await tell(a!, "status")).queued, 2);
+    assert.match(String((await ask(a!, "deregister")).reason), /^2 queued messages would be lost/);
+    assert.equal((await tell(a!, "reconnect", "msend three")).seq, 3);
+    assert.deepEqual(a!.events("sent"), [
+      { event: "sent", seq: 1, text: "one", waiting: 1 },
+      { event: "sent", seq: 2, text: "two", waiting: 0 },
+    ]);
+    await got(a!, "three");
+    assert.deepEqual(group.texts("a"), ["one", "two", "three"]);
+    assert.ok(!existsSync(`${group.logPath("a")}.queue`));
+  },
+);
 
-Deno.test("a queue outlives its process and its membership, and goes out before quit", async () => {
+ioTest("a queue outlives its process and its membership, and goes out before quit", async () => {
   await using group = await PersistentGroup.start();
   const [b] = await group.startAll("b");
   for (const script of ["join; quit", "msend one; quit", "msend two; quit"]) {
@@ -36,7 +40,7 @@ Deno.test("a queue outlives its process and its membership, and goes out before 
   assert.deepEqual(group.texts("b"), ["one", "two"]);
 });
 
-Deno.test("only the process that has the log queues; the next one sends what it left", async () => {
+ioTest("only the process that has the log queues; the next one sends what it left", async () => {
   await using group = await PersistentGroup.start();
   const [first] = await group.startAll("a");
   await tell(first!, "disconnect");
@@ -49,7 +53,7 @@ Deno.test("only the process that has the log queues; the next one sends what it 
   assert.deepEqual(group.texts("a"), ["one"]);
 });
 
-Deno.test("each queued message is stored once, wherever its sender is killed", async () => {
+ioTest("each queued message is stored once, wherever its sender is killed", async () => {
   await using group = await PersistentGroup.start();
   const [b] = await group.startAll("b");
   const texts = Array.from({ length: 300 }, (_, i) => String(i));
@@ -67,7 +71,7 @@ Deno.test("each queued message is stored once, wherever its sender is killed", a
   assert.deepEqual(group.texts("b"), [...texts, "last"]);
 });
 
-Deno.test("a queue that can't be sent holds back msend, fails quit, and is tried again", async () => {
+ioTest("a queue that can't be sent holds back msend, fails quit, and is tried again", async () => {
   let isFull = true;
   await using coordinator = await FakeCoordinator.start((request) =>
     request.type === "msend" && isFull

@@ -8,10 +8,11 @@ import assert from "node:assert/strict";
 import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../core/cli/on_terminal.ts";
 import { got, PersistentGroup } from "./persistent_group.ts";
 import { RunningProcess } from "../../core/cli/processes.ts";
+import { ioTest } from "../../permissions.ts";
 
 const person = new Onlooker(PORTS);
 
-Deno.test("on a terminal, answers stand below the commands, and messages above what is typed", {
+ioTest("on a terminal, answers stand below the commands, and messages above what is typed", {
   ignore: !await hasTerminal(),
 }, async () => {
   await using group = await PersistentGroup.start();

@@ -7,6 +7,7 @@ import { runHere, startHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ask } from "../../core/cli/nodes.ts";
 import { USE_EXEC } from "../../../src/persistent/cli/participant_command.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** The messages in a log: number, sender and text. */
 function logged(group: PersistentGroup, id: string): [number, string, string][] {
@@ -23,7 +24,7 @@ async function memberOf(group: PersistentGroup, id: string) {
   return (await group.status()).members.find((member) => member.id === id);
 }
 
-Deno.test("what one sends stands in the logs of all, and what comes later too", async () => {
+ioTest("what one sends stands in the logs of all, and what comes later too", async () => {
   await using group = await PersistentGroup.start();
   const all = ["a", "b", "c"].map((id) => group.start(id));
   const [a, b, c] = all;
@@ -39,7 +40,7 @@ Deno.test("what one sends stands in the logs of all, and what comes later too", 
   for (const id of ["a", "b", "c"]) assert.deepEqual(logged(group, id), log);
 });
 
-Deno.test("all after msend and one space is the message, and none of it a command", async () => {
+ioTest("all after msend and one space is the message, and none of it a command", async () => {
   await using group = await PersistentGroup.start();
   const [a] = await group.startAll("a");
   const texts = [
@@ -68,7 +69,7 @@ Deno.test("all after msend and one space is the message, and none of it a comman
   ]);
 });
 
-Deno.test("a command at the wrong time is answered with why not, and nothing is sent", async () => {
+ioTest("a command at the wrong time is answered with why not, and nothing is sent", async () => {
   await using group = await PersistentGroup.start();
   const a = group.start("a");
   const refuses = async (line: string, reason: RegExp) => {
@@ -97,7 +98,7 @@ Deno.test("a command at the wrong time is answered with why not, and nothing is 
   assert.deepEqual(textsOf(a), ["hello"]);
 });
 
-Deno.test("a busy port is told of before the coordinator is asked", async () => {
+ioTest("a busy port is told of before the coordinator is asked", async () => {
   await using group = await PersistentGroup.start();
   using busy = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = busy.addr;
@@ -115,7 +116,7 @@ Deno.test("a busy port is told of before the coordinator is asked", async () => 
   await tell(a, "reconnect");
 });
 
-Deno.test("the port is free after disconnect and deregister, and a new one is used", async () => {
+ioTest("the port is free after disconnect and deregister, and a new one is used", async () => {
   await using group = await PersistentGroup.start();
   const a = group.start("a");
   const [b] = await group.startAll("b");
@@ -130,7 +131,7 @@ Deno.test("the port is free after disconnect and deregister, and a new one is us
   Deno.listen({ hostname: "127.0.0.1", port: second }).close();
 });
 
-Deno.test("a participant that was killed goes on where its log ends", async () => {
+ioTest("a participant that was killed goes on where its log ends", async () => {
   await using group = await PersistentGroup.start();
   const [killed] = await group.startProcesses("a");
   const [b] = await group.startAll("b");
@@ -151,34 +152,37 @@ Deno.test("a participant that was killed goes on where its log ends", async () =
   assert.deepEqual(logged(group, "a"), [[1, "b", "one"], [2, "b", "two"], [3, "a", "three"]]);
 });
 
-Deno.test("lines of stdin are sent once each, though the coordinator is killed meanwhile", async () => {
-  await using group = await PersistentGroup.startWithProcess();
-  const [a] = await group.startAll("a");
-  const sender = group.start("a", "--timeout", "60s", "msend", "--stdin");
-  const lines = (from: number, to: number) =>
-    Array.from({ length: to - from }, (_, i) => `line ${from + i}\n`).join("");
-  await sender.type(lines(0, 2000));
-  await a!.event("message");
-  await group.killCoordinator();
-  await group.restartCoordinator();
-  await sender.type(lines(2000, 5000) + "without a line break");
-  await sender.closeInput();
-  const { code, events } = await sender.end();
-  assert.equal(code, 0);
-  assert.deepEqual(events, [
-    { event: "ok", command: "msend", messages: 5001, first: 1, last: 5001 },
-  ]);
-  await a!.count("message", 5001);
-  assert.deepEqual(
-    logged(group, "a"),
-    Array.from(
-      { length: 5001 },
-      (_, i) => [i + 1, "a", i === 5000 ? "without a line break" : `line ${i}`],
-    ),
-  );
-});
+ioTest(
+  "lines of stdin are sent once each, though the coordinator is killed meanwhile",
+  async () => {
+    await using group = await PersistentGroup.startWithProcess();
+    const [a] = await group.startAll("a");
+    const sender = group.start("a", "--timeout", "60s", "msend", "--stdin");
+    const lines = (from: number, to: number) =>
+      Array.from({ length: to - from }, (_, i) => `line ${from + i}\n`).join("");
+    await sender.type(lines(0, 2000));
+    await a!.event("message");
+    await group.killCoordinator();
+    await group.restartCoordinator();
+    await sender.type(lines(2000, 5000) + "without a line break");
+    await sender.closeInput();
+    const { code, events } = await sender.end();
+    assert.equal(code, 0);
+    assert.deepEqual(events, [
+      { event: "ok", command: "msend", messages: 5001, first: 1, last: 5001 },
+    ]);
+    await a!.count("message", 5001);
+    assert.deepEqual(
+      logged(group, "a"),
+      Array.from(
+        { length: 5001 },
+        (_, i) => [i + 1, "a", i === 5000 ? "without a line break" : `line ${i}`],
+      ),
+    );
+  },
+);
 
-Deno.test("lines of stdin are refused for who isn't online", async () => {
+ioTest("lines of stdin are refused for who isn't online", async () => {
   await using group = await PersistentGroup.start();
   const words = group.words("a", "msend", "--stdin");
   const send = async (lines: string) => {
@@ -202,7 +206,7 @@ Deno.test("lines of stdin are refused for who isn't online", async () => {
   assert.match(long.stderr, /line 2: a message has at most 1047552 bytes \(1 message stored/);
 });
 
-Deno.test("the longest message arrives, and a longer one is refused", async () => {
+ioTest("the longest message arrives, and a longer one is refused", async () => {
   await using group = await PersistentGroup.start();
   const [a] = await group.startAll("a");
   const long = "é".repeat(523_776);
@@ -216,7 +220,7 @@ Deno.test("the longest message arrives, and a longer one is refused", async () =
   assert.deepEqual(group.texts("a"), [long]);
 });
 
-Deno.test("--exec does commands, and its exit code says whether all could be done", async () => {
+ioTest("--exec does commands, and its exit code says whether all could be done", async () => {
   await using group = await PersistentGroup.start();
   const script = "register; msend one\\; two;msend  \\\\\nbogus ; msend three ;quit; msend four";
   const failed = await runHere(group.words("a", "--json", "--exec", script));
@@ -243,7 +247,7 @@ Deno.test("--exec does commands, and its exit code says whether all could be don
   assert.deepEqual(group.texts("a"), ["one; two", " \\\\", "three "]);
 });
 
-Deno.test("the end of a script ends only who isn't online; a signal disconnects", async () => {
+ioTest("the end of a script ends only who isn't online; a signal disconnects", async () => {
   await using group = await PersistentGroup.start();
   const idle = await runHere(group.words("idle"), "status\n");
   assert.equal(idle.code, 0);
@@ -257,7 +261,7 @@ Deno.test("the end of a script ends only who isn't online; a signal disconnects"
   assert.equal((await memberOf(group, "a"))?.state, "offline");
 });
 
-Deno.test("without --json, stdout has messages and answers, and stderr what went wrong", async () => {
+ioTest("without --json, stdout has messages and answers, and stderr what went wrong", async () => {
   await using group = await PersistentGroup.start();
   await using a = startHere(group.words("a"));
   await a.type("msend early\nregister\nmsend hello\x1b[2J\n");
@@ -282,26 +286,29 @@ Deno.test("without --json, stdout has messages and answers, and stderr what went
   );
 });
 
-Deno.test("a coordinator that isn't there is told of after a while, and so is what is none", async () => {
-  using folder = new TemporaryFolder();
-  const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });
-  await using _ = { [Symbol.asyncDispose]: () => manager.close() };
-  const words = (address: string) => [
-    ...["participant", "--id", "a", "--log", `${folder}/a.log`, "--coordinator", address],
-    ...["--timeout", "3s", "--exec", "register; quit"],
-  ];
-  const nobody = await runHere(words("127.0.0.1:1"));
-  assert.equal(nobody.code, 1);
-  assert.match(
-    nobody.stderr,
-    /: warning: No coordinator at 127\.0\.0\.1:1 \(connection refused: [^)]*\); trying again\n.*: register: No coordinator at 127\.0\.0\.1:1 \(connection refused: [^)]*\)\n$/,
-  );
-  const strange = await runHere(words(`127.0.0.1:${manager.address.port}`));
-  assert.equal(strange.code, 1);
-  assert.match(strange.stderr, /register: .*127\.0\.0\.1:\d+/);
-});
+ioTest(
+  "a coordinator that isn't there is told of after a while, and so is what is none",
+  async () => {
+    using folder = new TemporaryFolder();
+    const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });
+    await using _ = { [Symbol.asyncDispose]: () => manager.close() };
+    const words = (address: string) => [
+      ...["participant", "--id", "a", "--log", `${folder}/a.log`, "--coordinator", address],
+      ...["--timeout", "3s", "--exec", "register; quit"],
+    ];
+    const nobody = await runHere(words("127.0.0.1:1"));
+    assert.equal(nobody.code, 1);
+    assert.match(
+      nobody.stderr,
+      /: warning: No coordinator at 127\.0\.0\.1:1 \(connection refused: [^)]*\); trying again\n.*: register: No coordinator at 127\.0\.0\.1:1 \(connection refused: [^)]*\)\n$/,
+    );
+    const strange = await runHere(words(`127.0.0.1:${manager.address.port}`));
+    assert.equal(strange.code, 1);
+    assert.match(strange.stderr, /register: .*127\.0\.0\.1:\d+/);
+  },
+);
 
-Deno.test("a config file does what the options do, and what is wrong with it is said", async () => {
+ioTest("a config file does what the options do, and what is wrong with it is said", async () => {
   await using group = await PersistentGroup.start();
   const path = `${group.folder}/a.conf`;
   for (const address of [group.place, group.place.replace(":", " \t")]) {
@@ -333,7 +340,7 @@ Deno.test("a config file does what the options do, and what is wrong with it is 
   );
 });
 
-Deno.test("a coordinator that is called by this machine's own name is here", async () => {
+ioTest("a coordinator that is called by this machine's own name is here", async () => {
   await using group = await PersistentGroup.start();
   const coordinator = group.place.replace("127.0.0.1", "0x7f000001"); // Such a name, for everybody.
   const words = ["--id", "a", "--log", group.logPath("a"), "--coordinator", coordinator];
@@ -341,7 +348,7 @@ Deno.test("a coordinator that is called by this machine's own name is here", asy
   assert.deepEqual([code, stderr], [0, "this log belongs to no member; type join to begin\n"]);
 });
 
-Deno.test("options that are missing or don't go together are refused", async () => {
+ioTest("options that are missing or don't go together are refused", async () => {
   const id = ["--id", "a"];
   const all = [...id, "--log", "a.log", "--coordinator", "127.0.0.1:1"];
   const refusals: readonly (readonly [args: readonly string[], line: string])[] = [

@@ -6,6 +6,7 @@ import {
   parseParticipantConfig,
 } from "../../../src/persistent/cli/persistent_config.ts";
 import { inFolder } from "../../core/cli/reports.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** The same settings as people write them. */
 const PARTICIPANT: readonly string[] = [
@@ -48,28 +49,31 @@ const COORDINATOR: readonly string[] = [
   "coordinatorIP=0.0.0.0\nport=6600\ntd=2",
 ];
 
-Deno.test("a config file means the same in whatever form people write it", () =>
-  inFolder(async (folder) => {
-    const path = `${folder}/p.conf`;
-    for (const text of PARTICIPANT) {
-      await Deno.writeTextFile(path, text);
-      const coordinator = [{ host: "10.0.0.1", port: 6600 }];
-      const config = await loadParticipantConfig(path).catch(String);
-      assert.deepEqual(config, { id: "7", log: "7-log.txt", coordinator }, text);
-    }
-    for (const [text, ...values] of LOOKALIKES) {
-      await Deno.writeTextFile(path, text);
-      const { id, log } = await loadParticipantConfig(path);
-      assert.deepEqual([id, log], values);
-    }
-    for (const text of COORDINATOR) {
-      await Deno.writeTextFile(path, text);
-      const config = await loadCoordinatorConfig(path).catch(String);
-      assert.deepEqual(config, { listen: { host: "0.0.0.0", port: 6600 }, tdMs: 2000 }, text);
-    }
-  }));
+ioTest(
+  "a config file means the same in whatever form people write it",
+  () =>
+    inFolder(async (folder) => {
+      const path = `${folder}/p.conf`;
+      for (const text of PARTICIPANT) {
+        await Deno.writeTextFile(path, text);
+        const coordinator = [{ host: "10.0.0.1", port: 6600 }];
+        const config = await loadParticipantConfig(path).catch(String);
+        assert.deepEqual(config, { id: "7", log: "7-log.txt", coordinator }, text);
+      }
+      for (const [text, ...values] of LOOKALIKES) {
+        await Deno.writeTextFile(path, text);
+        const { id, log } = await loadParticipantConfig(path);
+        assert.deepEqual([id, log], values);
+      }
+      for (const text of COORDINATOR) {
+        await Deno.writeTextFile(path, text);
+        const config = await loadCoordinatorConfig(path).catch(String);
+        assert.deepEqual(config, { listen: { host: "0.0.0.0", port: 6600 }, tdMs: 2000 }, text);
+      }
+    }),
+);
 
-Deno.test("a participant's file may name several coordinators", async () => {
+ioTest("a participant's file may name several coordinators", async () => {
   const coordinator = [{ host: "10.0.0.1", port: 6600 }, { host: "::1", port: 6601 }];
   for (
     const text of [
@@ -105,7 +109,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   "7\ncaf\uFFFD.log\nh 1": ':2: "caf\uFFFD.log" has a character that isn\'t valid UTF-8',
 };
 
-Deno.test("what is wrong with a config file is said with its line", () =>
+ioTest("what is wrong with a config file is said with its line", () =>
   inFolder(async (folder) => {
     const path = `${folder}/p.conf`;
     for (const [text, complaint] of Object.entries(REFUSED)) {

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
 import { PersistentGroup, tell } from "./persistent_group.ts";
 import { Receiver } from "../host/receiver.ts";
+import { ioTest } from "../../permissions.ts";
 
 // How fast it is says bench/persistent_crowd.ts.
-Deno.test("of 50 participants one is stopped and one dead: all others get everything", async () => {
+ioTest("of 50 participants one is stopped and one dead: all others get everything", async () => {
   await using group = await PersistentGroup.start();
   const [a] = await group.startAll("a");
   const [stopped, dead] = await group.startProcesses("stopped", "dead");
@@ -29,7 +30,7 @@ Deno.test("of 50 participants one is stopped and one dead: all others get everyt
   for (const id of ["a", "stopped", "dead"]) assert.deepEqual(group.texts(id), texts);
 });
 
-Deno.test("a stopped participant delays nobody, and its backlog stays in the store", async () => {
+ioTest("a stopped participant delays nobody, and its backlog stays in the store", async () => {
   await using group = await PersistentGroup.start();
   const [a] = await group.startAll("a");
   const [slow] = await group.startProcesses("slow");

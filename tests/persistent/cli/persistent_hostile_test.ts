@@ -6,8 +6,9 @@ import { got, PersistentGroup, tell } from "./persistent_group.ts";
 import { assertRefused, runToEnd } from "../../core/cli/processes.ts";
 import { ask } from "../../core/cli/nodes.ts";
 import { joined } from "../../core/wire/hex.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("hostile input at the coordinator's and participants' ports harms nobody", async () => {
+ioTest("hostile input at the coordinator's and participants' ports harms nobody", async () => {
   await using group = await PersistentGroup.start();
   const [a, b] = await group.startAll("a", "b");
   const port = Number(String((await b!.event("listening")).address).split(":")[1]);
@@ -64,7 +65,7 @@ Deno.test("hostile input at the coordinator's and participants' ports harms nobo
   assert.doesNotMatch(stderr, /^ +at /m, "no stack trace");
 });
 
-Deno.test("strangers who hold connections at a participant's port don't cut it off", async () => {
+ioTest("strangers who hold connections at a participant's port don't cut it off", async () => {
   await using group = await PersistentGroup.startWithProcess();
   const [a, b] = await group.startAll("a", "b");
   const port = Number(String((await b!.event("listening")).address).split(":")[1]);
@@ -84,47 +85,52 @@ Deno.test("strangers who hold connections at a participant's port don't cut it o
   assert.ok(isLate || isOpen.includes(true), "it had to wait until the last stranger was closed");
 });
 
-Deno.test("of two live processes with one ID only one is online, until the other takes over", async () => {
-  await using group = await PersistentGroup.start();
-  const [a, b] = await group.startAll("a", "b");
-  for (let i = 0; i < 20; i++) await tell(a!, `msend ${i}`);
-  await group.caughtUp("a", "b");
-  // As on another machine, to which the log was copied.
-  await Deno.copyFile(group.logPath("b"), group.logPath("other"));
-  const rival = group.start("b", "--log", group.logPath("other"));
-  for (const command of ["reconnect", "register"]) {
-    const refused = await ask(rival, command);
-    assert.equal(refused.event, "error");
-    assert.match(String(refused.reason), /^b is already online at 127\.0\.0\.1:\d+/);
-  }
-  await tell(rival, "quit");
-  await tell(b!, "msend still here");
-  await group.caughtUp("a", "b");
+ioTest(
+  "of two live processes with one ID only one is online, until the other takes over",
+  async () => {
+    await using group = await PersistentGroup.start();
+    const [a, b] = await group.startAll("a", "b");
+    for (let i = 0; i < 20; i++) await tell(a!, `msend ${i}`);
+    await group.caughtUp("a", "b");
+    // As on another machine, to which the log was copied.
+    await Deno.copyFile(group.logPath("b"), group.logPath("other"));
+    const rival = group.start("b", "--log", group.logPath("other"));
+    for (const command of ["reconnect", "register"]) {
+      const refused = await ask(rival, command);
+      assert.equal(refused.event, "error");
+      assert.match(String(refused.reason), /^b is already online at 127\.0\.0\.1:\d+/);
+    }
+    await tell(rival, "quit");
+    await tell(b!, "msend still here");
+    await group.caughtUp("a", "b");
 
-  const other = group.start("b", "--log", group.logPath("other"), "--take-over");
-  await tell(other, "reconnect");
-  const changed = await b!.event("changed");
-  assert.deepEqual([changed.state, changed.why], ["offline", "replaced"]);
-  await b!.complaint(/another process has taken over b/);
-  const { event, reason } = await ask(b!, "msend from the old place");
-  assert.equal(event, "error");
-  assert.match(String(reason), /b is offline: join first/);
-  await tell(other, "msend from the new place");
-  await got(other, "from the new place");
-  await group.caughtUp("a", "b");
-  const before = [...Array.from({ length: 20 }, (_, i) => String(i)), "still here"];
-  assert.deepEqual(group.texts("a"), [...before, "from the new place"]);
-  assert.deepEqual(group.texts("b"), before);
-  // What b had and this log lacks: whether it is with b is all that the coordinator knows.
-  assert.deepEqual(group.texts("other"), [...before.slice(0, -1), "from the new place"]);
+    const other = group.start("b", "--log", group.logPath("other"), "--take-over");
+    await tell(other, "reconnect");
+    const changed = await b!.event("changed");
+    assert.deepEqual([changed.state, changed.why], ["offline", "replaced"]);
+    await b!.complaint(/another process has taken over b/);
+    const { event, reason } = await ask(b!, "msend from the old place");
+    assert.equal(event, "error");
+    assert.match(String(reason), /b is offline: join first/);
+    await tell(other, "msend from the new place");
+    await got(other, "from the new place");
+    await group.caughtUp("a", "b");
+    const before = [...Array.from({ length: 20 }, (_, i) => String(i)), "still here"];
+    assert.deepEqual(group.texts("a"), [...before, "from the new place"]);
+    assert.deepEqual(group.texts("b"), before);
+    // What b had and this log lacks: whether it is with b is all that the coordinator knows.
+    assert.deepEqual(group.texts("other"), [...before.slice(0, -1), "from the new place"]);
 
-  // Nor can two processes write one log.
-  assertRefused(
-    await runToEnd(group.words("b", "--log", group.logPath("other"))),
-    2,
-    `mpcomm participant: --log: Cannot use ${group.logPath("other")}: another process is using it`,
-  );
-});
+    // Nor can two processes write one log.
+    assertRefused(
+      await runToEnd(group.words("b", "--log", group.logPath("other"))),
+      2,
+      `mpcomm participant: --log: Cannot use ${
+        group.logPath("other")
+      }: another process is using it`,
+    );
+  },
+);
 
 /** A frame that announces more than comes. */
 const HALF_A_FRAME = new Uint8Array([0, 0, 1, 0, 0x81, 0xa4]);

@@ -2,31 +2,35 @@ import assert from "node:assert/strict";
 import { PersistentGroup, tell } from "./persistent_group.ts";
 import { effort } from "../../effort.ts";
 import { disturbUnderLoad } from "./persistent_kills.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Few in the gate. */
 const ROUNDS = effort(1) > 1 ? 200 : 5;
 
-Deno.test("kills and stops under load lose nothing acknowledged and double nothing", async () => {
+ioTest("kills and stops under load lose nothing acknowledged and double nothing", async () => {
   const result = await disturbUnderLoad(ROUNDS, 3);
   const { coordinatorKills, participantKills, stops, acknowledged } = result;
   assert.ok(coordinatorKills > 0 && participantKills > 0 && stops > 0, JSON.stringify(result));
   assert.ok(acknowledged > 1000);
 });
 
-Deno.test("after a loss of power everybody comes back, and nobody is in the way of itself", async () => {
-  await using group = await PersistentGroup.startWithProcess();
-  const ids = ["a", "b", "c"];
-  const participants = await group.startProcesses(...ids);
-  for (let i = 0; i < 6; i++) await tell(participants[i % 3]!, `msend ${i}`);
-  for (const participant of participants) participant.kill("SIGKILL");
-  await group.killCoordinator();
-  for (const participant of participants) await participant.end();
-  // They ask as soon as the coordinator is there, which still has them at their old addresses.
-  const again = ids.map((id) => group.start(id, "--exec", "join"));
-  await group.restartCoordinator();
-  await Promise.all(again.map((one) => one.event("ok")));
-  await tell(again[0]!, "msend all are back");
-  await group.caughtUp(...ids);
-  const texts = ["0", "1", "2", "3", "4", "5", "all are back"];
-  for (const id of ids) assert.deepEqual(group.texts(id), texts);
-});
+ioTest(
+  "after a loss of power everybody comes back, and nobody is in the way of itself",
+  async () => {
+    await using group = await PersistentGroup.startWithProcess();
+    const ids = ["a", "b", "c"];
+    const participants = await group.startProcesses(...ids);
+    for (let i = 0; i < 6; i++) await tell(participants[i % 3]!, `msend ${i}`);
+    for (const participant of participants) participant.kill("SIGKILL");
+    await group.killCoordinator();
+    for (const participant of participants) await participant.end();
+    // They ask as soon as the coordinator is there, which still has them at their old addresses.
+    const again = ids.map((id) => group.start(id, "--exec", "join"));
+    await group.restartCoordinator();
+    await Promise.all(again.map((one) => one.event("ok")));
+    await tell(again[0]!, "msend all are back");
+    await group.caughtUp(...ids);
+    const texts = ["0", "1", "2", "3", "4", "5", "all are back"];
+    for (const id of ids) assert.deepEqual(group.texts(id), texts);
+  },
+);

@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { Program } from "../../core/cli/processes.ts";
 import { EPHEMERAL, MESSAGES, PROLOGUE, SECRET } from "../../core/wire/sealing/noise_vectors.ts";
 import { got, PersistentGroup, tell } from "./persistent_group.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 
 /** Debian's, for which python3-msgpack and python3-cryptography are installed. */
 const PYTHON = "/usr/bin/python3";
@@ -27,6 +28,7 @@ for i, text in enumerate(texts[2:]): print(ciphers[i % 2].seal(text).hex())
 
 /** Whether there is a Python with this module; says so if not. */
 async function hasModule(name: string): Promise<boolean> {
+  if (!HAS_PERMISSIONS) return false;
   try {
     const { success } = await new Deno.Command(PYTHON, { args: ["-c", `import ${name}`] }).output();
     if (success) return true;
@@ -44,7 +46,7 @@ const hasCryptography = await hasModule("cryptography");
 for (const isClosed of [false, true]) {
   const where = isClosed ? "in a closed group" : "written from the protocol's page";
   const name = `a participant in Python, ${where}, registers, receives and sends`;
-  Deno.test(name, { ignore: !hasMsgpack || isClosed && !hasCryptography }, async () => {
+  ioTest(name, { ignore: !hasMsgpack || isClosed && !hasCryptography }, async () => {
     assert.ok((await Deno.readTextFile(PROGRAM)).split("\n").length <= 61, "60 lines");
     await using group =
       await (isClosed ? PersistentGroup.startClosed() : PersistentGroup.startWithProcess());
@@ -79,7 +81,7 @@ for (const isClosed of [false, true]) {
   });
 }
 
-Deno.test(
+ioTest(
   "the participant in Python makes the handshake of the public test vectors",
   { ignore: !hasCryptography },
   async () => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
 import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
 import { type LoggedMessage, PersistentGroup, tell, type Wish } from "./persistent_group.ts";
+import { ioTest } from "../../permissions.ts";
 
 const TD_MS = 2000;
 
@@ -30,7 +31,7 @@ interface Absence {
   readonly cursor: number;
 }
 
-Deno.test("td - 200 ms, td, td + 200 ms: to the millisecond, on the coordinator's clock", async () => {
+ioTest("td - 200 ms, td, td + 200 ms: to the millisecond, on the coordinator's clock", async () => {
   await using group = await PersistentGroup.start(TD_MS / 1000);
   const [watcher, c] = await group.startAll("watcher", "c");
   const stream = new RequestStream(group.address);

@@ -12,10 +12,11 @@ import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
 import { got, tell } from "./persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 import { killReplicated } from "./replicated_kills.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Runs a test with one server: what coordinators do among themselves needs no more. */
 function withServer(name: string, test: (cluster: NatsCluster) => Promise<void>): void {
-  Deno.test(`several coordinators: ${name}`, { ignore: NATS_SERVER === null }, async () => {
+  ioTest(`several coordinators: ${name}`, { ignore: NATS_SERVER === null }, async () => {
     await using cluster = await NatsCluster.start({ size: 1 });
     await test(cluster);
   });
@@ -226,7 +227,7 @@ withServer("--fresh empties a store, but not under another coordinator", async (
   assert.deepEqual((await group.status()).members, []);
 });
 
-Deno.test(
+ioTest(
   "several coordinators: kill -9 of them, of servers and of participants loses and doubles nothing",
   { ignore: !CAN_SYNC },
   async () => {

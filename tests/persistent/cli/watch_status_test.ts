@@ -4,6 +4,7 @@ import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../core/cli/on_terminal.ts";
 import { PersistentGroup } from "./persistent_group.ts";
+import { ioTest } from "../../permissions.ts";
 
 function words({ place }: PersistentGroup, ...more: string[]): string[] {
   return [
@@ -18,20 +19,23 @@ function words({ place }: PersistentGroup, ...more: string[]): string[] {
   ];
 }
 
-Deno.test("--watch prints status after status, outlives the coordinator, and ends with Ctrl-C", async () => {
-  await using group = await PersistentGroup.startWithProcess();
-  const watch = group.runProcess(words(group, "--json"));
-  await watch.count("status", 2);
-  await group.killCoordinator();
-  await watch.event("warning");
-  await group.restartCoordinator();
-  await watch.count("status", watch.events("status").length + 1);
-  watch.kill("SIGINT");
-  assert.deepEqual([(await watch.end()).code, watch.events("warning").length], [130, 1]);
-  assert.ok(!watch.stderr.includes("\x1b"));
-});
+ioTest(
+  "--watch prints status after status, outlives the coordinator, and ends with Ctrl-C",
+  async () => {
+    await using group = await PersistentGroup.startWithProcess();
+    const watch = group.runProcess(words(group, "--json"));
+    await watch.count("status", 2);
+    await group.killCoordinator();
+    await watch.event("warning");
+    await group.restartCoordinator();
+    await watch.count("status", watch.events("status").length + 1);
+    watch.kill("SIGINT");
+    assert.deepEqual([(await watch.end()).code, watch.events("warning").length], [130, 1]);
+    assert.ok(!watch.stderr.includes("\x1b"));
+  },
+);
 
-Deno.test(
+ioTest(
   "on a terminal, --watch shows only the latest status",
   { ignore: !await hasTerminal() },
   async () => {

@@ -7,6 +7,7 @@ import { type Address, formatAddress } from "../../../src/core/protocol/address.
 import { freePort } from "../../free_ports.ts";
 import { PersistentGroup } from "../cli/persistent_group.ts";
 import { type Answerer, FakeCoordinator, ok, SILENCE } from "./fake_coordinator.ts";
+import { ioTest } from "../../permissions.ts";
 
 const BUSY: Answerer = (request, number) => number === 1 ? null : ok(request, number);
 
@@ -18,7 +19,7 @@ function requestsOf(coordinator: FakeCoordinator): (string | undefined)[] {
   return coordinator.requests.map((request) => "request" in request ? request.request : undefined);
 }
 
-Deno.test("a request without an answer is sent again with the same ID", async () => {
+ioTest("a request without an answer is sent again with the same ID", async () => {
   await using coordinator = await FakeCoordinator.start(BUSY);
   const troubles: string[] = [];
   const reply = await new CoordinatorClient(coordinator.address).ask(msend("x"), {
@@ -30,7 +31,7 @@ Deno.test("a request without an answer is sent again with the same ID", async ()
   assert.match(troubles[0]!, /^No answer from the coordinator at 127\.0\.0\.1:\d+ \(/);
 });
 
-Deno.test("a request waits for a coordinator that comes back", async () => {
+ioTest("a request waits for a coordinator that comes back", async () => {
   const first = await FakeCoordinator.start((request) => ok(request));
   const { address } = first;
   await first[Symbol.asyncDispose]();
@@ -42,7 +43,7 @@ Deno.test("a request waits for a coordinator that comes back", async () => {
   await (await started.promise)[Symbol.asyncDispose]();
 });
 
-Deno.test("patience ends, and a signal ends it earlier", async () => {
+ioTest("patience ends, and a signal ends it earlier", async () => {
   await using coordinator = await FakeCoordinator.start(() => null);
   const client = new CoordinatorClient(coordinator.address);
   const noAnswer = /^Error: No (?:answer from the )?coordinator at 127\.0\.0\.1:\d+ \(/;
@@ -56,7 +57,7 @@ Deno.test("patience ends, and a signal ends it earlier", async () => {
   await assert.rejects(asked);
 });
 
-Deno.test("a coordinator that says nothing is given up too", async () => {
+ioTest("a coordinator that says nothing is given up too", async () => {
   const arrived = Promise.withResolvers<void>();
   await using coordinator = await FakeCoordinator.start(({ request }) => {
     if (request === "y") arrived.resolve();
@@ -71,7 +72,7 @@ Deno.test("a coordinator that says nothing is given up too", async () => {
   await assert.rejects(asked, /^Error: given up$/);
 });
 
-Deno.test("an answer that makes no sense ends it at once", async () => {
+ioTest("an answer that makes no sense ends it at once", async () => {
   const answers: readonly unknown[] = [
     { type: "list", members: [] },
     { type: "ok", request: "other", seq: 1, store: "s" },
@@ -92,7 +93,7 @@ Deno.test("an answer that makes no sense ends it at once", async () => {
   }
 });
 
-Deno.test("a request that the coordinator can't read is answered too", async () => {
+ioTest("a request that the coordinator can't read is answered too", async () => {
   const reply = { type: "error", request: "", reason: "Field id is wrong" };
   await using coordinator = await FakeCoordinator.start(() => reply);
   const expected = { ...reply, request: "x" };
@@ -102,7 +103,7 @@ Deno.test("a request that the coordinator can't read is answered too", async () 
   await stream.close();
 });
 
-Deno.test("a stream sends all it has without waiting, over one connection", async () => {
+ioTest("a stream sends all it has without waiting, over one connection", async () => {
   await using coordinator = await FakeCoordinator.start((request, number) => ok(request, number));
   const stream = new RequestStream(coordinator.address);
   const names = Array.from({ length: 500 }, (_, i) => `r${i}`);
@@ -112,7 +113,7 @@ Deno.test("a stream sends all it has without waiting, over one connection", asyn
   await stream.close();
 });
 
-Deno.test("a stream sends again what has no answer, in order, and only that", async () => {
+ioTest("a stream sends again what has no answer, in order, and only that", async () => {
   await using coordinator = await FakeCoordinator.start((request, number) =>
     number === 3 ? null : ok(request, number)
   );
@@ -129,7 +130,7 @@ Deno.test("a stream sends again what has no answer, in order, and only that", as
   await stream.close();
 });
 
-Deno.test("a stream has room for so many requests and bytes", async () => {
+ioTest("a stream has room for so many requests and bytes", async () => {
   const gate = Promise.withResolvers<void>();
   await using coordinator = await FakeCoordinator.start(async (request) => {
     await gate.promise;
@@ -151,7 +152,7 @@ Deno.test("a stream has room for so many requests and bytes", async () => {
   }
 });
 
-Deno.test("a stream whose patience is over fails what waits, and what comes later", async () => {
+ioTest("a stream whose patience is over fails what waits, and what comes later", async () => {
   await using coordinator = await FakeCoordinator.start(() => SILENCE);
   const stream = new RequestStream(coordinator.address, { patienceMs: 200 });
   const [one, two] = await Promise.allSettled([stream.send(msend("1")), stream.send(msend("2"))]);
@@ -164,7 +165,7 @@ Deno.test("a stream whose patience is over fails what waits, and what comes late
   await stream.close();
 });
 
-Deno.test("a stream without requests needs no coordinator, and finds it again", async () => {
+ioTest("a stream without requests needs no coordinator, and finds it again", async () => {
   const first = await FakeCoordinator.start((request) => ok(request, 1));
   const { address } = first;
   const troubles: string[] = [];
@@ -196,25 +197,28 @@ function askers(addresses: readonly Address[], patienceMs: number) {
   ];
 }
 
-Deno.test("a request goes from coordinator to coordinator, and the next to the one that answered", async () => {
-  await using closing = await FakeCoordinator.start(() => null);
-  await using strange = await FakeCoordinator.start(() => "hello");
-  await using silent = await FakeCoordinator.start(() => SILENCE);
-  await using good = await FakeCoordinator.start((request) => ok(request));
-  const addresses = [nowhere(), closing.address, strange.address, silent.address, good.address];
-  await Promise.all(
-    askers(addresses, 7500).map(async ({ ask, close }) => {
-      for (const name of ["x", "y"]) {
-        assert.deepEqual(await ask(msend(name)), ok({ request: name }));
-      }
-      await close();
-    }),
-  );
-  for (const each of [closing, strange, silent]) assert.deepEqual(requestsOf(each), ["x", "x"]);
-  assert.deepEqual(requestsOf(good).sort(), ["x", "x", "y", "y"]);
-});
+ioTest(
+  "a request goes from coordinator to coordinator, and the next to the one that answered",
+  async () => {
+    await using closing = await FakeCoordinator.start(() => null);
+    await using strange = await FakeCoordinator.start(() => "hello");
+    await using silent = await FakeCoordinator.start(() => SILENCE);
+    await using good = await FakeCoordinator.start((request) => ok(request));
+    const addresses = [nowhere(), closing.address, strange.address, silent.address, good.address];
+    await Promise.all(
+      askers(addresses, 7500).map(async ({ ask, close }) => {
+        for (const name of ["x", "y"]) {
+          assert.deepEqual(await ask(msend(name)), ok({ request: name }));
+        }
+        await close();
+      }),
+    );
+    for (const each of [closing, strange, silent]) assert.deepEqual(requestsOf(each), ["x", "x"]);
+    assert.deepEqual(requestsOf(good).sort(), ["x", "x", "y", "y"]);
+  },
+);
 
-Deno.test("a stream goes on at the next coordinator with what has no answer", async () => {
+ioTest("a stream goes on at the next coordinator with what has no answer", async () => {
   await using one = await FakeCoordinator.start((request, n) => n === 3 ? null : ok(request));
   await using other = await FakeCoordinator.start((request) => ok(request));
   const stream = new RequestStream([one.address, other.address], { onTrouble: assert.fail });
@@ -223,7 +227,7 @@ Deno.test("a stream goes on at the next coordinator with what has no answer", as
   await stream.close();
 });
 
-Deno.test("if no coordinator answers, each is named with its reason", async () => {
+ioTest("if no coordinator answers, each is named with its reason", async () => {
   await using closing = await FakeCoordinator.start(() => null);
   const addresses = [nowhere(), closing.address];
   const [one, other] = addresses.map(formatAddress);
@@ -237,18 +241,21 @@ Deno.test("if no coordinator answers, each is named with its reason", async () =
   }
 });
 
-Deno.test("that no coordinator leads is shown as it was said, unless another one knows better", async () => {
-  const reason = "No coordinator leads: the store can't be reached";
-  await using lost = await FakeCoordinator.start(() => ({ type: "error", request: "", reason }));
-  for (const addresses of [lost.address, [lost.address, nowhere()]]) {
-    const asked = new CoordinatorClient(addresses).status({ isOnce: true });
-    await assert.rejects(asked, { message: reason });
-  }
-  await using group = await PersistentGroup.start();
-  assert.equal((await new CoordinatorClient([lost.address, group.address]).status()).lastSeq, 0);
-});
+ioTest(
+  "that no coordinator leads is shown as it was said, unless another one knows better",
+  async () => {
+    const reason = "No coordinator leads: the store can't be reached";
+    await using lost = await FakeCoordinator.start(() => ({ type: "error", request: "", reason }));
+    for (const addresses of [lost.address, [lost.address, nowhere()]]) {
+      const asked = new CoordinatorClient(addresses).status({ isOnce: true });
+      await assert.rejects(asked, { message: reason });
+    }
+    await using group = await PersistentGroup.start();
+    assert.equal((await new CoordinatorClient([lost.address, group.address]).status()).lastSeq, 0);
+  },
+);
 
-Deno.test("the own address is one that coordinators on other machines can reach", async () => {
+ioTest("the own address is one that coordinators on other machines can reach", async () => {
   await using near = await FakeCoordinator.start(() => null);
   assert.equal(await new CoordinatorClient([nowhere(), near.address]).localHost(), "127.0.0.1");
   const [host] = outwardHosts();

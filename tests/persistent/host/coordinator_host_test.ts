@@ -16,6 +16,7 @@ import {
 } from "../../../src/persistent/wire/persistent_messages.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Receiver } from "./receiver.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
@@ -70,7 +71,7 @@ class World implements AsyncDisposable {
   }
 }
 
-Deno.test("a coordinator brings each message to all who are online, the sender included", async () => {
+ioTest("a coordinator brings each message to all who are online, the sender included", async () => {
   await using world = await World.begin();
   await using ada = await Receiver.listen();
   await using ben = await Receiver.listen();
@@ -100,7 +101,7 @@ Deno.test("a coordinator brings each message to all who are online, the sender i
   ]);
 });
 
-Deno.test("a request that comes again gets the same answer, and is stored once", async () => {
+ioTest("a request that comes again gets the same answer, and is stored once", async () => {
   await using world = await World.begin();
   await using ada = await world.join("ada");
   const msend = { type: "msend", id: "ada", request: "same", payload: new Uint8Array([65]) };
@@ -113,7 +114,7 @@ Deno.test("a request that comes again gets the same answer, and is stored once",
   await ada.has(["A", "B"]);
 });
 
-Deno.test("pipelined requests are answered in their order, status among them", async () => {
+ioTest("pipelined requests are answered in their order, status among them", async () => {
   await using world = await World.begin();
   await using ada = await world.join("ada");
   const texts = Array.from({ length: 1000 }, (_, i) => `text ${i}`);
@@ -133,7 +134,7 @@ Deno.test("pipelined requests are answered in their order, status among them", a
   await ada.has(texts);
 });
 
-Deno.test("who sends one request and ends its direction gets the answer and the end", async () => {
+ioTest("who sends one request and ends its direction gets the answer and the end", async () => {
   await using world = await World.begin();
   await using _ada = await world.join("ada");
   const { host: hostname, port } = world.host.address;
@@ -146,23 +147,26 @@ Deno.test("who sends one request and ends its direction gets the answer and the 
   assert.ok(reply.type === "ok" && reply.seq === 1);
 });
 
-Deno.test("what is no request is answered after the ones before it, and ends the connection", async () => {
-  await using world = await World.begin();
-  await using ada = await world.join("ada");
-  const payload = new Uint8Array([65]);
-  void world.client.send({ type: "msend", request: "good", id: "ada", payload });
-  void world.client.send({ type: "msend", request: "bad", id: "a b", payload });
-  void world.client.send({ type: "msend", request: "late", id: "ada", payload });
-  const good = decodeCoordinatorReply(await world.client.receive());
-  assert.ok(good.type === "ok" && good.request === "good");
-  const bad = decodeCoordinatorReply(await world.client.receive());
-  assert.ok(bad.type === "error" && bad.request === "bad");
-  assert.match(bad.reason, /Field id/);
-  assert.equal(await world.client.receive(), undefined);
-  await ada.has(["A"]);
-});
+ioTest(
+  "what is no request is answered after the ones before it, and ends the connection",
+  async () => {
+    await using world = await World.begin();
+    await using ada = await world.join("ada");
+    const payload = new Uint8Array([65]);
+    void world.client.send({ type: "msend", request: "good", id: "ada", payload });
+    void world.client.send({ type: "msend", request: "bad", id: "a b", payload });
+    void world.client.send({ type: "msend", request: "late", id: "ada", payload });
+    const good = decodeCoordinatorReply(await world.client.receive());
+    assert.ok(good.type === "ok" && good.request === "good");
+    const bad = decodeCoordinatorReply(await world.client.receive());
+    assert.ok(bad.type === "error" && bad.request === "bad");
+    assert.match(bad.reason, /Field id/);
+    assert.equal(await world.client.receive(), undefined);
+    await ada.has(["A"]);
+  },
+);
 
-Deno.test("an address without a host is that of the one who asks", async () => {
+ioTest("an address without a host is that of the one who asks", async () => {
   await using world = await World.begin();
   await using ada = await Receiver.listen();
   const address = { host: "0.0.0.0", port: ada.address.port };
@@ -172,7 +176,7 @@ Deno.test("an address without a host is that of the one who asks", async () => {
   assert.deepEqual(world.host.status().members[0]!.address, ada.address);
 });
 
-Deno.test("a member that doesn't acknowledge delays nobody, and gets the rest later", async () => {
+ioTest("a member that doesn't acknowledge delays nobody, and gets the rest later", async () => {
   await using world = await World.begin();
   await using ada = await Receiver.listen();
   await using slow = await Receiver.listen();
@@ -195,7 +199,7 @@ Deno.test("a member that doesn't acknowledge delays nobody, and gets the rest la
   await slow.has(texts);
 });
 
-Deno.test("a coordinator that starts again goes on, and connects by itself", async () => {
+ioTest("a coordinator that starts again goes on, and connects by itself", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/store.db`;
   await using ada = await Receiver.listen();
@@ -212,7 +216,7 @@ Deno.test("a coordinator that starts again goes on, and connects by itself", asy
   await ada.has(["one", "two"]);
 });
 
-Deno.test("a busy port is one line, and leaves the store to others", async () => {
+ioTest("a busy port is one line, and leaves the store to others", async () => {
   await using world = await World.begin();
   using folder = new TemporaryFolder();
   const path = `${folder}/store.db`;
@@ -223,7 +227,7 @@ Deno.test("a busy port is one line, and leaves the store to others", async () =>
   SqliteMessageLog.open(path).close();
 });
 
-Deno.test("participants that watch for it get a sign of life each second", async () => {
+ioTest("participants that watch for it get a sign of life each second", async () => {
   await using world = await World.begin();
   await using ada = await world.join("ada");
   await ada.until(() => ada.signs > 0);

@@ -6,6 +6,7 @@ import { JetStream, Unusable } from "../../../src/persistent/host/replication/je
 import { BEGINNING, emptyEntry } from "../../../src/persistent/protocol/replication/entries.ts";
 import { type Call, StreamFailure } from "../../../src/persistent/protocol/replication/tasks.ts";
 import { NATS_SERVER, NatsCluster, OLD_SERVER } from "../nats_cluster.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Connects to a server that does this with its connection. */
 async function connectTo(serve: (socket: Socket) => void): Promise<JetStream> {
@@ -21,7 +22,7 @@ async function connectTo(serve: (socket: Socket) => void): Promise<JetStream> {
 
 const INFO = 'INFO {"version":"2.10.0","max_payload":1048576,"proto":1,"headers":true}\r\n';
 
-Deno.test("a NATS server that resets its connection doesn't end the process", async () => {
+ioTest("a NATS server that resets its connection doesn't end the process", async () => {
   const reset = (socket: Socket, words: string) =>
     socket.write(words, () => socket.resetAndDestroy());
   for (
@@ -36,7 +37,7 @@ Deno.test("a NATS server that resets its connection doesn't end the process", as
   }
 });
 
-Deno.test("another program at a server's port is no NATS server", async () => {
+ioTest("another program at a server's port is no NATS server", async () => {
   await assert.rejects(connectTo((socket) => socket.end("SSH-2.0-OpenSSH\r\n")), (error: Error) => {
     assert.match(error.message, /^no NATS server answers \(unexpected response/);
     return !(error instanceof Unusable);

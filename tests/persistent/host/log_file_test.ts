@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { ParticipantLog } from "../../../src/persistent/host/participant_log.ts";
 import type { Message } from "../../../src/persistent/protocol/messages.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 const STORE = "store-5";
 
@@ -52,7 +53,7 @@ async function openLog(folder: string, onTrouble: (reason: string) => void = ass
 }
 
 for (const { what, act, old } of MEDDLING) {
-  Deno.test(`a log that is ${what} goes on under its name, and knows where`, async () => {
+  ioTest(`a log that is ${what} goes on under its name, and knows where`, async () => {
     using folder = new TemporaryFolder();
     const { log, told, path } = await openLog(`${folder}`);
     log.begin(STORE, 40);
@@ -74,7 +75,7 @@ for (const { what, act, old } of MEDDLING) {
   });
 }
 
-Deno.test("what can't go under the log's name is not acknowledged until it can", async () => {
+ioTest("what can't go under the log's name is not acknowledged until it can", async () => {
   using folder = new TemporaryFolder();
   Deno.mkdirSync(`${folder}/mount`);
   const trouble = Promise.withResolvers<string>();
@@ -97,7 +98,7 @@ Deno.test("what can't go under the log's name is not acknowledged until it can",
   await log.close();
 });
 
-Deno.test("a log that people have saved in an editor goes on, but not one in UTF-16", async () => {
+ioTest("a log that people have saved in an editor goes on, but not one in UTF-16", async () => {
   using folder = new TemporaryFolder();
   const { log, path } = await openLog(`${folder}`);
   log.begin(STORE, 0);

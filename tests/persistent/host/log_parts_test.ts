@@ -3,6 +3,7 @@ import { listParts, type Rotation } from "../../../src/persistent/host/log_parts
 import { readLog } from "../../../src/persistent/host/log_reader.ts";
 import { ParticipantLog } from "../../../src/persistent/host/participant_log.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A process that logs so many further messages, each in a write of its own. Returns its warnings. */
 async function logMore(path: string, count: number, rotation?: Rotation): Promise<string[]> {
@@ -28,7 +29,7 @@ const upTo = (last: number) => Array.from({ length: last }, (_, i) => i + 1);
 const namesIn = (folder: TemporaryFolder) =>
   [...Deno.readDirSync(`${folder}`)].map(({ name }) => name).sort();
 
-Deno.test("a log is rotated before it exceeds its size, and goes on without its parts", async () => {
+ioTest("a log is rotated before it exceeds its size, and goes on without its parts", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/a.log`;
   await Deno.writeTextFile(path, "", { mode: 0o600 });
@@ -44,21 +45,24 @@ Deno.test("a log is rotated before it exceeds its size, and goes on without its 
   assert.deepEqual(await numbersIn(path), [10, 11]);
 });
 
-Deno.test("a daily part is named after its day, and sorts last even if the clock was set back", async () => {
-  using folder = new TemporaryFolder();
-  const path = `${folder}/a.log`;
-  for (const day of ["2020-02-28", "2020-02-29", "2020-01-01"]) {
+ioTest(
+  "a daily part is named after its day, and sorts last even if the clock was set back",
+  async () => {
+    using folder = new TemporaryFolder();
+    const path = `${folder}/a.log`;
+    for (const day of ["2020-02-28", "2020-02-29", "2020-01-01"]) {
+      await logMore(path, 1, "daily");
+      await Deno.utime(path, new Date(day), new Date(`${day}T23:59:59Z`));
+      await logMore(path, 0, "daily");
+    }
     await logMore(path, 1, "daily");
-    await Deno.utime(path, new Date(day), new Date(`${day}T23:59:59Z`));
-    await logMore(path, 0, "daily");
-  }
-  await logMore(path, 1, "daily");
-  const suffixes = ["", ".2020-02-28.000001", ".2020-02-29.000001", ".2020-02-29.000002"];
-  assert.deepEqual(namesIn(folder), suffixes.map((suffix) => `a.log${suffix}`));
-  assert.deepEqual(await numbersIn(path), upTo(4));
-});
+    const suffixes = ["", ".2020-02-28.000001", ".2020-02-29.000001", ".2020-02-29.000002"];
+    assert.deepEqual(namesIn(folder), suffixes.map((suffix) => `a.log${suffix}`));
+    assert.deepEqual(await numbersIn(path), upTo(4));
+  },
+);
 
-Deno.test("a crash at any step of a rotation loses and repeats nothing", async () => {
+ioTest("a crash at any step of a rotation loses and repeats nothing", async () => {
   for (
     const draft of [
       null,
@@ -80,7 +84,7 @@ Deno.test("a crash at any step of a rotation loses and repeats nothing", async (
   }
 });
 
-Deno.test("a log that can't be rotated says so once, and goes on", async () => {
+ioTest("a log that can't be rotated says so once, and goes on", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/a.log`;
   await Deno.mkdir(`${path}.rotating/in the way`, { recursive: true });
@@ -89,7 +93,7 @@ Deno.test("a log that can't be rotated says so once, and goes on", async () => {
   assert.deepEqual([await listParts(path), await numbersIn(path)], [[], upTo(8)]);
 });
 
-Deno.test("a log behind a symbolic link is rotated where it is", async () => {
+ioTest("a log behind a symbolic link is rotated where it is", async () => {
   using folder = new TemporaryFolder();
   await Deno.writeTextFile(`${folder}/real.log`, "");
   await Deno.symlink("real.log", `${folder}/a.log`);
@@ -99,21 +103,24 @@ Deno.test("a log behind a symbolic link is rotated where it is", async () => {
   }
 });
 
-Deno.test("a log that is being rotated is read without gaps, and no other process gets it", async () => {
-  using folder = new TemporaryFolder();
-  const path = `${folder}/a.log`;
-  await logMore(path, 1);
-  const log = await ParticipantLog.open(path, "a", 1);
-  const second = await ParticipantLog.open(path, "a");
-  for (let seq = 2; seq < 40; seq++) {
-    log.append([{ seq, at: 1000, sender: "b", payload: new Uint8Array() }]);
-    let isWritten = false;
-    void log.flush().then(() => isWritten = true);
-    while (!isWritten) {
-      const numbers = await numbersIn(path);
-      assert.deepEqual(numbers, upTo(Math.max(seq - 1, numbers.length)));
-      await assert.rejects(second.claim(), /another process/);
+ioTest(
+  "a log that is being rotated is read without gaps, and no other process gets it",
+  async () => {
+    using folder = new TemporaryFolder();
+    const path = `${folder}/a.log`;
+    await logMore(path, 1);
+    const log = await ParticipantLog.open(path, "a", 1);
+    const second = await ParticipantLog.open(path, "a");
+    for (let seq = 2; seq < 40; seq++) {
+      log.append([{ seq, at: 1000, sender: "b", payload: new Uint8Array() }]);
+      let isWritten = false;
+      void log.flush().then(() => isWritten = true);
+      while (!isWritten) {
+        const numbers = await numbersIn(path);
+        assert.deepEqual(numbers, upTo(Math.max(seq - 1, numbers.length)));
+        await assert.rejects(second.claim(), /another process/);
+      }
     }
-  }
-  await log.close();
-});
+    await log.close();
+  },
+);

@@ -8,6 +8,7 @@ import type { Address } from "../../../src/core/protocol/address.ts";
 import { freePort } from "../../free_ports.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { FakeCoordinator, FakeLink, ok } from "./fake_coordinator.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A participant, and a coordinator that the test speaks for. */
 class Stage implements AsyncDisposable {
@@ -84,7 +85,7 @@ async function acknowledges(link: FakeLink, seq: number): Promise<void> {
   }
 }
 
-Deno.test("the port is open before the coordinator is asked", async () => {
+ioTest("the port is open before the coordinator is asked", async () => {
   let heard: unknown;
   await using stage = await Stage.open(async (request) => {
     if (request.type === "register") {
@@ -98,7 +99,7 @@ Deno.test("the port is open before the coordinator is asked", async () => {
   assert.deepEqual(heard, { type: "opened", id: "a", session, logged: 0 });
 });
 
-Deno.test("what is acknowledged is in the log, and what comes again is dropped", async () => {
+ioTest("what is acknowledged is in the log, and what comes again is dropped", async () => {
   await using stage = await Stage.open();
   await stage.host.register();
   using link = await stage.opened();
@@ -119,14 +120,14 @@ Deno.test("what is acknowledged is in the log, and what comes again is dropped",
   assert.deepEqual(told, [1, 2, 3]);
 });
 
-Deno.test("a sign of life is given while nothing is to be said", async () => {
+ioTest("a sign of life is given while nothing is to be said", async () => {
   await using stage = await Stage.open();
   await stage.host.register();
   using link = await stage.opened(5);
   for (let i = 0; i < 2; i++) assert.deepEqual(await link.hear(), { type: "logged", seq: 5 });
 });
 
-Deno.test("who asks for another ID or session, or makes no sense, is turned away", async () => {
+ioTest("who asks for another ID or session, or makes no sense, is turned away", async () => {
   await using stage = await Stage.open();
   await stage.host.register();
   for (const words of [{ id: "b" }, { session: "old" }]) {
@@ -148,7 +149,7 @@ Deno.test("who asks for another ID or session, or makes no sense, is turned away
   assert.deepEqual(stage.logged, ["one"]);
 });
 
-Deno.test("another store's numbers begin anew, and the log says so", async () => {
+ioTest("another store's numbers begin anew, and the log says so", async () => {
   await using stage = await Stage.open();
   await stage.host.register();
   using link = await stage.opened();
@@ -163,7 +164,7 @@ Deno.test("another store's numbers begin anew, and the log says so", async () =>
   assert.match(await Deno.readTextFile(stage.log), /\n# store store-2 after 0 for a\n1\t/);
 });
 
-Deno.test("who is told that another has its place is offline, and its port is free", async () => {
+ioTest("who is told that another has its place is offline, and its port is free", async () => {
   await using stage = await Stage.open();
   await stage.host.register();
   const { address } = stage.session;
@@ -178,7 +179,7 @@ Deno.test("who is told that another has its place is offline, and its port is fr
   assert.equal((await stage.host.reconnect(address.port)).ok, true);
 });
 
-Deno.test("a coordinator that refuses leaves all as it was", async () => {
+ioTest("a coordinator that refuses leaves all as it was", async () => {
   const reason = "a is already online at 10.0.0.1:5";
   await using stage = await Stage.open((request) => ({
     type: "error",
@@ -210,19 +211,22 @@ function status(state?: "online" | "offline", port = 1, host = "127.0.0.1"): unk
 }
 
 for (const [said, state] of [[undefined, "unregistered"], ["offline", "offline"]] as const) {
-  Deno.test(`a coordinator whose status says ${said ?? "nothing of it"} makes it ${state}`, async () => {
-    await using stage = await Stage.open((request) =>
-      request.type === "status" ? status(said) : ok(request)
-    );
-    await stage.host.register();
-    const { address } = stage.session;
-    assert.equal((await stage.host.status()).state, state);
-    assert.deepEqual(stage.events.at(-1), { type: "changed", state, why: null });
-    Deno.listen({ hostname: address.host, port: address.port }).close();
-  });
+  ioTest(
+    `a coordinator whose status says ${said ?? "nothing of it"} makes it ${state}`,
+    async () => {
+      await using stage = await Stage.open((request) =>
+        request.type === "status" ? status(said) : ok(request)
+      );
+      await stage.host.register();
+      const { address } = stage.session;
+      assert.equal((await stage.host.status()).state, state);
+      assert.deepEqual(stage.events.at(-1), { type: "changed", state, why: null });
+      Deno.listen({ hostname: address.host, port: address.port }).close();
+    },
+  );
 }
 
-Deno.test("a process at the same port of another machine has taken its place", async () => {
+ioTest("a process at the same port of another machine has taken its place", async () => {
   let host = "127.0.0.1";
   await using stage = await Stage.open((request) =>
     request.type === "status" ? status("online", stage.session.address.port, host) : ok(request)
@@ -233,7 +237,7 @@ Deno.test("a process at the same port of another machine has taken its place", a
   assert.equal((await stage.host.status()).state, "offline");
 });
 
-Deno.test("where it listens on all addresses, the coordinator says which it has seen", async () => {
+ioTest("where it listens on all addresses, the coordinator says which it has seen", async () => {
   await using stage = await Stage.open(
     (request) =>
       request.type === "status" ? status("online", stage.session.address.port) : ok(request),
@@ -243,7 +247,7 @@ Deno.test("where it listens on all addresses, the coordinator says which it has 
   assert.equal((await stage.host.status()).state, "online");
 });
 
-Deno.test("who is online and not connected asks by itself, until it is connected", async () => {
+ioTest("who is online and not connected asks by itself, until it is connected", async () => {
   const changed = Promise.withResolvers<void>();
   const warnings: string[] = [];
   let said: "online" | undefined = "online";
@@ -269,7 +273,7 @@ Deno.test("who is online and not connected asks by itself, until it is connected
   ]);
 });
 
-Deno.test("who is put offline can come back at once, with the same port", async () => {
+ioTest("who is put offline can come back at once, with the same port", async () => {
   const back = Promise.withResolvers<unknown>();
   await using stage = await Stage.open(
     (request) => request.type === "status" ? status("offline") : ok(request),
@@ -283,15 +287,18 @@ Deno.test("who is put offline can come back at once, with the same port", async 
   assert.deepEqual(await back.promise, { ok: true, seq: 0 });
 });
 
-Deno.test("who hears that the coordinator connects to another port than its own is offline", async () => {
-  await using stage = await Stage.open((request) =>
-    request.type === "status" ? status("online") : ok(request)
-  );
-  await stage.host.register();
-  assert.equal((await stage.host.status()).state, "offline");
-});
+ioTest(
+  "who hears that the coordinator connects to another port than its own is offline",
+  async () => {
+    await using stage = await Stage.open((request) =>
+      request.type === "status" ? status("online") : ok(request)
+    );
+    await stage.host.register();
+    assert.equal((await stage.host.status()).state, "offline");
+  },
+);
 
-Deno.test("a reconnection says from where messages will really come", async () => {
+ioTest("a reconnection says from where messages will really come", async () => {
   await using stage = await Stage.open((request) => ok(request));
   await stage.host.register();
   using link = await stage.opened();
@@ -302,7 +309,7 @@ Deno.test("a reconnection says from where messages will really come", async () =
   assert.deepEqual(await stage.host.reconnect(), { ok: true, seq: 2 });
 });
 
-Deno.test("a coordinator that promises signs of life and gives none is gone", async () => {
+ioTest("a coordinator that promises signs of life and gives none is gone", async () => {
   const gone = Promise.withResolvers<string>();
   const onEvent = (event: ParticipantEvent) => {
     if (event.type === "unconnected") gone.resolve(event.reason);

@@ -13,6 +13,7 @@ import { formatMessageLine } from "./message_line.ts";
 import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
 import { ANY_CHARACTER } from "../../any_character.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 const STORE = "store-1";
 
@@ -22,7 +23,7 @@ function message(seq: number, text = `text ${seq}`): Message {
 
 /** Tests with the path of a log that doesn't exist yet. */
 function testLog(name: string, test: (path: string) => Promise<void>): void {
-  Deno.test(name, async () => {
+  ioTest(name, async () => {
     using folder = new TemporaryFolder();
     await test(`${folder}/a.log`);
   });
@@ -135,7 +136,7 @@ Deno.test("the remarks that count can be read back, and others are left alone", 
   }
 });
 
-Deno.test("a log goes on where it ended, whatever its length", async () => {
+ioTest("a log goes on where it ended, whatever its length", async () => {
   using folder = new TemporaryFolder();
   for (const count of [0, 1, 2, 1500, 5000]) { // The last ones take several chunks.
     const path = `${folder}/${count}.log`;
@@ -154,7 +155,7 @@ testLog("lines that are longer than what is read at a time are found too", async
   assert.equal((await stateOf(path)).logged, 5);
 });
 
-Deno.test("a last line that is torn at any place is cut off", async () => {
+ioTest("a last line that is torn at any place is cut off", async () => {
   using folder = new TemporaryFolder();
   const whole = await writeLog(`${folder}/whole.log`, 3);
   const end = whole.lastIndexOf(10, whole.length - 2) + 1;
@@ -189,7 +190,7 @@ testLog("a remark that was torn in a new log is cut off", async (path) => {
   }
 });
 
-Deno.test("another file is refused and left as it is", async () => {
+ioTest("another file is refused and left as it is", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/notes.txt`;
   for (

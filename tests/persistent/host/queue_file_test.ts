@@ -6,6 +6,7 @@ import {
   QUEUE_MESSAGES_MAX,
 } from "../../../src/persistent/protocol/participant_queue.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 const TITLE = "# mpcomm queue 1 for a\n";
 const bytesOf = (text: string) => new TextEncoder().encode(text);
@@ -18,30 +19,33 @@ async function found(log: string) {
   return queue.messages;
 }
 
-Deno.test("a queue is the same after a restart at any step, and its file is gone when it is empty", async () => {
-  const step = fc.oneof(fc.uint8Array(), fc.constantFrom("tried", "done", "restart"));
-  await fc.assert(
-    fc.asyncProperty(fc.array(step), async (steps) => {
-      using folder = new TemporaryFolder();
-      let queue = new QueueFile(`${folder}/a.log`, "a");
-      for (const [i, step] of [...steps, "restart" as const].entries()) {
-        if (typeof step !== "string") await queue.add(`r${i}`, step);
-        else if (step === "restart") {
-          const { messages } = queue;
-          await queue.close();
-          await (queue = new QueueFile(`${folder}/a.log`, "a")).load();
-          assert.deepEqual(queue.messages, messages);
-        } else if (queue.messages.length > 0) await queue[step]();
-        const names = [...Deno.readDirSync(`${folder}`)].map(({ name }) => name);
-        assert.deepEqual(names, queue.messages.length === 0 ? [] : ["a.log.queue"]);
-      }
-      await queue.close();
-    }),
-    { numRuns: 30 },
-  );
-});
+ioTest(
+  "a queue is the same after a restart at any step, and its file is gone when it is empty",
+  async () => {
+    const step = fc.oneof(fc.uint8Array(), fc.constantFrom("tried", "done", "restart"));
+    await fc.assert(
+      fc.asyncProperty(fc.array(step), async (steps) => {
+        using folder = new TemporaryFolder();
+        let queue = new QueueFile(`${folder}/a.log`, "a");
+        for (const [i, step] of [...steps, "restart" as const].entries()) {
+          if (typeof step !== "string") await queue.add(`r${i}`, step);
+          else if (step === "restart") {
+            const { messages } = queue;
+            await queue.close();
+            await (queue = new QueueFile(`${folder}/a.log`, "a")).load();
+            assert.deepEqual(queue.messages, messages);
+          } else if (queue.messages.length > 0) await queue[step]();
+          const names = [...Deno.readDirSync(`${folder}`)].map(({ name }) => name);
+          assert.deepEqual(names, queue.messages.length === 0 ? [] : ["a.log.queue"]);
+        }
+        await queue.close();
+      }),
+      { numRuns: 30 },
+    );
+  },
+);
 
-Deno.test("a queue of format 1 opens, also torn by a crash or saved by an editor", async () => {
+ioTest("a queue of format 1 opens, also torn by a crash or saved by an editor", async () => {
   using folder = new TemporaryFolder();
   const whole = `${TITLE}+\tr1\tone\n?\tr2\ttwo\\n\n-\tr3\t\n`;
   const saved = `\ufeff${whole.replaceAll("\n", "\r\n")}\r\n`;
@@ -61,7 +65,7 @@ Deno.test("a queue of format 1 opens, also torn by a crash or saved by an editor
   }
 });
 
-Deno.test("a file that isn't this member's queue is refused, and stays as it is", async () => {
+ioTest("a file that isn't this member's queue is refused, and stays as it is", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/a.log.queue`;
   for (
@@ -78,18 +82,21 @@ Deno.test("a file that isn't this member's queue is refused, and stays as it is"
   }
 });
 
-Deno.test("a queue that is in use can't be opened again, and is written anew if it is deleted", async () => {
-  using folder = new TemporaryFolder();
-  const queue = new QueueFile(`${folder}/a.log`, "a");
-  await queue.add("r1", bytesOf("one"));
-  await assert.rejects(found(`${folder}/a.log`), /another process is using it/);
-  await Deno.remove(queue.path);
-  await queue.add("r2", bytesOf("two"));
-  await queue.close();
-  assert.equal(await Deno.readTextFile(queue.path), `${TITLE}-\tr1\tone\n-\tr2\ttwo\n`);
-});
+ioTest(
+  "a queue that is in use can't be opened again, and is written anew if it is deleted",
+  async () => {
+    using folder = new TemporaryFolder();
+    const queue = new QueueFile(`${folder}/a.log`, "a");
+    await queue.add("r1", bytesOf("one"));
+    await assert.rejects(found(`${folder}/a.log`), /another process is using it/);
+    await Deno.remove(queue.path);
+    await queue.add("r2", bytesOf("two"));
+    await queue.close();
+    assert.equal(await Deno.readTextFile(queue.path), `${TITLE}-\tr1\tone\n-\tr2\ttwo\n`);
+  },
+);
 
-Deno.test("a message that can't be written isn't queued", async () => {
+ioTest("a message that can't be written isn't queued", async () => {
   using folder = new TemporaryFolder();
   const queue = new QueueFile(`${folder}/a.log`, "a");
   await Deno.mkdir(`${queue.path}.new/in the way`, { recursive: true });

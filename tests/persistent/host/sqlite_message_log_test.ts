@@ -4,6 +4,7 @@ import { gunzipSync } from "node:zlib";
 import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
 import type { MemberRecord } from "../../../src/persistent/protocol/message_log.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 const ADA: MemberRecord = {
   id: "ada",
@@ -16,7 +17,7 @@ const ADA: MemberRecord = {
 
 /** Runs a test with the path of a store that doesn't exist yet. */
 function withStore(name: string, test: (path: string) => void): void {
-  Deno.test(`the store: ${name}`, () => {
+  ioTest(`the store: ${name}`, () => {
     using folder = new TemporaryFolder();
     test(`${folder}/store.db`);
   });

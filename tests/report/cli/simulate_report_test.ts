@@ -7,67 +7,78 @@ import { firstViolation } from "../../../src/report/model/violation_events.ts";
 import { unpackLog } from "../../../src/report/packed_log.ts";
 import { only, SimulateCommand } from "../../app/cli/simulations.ts";
 import { inFolder, readReport } from "../../core/cli/reports.ts";
+import { ioTest } from "../../permissions.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");
 const TERRIBLE =
   "--peers 4 --messages 20 --loss 10% --duplicate 10% --partitions 2 --pauses 2 --fault-period 400ms";
 
-Deno.test("a report shows one run: its verdicts, its events, its network and where it comes from", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/run.html`;
-    const ending = await ORDER.run(`--swarm --seed 11 --runs 3 --report ${file}`);
-    assert.equal(only(ending, "report").file, file);
-    const { title, made, story, orders } = await readReport(file);
-    assert.match(title, /^\d+ process/);
-    assert.match(story[0]!, /^None of the 3 runs violated a .* the last one, with seed 13\.$/);
-    const [order, ...others] = orders;
-    assert.equal(others.length, 0);
-    const { event, verdicts, processes, log, trace } = order!;
-    assert.equal(event.order, "lamport");
-    assert.deepEqual(
-      verdicts.map(({ property }) => property),
-      ["integrity", "validity", "agreement", "fifo", "causal", "total", "views", "liveness"],
-    );
-    assert.deepEqual(processes.map(({ name }) => name), processes.map((_, p) => `p${p}`));
-    assert.equal((await unpackLog(log!)).kind.length, log!.total);
-    assert.ok(trace!.flights.length > 0 && event.datagrams! > 0 && event.bytes! > event.datagrams!);
-    const facts = new Map(made.facts);
-    assert.equal(facts.get("Runs"), "3, of which 0 failed");
+ioTest(
+  "a report shows one run: its verdicts, its events, its network and where it comes from",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/run.html`;
+      const ending = await ORDER.run(`--swarm --seed 11 --runs 3 --report ${file}`);
+      assert.equal(only(ending, "report").file, file);
+      const { title, made, story, orders } = await readReport(file);
+      assert.match(title, /^\d+ process/);
+      assert.match(story[0]!, /^None of the 3 runs violated a .* the last one, with seed 13\.$/);
+      const [order, ...others] = orders;
+      assert.equal(others.length, 0);
+      const { event, verdicts, processes, log, trace } = order!;
+      assert.equal(event.order, "lamport");
+      assert.deepEqual(
+        verdicts.map(({ property }) => property),
+        ["integrity", "validity", "agreement", "fifo", "causal", "total", "views", "liveness"],
+      );
+      assert.deepEqual(processes.map(({ name }) => name), processes.map((_, p) => `p${p}`));
+      assert.equal((await unpackLog(log!)).kind.length, log!.total);
+      assert.ok(
+        trace!.flights.length > 0 && event.datagrams! > 0 && event.bytes! > event.datagrams!,
+      );
+      const facts = new Map(made.facts);
+      assert.equal(facts.get("Runs"), "3, of which 0 failed");
 
-    const alone = await ORDER.run(`--swarm --seed 13 --runs 1`);
-    const { traceHash, faults } = only(alone, "simulation");
-    assert.deepEqual([facts.get("Seed"), facts.get("Trace hash")], ["13", traceHash]);
-    const { lost, paused } = faults as Record<string, number>;
-    assert.deepEqual(facts.get("Datagrams lost"), lost === 0 ? undefined : String(lost));
-    assert.equal(trace!.faults.filter(({ kind }) => kind === "pause").length, paused);
+      const alone = await ORDER.run(`--swarm --seed 13 --runs 1`);
+      const { traceHash, faults } = only(alone, "simulation");
+      assert.deepEqual([facts.get("Seed"), facts.get("Trace hash")], ["13", traceHash]);
+      const { lost, paused } = faults as Record<string, number>;
+      assert.deepEqual(facts.get("Datagrams lost"), lost === 0 ? undefined : String(lost));
+      assert.equal(trace!.faults.filter(({ kind }) => kind === "pause").length, paused);
 
-    await Deno.remove(file);
-    const again = await ORDER.replay(made.command);
-    assert.equal(again.code, 0, again.stderr);
-    assert.deepEqual((await readReport(file)).orders, orders);
-  }));
+      await Deno.remove(file);
+      const again = await ORDER.replay(made.command);
+      assert.equal(again.code, 0, again.stderr);
+      assert.deepEqual((await readReport(file)).orders, orders);
+    }),
+);
 
-Deno.test("of a mistake, the report shows the smallest run that fails, and how", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/run.html`;
-    for (const [bug, property] of [["no-tie-break", "total"], ["no-retransmission", "liveness"]]) {
-      const ending = await ORDER.run(`--bug ${bug} --seed 1 --shrink --report ${file}`);
-      assert.equal(ending.code, 3);
-      const { peers, witness, replay } = only(ending, "shrunk");
-      const { made, story, orders } = await readReport(file);
-      assert.match(story[0]!, /violated a promised property\. This is a smaller run/);
-      assert.equal(made.command, `${replay} --report ${file}`);
-      assert.ok(new Map(made.facts).get("Mistake")!.startsWith(`${bug}: `));
-      assert.match(story[1]!, /^The mistake: .*\.$/);
-      const { processes, verdicts } = orders[0]!;
-      assert.equal(processes.length, peers);
-      const verdict = verdicts.find((each) => each.property === property)!;
-      assert.deepEqual([verdict.outcome, verdict.isPromised], ["violated", true]);
-      assert.equal(verdict.sentence, witness);
-    }
-  }));
+ioTest(
+  "of a mistake, the report shows the smallest run that fails, and how",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/run.html`;
+      for (
+        const [bug, property] of [["no-tie-break", "total"], ["no-retransmission", "liveness"]]
+      ) {
+        const ending = await ORDER.run(`--bug ${bug} --seed 1 --shrink --report ${file}`);
+        assert.equal(ending.code, 3);
+        const { peers, witness, replay } = only(ending, "shrunk");
+        const { made, story, orders } = await readReport(file);
+        assert.match(story[0]!, /violated a promised property\. This is a smaller run/);
+        assert.equal(made.command, `${replay} --report ${file}`);
+        assert.ok(new Map(made.facts).get("Mistake")!.startsWith(`${bug}: `));
+        assert.match(story[1]!, /^The mistake: .*\.$/);
+        const { processes, verdicts } = orders[0]!;
+        assert.equal(processes.length, peers);
+        const verdict = verdicts.find((each) => each.property === property)!;
+        assert.deepEqual([verdict.outcome, verdict.isPromised], ["violated", true]);
+        assert.equal(verdict.sentence, witness);
+      }
+    }),
+);
 
-Deno.test("what was demanded is told, and the report opens on it", () =>
+ioTest("what was demanded is told, and the report opens on it", () =>
   inFolder(async (folder) => {
     const file = `${folder}/run.html`;
     const ending = await ORDER.run(
@@ -90,27 +101,30 @@ Deno.test("what was demanded is told, and the report opens on it", () =>
     assert.equal(firstSighting(verdicts)!.property, "total");
   }));
 
-Deno.test("where members never change, a report of a crash says that not all can be judged", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/run.html`;
-    const line =
-      "--peers 3 --messages 20 --crashes 1 --patience none --fault-period 200ms --seed 1";
-    assert.equal((await ORDER.run(`${line} --report ${file}`)).code, 0);
-    const { story, orders } = await readReport(file);
-    assert.match(story[0]!, /^The run with seed 1 violated no promised property\.$/);
-    assert.match(story[1]!, /^Some properties can't be judged/);
-    assert.ok(orders[0]!.trace!.flights.some(({ fate }) => fate === "unheard"));
-    assert.equal(orders[0]!.processes.filter(({ isComplete }) => isComplete).length, 0);
-    const { outcome, reason } = orders[0]!.verdicts.find(({ property }) =>
-      property === "liveness"
-    )!;
-    assert.equal(outcome, "inconclusive");
-    assert.match(reason!, /^process \d crashed, and the others wait for it$/);
-    const { lost, undelivered } = orders[0]!.event;
-    assert.ok(lost! > 0 && undelivered === lost);
-  }));
+ioTest(
+  "where members never change, a report of a crash says that not all can be judged",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/run.html`;
+      const line =
+        "--peers 3 --messages 20 --crashes 1 --patience none --fault-period 200ms --seed 1";
+      assert.equal((await ORDER.run(`${line} --report ${file}`)).code, 0);
+      const { story, orders } = await readReport(file);
+      assert.match(story[0]!, /^The run with seed 1 violated no promised property\.$/);
+      assert.match(story[1]!, /^Some properties can't be judged/);
+      assert.ok(orders[0]!.trace!.flights.some(({ fate }) => fate === "unheard"));
+      assert.equal(orders[0]!.processes.filter(({ isComplete }) => isComplete).length, 0);
+      const { outcome, reason } = orders[0]!.verdicts.find(({ property }) =>
+        property === "liveness"
+      )!;
+      assert.equal(outcome, "inconclusive");
+      assert.match(reason!, /^process \d crashed, and the others wait for it$/);
+      const { lost, undelivered } = orders[0]!.event;
+      assert.ok(lost! > 0 && undelivered === lost);
+    }),
+);
 
-Deno.test("beside the logs there is what the network did to them", () =>
+ioTest("beside the logs there is what the network did to them", () =>
   inFolder(async (folder) => {
     const ending = await ORDER.run(`${TERRIBLE} --seed 4 --history ${folder}`);
     const { traceHash, faults } = only(ending, "simulation");
@@ -139,7 +153,7 @@ Deno.test("beside the logs there is what the network did to them", () =>
     assert.equal(received, 4 * 3 * 20);
   }));
 
-Deno.test("people are told where the report is", () =>
+ioTest("people are told where the report is", () =>
   inFolder(async (folder) => {
     const file = `${folder}/run.html`;
     const { code, stdout } = await ORDER.runForPeople(`--seed 1 --report ${file}`);
@@ -147,9 +161,12 @@ Deno.test("people are told where the report is", () =>
     assert.equal(code, 0);
   }));
 
-Deno.test("a report that can't be written is refused before the first run", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/nowhere/run.html`;
-    const complaint = `--report: Cannot write ${file}: no such file or folder`;
-    await ORDER.refuses(`--swarm --runs forever --report ${file}`, complaint);
-  }));
+ioTest(
+  "a report that can't be written is refused before the first run",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/nowhere/run.html`;
+      const complaint = `--report: Cannot write ${file}: no such file or folder`;
+      await ORDER.refuses(`--swarm --runs forever --report ${file}`, complaint);
+    }),
+);

@@ -14,11 +14,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type Browser, chromium, type Page } from "playwright-core";
+import type { Browser, Page } from "playwright-core";
 import { CHROMIUM_ARGS, findChromium } from "../../../scripts/chromium.ts";
 import { htmlReport } from "../../../src/report/html_report.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { BOUND_MS } from "../../news.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 
 /** How a page is opened. */
 export interface PageOptions {
@@ -51,6 +52,8 @@ export class TestBrowser implements AsyncDisposable {
 
   /** Starts a browser. */
   static async launch(executablePath: string): Promise<TestBrowser> {
+    // Playwright reads the environment as it loads.
+    const { chromium } = await import("playwright-core");
     const browser = await chromium.launch({ executablePath, args: [...CHROMIUM_ARGS] });
     return new TestBrowser(browser, await Deno.makeTempDir({ prefix: "mpcomm-browser-" }));
   }
@@ -116,7 +119,7 @@ export class TestBrowser implements AsyncDisposable {
   }
 }
 
-const executable = await findChromium();
+const executable = HAS_PERMISSIONS ? await findChromium() : null;
 const skipped = executable === null ? " (skipped: there is no Chromium)" : "";
 let browser: TestBrowser | null = null;
 
@@ -132,7 +135,7 @@ if (executable !== null) {
 
 /** A test that needs a browser; its name says so where there is none. */
 export function browserTest(name: string, test: (browser: TestBrowser) => Promise<void>): void {
-  Deno.test({
+  ioTest({
     name: `${name}${skipped}`,
     ignore: executable === null,
     // What goes on between here and the browser outlives a test.

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { PERMISSIONS } from "../../../src/core/host/self_command.ts";
+import { ioTest } from "../../permissions.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 
@@ -95,7 +96,7 @@ addEventListener("unload", () => { throw new Error("nobody waits"); });
   // There is no scripts/compile.ts: the executable fails.
 };
 
-Deno.test("the gate fails for each thing that is wrong, goes on, and counts at the end", async () => {
+ioTest("the gate fails for each thing that is wrong, goes on, and counts at the end", async () => {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm gate " });
   try {
     for (const path of GATE) {

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { testCases } from "../../../scripts/gate/junit.ts";
+import { ioTest } from "../../permissions.ts";
 
 Deno.test("a report without tests, or none at all, has no tests", () => {
   assert.deepEqual(testCases(""), []);
   assert.deepEqual(testCases(`<testsuites tests="0"></testsuites>`), []);
 });
 
-Deno.test("the report that deno test writes is read test by test", async () => {
+ioTest("the report that deno test writes is read test by test", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await Deno.writeTextFile(

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { executableKind } from "../../../scripts/release/executable_kind.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** The first bytes of a file: given 32-bit numbers by where they are. */
 function bytes(numbers: Readonly<Record<number, number>>): Uint8Array<ArrayBuffer> {
@@ -27,7 +28,7 @@ Deno.test("format, machine and signature are read", () => {
   for (const [file, kind] of cases) assert.equal(executableKind(file), kind);
 });
 
-Deno.test("this Deno is for this machine", async () => {
+ioTest("this Deno is for this machine", async () => {
   const machine = { x86_64: "x86_64", aarch64: "arm64" }[Deno.build.arch];
   const kind = executableKind(await Deno.readFile(Deno.execPath()));
   assert.ok(kind.startsWith(`${Deno.build.os === "linux" ? "ELF" : "Mach-O"} ${machine}`), kind);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { fetchPackage, type PinnedPackage } from "../../../scripts/release/npm_package.ts";
 import { writeExecutable } from "../../executable_file.ts";
+import { ioTest } from "../../permissions.ts";
 
 const CONTENT = "an archive\n";
 
@@ -42,14 +43,14 @@ class FakeNpm implements AsyncDisposable {
 /** An `npm pack` that gives `content`; it runs in the folder that the archive is wanted in. */
 const giving = (content: string) => `printf %s '${content}' >deno-a-machine-1.2.3.tgz`;
 
-Deno.test("npm is asked once, and then the cache", async () => {
+ioTest("npm is asked once, and then the cache", async () => {
   await using npm = new FakeNpm(giving(CONTENT));
   for (let i = 0; i < 3; i++) assert.equal(await npm.fetch(CONTENT), CONTENT);
   assert.equal(npm.calls().length, 1);
   assert.match(npm.calls()[0]!, /^pack .* @deno\/a-machine@1\.2\.3$/);
 });
 
-Deno.test("a cache that was damaged is not trusted, and is made anew", async () => {
+ioTest("a cache that was damaged is not trusted, and is made anew", async () => {
   await using npm = new FakeNpm(giving(CONTENT));
   await npm.fetch(CONTENT);
   for (const damaged of ["", CONTENT.slice(1), `${CONTENT}\n`]) {
@@ -60,7 +61,7 @@ Deno.test("a cache that was damaged is not trusted, and is made anew", async () 
   assert.equal(npm.calls().length, 4);
 });
 
-Deno.test("another package under the same name is refused, and not kept", async () => {
+ioTest("another package under the same name is refused, and not kept", async () => {
   await using npm = new FakeNpm(giving("an archivE\n"));
   await assert.rejects(npm.fetch(CONTENT), {
     message: "@deno/a-machine@1.2.3 is not the one that was pinned: " +
@@ -69,14 +70,14 @@ Deno.test("another package under the same name is refused, and not kept", async 
   assert.throws(() => Deno.statSync(npm.cached), Deno.errors.NotFound);
 });
 
-Deno.test("a cache that cannot be written costs nothing but time", async () => {
+ioTest("a cache that cannot be written costs nothing but time", async () => {
   await using npm = new FakeNpm(giving(CONTENT));
   await Deno.writeTextFile(`${npm.folder}/cache`, "not a folder");
   for (let i = 0; i < 2; i++) assert.equal(await npm.fetch(CONTENT), CONTENT);
   assert.equal(npm.calls().length, 2);
 });
 
-Deno.test("what npm complains about is told in a line", async () => {
+ioTest("what npm complains about is told in a line", async () => {
   const said = [
     "npm error code E404",
     "npm error 404 No match found for version 1.2.3",

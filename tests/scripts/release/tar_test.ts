@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { findInTar } from "../../../scripts/release/tar.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A tar archive as `tar` makes it, of files of the given sizes. */
 async function archive(sizes: Readonly<Record<string, number>>): Promise<Uint8Array> {
@@ -15,7 +16,7 @@ async function archive(sizes: Readonly<Record<string, number>>): Promise<Uint8Ar
   }
 }
 
-Deno.test("a file is found by its name, wherever it lies", async () => {
+ioTest("a file is found by its name, wherever it lies", async () => {
   const sizes = { first: 3, empty: 0, whole: 512, last: 1025 };
   const tar = await archive(sizes);
   for (const [name, size] of Object.entries(sizes)) {
@@ -26,7 +27,7 @@ Deno.test("a file is found by its name, wherever it lies", async () => {
   }
 });
 
-Deno.test("what isn't in the archive, or not whole, is named", async () => {
+ioTest("what isn't in the archive, or not whole, is named", async () => {
   const tar = await archive({ first: 3, last: 1025 });
   const cases: [Uint8Array, string][] = [
     [tar, "firs"],

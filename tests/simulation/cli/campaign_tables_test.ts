@@ -7,17 +7,18 @@
 import assert from "node:assert/strict";
 import { SimulateCommand } from "../../app/cli/simulations.ts";
 import { inFolder } from "../../core/cli/reports.ts";
+import { ioTest } from "../../permissions.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");
 
-Deno.test("what never happened isn't listed, but the whole of what did is", async () => {
+ioTest("what never happened isn't listed, but the whole of what did is", async () => {
   const { stdout } = await ORDER.runForPeople("--peers 2 --messages 5 --pauses 3 --seed 1");
   assert.match(stdout, /^processes crashed +0\n {2}paused +3$/m);
   assert.doesNotMatch(stdout, /^partitions/m);
   assert.doesNotMatch(stdout, /^datagrams lost/m);
 });
 
-Deno.test("costs are grouped, in lines that fit into a terminal", () =>
+ioTest("costs are grouped, in lines that fit into a terminal", () =>
   inFolder(async (folder) => {
     const file = `${folder}/before.json`;
     const campaign = "--swarm --seed 1 --runs 12";

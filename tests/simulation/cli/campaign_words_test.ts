@@ -14,52 +14,56 @@ import { only, SimulateCommand } from "../../app/cli/simulations.ts";
 import type { PrintedEvent } from "../../core/cli/processes.ts";
 import { inFolder } from "../../core/cli/reports.ts";
 import { planNumbers } from "./numbered_runs.ts";
+import { ioTest } from "../../permissions.ts";
 
 const PERSISTENT = new SimulateCommand("simulate", "persistent");
 const QUIET_WORLD = "--seed 1 --participants 2";
 
-Deno.test("a mistake that no run shows is a failure", async () => {
+ioTest("a mistake that no run shows is a failure", async () => {
   const line = `${QUIET_WORLD} --bug retry-stored-twice --runs 2`;
   const { code, stdout } = await PERSISTENT.runForPeople(line);
   assert.equal(code, 1, stdout);
   assert.match(stdout, /^The mistake wasn't caught in these 2 runs\.$/m);
 });
 
-Deno.test("a seed from another version may mean another run", async () => {
+ioTest("a seed from another version may mean another run", async () => {
   const other = await PERSISTENT.runForPeople(`${QUIET_WORLD} --seed-from 0.0.1+abc`);
   assert.match(other.stderr, /: warning: the seed comes from version 0\.0\.1\+abc, and may /);
   const same = await PERSISTENT.runForPeople(`${QUIET_WORLD} --seed-from ${SEED_VERSION}`);
   assert.deepEqual([same.code, same.stderr], [0, ""]);
 });
 
-Deno.test("costs are compared with those of an earlier campaign, both ways", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/before.json`;
-    const world = "--participants 2 --runs 60 --delay-mean 20ms";
-    const before = await PERSISTENT.run(`${world} --seed 1`);
-    await Deno.writeTextFile(file, before.stdout);
-    const changes = async (options: string) => {
-      const ending = await PERSISTENT.run(`${world} --seed 100 ${options} --compare ${file}`);
-      const { costs } = only(ending, "comparison") as unknown as {
-        costs: { kind: string; change: { isMore: boolean } | null }[];
+ioTest(
+  "costs are compared with those of an earlier campaign, both ways",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/before.json`;
+      const world = "--participants 2 --runs 60 --delay-mean 20ms";
+      const before = await PERSISTENT.run(`${world} --seed 1`);
+      await Deno.writeTextFile(file, before.stdout);
+      const changes = async (options: string) => {
+        const ending = await PERSISTENT.run(`${world} --seed 100 ${options} --compare ${file}`);
+        const { costs } = only(ending, "comparison") as unknown as {
+          costs: { kind: string; change: { isMore: boolean } | null }[];
+        };
+        return costs.find(({ kind }) => kind === "delivery")?.change?.isMore;
       };
-      return costs.find(({ kind }) => kind === "delivery")?.change?.isMore;
-    };
-    assert.equal(await changes(""), undefined);
-    assert.equal(await changes("--sync-max 900ms"), true);
-    await PERSISTENT.refuses(
-      `--compare ${folder}/none`,
-      `--compare: ${folder}/none: no such file or folder`,
-    );
-    const unknown = `--compare: ${file} is from a version that didn't measure costs`;
-    // Of those runs that had a cost, no more can be above something.
-    const costs = { delivery: { runs: 1, median: 1, p95: 1, above: [[1, 2]] } };
-    for (const measured of [{}, { costs }]) {
-      const campaign = { event: "simulation", protocol: "persistent", runs: 2, ...measured };
-      await Deno.writeTextFile(file, `${JSON.stringify(campaign)}\n`);
-      await PERSISTENT.refuses(`--compare ${file}`, unknown);
-    }
-  }));
+      assert.equal(await changes(""), undefined);
+      assert.equal(await changes("--sync-max 900ms"), true);
+      await PERSISTENT.refuses(
+        `--compare ${folder}/none`,
+        `--compare: ${folder}/none: no such file or folder`,
+      );
+      const unknown = `--compare: ${file} is from a version that didn't measure costs`;
+      // Of those runs that had a cost, no more can be above something.
+      const costs = { delivery: { runs: 1, median: 1, p95: 1, above: [[1, 2]] } };
+      for (const measured of [{}, { costs }]) {
+        const campaign = { event: "simulation", protocol: "persistent", runs: 2, ...measured };
+        await Deno.writeTextFile(file, `${JSON.stringify(campaign)}\n`);
+        await PERSISTENT.refuses(`--compare ${file}`, unknown);
+      }
+    }),
+);
 
 Deno.test("runs that cost more than usual are a violation, which takes all of them to repeat", () => {
   const before = new SimulationTally([], {});

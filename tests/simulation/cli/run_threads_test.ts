@@ -7,6 +7,7 @@ import type { CampaignPrinter } from "../../../src/simulation/cli/campaign_print
 import { keepRun } from "../../../src/simulation/cli/keep_run.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
 import { isFromThread, planNumbers } from "./numbered_runs.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A campaign that lasts until threads take part, since their runs fail, and the runs that it prints. */
 function endlessCampaign(isCursed: boolean, stop = new AbortController()) {
@@ -23,7 +24,7 @@ function endlessCampaign(isCursed: boolean, stop = new AbortController()) {
   return { campaign, runs, run: () => campaign.run(printer as CampaignPrinter<FinishedRun>) };
 }
 
-Deno.test("threads go on where the campaign is, in the order of the seeds", async () => {
+ioTest("threads go on where the campaign is, in the order of the seeds", async () => {
   const { campaign, runs, run } = endlessCampaign(false);
   await run();
   assert.ok(isFromThread(runs.at(-1)!) && !isFromThread(runs[0]!));
@@ -31,7 +32,7 @@ Deno.test("threads go on where the campaign is, in the order of the seeds", asyn
   assert.equal(campaign.tally.runs, runs.length);
 });
 
-Deno.test("what goes wrong in a thread ends the campaign, which names the seed", async () => {
+ioTest("what goes wrong in a thread ends the campaign, which names the seed", async () => {
   const { campaign, runs, run } = endlessCampaign(true);
   await assert.rejects(run, ({ name, message }) => {
     assert.equal(name, "RangeError");
@@ -40,12 +41,15 @@ Deno.test("what goes wrong in a thread ends the campaign, which names the seed",
   });
 });
 
-Deno.test("who interrupts a campaign needn't wait until a failed run has been made smaller", async () => {
-  const stop = new AbortController();
-  const { campaign, run } = endlessCampaign(false, stop);
-  await run();
-  stop.abort();
-  assert.ok(campaign.options.shrink && campaign.failed !== null);
-  const silent = {} as Terminal;
-  await keepRun(campaign, silent);
-});
+ioTest(
+  "who interrupts a campaign needn't wait until a failed run has been made smaller",
+  async () => {
+    const stop = new AbortController();
+    const { campaign, run } = endlessCampaign(false, stop);
+    await run();
+    stop.abort();
+    assert.ok(campaign.options.shrink && campaign.failed !== null);
+    const silent = {} as Terminal;
+    await keepRun(campaign, silent);
+  },
+);

@@ -8,6 +8,7 @@ import {
   writeRun,
 } from "../../../src/simulation/host/trace_file.ts";
 import { inFolder } from "../../core/cli/reports.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A file of format 1. All later versions must read it, so it may not be changed. */
 const FORMAT_1 = `{
@@ -119,24 +120,30 @@ Deno.test("a later version may add fields", () => {
   assert.deepEqual(parseRun(FORMAT_1.replace('"seed"', '"mood": "good", "seed"')), RUN);
 });
 
-Deno.test("a run is written as a whole, also through a link, and leaves nothing else behind", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/run.json`;
-    await Deno.writeTextFile(file, "older");
-    await Deno.symlink("run.json", `${folder}/link`);
-    await writeRun(`${folder}/link`, RUN);
-    assert.ok((await Deno.lstat(`${folder}/link`)).isSymlink);
-    assert.equal(await Deno.readTextFile(file), FORMAT_1);
-    assert.deepEqual(await readRun(file), RUN);
-    const names = (await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name);
-    assert.deepEqual(names.sort(), ["link", "run.json"]);
-  }));
+ioTest(
+  "a run is written as a whole, also through a link, and leaves nothing else behind",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/run.json`;
+      await Deno.writeTextFile(file, "older");
+      await Deno.symlink("run.json", `${folder}/link`);
+      await writeRun(`${folder}/link`, RUN);
+      assert.ok((await Deno.lstat(`${folder}/link`)).isSymlink);
+      assert.equal(await Deno.readTextFile(file), FORMAT_1);
+      assert.deepEqual(await readRun(file), RUN);
+      const names = (await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name);
+      assert.deepEqual(names.sort(), ["link", "run.json"]);
+    }),
+);
 
-Deno.test("where no file can be written or read, the error names it", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/none/run.json`;
-    const message = `${file}: no such file or folder`;
-    await assert.rejects(writeRun(file, RUN), { message: `Cannot write ${message}` });
-    await assert.rejects(readRun(file), { message });
-    await assert.rejects(readRun(folder), { message: /^[^\n]+: is a directory$/ });
-  }));
+ioTest(
+  "where no file can be written or read, the error names it",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/none/run.json`;
+      const message = `${file}: no such file or folder`;
+      await assert.rejects(writeRun(file, RUN), { message: `Cannot write ${message}` });
+      await assert.rejects(readRun(file), { message });
+      await assert.rejects(readRun(folder), { message: /^[^\n]+: is a directory$/ });
+    }),
+);

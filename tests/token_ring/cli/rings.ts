@@ -13,6 +13,7 @@ import {
   runToEnd,
 } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** The lease of these rings: longer than a busy machine may stand still. */
 const LEASE = "60s";
@@ -106,5 +107,5 @@ export async function inRing(node: Program, names: readonly string[]): Promise<v
 
 /** Declares a test that needs signals, process groups or a shell, as `lock -- COMMAND` does. */
 export function test(name: string, fn: () => Promise<void>): void {
-  Deno.test({ name, fn, ignore: Deno.build.os === "windows" });
+  ioTest({ name, fn, ignore: Deno.build.os === "windows" });
 }

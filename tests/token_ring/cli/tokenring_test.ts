@@ -4,35 +4,39 @@ import { assertRefused, type Program, RunningProcess } from "../../core/cli/proc
 import { inRing, Ring, SHORT_LEASE, SHORTEST_LEASE } from "./rings.ts";
 import { ask } from "../../core/cli/nodes.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
+import { ioTest } from "../../permissions.ts";
 
-Deno.test("the story: start at one node, the token passes all, lock keeps it, unlock lets it go", async () => {
-  await using ring = Ring.of("a", "b", "c");
-  const [a, b, c] = [ring.start("a"), ring.startProcess("b"), ring.start("c")];
-  await Promise.all([a, b, c].map((node) => node.event("listening")));
-  assert.equal((await ask(a, "lock")).reason, "there is no token yet: start first");
-  assert.equal((await ask(a, "unlock")).reason, "you don't have the lock");
-  assert.deepEqual(await ask(b, "start"), { event: "ok", command: "start" });
-  await Promise.all([a, b, c].map((node) => inRing(node, ring.names)));
-  await Promise.all([a, b, c].map((node) => node.count("token", 5)));
-  assert.match(String((await ask(c, "start")).reason), /^there is already a token/);
-  for (const node of [a, b, c]) assertGrowing(node);
+ioTest(
+  "the story: start at one node, the token passes all, lock keeps it, unlock lets it go",
+  async () => {
+    await using ring = Ring.of("a", "b", "c");
+    const [a, b, c] = [ring.start("a"), ring.startProcess("b"), ring.start("c")];
+    await Promise.all([a, b, c].map((node) => node.event("listening")));
+    assert.equal((await ask(a, "lock")).reason, "there is no token yet: start first");
+    assert.equal((await ask(a, "unlock")).reason, "you don't have the lock");
+    assert.deepEqual(await ask(b, "start"), { event: "ok", command: "start" });
+    await Promise.all([a, b, c].map((node) => inRing(node, ring.names)));
+    await Promise.all([a, b, c].map((node) => node.count("token", 5)));
+    assert.match(String((await ask(c, "start")).reason), /^there is already a token/);
+    for (const node of [a, b, c]) assertGrowing(node);
 
-  assert.equal((await ask(a, "lock")).event, "ok");
-  const { fence } = await a.event("locked");
-  await b.event("holder", (event) => event.name === "a" && event.fence === fence);
-  assert.equal((await ask(a, "lock")).reason, "this node already has the lock");
-  assert.equal((await ask(b, "lock")).event, "ok");
-  await b.event("busy", (event) => event.holder === "a");
-  assert.equal((await ask(b, "lock")).reason, "this node is already waiting for the lock");
-  assert.equal((await ask(b, "status")).state, "waiting");
-  assert.equal(b.events("locked").length, 0);
-  assert.equal((await ask(a, "unlock")).event, "ok");
-  assert.ok(Number((await b.event("locked")).fence) > Number(fence));
-  assert.equal((await ask(a, "unlock")).reason, "you don't have the lock");
-  await ask(b, "quit");
-  assert.equal((await b.end()).code, 0);
-  await inRing(c, ["a", "c"]);
-});
+    assert.equal((await ask(a, "lock")).event, "ok");
+    const { fence } = await a.event("locked");
+    await b.event("holder", (event) => event.name === "a" && event.fence === fence);
+    assert.equal((await ask(a, "lock")).reason, "this node already has the lock");
+    assert.equal((await ask(b, "lock")).event, "ok");
+    await b.event("busy", (event) => event.holder === "a");
+    assert.equal((await ask(b, "lock")).reason, "this node is already waiting for the lock");
+    assert.equal((await ask(b, "status")).state, "waiting");
+    assert.equal(b.events("locked").length, 0);
+    assert.equal((await ask(a, "unlock")).event, "ok");
+    assert.ok(Number((await b.event("locked")).fence) > Number(fence));
+    assert.equal((await ask(a, "unlock")).reason, "you don't have the lock");
+    await ask(b, "quit");
+    assert.equal((await b.end()).code, 0);
+    await inRing(c, ["a", "c"]);
+  },
+);
 
 function assertGrowing(node: Program): void {
   const values = node.events("token").map(({ value }) => Number(value));
@@ -41,7 +45,7 @@ function assertGrowing(node: Program): void {
   }
 }
 
-Deno.test("in a ring that stands still, --json has each hop", async () => {
+ioTest("in a ring that stands still, --json has each hop", async () => {
   await using ring = Ring.of("a", "b", "c");
   const nodes = await ring.startAll();
   // With all three in the ring, each has every third value; who is kept waiting by a busy machine may
@@ -53,7 +57,7 @@ Deno.test("in a ring that stands still, --json has each hop", async () => {
   await Promise.all(nodes.map((node) => node.prints(() => hasEachHop(node))));
 });
 
-Deno.test("two starts at once make one token", async () => {
+ioTest("two starts at once make one token", async () => {
   await using ring = Ring.of("a", "b", "c");
   const nodes = ring.names.map((name) => ring.start(name, "--start"));
   await Promise.all(nodes.map((node) => inRing(node, ring.names)));
@@ -64,7 +68,7 @@ Deno.test("two starts at once make one token", async () => {
   assert.equal(new Set(values).size, values.length, "no value is at two nodes");
 });
 
-Deno.test("a minority says so, and gives the lock to nobody", async () => {
+ioTest("a minority says so, and gives the lock to nobody", async () => {
   await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c", "d", "e");
   const a = ring.start("a", "--start");
   const { reached, needed, machines } = await a.event("quorum", (event) => !event.quorum);
@@ -87,7 +91,7 @@ Deno.test("a minority says so, and gives the lock to nobody", async () => {
 });
 
 for (const count of [1, 2, 20]) {
-  Deno.test(`a ring of ${count} works`, async () => {
+  ioTest(`a ring of ${count} works`, async () => {
     const names = Array.from({ length: count }, (_, i) => `n${i}`);
     await using ring = Ring.of(...names);
     const nodes = await ring.startAll();
@@ -109,22 +113,27 @@ for (const count of [1, 2, 20]) {
   });
 }
 
-Deno.test("the ring goes on after all nodes were stopped and started again, with higher numbers", async () => {
-  await using ring = Ring.withLease(SHORTEST_LEASE, "a", "b", "c");
-  let before = 0;
-  for (let round = 0; round < 2; round++) {
-    const nodes = round === 0 ? await ring.startAll() : ring.names.map((name) => ring.start(name));
-    await Promise.all(nodes.map((node) => inRing(node, ring.names)));
-    await ask(nodes[1]!, "lock");
-    const fence = Number((await nodes[1]!.event("locked")).fence);
-    assert.ok(fence > before);
-    before = fence;
-    for (const node of nodes) await ask(node, "quit");
-    for (const node of nodes) assert.equal((await node.end()).code, 0);
-  }
-});
+ioTest(
+  "the ring goes on after all nodes were stopped and started again, with higher numbers",
+  async () => {
+    await using ring = Ring.withLease(SHORTEST_LEASE, "a", "b", "c");
+    let before = 0;
+    for (let round = 0; round < 2; round++) {
+      const nodes = round === 0
+        ? await ring.startAll()
+        : ring.names.map((name) => ring.start(name));
+      await Promise.all(nodes.map((node) => inRing(node, ring.names)));
+      await ask(nodes[1]!, "lock");
+      const fence = Number((await nodes[1]!.event("locked")).fence);
+      assert.ok(fence > before);
+      before = fence;
+      for (const node of nodes) await ask(node, "quit");
+      for (const node of nodes) assert.equal((await node.end()).code, 0);
+    }
+  },
+);
 
-Deno.test("--next chooses the way of the token", async () => {
+ioTest("--next chooses the way of the token", async () => {
   await using ring = Ring.of("a", "b", "c");
   const nodes = [
     ring.start("a", "--start", "--next", "c"),
@@ -137,7 +146,7 @@ Deno.test("--next chooses the way of the token", async () => {
   assert.equal(members[(first + 1) % 3], "c");
 });
 
-Deno.test("the end of a script is no quit, and a signal is one", async () => {
+ioTest("the end of a script is no quit, and a signal is one", async () => {
   await using ring = Ring.of("a");
   const words = ["tokenring", "--machines", ring.file, "--name", "a", "--pace", "20ms", "--json"];
   const state = `${ring.folder}/state`;
@@ -151,7 +160,7 @@ Deno.test("the end of a script is no quit, and a signal is one", async () => {
   assert.equal((await node.end()).code, 143);
 });
 
-Deno.test("machines in another order and spelling are the same ring", async () => {
+ioTest("machines in another order and spelling are the same ring", async () => {
   await using ring = Ring.of("b", "a");
   const file = `${ring.folder}/other.txt`;
   const [b, a] = ring.addresses;
@@ -166,7 +175,7 @@ Deno.test("machines in another order and spelling are the same ring", async () =
   assert.equal(status.code, 0, status.stderr);
 });
 
-Deno.test("two rings don't mix: who has another file is told of once", async () => {
+ioTest("two rings don't mix: who has another file is told of once", async () => {
   await using ring = Ring.of("a", "b");
   await Deno.writeTextFile(
     `${ring.folder}/other.txt`,
@@ -185,7 +194,7 @@ Deno.test("two rings don't mix: who has another file is told of once", async () 
   );
 });
 
-Deno.test("bad machines files are refused with the line", async () => {
+ioTest("bad machines files are refused with the line", async () => {
   for (const action of [[], ["lock", "--", "true"], ["status"]]) {
     await assertBadMachines("tokenring", "--machines", ...action);
   }
@@ -198,7 +207,7 @@ Deno.test("bad machines files are refused with the line", async () => {
   );
 });
 
-Deno.test("what doesn't go together is refused in one line", async () => {
+ioTest("what doesn't go together is refused in one line", async () => {
   await using ring = Ring.of("a", "b");
   const cases: [words: string[], complaint: RegExp][] = [
     [["--machines", ring.file], /--name is missing \(in .*: a and b\)/],
@@ -232,7 +241,7 @@ Deno.test("what doesn't go together is refused in one line", async () => {
   }
 });
 
-Deno.test("a damaged state is refused, and so is that of another node", async () => {
+ioTest("a damaged state is refused, and so is that of another node", async () => {
   await using ring = Ring.of("a", "b");
   const state = `${ring.folder}/a.json`;
   for (const content of ["", "{", "[]", '{"format":"mpcomm token ring 1"}', "x".repeat(5000)]) {
@@ -250,7 +259,7 @@ Deno.test("a damaged state is refused, and so is that of another node", async ()
   assertRefused(await runHere(ring.words("b")), 2, /b\.json: it belongs to node a$/m);
 });
 
-Deno.test("a node whose port is taken says so", async () => {
+ioTest("a node whose port is taken says so", async () => {
   await using ring = Ring.of("a");
   const port = Number(ring.addresses[0]!.split(":")[1]);
   const taken = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port });

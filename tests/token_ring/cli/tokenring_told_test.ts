@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { TcpServer } from "../../../src/core/host/tcp_server.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
 import { Ring } from "./rings.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Runs the words for a node, and returns what a program sees of it. */
 async function tell(ring: Ring, name: string, ...words: string[]): Promise<[number, string]> {
@@ -10,7 +11,7 @@ async function tell(ring: Ring, name: string, ...words: string[]): Promise<[numb
   return [code!, `${event} ${reason}`.trim()];
 }
 
-Deno.test("what is said elsewhere does what it does at the node's own prompt", async () => {
+ioTest("what is said elsewhere does what it does at the node's own prompt", async () => {
   await using ring = Ring.of("a", "b");
   const nodes = ["a", "b"].map((name) => startHere(ring.words(name, "--json", "--pace", "20ms")));
   await using a = nodes[0]!;
@@ -36,7 +37,7 @@ Deno.test("what is said elsewhere does what it does at the node's own prompt", a
   await a.event("unlocked");
 });
 
-Deno.test("who stops waiting for the lock doesn't get it later", async () => {
+ioTest("who stops waiting for the lock doesn't get it later", async () => {
   await using ring = Ring.of("a");
   await using a = startHere(ring.words("a", "--start", "--json"));
   await a.event("token");
@@ -58,7 +59,7 @@ Deno.test("who stops waiting for the lock doesn't get it later", async () => {
   assert.deepEqual(await tell(ring, "a", "unlock"), [1, "error you don't have the lock"]);
 });
 
-Deno.test("who waits at a node that ends is told so", async () => {
+ioTest("who waits at a node that ends is told so", async () => {
   await using ring = Ring.of("a", "b");
   await using a = startHere(ring.words("a", "--start", "--json"));
   await a.event("ok", ({ command }) => command === "start");
@@ -68,7 +69,7 @@ Deno.test("who waits at a node that ends is told so", async () => {
   assert.deepEqual(await waiting, [1, "error the node is stopping"]);
 });
 
-Deno.test("a node that isn't there, or doesn't know how, is told of with what to do", async () => {
+ioTest("a node that isn't there, or doesn't know how, is told of with what to do", async () => {
   await using ring = Ring.of("a");
   const [code, complaint] = await tell(ring, "a", "lock");
   assert.equal(code, 1);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { AwakeTimer } from "../../../src/token_ring/host/awake_timer.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Stands still, as a suspended process does. */
 function standStill(ms: number): void {
@@ -15,7 +16,7 @@ Deno.test("time in which the process stood still doesn't count", async () => {
   assert.ok(tookMs >= 500 + 200 / 2, `${tookMs}`);
 });
 
-Deno.test("what came while it stood still comes first", async () => {
+ioTest("what came while it stood still comes first", async () => {
   const order: string[] = [];
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const client = await Deno.connect({ port: listener.addr.port });

@@ -11,6 +11,7 @@ import { addressOf } from "../../../src/token_ring/host/ring_machines.ts";
 import { openToStay } from "../../../src/token_ring/host/ring_place.ts";
 import { freePort, freePorts } from "../../free_ports.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** A ring of one. */
 class Place extends TemporaryFolder {
@@ -51,18 +52,21 @@ async function openOld(port: number): Promise<{ close(): Promise<void> }> {
   };
 }
 
-Deno.test("a node waits for a lock of an earlier version, says so, and takes its place afterwards", async () => {
-  using place = new Place();
-  const old = await openOld(place.port);
-  const opening = place.open();
-  assert.match(await place.warned.promise, /has the place of a: this node takes part as soon/);
-  await old.close();
-  const node = await opening;
-  assert.equal(node!.status.isTemporary, false);
-  await node!.leave();
-});
+ioTest(
+  "a node waits for a lock of an earlier version, says so, and takes its place afterwards",
+  async () => {
+    using place = new Place();
+    const old = await openOld(place.port);
+    const opening = place.open();
+    assert.match(await place.warned.promise, /has the place of a: this node takes part as soon/);
+    await old.close();
+    const node = await opening;
+    assert.equal(node!.status.isTemporary, false);
+    await node!.leave();
+  },
+);
 
-Deno.test("it can be stopped while it waits", async () => {
+ioTest("it can be stopped while it waits", async () => {
   using place = new Place();
   const old = await openOld(place.port);
   const stop = new AbortController();
@@ -73,35 +77,38 @@ Deno.test("it can be stopped while it waits", async () => {
   await old.close();
 });
 
-Deno.test("a node that is there to stay doesn't give way", async () => {
+ioTest("a node that is there to stay doesn't give way", async () => {
   using place = new Place();
   const first = await place.open();
   await assert.rejects(place.open(), (error) => isTaken(error));
   await first!.leave();
 });
 
-Deno.test("a node waits for its last process, which is stopping and lets a lock's user finish", async () => {
-  using place = new Place();
-  const first = await place.open();
-  first!.start();
-  const client = await RingClient.connect(await addressOf(place.options));
-  const granted = Promise.withResolvers<number>();
-  const lost = Promise.withResolvers<string>();
-  const handle = client.lock({
-    ...{ granted: granted.resolve, extended() {}, busy() {}, quorum() {} },
-    ...{ lost: lost.resolve, refused: lost.resolve },
-  });
-  await granted.promise;
-  const leaving = first!.leave();
-  assert.equal(await lost.promise, "the node is stopping");
-  const second = await place.open();
-  await leaving;
-  await handle.unlock();
-  client.close();
-  await second!.leave();
-});
+ioTest(
+  "a node waits for its last process, which is stopping and lets a lock's user finish",
+  async () => {
+    using place = new Place();
+    const first = await place.open();
+    first!.start();
+    const client = await RingClient.connect(await addressOf(place.options));
+    const granted = Promise.withResolvers<number>();
+    const lost = Promise.withResolvers<string>();
+    const handle = client.lock({
+      ...{ granted: granted.resolve, extended() {}, busy() {}, quorum() {} },
+      ...{ lost: lost.resolve, refused: lost.resolve },
+    });
+    await granted.promise;
+    const leaving = first!.leave();
+    assert.equal(await lost.promise, "the node is stopping");
+    const second = await place.open();
+    await leaving;
+    await handle.unlock();
+    client.close();
+    await second!.leave();
+  },
+);
 
-Deno.test("a node that is leaving can be asked until its address is free", async () => {
+ioTest("a node that is leaving can be asked until its address is free", async () => {
   using folder = new TemporaryFolder();
   const machines = freePorts(2).map((port, i) => ({
     name: `${i}`,
@@ -126,7 +133,7 @@ Deno.test("a node that is leaving can be asked until its address is free", async
   await leaving;
 });
 
-Deno.test("a lock that waits gives way and may ask again", async () => {
+ioTest("a lock that waits gives way and may ask again", async () => {
   using place = new Place();
   const temporary = await RingNode.open({ ...place.options, isTemporary: true });
   const lost = Promise.withResolvers<string>();
@@ -139,7 +146,7 @@ Deno.test("a lock that waits gives way and may ask again", async () => {
   await node!.leave();
 });
 
-Deno.test("a lock in use keeps the node's place until it is released", async () => {
+ioTest("a lock in use keeps the node's place until it is released", async () => {
   using place = new Place();
   const temporary = await RingNode.open({ ...place.options, isTemporary: true });
   temporary.start();

@@ -4,6 +4,7 @@ import { RingTokenLink } from "../../../src/token_ring/host/ring_token_link.ts";
 import { type ConnectionHandler, TcpServer } from "../../../src/core/host/tcp_server.ts";
 import type { TokenMessage } from "../../../src/token_ring/protocol/messages.ts";
 import { RingDatagrams } from "../../../src/token_ring/wire/ring_datagrams.ts";
+import { ioTest } from "../../permissions.ts";
 
 const GROUP = 77;
 
@@ -124,7 +125,7 @@ function hello(node: number): string {
   }`;
 }
 
-Deno.test("tokens go over a connection as soon as there is one", async () => {
+ioTest("tokens go over a connection as soon as there is one", async () => {
   await using all = await Successors.open();
   const first = await all.connect(1, 1);
   await all.hears(`1 ${first}`);
@@ -135,32 +136,38 @@ Deno.test("tokens go over a connection as soon as there is one", async () => {
   assert.equal(all.count(hello(1)), 1);
 });
 
-Deno.test("a token that is sent again goes as a datagram, and what comes next over another connection", async () => {
-  await using all = await Successors.open();
-  const first = await all.connect(1, 1);
-  await all.hears(`1 ${first}`);
-  assert.equal(all.link.send(1, token(first)), false);
-  await all.hears("1 end");
-  all.clock.pass(TRY_AGAIN_MS - 1);
-  assert.equal(all.link.send(1, token(first + 1)), false);
-  await turn();
-  assert.equal(all.count(hello(1)), 1, "not at once");
-  all.clock.pass(1);
-  const next = await all.connect(1, first + 2);
-  await all.hears(`1 ${next}`);
-  assert.equal(all.count(hello(1)), 2);
-});
+ioTest(
+  "a token that is sent again goes as a datagram, and what comes next over another connection",
+  async () => {
+    await using all = await Successors.open();
+    const first = await all.connect(1, 1);
+    await all.hears(`1 ${first}`);
+    assert.equal(all.link.send(1, token(first)), false);
+    await all.hears("1 end");
+    all.clock.pass(TRY_AGAIN_MS - 1);
+    assert.equal(all.link.send(1, token(first + 1)), false);
+    await turn();
+    assert.equal(all.count(hello(1)), 1, "not at once");
+    all.clock.pass(1);
+    const next = await all.connect(1, first + 2);
+    await all.hears(`1 ${next}`);
+    assert.equal(all.count(hello(1)), 2);
+  },
+);
 
-Deno.test("another successor gets a connection of its own, and the one before has none any more", async () => {
-  await using all = await Successors.open();
-  const first = await all.connect(1, 1);
-  await all.hears(`1 ${first}`);
-  const next = await all.connect(2, first + 1);
-  await all.hears("1 end");
-  await all.hears(`2 ${next}`);
-});
+ioTest(
+  "another successor gets a connection of its own, and the one before has none any more",
+  async () => {
+    await using all = await Successors.open();
+    const first = await all.connect(1, 1);
+    await all.hears(`1 ${first}`);
+    const next = await all.connect(2, first + 1);
+    await all.hears("1 end");
+    await all.hears(`2 ${next}`);
+  },
+);
 
-Deno.test("a successor that ends the connection gets datagrams, and is tried again", async () => {
+ioTest("a successor that ends the connection gets datagrams, and is tried again", async () => {
   await using all = await Successors.open(async (connection) => {
     await connection.receive(); // A token, and no more.
   });
@@ -172,7 +179,7 @@ Deno.test("a successor that ends the connection gets datagrams, and is tried aga
   }
 });
 
-Deno.test("while nobody reads, tokens go as datagrams", async () => {
+ioTest("while nobody reads, tokens go as datagrams", async () => {
   const end = Promise.withResolvers<void>();
   await using all = await Successors.open(() => end.promise);
   let sequence = await all.connect(1, 1);
@@ -184,7 +191,7 @@ Deno.test("while nobody reads, tokens go as datagrams", async () => {
   end.resolve();
 });
 
-Deno.test("nothing goes over a link that was closed", async () => {
+ioTest("nothing goes over a link that was closed", async () => {
   await using all = await Successors.open();
   const first = await all.connect(1, 1);
   await all.hears(`1 ${first}`);

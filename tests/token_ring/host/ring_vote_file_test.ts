@@ -6,6 +6,7 @@ import {
   type VoteFileOwner,
 } from "../../../src/token_ring/host/ring_vote_file.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { ioTest } from "../../permissions.ts";
 
 const OWNER = {
   ...{ ring: "0123456789abcdef", list: "00112233aabbccdd", node: "a", self: 1, leaseMs: 1500 },
@@ -16,14 +17,14 @@ class VotePlace extends TemporaryFolder {
   readonly path: string = `${this}/deep/vote.json`;
 }
 
-Deno.test("the first process of a node has voted for nobody, and owes nobody anything", async () => {
+ioTest("the first process of a node has voted for nobody, and owes nobody anything", async () => {
   using place = new VotePlace();
   const file = await RingVoteFile.open(place.path, OWNER);
   assert.deepEqual(file.vote, { epoch: 0, candidate: 0 });
   assert.equal(file.quarantineMs, 0);
 });
 
-Deno.test("a vote outlives the process that cast it, killed or not", async () => {
+ioTest("a vote outlives the process that cast it, killed or not", async () => {
   using place = new VotePlace();
   const first = await RingVoteFile.open(place.path, OWNER);
   first.store({ epoch: 3, candidate: 2 });
@@ -34,13 +35,13 @@ Deno.test("a vote outlives the process that cast it, killed or not", async () =>
   assert.deepEqual((await RingVoteFile.open(place.path, OWNER)).vote, { epoch: 3, candidate: 2 });
 });
 
-Deno.test("after a process without a goodbye, support may still run for a whole lease", async () => {
+ioTest("after a process without a goodbye, support may still run for a whole lease", async () => {
   using place = new VotePlace();
   await RingVoteFile.open(place.path, OWNER);
   assert.equal((await RingVoteFile.open(place.path, OWNER)).quarantineMs, 1500);
 });
 
-Deno.test("after a goodbye, it is over when its end is past by the machine's clock", async () => {
+ioTest("after a goodbye, it is over when its end is past by the machine's clock", async () => {
   using place = new VotePlace();
   let uptime = 1000;
   const open = (leaseMs = 1500) =>
@@ -61,25 +62,31 @@ Deno.test("after a goodbye, it is over when its end is past by the machine's clo
   assert.equal((await open()).quarantineMs, 0);
 });
 
-Deno.test("a machine that was started again counts from 0: nothing is over that may last", async () => {
-  using place = new VotePlace();
-  let uptime = 1000;
-  const open = () => RingVoteFile.open(place.path, OWNER, () => uptime);
-  (await open()).end(700);
-  uptime = 5;
-  assert.equal((await open()).quarantineMs, 1500);
-});
+ioTest(
+  "a machine that was started again counts from 0: nothing is over that may last",
+  async () => {
+    using place = new VotePlace();
+    let uptime = 1000;
+    const open = () => RingVoteFile.open(place.path, OWNER, () => uptime);
+    (await open()).end(700);
+    uptime = 5;
+    assert.equal((await open()).quarantineMs, 1500);
+  },
+);
 
-Deno.test("who promised for longer than the next process would is waited for, though that is killed too", async () => {
-  using place = new VotePlace();
-  const open = (leaseMs: number) => RingVoteFile.open(place.path, { ...OWNER, leaseMs });
-  await open(9000);
-  assert.equal((await open(1500)).quarantineMs, 9000);
-  assert.equal((await open(1500)).quarantineMs, 9000);
-  assert.equal((await open(20_000)).quarantineMs, 20_000);
-});
+ioTest(
+  "who promised for longer than the next process would is waited for, though that is killed too",
+  async () => {
+    using place = new VotePlace();
+    const open = (leaseMs: number) => RingVoteFile.open(place.path, { ...OWNER, leaseMs });
+    await open(9000);
+    assert.equal((await open(1500)).quarantineMs, 9000);
+    assert.equal((await open(1500)).quarantineMs, 9000);
+    assert.equal((await open(20_000)).quarantineMs, 20_000);
+  },
+);
 
-Deno.test("the file of another node or ring is refused, and left as it is", async () => {
+ioTest("the file of another node or ring is refused, and left as it is", async () => {
   using place = new VotePlace();
   (await RingVoteFile.open(place.path, OWNER)).store({ epoch: 7, candidate: 1 });
   const before = await Deno.readTextFile(place.path);
@@ -94,7 +101,7 @@ Deno.test("the file of another node or ring is refused, and left as it is", asyn
   assert.equal(await Deno.readTextFile(place.path), before);
 });
 
-Deno.test("a damaged file is refused, whatever is missing in it", async () => {
+ioTest("a damaged file is refused, whatever is missing in it", async () => {
   using place = new VotePlace();
   (await RingVoteFile.open(place.path, OWNER)).store({ epoch: 7, candidate: 1 });
   const contents = JSON.parse(await Deno.readTextFile(place.path));
@@ -110,7 +117,7 @@ Deno.test("a damaged file is refused, whatever is missing in it", async () => {
   }
 });
 
-Deno.test("what can't be read or written is told in one line", async () => {
+ioTest("what can't be read or written is told in one line", async () => {
   using place = new VotePlace();
   await Deno.mkdir(place.path, { recursive: true });
   await assert.rejects(RingVoteFile.open(place.path, OWNER), VoteFileError);
@@ -118,7 +125,7 @@ Deno.test("what can't be read or written is told in one line", async () => {
   await assert.rejects(RingVoteFile.open(`${place.path}/file/vote.json`, OWNER), VoteFileError);
 });
 
-Deno.test("a draft that a loss of power has left doesn't count", async () => {
+ioTest("a draft that a loss of power has left doesn't count", async () => {
   using place = new VotePlace();
   (await RingVoteFile.open(place.path, OWNER)).store({ epoch: 7, candidate: 1 });
   await Deno.writeTextFile(place.path.replace("vote.json", ".vote.json.new"), "{");
@@ -141,7 +148,7 @@ function releasedFile(ring: string, epoch: number, candidate: number): string {
 /** The same machines in another sequence. */
 const REORDERED = { ...OWNER, list: "99887766554433aa", self: 0 };
 
-Deno.test("a vote counts in another sequence of the machines, but for nobody there", async () => {
+ioTest("a vote counts in another sequence of the machines, but for nobody there", async () => {
   using place = new VotePlace();
   (await RingVoteFile.open(place.path, OWNER)).store({ epoch: 7, candidate: 2 });
   const reordered = await RingVoteFile.open(place.path, REORDERED);
@@ -149,16 +156,19 @@ Deno.test("a vote counts in another sequence of the machines, but for nobody the
   assert.equal(reordered.quarantineMs, 1500);
 });
 
-Deno.test("a file of b6ae84b opens, whether the machines were put in another sequence or not", async () => {
-  using place = new VotePlace();
-  await Deno.mkdir(`${place}/deep`);
-  await Deno.writeTextFile(place.path, releasedFile(OWNER.list, 5, 2));
-  assert.deepEqual((await RingVoteFile.open(place.path, OWNER)).vote, { epoch: 5, candidate: 2 });
-  await Deno.writeTextFile(place.path, releasedFile(OWNER.list, 5, 2));
-  assert.equal((await RingVoteFile.open(place.path, REORDERED)).vote.epoch, 5);
-});
+ioTest(
+  "a file of b6ae84b opens, whether the machines were put in another sequence or not",
+  async () => {
+    using place = new VotePlace();
+    await Deno.mkdir(`${place}/deep`);
+    await Deno.writeTextFile(place.path, releasedFile(OWNER.list, 5, 2));
+    assert.deepEqual((await RingVoteFile.open(place.path, OWNER)).vote, { epoch: 5, candidate: 2 });
+    await Deno.writeTextFile(place.path, releasedFile(OWNER.list, 5, 2));
+    assert.equal((await RingVoteFile.open(place.path, REORDERED)).vote.epoch, 5);
+  },
+);
 
-Deno.test("in the usual place a vote is found by its ring, and there is one file for it", async () => {
+ioTest("in the usual place a vote is found by its ring, and there is one file for it", async () => {
   using place = new VotePlace();
   const folder = `${place}/deep`;
   const open = (owner: VoteFileOwner) =>
@@ -185,7 +195,7 @@ Deno.test("in the usual place a vote is found by its ring, and there is one file
   assert.equal(files().length, 4);
 });
 
-Deno.test("the usual place is below the folder for the state of programs", () => {
+ioTest("the usual place is below the folder for the state of programs", () => {
   const path = defaultVotePath("0123", "a:b");
   assert.ok(path === null || /mpcomm.tokenring.0123-a%3Ab\.json$/.test(path), String(path));
 });

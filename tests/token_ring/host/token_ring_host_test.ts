@@ -6,6 +6,7 @@ import { connectTcp } from "../../../src/core/host/tcp_client.ts";
 import { freePort } from "../../free_ports.ts";
 import { News } from "../../news.ts";
 import { identifyRing, type RingMachine } from "../../../src/token_ring/host/ring_machines.ts";
+import { ioTest } from "../../permissions.ts";
 
 const LEASE_MS = 3000;
 
@@ -119,7 +120,7 @@ class Nodes implements AsyncDisposable {
   }
 }
 
-Deno.test("three hosts make a ring, and its lock has one holder at a time", async () => {
+ioTest("three hosts make a ring, and its lock has one holder at a time", async () => {
   await using all = await Nodes.open(3);
   all.nodes[0]!.start();
   const wishes = all.nodes.map(() => new Wish());
@@ -137,7 +138,7 @@ Deno.test("three hosts make a ring, and its lock has one holder at a time", asyn
   }
 });
 
-Deno.test("a lease is extended as long as a majority answers, and lost afterwards", async () => {
+ioTest("a lease is extended as long as a majority answers, and lost afterwards", async () => {
   await using all = await Nodes.open(3);
   all.nodes[0]!.start();
   const wish = new Wish();
@@ -149,41 +150,47 @@ Deno.test("a lease is extended as long as a majority answers, and lost afterward
   assert.ok(performance.now() >= wish.until);
 });
 
-Deno.test("from outside the lock is got in the client's own time, also where nobody has made the token", async () => {
-  await using all = await Nodes.open(3);
-  const [first, second] = [new Wish(), new Wish()];
-  const client = await all.client(1);
-  const handle = client.lock(first);
-  await first.hears("granted");
-  const leftMs = first.until - performance.now();
-  assert.ok(leftMs > 0 && leftMs <= LEASE_MS, `${leftMs}`);
-  const other = all.nodes[1]!.lock(second);
-  await second.hears("busy n1");
-  const status = await (await all.client(1)).status();
-  assert.deepEqual([status.holder, status.fence, status.waiting], ["n1", first.fence, 1]);
-  await first.hears("extended");
-  await handle.unlock();
-  await second.hears("granted");
-  assert.ok(second.fence > first.fence);
-  await other.unlock();
-  client.close();
-});
+ioTest(
+  "from outside the lock is got in the client's own time, also where nobody has made the token",
+  async () => {
+    await using all = await Nodes.open(3);
+    const [first, second] = [new Wish(), new Wish()];
+    const client = await all.client(1);
+    const handle = client.lock(first);
+    await first.hears("granted");
+    const leftMs = first.until - performance.now();
+    assert.ok(leftMs > 0 && leftMs <= LEASE_MS, `${leftMs}`);
+    const other = all.nodes[1]!.lock(second);
+    await second.hears("busy n1");
+    const status = await (await all.client(1)).status();
+    assert.deepEqual([status.holder, status.fence, status.waiting], ["n1", first.fence, 1]);
+    await first.hears("extended");
+    await handle.unlock();
+    await second.hears("granted");
+    assert.ok(second.fence > first.fence);
+    await other.unlock();
+    client.close();
+  },
+);
 
-Deno.test("a client whose connection breaks has the lock until the end that it was told of", async () => {
-  await using all = await Nodes.open(1);
-  all.nodes[0]!.start();
-  const [first, second] = [new Wish(), new Wish()];
-  const client = await all.client(0);
-  client.lock(first);
-  await first.hears("granted");
-  const handle = all.nodes[0]!.lock(second);
-  client.close();
-  await second.hears("granted");
-  assert.ok(performance.now() >= first.until, "what it ran has ended by now");
-  await handle.unlock();
-});
+ioTest(
+  "a client whose connection breaks has the lock until the end that it was told of",
+  async () => {
+    await using all = await Nodes.open(1);
+    all.nodes[0]!.start();
+    const [first, second] = [new Wish(), new Wish()];
+    const client = await all.client(0);
+    client.lock(first);
+    await first.hears("granted");
+    const handle = all.nodes[0]!.lock(second);
+    client.close();
+    await second.hears("granted");
+    assert.ok(performance.now() >= first.until, "what it ran has ended by now");
+    await handle.unlock();
+  },
+);
 
-Deno.test("a client that is silent for longer than a lease loses the lock", async () => {
+ioTest("a client that is silent for longer than a lease loses the lock", async () => {
   await using all = await Nodes.open(1);
   all.nodes[0]!.start();
   const { group } = await identifyRing(all.machines, LEASE_MS);
@@ -203,7 +210,7 @@ Deno.test("a client that is silent for longer than a lease loses the lock", asyn
   connection.close();
 });
 
-Deno.test("a token that flies goes over connections, and hardly a datagram is left", async () => {
+ioTest("a token that flies goes over connections, and hardly a datagram is left", async () => {
   await using all = await Nodes.open(3, 0);
   all.nodes[0]!.start();
   const sent = (): number => all.nodes.reduce((sum, { counts }) => sum + counts.datagrams, 0);
@@ -215,26 +222,29 @@ Deno.test("a token that flies goes over connections, and hardly a datagram is le
   }
 });
 
-Deno.test("a connection that brings nonsense, or belongs to another ring, brings no tokens", async () => {
-  await using all = await Nodes.open(2);
-  const [from, { name: node, address }] = [all.machines[0]!.name, all.machines[1]!];
-  const { group } = await identifyRing(all.machines, LEASE_MS);
-  for (const wrong of [{ group: group + 1, node }, { group, node: from }]) {
+ioTest(
+  "a connection that brings nonsense, or belongs to another ring, brings no tokens",
+  async () => {
+    await using all = await Nodes.open(2);
+    const [from, { name: node, address }] = [all.machines[0]!.name, all.machines[1]!];
+    const { group } = await identifyRing(all.machines, LEASE_MS);
+    for (const wrong of [{ group: group + 1, node }, { group, node: from }]) {
+      const connection = await connectTcp("node", address);
+      await connection.send({ type: "tokens", from, ...wrong });
+      assert.equal(await connection.receive(), undefined);
+      connection.close();
+    }
+    assert.equal(all.nodes[1]!.status.malformed, 0);
     const connection = await connectTcp("node", address);
-    await connection.send({ type: "tokens", from, ...wrong });
+    await connection.send({ type: "tokens", from, group, node });
+    await connection.send("nonsense");
     assert.equal(await connection.receive(), undefined);
     connection.close();
-  }
-  assert.equal(all.nodes[1]!.status.malformed, 0);
-  const connection = await connectTcp("node", address);
-  await connection.send({ type: "tokens", from, group, node });
-  await connection.send("nonsense");
-  assert.equal(await connection.receive(), undefined);
-  connection.close();
-  assert.equal(all.nodes[1]!.status.malformed, 1);
-});
+    assert.equal(all.nodes[1]!.status.malformed, 1);
+  },
+);
 
-Deno.test("of two connections from one node only the later brings tokens", async () => {
+ioTest("of two connections from one node only the later brings tokens", async () => {
   await using all = await Nodes.open(2);
   const [from, { name: node, address }] = [all.machines[0]!.name, all.machines[1]!];
   const { group } = await identifyRing(all.machines, LEASE_MS);
@@ -250,7 +260,7 @@ Deno.test("of two connections from one node only the later brings tokens", async
   for (const connection of connections) connection.close();
 });
 
-Deno.test("who asks for another node or ring is refused", async () => {
+ioTest("who asks for another node or ring is refused", async () => {
   await using all = await Nodes.open(1);
   const wish = new Wish();
   const client = await all.client(0, 7);
@@ -267,7 +277,7 @@ Deno.test("who asks for another node or ring is refused", async () => {
   connection.close();
 });
 
-Deno.test("nonsense on the control port ends the connection and nothing else", async () => {
+ioTest("nonsense on the control port ends the connection and nothing else", async () => {
   await using all = await Nodes.open(1);
   all.nodes[0]!.start();
   for (const nonsense of [{}, 7, "lock", { type: "lock" }, { type: "lock", group: -1, node: "" }]) {
@@ -284,7 +294,7 @@ Deno.test("nonsense on the control port ends the connection and nothing else", a
   await handle.unlock();
 });
 
-Deno.test("datagrams that make no sense are counted, and do nothing else", async () => {
+ioTest("datagrams that make no sense are counted, and do nothing else", async () => {
   await using all = await Nodes.open(2);
   all.nodes[0]!.start();
   const stranger = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
@@ -300,7 +310,7 @@ Deno.test("datagrams that make no sense are counted, and do nothing else", async
   await handle.unlock();
 });
 
-Deno.test("an address that is taken is told apart from other failures", async () => {
+ioTest("an address that is taken is told apart from other failures", async () => {
   await using all = await Nodes.open(1);
   await assert.rejects(all.openNode(0), (error) => isTaken(error));
   assert.ok(!isTaken(new Error("something else")));

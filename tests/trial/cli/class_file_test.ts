@@ -3,6 +3,7 @@ import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { parseClass } from "../../../src/trial/cli/class_file.ts";
 import { command } from "../../../src/trial/cli/test_command.ts";
 import { testWords } from "../../../src/trial/cli/test_options.ts";
+import { ioTest } from "../../permissions.ts";
 
 /** Each test of a file as its name and its words. */
 async function read(text: string, ...words: string[]): Promise<string[][]> {
@@ -31,7 +32,7 @@ const FORMS: Readonly<Record<string, string>> = {
 };
 
 for (const [form, text] of Object.entries(FORMS)) {
-  Deno.test(`a class can be written with ${form}`, async () => {
+  ioTest(`a class can be written with ${form}`, async () => {
     assert.deepEqual(await read(text), [ADA]);
   });
 }

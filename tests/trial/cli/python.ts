@@ -6,14 +6,18 @@
 
 import { fileURLToPath } from "node:url";
 import { runToEnd } from "../../core/cli/processes.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 
 /** The folder of the example's programs. */
 export const PROGRAMS = fileURLToPath(new URL("../../../examples/16_test", import.meta.url));
 
-const PATH = new TextDecoder().decode(
-  new Deno.Command("sh", { args: ["-c", "PATH=/usr/bin:$PATH command -v python3"] }).outputSync()
-    .stdout,
-).trim();
+/** The path of Python; empty if there is none. */
+const PATH = HAS_PERMISSIONS ? findPython() : "";
+
+function findPython(): string {
+  const args = ["-c", "PATH=/usr/bin:$PATH command -v python3"];
+  return new TextDecoder().decode(new Deno.Command("sh", { args }).outputSync().stdout).trim();
+}
 
 /** Without variables, which may turn its buffer off, and without files of byte code. */
 export const PYTHON = [PATH, "-E", "-B"];
@@ -23,7 +27,7 @@ export const PATIENT = "--timeout 60s";
 
 /** A test that needs Python. */
 export function pythonTest(name: string, fn: () => Promise<void>): void {
-  Deno.test({ name, ignore: PATH === "", fn });
+  ioTest({ name, ignore: PATH === "", fn });
 }
 
 /** Runs `mpcomm test` with --json; `verdict` is its last word. */

@@ -10,8 +10,9 @@ import { refuses } from "../../core/cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { PATIENT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
+import ECHO from "../../../examples/16_test/echo.py" with { type: "text" };
+import { ioTest } from "../../permissions.ts";
 
-const ECHO = Deno.readTextFileSync(`${PROGRAMS}/echo.py`);
 const ANSWER = 'answer["echo"] = body["echo"]';
 const PRINT = /print\((.*), flush=True\)/;
 
@@ -258,7 +259,7 @@ pythonTest("a machine that can't start the nodes is no fault of the program", as
   assert.equal(code, 1);
 });
 
-Deno.test("a folder for temporary files that is missing is named", async () => {
+ioTest("a folder for temporary files that is missing is named", async () => {
   using folder = new TemporaryFolder();
   const { code, stderr } = await runToEnd(["test", "echo", "--", "cat"], {
     env: { TMPDIR: `${folder}/gone` },
@@ -291,7 +292,7 @@ pythonTest("an exception that a node has survived is shown beside what is wrong"
   );
 });
 
-Deno.test("while a node is silent, progress is told, and its time goes on", async () => {
+ioTest("while a node is silent, progress is told, and its time goes on", async () => {
   const options = parseOptions(testCommand, ["echo", "--timeout", "60s", "--", "sleep", "600"]);
   const stop = new AbortController();
   const run = runnerFor(null, {
@@ -321,7 +322,7 @@ const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
   "--grade no-such-file": /no-such-file: no such file/,
 };
 
-Deno.test("wrong usage is refused in one line", async () => {
+ioTest("wrong usage is refused in one line", async () => {
   for (const [line, said] of Object.entries(WRONG_USAGE)) {
     await refuses(["test", ...line.split(" ").filter(Boolean)], said);
   }

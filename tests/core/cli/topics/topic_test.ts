@@ -10,6 +10,7 @@ import { ORDERS } from "../../../../src/core/protocol/process.ts";
 import { allOptions, assertCommandLine } from "../../../app/cli/command_lines.ts";
 import { refuses, runHere } from "../run_here.ts";
 import { command as coordinator } from "../../../../src/persistent/cli/coordinator_command.ts";
+import { ioTest } from "../../../permissions.ts";
 
 const NAMES = Object.keys(TOPICS);
 const PLAIN = { width: 80, colors: false };
@@ -43,7 +44,7 @@ Deno.test("topics concern commands that there are", () => {
 });
 
 for (const name of NAMES) {
-  Deno.test(`help ${name} prints the topic, whatever else is asked for`, async () => {
+  ioTest(`help ${name} prints the topic, whatever else is asked for`, async () => {
     const page = `${await pageOf(name)}\n`;
     const json = `${JSON.stringify({ event: "help", page })}\n`;
     for (
@@ -53,7 +54,7 @@ for (const name of NAMES) {
     }
   });
 
-  Deno.test(`the topic ${name} keeps to the width, and is short`, async () => {
+  ioTest(`the topic ${name} keeps to the width, and is short`, async () => {
     const { blocks } = await TOPICS[name]!.load();
     const kept = blocks.flatMap((block) => block.type === "lines" ? block.lines : []);
     for (const width of [60, 80, 100]) {
@@ -67,13 +68,13 @@ for (const name of NAMES) {
     }
   });
 
-  Deno.test(`the topic ${name} has styles only where they are wanted`, async () => {
+  ioTest(`the topic ${name} has styles only where they are wanted`, async () => {
     const styled = await pageOf(name, { width: 80, colors: true });
     assert.ok(styled.includes("\x1b[1m"));
     assert.equal(stripVTControlCharacters(styled), await pageOf(name));
   });
 
-  Deno.test(`every command line in the topic ${name} is right`, async () => {
+  ioTest(`every command line in the topic ${name} is right`, async () => {
     const { blocks } = await TOPICS[name]!.load();
     const examples = blocks.flatMap((block) =>
       block.type === "examples" ? Object.keys(block.examples) : []
@@ -84,7 +85,7 @@ for (const name of NAMES) {
     for (const line of end.split(/,\s+/)) await assertCommandLine(line);
   });
 
-  Deno.test(`every option that the topic ${name} names is one`, async () => {
+  ioTest(`every option that the topic ${name} names is one`, async () => {
     await assertOptions(name, (await pageOf(name)).replaceAll(/\s+/g, " "));
   });
 }
@@ -111,7 +112,7 @@ async function assertOptions(name: string, page: string): Promise<void> {
   }
 }
 
-Deno.test("an option that isn't one would be noticed, wherever it stands", async () => {
+ioTest("an option that isn't one would be noticed, wherever it stands", async () => {
   const mistakes = [
     ["td", "the same (--no-such)"],
     ["td", "It is --tds, or"],
@@ -127,7 +128,7 @@ Deno.test("an option that isn't one would be noticed, wherever it stands", async
   await assertOptions("td", "coordinator --td 5 (--td, --store)");
 });
 
-Deno.test("the topic td says the unit of td that the coordinator takes", async () => {
+ioTest("the topic td says the unit of td that the coordinator takes", async () => {
   const page = (await pageOf("td")).replaceAll(/\s+/g, " ");
   assert.match(page, / td, in seconds, /);
   const words = ["--listen", "127.0.0.1:5000", "--td"];
@@ -136,7 +137,7 @@ Deno.test("the topic td says the unit of td that the coordinator takes", async (
   assert.equal(long, 60_000);
 });
 
-Deno.test("the faults of a simulation are knobs of that simulation", async () => {
+ioTest("the faults of a simulation are knobs of that simulation", async () => {
   const simulations = ["order", "persistent", "tokenring", "gossip"];
   const { blocks } = await TOPICS["faults"]!.load();
   const parts = blocks.flatMap((block) => block.type === "items" ? block.items : [])
@@ -154,7 +155,7 @@ Deno.test("the faults of a simulation are knobs of that simulation", async () =>
   assert.ok(checked > 50);
 });
 
-Deno.test("the topic order speaks of each order", async () => {
+ioTest("the topic order speaks of each order", async () => {
   const { blocks } = await TOPICS["order"]!.load();
   const lists = blocks.flatMap((block) => block.type === "items" ? [block.items] : []);
   const terms = (list: typeof lists[number] | undefined) => list?.map(([term]) => term);
@@ -170,13 +171,13 @@ Deno.test("the file in the topic topology is one", async () => {
   ]);
 });
 
-Deno.test("the topic security names the addresses that are taken by default", async () => {
+ioTest("the topic security names the addresses that are taken by default", async () => {
   const page = await pageOf("security");
   const [, address] = /default: (127\S+),/.exec(await printed(["manager", "--help"]))!;
   assert.match(page, new RegExp(`^ {2}manager +TCP, ${address} `, "m"));
 });
 
-Deno.test("an unknown topic is refused on one line", async () => {
+ioTest("an unknown topic is refused on one line", async () => {
   const said: Readonly<Record<string, string>> = {
     "ordr": 'unknown command or topic "ordr" (did you mean "order"?)',
     "Order": 'unknown command or topic "Order" (did you mean "order"?)',
@@ -189,12 +190,12 @@ Deno.test("an unknown topic is refused on one line", async () => {
   }
 });
 
-Deno.test("a topic that is taken for a command is pointed to", async () => {
+ioTest("a topic that is taken for a command is pointed to", async () => {
   const line = `mpcomm: unknown command "topology": it is a help topic, see 'mpcomm help topology'`;
   await refuses(["topology"], line);
 });
 
-Deno.test("help on a command is the command's own", async () => {
+ioTest("help on a command is the command's own", async () => {
   for (const words of [["lab"], ["manager", "list"], ["help"], ["man"]]) {
     const page = await printed([...words, "--help"]);
     assert.equal(await printed(["help", ...words]), page);
@@ -205,7 +206,7 @@ Deno.test("help on a command is the command's own", async () => {
   }
 });
 
-Deno.test("words behind what help is asked for are refused", async () => {
+ioTest("words behind what help is asked for are refused", async () => {
   const said: Readonly<Record<string, string>> = {
     "lab extra": 'unexpected argument "extra"',
     "lab --peers 3": 'unknown option "--peers"',

@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { type GroupMember, parseMembers } from "../../../../src/core/cli/members_file.ts";
 import { cellsOf, rowsOf, unquoted } from "../../../../src/core/cli/typed_files/rows.ts";
 import { formatAddress } from "../../../../src/core/protocol/address.ts";
+import { ioTest } from "../../../permissions.ts";
 
 /** The same two members as people, editors and spreadsheets write them. */
 const FORMS: readonly string[] = [
@@ -49,7 +50,7 @@ const FORMS: readonly string[] = [
 const MIA = { name: "mia", address: { host: "10.0.0.1", port: 7001 } };
 const LEO = { name: "leo", address: { host: "10.0.0.2", port: 7002 } };
 
-Deno.test("a list means the same in whatever form people save it", async () => {
+ioTest("a list means the same in whatever form people save it", async () => {
   for (const text of FORMS) {
     assert.deepEqual(await parseMembers(text, "f").catch(String), [MIA, LEO], text);
   }
@@ -100,7 +101,7 @@ function overlap(one: GroupMember, other: GroupMember): boolean {
   return one.name === other.name || one.address.port === other.address.port;
 }
 
-Deno.test("members written in any form are read back", async () => {
+ioTest("members written in any form are read back", async () => {
   const form = fc.record({
     line: fc.constantFrom(...LINES),
     end: fc.constantFrom("\n", "\r\n", "\r", "\n\n"),
@@ -147,7 +148,7 @@ Deno.test("a value is what people mean by it, without comments and quotes", () =
 /** What a pattern that tries again and again would take minutes for. */
 const LONG = 2 ** 20 - 10;
 
-Deno.test("a file of the greatest length is read or refused at once", async () => {
+ioTest("a file of the greatest length is read or refused at once", async () => {
   for (
     const piece of [
       " ",

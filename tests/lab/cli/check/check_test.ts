@@ -3,6 +3,7 @@ import { assertRefused } from "../../../core/cli/processes.ts";
 import { runHere, startHere } from "../../../core/cli/run_here.ts";
 import { DeployedHosts } from "../deploy/deployed_hosts.ts";
 import { FakeHosts } from "../fake_hosts.ts";
+import { ioTest } from "../../../permissions.ts";
 
 const ignore = Deno.build.os === "windows";
 
@@ -12,7 +13,7 @@ const LATE = `case "$*" in
 *) exec /usr/bin/env "$@" ;;
 esac`;
 
-Deno.test({
+ioTest({
   name: "a check tells which hosts are ready, and what the others lack, and leaves only mpcomm",
   ignore,
   async fn() {
@@ -36,7 +37,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+ioTest({
   name:
     "a check of a deployment leaves it alone; an older mpcomm says that it can't try the network",
   ignore,
@@ -52,7 +53,7 @@ Deno.test({
   },
 });
 
-Deno.test("a check without an inventory is refused", async () => {
+ioTest("a check without an inventory is refused", async () => {
   const line = "mpcomm lab: --check: there are no other machines without --inventory";
   assertRefused(await runHere(["lab", "--check"]), 2, line);
 });

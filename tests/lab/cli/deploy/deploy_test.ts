@@ -3,12 +3,13 @@ import { existsSync } from "node:fs";
 import { assertRefused } from "../../../core/cli/processes.ts";
 import { runHere } from "../../../core/cli/run_here.ts";
 import { AWAY, DeployedHosts, WAITING, when } from "./deployed_hosts.ts";
+import { ioTest } from "../../../permissions.ts";
 
 /** What a run brings back. */
 const RESULTS = "code hosts id inventory.txt logs report.html stderr.txt table.txt words";
 
 function test(name: string, count: number, fn: (site: DeployedHosts) => Promise<void>): void {
-  Deno.test({
+  ioTest({
     name,
     ignore: Deno.build.os !== "linux",
     async fn() {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { keepResults } from "../../../../src/lab/cli/deploy/run_results.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../../permissions.ts";
 
 const parent = () => Deno.makeTempDir({ prefix: "mpcomm-results-" });
 
@@ -8,7 +9,7 @@ async function write(folder: string): Promise<void> {
   for (const name of "abc") await Deno.writeTextFile(`${folder}/${name}`, name);
 }
 
-Deno.test("several that fetch the same results at once leave them once, and whole", async () => {
+ioTest("several that fetch the same results at once leave them once, and whole", async () => {
   const folder = await parent();
   for (let round = 0; round < 20; round++) {
     const kept = Array.from({ length: 5 }, () => keepResults(folder, "run", write));
@@ -25,11 +26,16 @@ async function chattr(mode: "+i" | "-i", file: string): Promise<boolean> {
   return await output.then(({ success }) => success, () => false);
 }
 
-const probe = await Deno.makeTempFile();
-const ignore = !(await chattr("+i", probe) && await chattr("-i", probe));
-await Deno.remove(probe);
+async function canMakeImmutable(): Promise<boolean> {
+  const probe = await Deno.makeTempFile();
+  const isPossible = await chattr("+i", probe) && await chattr("-i", probe);
+  await Deno.remove(probe);
+  return isPossible;
+}
 
-Deno.test("older results that can't be removed are named", { ignore }, async () => {
+const ignore = !HAS_PERMISSIONS || !await canMakeImmutable();
+
+ioTest("older results that can't be removed are named", { ignore }, async () => {
   const folder = await parent();
   await keepResults(folder, "run", write);
   await chattr("+i", `${folder}/run/a`);

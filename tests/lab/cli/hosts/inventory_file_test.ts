@@ -5,6 +5,7 @@ import {
   loadInventory,
   parseInventory,
 } from "../../../../src/lab/cli/hosts/inventory_file.ts";
+import { ioTest } from "../../../permissions.ts";
 
 Deno.test("hosts are read with their roles, and with what isn't said made up", async () => {
   const inventory = await parseInventory(
@@ -49,13 +50,13 @@ Deno.test("hosts of one region are told apart by numbers", async () => {
   assert.deepEqual(peers.map(({ name }) => name), ["eu", "eu-2", "us", "d", "eu-4"]);
 });
 
-Deno.test("the inventory of the example for clouds is one", async () => {
+ioTest("the inventory of the example for clouds is one", async () => {
   const example = new URL("../../../../examples/cloud/inventory.example.txt", import.meta.url);
   const { peers } = await loadInventory(fileURLToPath(example));
   assert.equal(peers.length, 3);
 });
 
-Deno.test("an inventory may come from a spreadsheet or a program", async () => {
+ioTest("an inventory may come from a spreadsheet or a program", async () => {
   const wanted = await parseInventory(
     "ubuntu@h1 eu manager,compare,peer\nh2 us peer address=10.0.0.2 port=5690",
     "f",
@@ -176,6 +177,6 @@ Deno.test("a host's address may be called like a role", async () => {
   assert.equal(peer.host, "manager");
 });
 
-Deno.test("an inventory that can't be read is named", async () => {
+ioTest("an inventory that can't be read is named", async () => {
   await assert.rejects(loadInventory("/nowhere/hosts"), /^Error: \/nowhere\/hosts: no such file/);
 });

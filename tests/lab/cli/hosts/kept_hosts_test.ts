@@ -7,10 +7,11 @@ import { FakeStreams } from "../../../core/cli/fake_streams.ts";
 import { inTime } from "../../../news.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { LocalConnection } from "../../host/keeper/local_connection.ts";
+import { ioTest } from "../../../permissions.ts";
 
 const ignore = Deno.build.os === "windows";
 
-Deno.test("a lab ends if only its comparison server's host is gone", { ignore }, async () => {
+ioTest("a lab ends if only its comparison server's host is gone", { ignore }, async () => {
   using folder = new TemporaryFolder();
   const { hosts } = await parseInventory("a eu manager,compare,peer\nb us peer", "hosts.txt");
   const stop = new AbortController();

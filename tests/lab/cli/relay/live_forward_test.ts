@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { checkForward } from "../../../../src/lab/cli/relay/live_forward.ts";
+import { ioTest } from "../../../permissions.ts";
 
 /** Serves one connection at a port of its own. */
 async function serving(serve: (connection: Deno.TcpConn) => Promise<unknown>): Promise<void> {
@@ -11,14 +12,14 @@ async function serving(serve: (connection: Deno.TcpConn) => Promise<unknown>): P
   await checkForward(listener.addr.port).finally(() => served);
 }
 
-Deno.test("a page that answers can be seen, whatever it says", async () => {
+ioTest("a page that answers can be seen, whatever it says", async () => {
   await serving(async (connection) => {
     await connection.read(new Uint8Array(100));
     await connection.write(new TextEncoder().encode("HTTP/1.0 400 Bad Request\r\n\r\n"));
   });
 });
 
-Deno.test("a port that isn't forwarded closes without an answer, and is told of", async () => {
+ioTest("a port that isn't forwarded closes without an answer, and is told of", async () => {
   await assert.rejects(serving(() => Promise.resolve()), /AllowTcpForwarding/);
   await assert.rejects(
     serving((connection) => connection.read(new Uint8Array(100))),

@@ -3,10 +3,11 @@ import { ReceivedFiles } from "../../../../src/lab/cli/relay/received_files.ts";
 import { Journal } from "../../../../src/core/history/journal.ts";
 import { writeRun } from "../../../../src/multicast/host/run_folder.ts";
 import { inFolder } from "../../../core/cli/reports.ts";
+import { ioTest } from "../../../permissions.ts";
 
 const BYTES = new TextEncoder().encode("{}\n");
 
-Deno.test("files that were asked for are written, in place of those of an older run", async () => {
+ioTest("files that were asked for are written, in place of those of an older run", async () => {
   await inFolder(async (folder) => {
     const [out, report] = [`${folder}/logs`, `${folder}/report.html`];
     await writeRun(out, "lamport", [new Journal(0), new Journal(7)], {
@@ -36,7 +37,7 @@ const FOREIGN = [
   ...["lamport/0.jsonl/..", "lamport/network.jsonl", "lamport/-1.jsonl", "lamport\\0.jsonl"],
 ];
 
-Deno.test("files that nobody asked for are not written, and the first is named", async () => {
+ioTest("files that nobody asked for are not written, and the first is named", async () => {
   await inFolder(async (folder) => {
     for (const name of FOREIGN) {
       const wanted = { out: `${folder}/logs`, report: undefined, order: ["lamport"] };
@@ -53,7 +54,7 @@ Deno.test("files that nobody asked for are not written, and the first is named",
   });
 });
 
-Deno.test("a report that can't be written is named, and the logs come all the same", async () => {
+ioTest("a report that can't be written is named, and the logs come all the same", async () => {
   await inFolder(async (folder) => {
     const [out, report] = [`${folder}/logs`, `${folder}/no/report.html`];
     using files = new ReceivedFiles({ out, report, order: ["lamport"] });
@@ -67,7 +68,7 @@ Deno.test("a report that can't be written is named, and the logs come all the sa
   });
 });
 
-Deno.test("logs and reports take their place when they are complete", async () => {
+ioTest("logs and reports take their place when they are complete", async () => {
   await inFolder(async (folder) => {
     const [out, report] = [folder, `${folder}/report.html`];
     await Deno.writeTextFile(report, "old");

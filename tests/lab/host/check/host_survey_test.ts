@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { ownerOf } from "../../../../src/lab/host/check/host_survey.ts";
 import type { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
 import { readLines } from "../../../../src/lab/host/child_output.ts";
+import { ioTest } from "../../../permissions.ts";
 
-Deno.test("a port that an earlier lab has is named with what ends that lab", {
+ioTest("a port that an earlier lab has is named with what ends that lab", {
   ignore: Deno.build.os !== "linux",
 }, async () => {
   const folder = `${await Deno.makeTempDir()}/mpcomm-${crypto.randomUUID()}`;

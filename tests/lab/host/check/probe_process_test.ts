@@ -6,6 +6,7 @@ import { PeerHost } from "../../../../src/multicast/host/peer_host.ts";
 import { Door } from "../../../../src/core/host/door.ts";
 import { newSecret, sealOf } from "../../../../src/core/host/secret_file.ts";
 import type { PathNews } from "../../../../src/lab/protocol/messages.ts";
+import { ioTest } from "../../../permissions.ts";
 
 const LOCAL = "127.0.0.1";
 
@@ -54,8 +55,8 @@ class Probe implements AsyncDisposable {
   }
 }
 
-Deno.test("probes find each other, and a peer that has a port already", () => findAll(null));
-Deno.test("they find one of a closed group too, by its secret", () => findAll(newSecret(null)));
+ioTest("probes find each other, and a peer that has a port already", () => findAll(null));
+ioTest("they find one of a closed group too, by its secret", () => findAll(newSecret(null)));
 
 async function findAll(secret: string | null): Promise<void> {
   const ports = [freePort(), freePort()];

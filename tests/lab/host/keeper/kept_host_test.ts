@@ -4,6 +4,7 @@ import { KeptHost } from "../../../../src/lab/host/keeper/kept_host.ts";
 import { writeExecutable } from "../../../executable_file.ts";
 import { inTime } from "../../../news.ts";
 import { LocalConnection } from "./local_connection.ts";
+import { ioTest } from "../../../permissions.ts";
 
 /** Calls back with a host whose connections are made by `connect`, and the folder for its files. */
 async function onHost(
@@ -32,7 +33,7 @@ async function onHost(
 
 const ignore = Deno.build.os === "windows";
 
-Deno.test("a process far away is heard to its end, over two connections", { ignore }, async () => {
+ioTest("a process far away is heard to its end, over two connections", { ignore }, async () => {
   await onHost(
     (folder) => Promise.resolve(new LocalConnection(folder)),
     async (host, first, folder) => {
@@ -58,7 +59,7 @@ Deno.test("a process far away is heard to its end, over two connections", { igno
   );
 });
 
-Deno.test("what nobody asks for any more ends by itself", { ignore }, async () => {
+ioTest("what nobody asks for any more ends by itself", { ignore }, async () => {
   await onHost(() => Promise.reject(new Error("no")), async (host, first, folder) => {
     const place = host.place("sh", "192.0.2.1");
     await place.begin!();
@@ -74,7 +75,7 @@ Deno.test("what nobody asks for any more ends by itself", { ignore }, async () =
   });
 });
 
-Deno.test(
+ioTest(
   "a host on which nothing was started waits for nothing in the end",
   { ignore },
   async () => {

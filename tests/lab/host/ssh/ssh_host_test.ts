@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../../permissions.ts";
 
-const hasSsh = await new Deno.Command("ssh", { args: ["-V"], stderr: "null" }).output()
-  .then(() => true, () => false);
+const hasSsh = HAS_PERMISSIONS &&
+  await new Deno.Command("ssh", { args: ["-V"], stderr: "null" }).output()
+    .then(() => true, () => false);
 
 /** Tries to connect to a host that is a command in place of a network. */
 async function connect(command: string, patienceMs: number): Promise<void> {
@@ -17,7 +19,7 @@ async function connect(command: string, patienceMs: number): Promise<void> {
   }
 }
 
-Deno.test(`a host whose shell doesn't get on is given up${hasSsh ? "" : " (skipped: no ssh)"}`, {
+ioTest(`a host whose shell doesn't get on is given up${hasSsh ? "" : " (skipped: no ssh)"}`, {
   ignore: !hasSsh || Deno.build.os === "windows",
 }, async () => {
   await assert.rejects(
@@ -26,7 +28,7 @@ Deno.test(`a host whose shell doesn't get on is given up${hasSsh ? "" : " (skipp
   );
 });
 
-Deno.test(`what ssh says is the reason${hasSsh ? "" : " (skipped: no ssh)"}`, {
+ioTest(`what ssh says is the reason${hasSsh ? "" : " (skipped: no ssh)"}`, {
   ignore: !hasSsh || Deno.build.os === "windows",
 }, async () => {
   // One that reads nothing could end ssh by a SIGPIPE, which says nothing.

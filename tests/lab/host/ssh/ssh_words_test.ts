@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { remoteCommand, usualOptions } from "../../../../src/lab/host/ssh/ssh_words.ts";
+import { ioTest } from "../../../permissions.ts";
 
 /** Login shells that people have. */
 const SHELLS = ["sh", "bash", "fish", "tcsh", "zsh", "busybox"];
@@ -20,7 +21,7 @@ const WORDS = [
 
 for (const shell of SHELLS) {
   const isMissing = await isNotThere(shell);
-  Deno.test({
+  ioTest({
     name: `a script gets through ${shell}, and has its input${
       isMissing ? " (skipped: no such)" : ""
     }`,

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { selfCommand } from "../../../../src/core/host/self_command.ts";
 import { guardWords } from "../../../../src/token_ring/host/guard/guard_channel.ts";
 import { guardDeadline } from "../../../../src/token_ring/host/guard/guard_deadline.ts";
+import { ioTest } from "../../../permissions.ts";
 
-Deno.test("a guard whose mpcomm was killed meanwhile leaves nothing of it", {
+ioTest("a guard whose mpcomm was killed meanwhile leaves nothing of it", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-guard-" });

@@ -5,6 +5,7 @@ import { GuardedProcess, GuardedScript } from "../guarded_process.ts";
 import { Lateness } from "../lateness.ts";
 import { writeExecutable } from "../../../executable_file.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
+import { ioTest } from "../../../permissions.ts";
 
 const NOT_WINDOWS = Deno.build.os !== "windows";
 
@@ -21,7 +22,7 @@ function lifeMs(ticks: string): number {
 }
 
 function test(name: string, fn: () => Promise<void>, isLinux = false): void {
-  Deno.test({ name, fn, ignore: isLinux ? Deno.build.os !== "linux" : !NOT_WINDOWS });
+  ioTest({ name, fn, ignore: isLinux ? Deno.build.os !== "linux" : !NOT_WINDOWS });
 }
 
 test("the command has the fencing number, stdin, and its exit code", async () => {
