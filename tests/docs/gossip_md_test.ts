@@ -39,6 +39,7 @@ Deno.test("docs/gossip.md: the measures are those of the program", () => {
     },
     ...{ rumorsSent: 0, duplicates: 0, supplied: 0, messagesSent: 0, peers: [], sought: [] },
     ...{ datagrams: 0, frames: 0, bytes: 0, unsent: 0, malformed: 0 },
+    refused: {},
   };
   assert.deepEqual(rowsOf("Measures").sort(), Object.keys(summarize(nothing)).sort());
 });

@@ -15,10 +15,11 @@ import { NO_PLAN } from "../../src/core/protocol/fault_plan.ts";
 import { parseClass } from "../../src/trial/cli/class_file.ts";
 import { parseLine } from "../../src/trial/wire/node_lines.ts";
 import type { Parser } from "./parser.ts";
+import type { Choices } from "../../src/trial/cli/test_options.ts";
 
 const encoder = new TextEncoder();
 
-const NO_CHOICES = { ...NO_PLAN, uniform: false };
+const NO_CHOICES = { ...NO_PLAN, uniform: false } as Choices;
 
 /** A state with a snapshot, and two messages since. */
 function makeState(): ReplicaState {

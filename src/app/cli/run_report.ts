@@ -8,6 +8,7 @@ import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { fileReason, overwrite } from "../../core/host/files.ts";
 import {
+  type JudgedLog,
   judgeLogged,
   ofKnownOrders,
   tellNothing,
@@ -44,7 +45,7 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
   const runs = choose(ofKnownOrders(read, dir, terminal), options);
   for (const run of runs) tellUnreadable(run, terminal);
   if (out !== undefined) {
-    const judged = [];
+    const judged: JudgedLog[] = [];
     for (const [i, run] of runs.entries()) {
       terminal.progress(`Judging ${run.order}: ${i + 1} of ${runs.length}`);
       const log = judgeLogged(run);

@@ -1,21 +1,14 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/core/protocol/random.ts";
-import {
-  type ChatFate,
-  type Chatter,
-  gather,
-  isView,
-  LIST,
-  startAll,
-  VirtualChat,
-} from "./virtual_chat.ts";
+import { type Chatter, gather, isView, LIST, startAll, VirtualChat } from "./virtual_chat.ts";
 import { effort } from "../../effort.ts";
+import type { Fate } from "../../multicast/protocol/standing/virtual_standing.ts";
 
 /** A network with the same faults everywhere. */
 function faulty(
   seed: number,
   faults: { delayMs?: [number, number]; loss?: number; duplicate?: number },
-): ChatFate {
+): Fate {
   const random = new Random([seed, 5]);
   const { delayMs: [min, max] = [1, 1], loss = 0, duplicate = 0 } = faults;
   return () => {
@@ -27,7 +20,7 @@ function faulty(
 }
 
 /** A network that is cut between those of the ports and all others. */
-function cut(...ports: number[]): ChatFate {
+function cut(...ports: number[]): Fate {
   return (from, to) => ports.includes(from) === ports.includes(to) ? [1] : [];
 }
 

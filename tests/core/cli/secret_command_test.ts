@@ -28,7 +28,7 @@ ioTest("each secret is another one, and only its owner can read its file", async
 
 ioTest("the same passphrase makes the same secret, however it is spaced", async () => {
   const typed = ["grüner Hafen singt im Regen\n", " grüner  Hafen singt im Regen \r\n"];
-  const made = [];
+  const made: string[] = [];
   for (const line of typed) made.push((await runHere(["secret", "--passphrase"], line)).stdout);
   assert.equal(made[0], "mpcomm-secret-1-" + made[0]!.slice(16));
   assert.equal(made[0], made[1]);

@@ -21,6 +21,7 @@ const REPORT: GossipReport = {
   ...{ heard: 0, kept: 0, hot: 0, up: 0, down: 0, meanHops: 0, maxHops: 0, measures: [] },
   ...{ rumorsSent: 0, duplicates: 0, supplied: 0, messagesSent: 0, peers: [], sought: [] },
   ...{ datagrams: 0, frames: 0, bytes: 0, unsent: 0, malformed: 0 },
+  refused: {},
 };
 
 const MACHINES = ["a", "b", "c"].map((name, i) => ({

@@ -97,7 +97,7 @@ Deno.test("whoever can't get in, or back, because of one broken path is told whi
     const to = c.self.port;
     if (!isNewcomer) assert.ok(world.runUntil(() => areTogether(a, b, c)));
     world.setFate((sender, receiver) => sender === from && receiver === to ? [] : [1]);
-    const waiting = () => c.told.findLast(({ type }) => type === "waiting");
+    const waiting = () => c.told.findLast((event) => event.type === "waiting");
     assert.ok(world.runUntil(() => a.members.length === 2 && waiting()?.names.join() === "a"));
     assert.deepEqual(waiting(), { type: "waiting", names: ["a"], answered: ["b"] });
     world.setFate(() => [1]);

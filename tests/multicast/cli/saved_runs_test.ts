@@ -11,6 +11,7 @@ import { ioTest } from "../../permissions.ts";
 const EXPERIMENT: Experiment = {
   ...{ peers: 3, messages: 1, order: ["fifo"], interval: { minMs: 0, maxMs: 0 } },
   ...{ payloadBytes: 100, timeoutMs: 1000, log: "full", outstanding: 4, senders: 2, seed: 7 },
+  warmUp: 0,
 };
 
 const COMPARED: ComparedRun = {

@@ -20,7 +20,13 @@ Deno.test("a busy receiver doesn't explain a sender with nothing to send", () =>
   assert.equal(limitOf("receiver", IDLE), "receiver");
 });
 
-const PATH = { roundTripMs: 80, bytesPerSecond: 1000, lostRate: 0, datagramBytes: 1400 };
+const PATH = {
+  roundTripMs: 80,
+  bytesPerSecond: 1000,
+  lostRate: 0,
+  datagramBytes: 1400,
+  limitedBy: "sender",
+} as const;
 
 /** What a process with these paths says. */
 function end(process: number, ...paths: NonNullable<PathEnd["paths"]>): PathEnd {

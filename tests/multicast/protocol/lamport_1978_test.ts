@@ -65,6 +65,7 @@ function* pairs(events: readonly SpaceTimeEvent[]): Generator<[SpaceTimeEvent, S
 
 /** The order of one process alone: what arrives, and what is known, is up to the test. */
 class LoneOrdering implements SegmentSink {
+  readonly isSated = false;
   readonly knowledge: Knowledge;
   readonly ordering: LamportOrdering;
   readonly delivered: ProcessId[] = [];

@@ -7,7 +7,7 @@ Deno.test("a notice is read as it was written", () => {
       { run: 1, from: 0, about: "pace", value: 1 },
       { run: 2 ** 48 - 1, from: 199, about: "pace", value: 999_999_999_999 },
       { run: 7, from: 3, about: "lost", value: 10_000 },
-    ]
+    ] as const
   ) assert.deepEqual(decodeNotice(encodeNotice(notice)), notice);
 });
 

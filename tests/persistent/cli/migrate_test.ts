@@ -5,7 +5,7 @@ import { CoordinatorClient } from "../../../src/persistent/host/coordinator_clie
 import { JetStream } from "../../../src/persistent/host/replication/jet_stream.ts";
 import { ReplicatedStore } from "../../../src/persistent/host/replication/migration.ts";
 import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
-import { MAX_TEXT_BYTES } from "../../../src/persistent/protocol/messages.ts";
+import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
 import { runToEnd } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -48,7 +48,7 @@ function makeStore(path: string, messages: number): void {
 
 function contentsOf(path: string) {
   using log = SqliteMessageLog.open(path);
-  const messages = [];
+  const messages: Message[] = [];
   for (let page = log.read(0, 999, 1e6); page.length > 0;) {
     messages.push(...page);
     page = log.read(page.at(-1)!.seq, 999, 1e6);

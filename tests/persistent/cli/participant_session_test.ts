@@ -118,14 +118,14 @@ Deno.test("that the coordinator is back is said once, and only after it was gone
   assert.equal(streams.err, `${gone}\nThe coordinator is back\n`);
 });
 
-Deno.test("a program gets each message's exact bytes", () => {
+Deno.test("a program gets each message's exact bytes", async () => {
   const streams = new FakeStreams();
   const output = new ParticipantOutput(new Terminal({ command: "m", json: true, streams }), "a");
   const head = { seq: 1, sender: "b", at: 5 };
   for (const hex of ["efbbbf6869", "efbfbd", "68ff"]) {
     output.report({ type: "message", message: { ...head, payload: Uint8Array.fromHex(hex) } });
   }
-  output.flush();
+  await Promise.resolve(); // Messages are printed in a microtask.
   assert.deepEqual(
     streams.events,
     [{ text: "\ufeffhi" }, { text: "\ufffd" }, { text: "h\ufffd", base64: "aP8=" }]

@@ -39,7 +39,7 @@ ioTest("a stopped participant delays nobody, and its backlog stays in the store"
   await using _ = { [Symbol.asyncDispose]: () => stream.close() };
   const payload = new Uint8Array(4000).fill("x".charCodeAt(0));
   const count = 1000;
-  const answers = [];
+  const answers: Promise<{ type: string }>[] = [];
   for (let i = 0; i < count; i++) {
     await stream.untilRoom();
     answers.push(stream.send({ type: "msend", request: `r${i}`, id: "a", payload }));

@@ -74,7 +74,7 @@ ioTest("strangers who hold connections at a participant's port don't cut it off"
   await b!.event("unconnected");
   using held = new DisposableStack();
   const since = performance.now();
-  const strangers = [];
+  const strangers: Deno.TcpConn[] = [];
   for (let i = 0; i < 40; i++) strangers.push(held.use(await connect(port)));
   await group.restartCoordinator();
   await tell(a!, "msend who is there?");

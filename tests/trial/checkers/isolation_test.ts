@@ -132,7 +132,7 @@ function simulate(level: string, data: string, count: number, random: Random): S
       ? steps.flatMap((step) => perform([step], new Map(past())))
       : perform(steps, new Map(snapshot));
     const isConflict = level === "snapshot-isolation" &&
-      writes.some(([, key]) => snapshot.get(key) !== latest.get(key));
+      writes.some(([, key]) => snapshot.get(Number(key)) !== latest.get(Number(key)));
     const isLost = random.chance(0.15);
     if (!isConflict && !(isLost && random.chance(0.5))) {
       states.push(new Map(latest));

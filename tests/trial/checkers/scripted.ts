@@ -21,7 +21,7 @@ export class Script {
   /** @param answer Its fields; the code of an error; or null for none. */
   ask(
     node: number,
-    body: object & { type: string },
+    body: { type: string; [field: string]: unknown },
     answer: object | number | null = {},
     more = {},
   ) {

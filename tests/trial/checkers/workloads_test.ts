@@ -11,8 +11,8 @@ Deno.test("a transaction that reads 0 from an empty key is told of null", () => 
   const { reason } = new Script()
     .ask(0, { type: "txn", txn: [["r", 3, null]] }, { txn: [["r", 3, 0]] })
     .judge("txn-rw-register");
-  assert.equal(reason.sentence, "T1 read 0 from key 3, which nobody had written");
-  assert.match(reason.advice, /^A key that has nothing is read as null\. /);
+  assert.equal(reason!.sentence, "T1 read 0 from key 3, which nobody had written");
+  assert.match(reason!.advice!, /^A key that has nothing is read as null\. /);
 });
 
 Deno.test("ids are compared as JSON values", () => {

@@ -3,13 +3,18 @@ import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { shrink } from "../../../src/trial/cli/shrink.ts";
 import { smallerTests } from "../../../src/trial/cli/smaller_tests.ts";
 import { command } from "../../../src/trial/cli/test_command.ts";
-import { choiceWords } from "../../../src/trial/cli/test_options.ts";
+import { choiceWords, type Test } from "../../../src/trial/cli/test_options.ts";
 import { checkTest, seeded, sizeOf } from "../../../src/trial/cli/test_settings.ts";
 import { faultsIn } from "../../../src/trial/history/trial_history.ts";
 import { effort } from "../../effort.ts";
+import type { JudgedRun } from "../../../src/trial/cli/judged_run.ts";
+import type { TrialRecord } from "../../../src/trial/protocol/trial_record.ts";
 
 function testOf(options: string, seed = 1) {
-  return seeded(parseOptions(command, [...options.split(" "), "--", "node"]), seed);
+  return seeded(
+    parseOptions(command, [...options.split(" "), "--", "node"]) as unknown as Test,
+    seed,
+  );
 }
 
 /** Shrinks with runs that fail as a function says: it names the property, if any. */
@@ -19,7 +24,8 @@ async function shrunk(options: string, violated: (test) => string | false, mayMe
     const property = violated(test);
     const reason = property &&
       { property, mayMend, witness: { nodes: [], at: sizeOf(test).timeMs } };
-    return { test, verdict: reason ? "wrong" : "right", reason, record: { trouble: null } };
+    const verdict = reason ? "wrong" : "right";
+    return { test, verdict, reason, record: { trouble: null } } as unknown as JudgedRun;
   };
   const result = await shrink(run(testOf(options)), {
     run: (test) => Promise.resolve(run(test)),
@@ -41,15 +47,15 @@ Deno.test("only what it takes to fail is left", async () => {
       test.cuts.length > 0 && test.link?.duplicateRate > 0 && requests(test) >= 4 && "validity",
   );
   assert.match(
-    words,
+    words!,
     /^--nodes 2 (--rate \d+ )?--time \d+ms --link duplicate=1% --cut 0\/1@\S+ --seed 1$/,
   );
-  assert.ok(requests(testOf(`g-set ${words.replace(" --seed 1", "")}`)) < 8);
+  assert.ok(requests(testOf(`g-set ${words!.replace(" --seed 1", "")}`)) < 8);
 });
 
 Deno.test("a smaller run that fails in another way doesn't count", async () => {
   const words = await shrunk("g-set", (test) => sizeOf(test).nodes >= 3 ? "validity" : "integrity");
-  assert.match(words, /^--nodes 3 /);
+  assert.match(words!, /^--nodes 3 /);
 });
 
 Deno.test("a run that only fails for lack of time to settle doesn't count", async () => {
@@ -58,8 +64,8 @@ Deno.test("a run that only fails for lack of time to settle doesn't count", asyn
     (test) => (test.link !== undefined || test.settleMs !== undefined) && "validity",
     true,
   );
-  assert.match(words, /--link loss=1%/);
-  assert.doesNotMatch(words, /--settle/);
+  assert.match(words!, /--link loss=1%/);
+  assert.doesNotMatch(words!, /--settle/);
 });
 
 Deno.test("what a seed plans can be stated by options, has each kind, and leaves a majority", () => {
@@ -81,8 +87,9 @@ Deno.test("what a seed plans can be stated by options, has each kind, and leaves
 
 Deno.test("a crash ends with its own restart, in whatever order the options come", () => {
   const test = testOf("g-set --crash 2@1s --crash 2@5s --restart 2@6s --restart 2@2s");
-  const faults = faultsIn({ plan: test, requests: [], endedAt: 7000, trouble: null });
+  const record = { plan: test, requests: [], endedAt: 7000, trouble: null };
+  const faults = faultsIn(record as unknown as TrialRecord);
   assert.deepEqual(faults.map(({ at, end }) => [at, end]), [[1000, 2000], [5000, 6000]]);
   const smaller = smallerTests(test, { nodes: [], at: 7000 });
-  assert.deepEqual(smaller.get("crash 0").restarts, [{ process: 2, atMs: 6000 }]);
+  assert.deepEqual(smaller.get("crash 0")!.restarts, [{ process: 2, atMs: 6000 }]);
 });

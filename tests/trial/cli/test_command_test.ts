@@ -12,6 +12,7 @@ import { TemporaryFolder } from "../../temporary_folder.ts";
 import { PATIENT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 import ECHO from "../../../examples/16_test/echo.py" with { type: "text" };
 import { ioTest } from "../../permissions.ts";
+import type { Test } from "../../../src/trial/cli/test_options.ts";
 
 const ANSWER = 'answer["echo"] = body["echo"]';
 const PRINT = /print\((.*), flush=True\)/;
@@ -101,7 +102,9 @@ pythonTest("--trace has all messages and stderr, and --report makes a page", asy
     `echo ${PATIENT} --trace --report ${folder}/r.html`,
     ...command,
   );
-  const [{ asked }] = events.find(({ event }) => event === "trial")!.requests;
+  const [{ asked }] = events.find(({ event }) => event === "trial")!.requests as {
+    asked: number;
+  }[];
   const of = (kind: string) => events.filter(({ event }) => event === kind);
   assert.deepEqual([code, of("message").length, of("stderr").length], [0, 2 + 2 * asked, asked]);
   assert.equal(of("stderr")[0]!.text, "é Please echo 0");
@@ -299,7 +302,7 @@ ioTest("while a node is silent, progress is told, and its time goes on", async (
     isTranscribed: false,
     onProgress: (phase, { endedAt }) => phase === "start" && endedAt > 400 && stop.abort(),
   });
-  assert.equal(await run(seeded(options, 1), stop.signal), null);
+  assert.equal(await run(seeded(options as unknown as Test, 1), stop.signal), null);
 });
 
 const WRONG_USAGE: Readonly<Record<string, RegExp>> = {

@@ -4,7 +4,8 @@ import { echo, gossip, type Turn, virtualTrial } from "./virtual_trial.ts";
 
 const BAD_LINK = { delayMs: 20, jitterMs: 20, lossRate: 0.2, duplicateRate: 0.2 };
 const isNode = (name: string) => /^n\d/.test(name);
-const between = (flights) => flights.filter(({ from, to }) => isNode(from) && isNode(to));
+const between = (flights: ReturnType<typeof virtualTrial>["flights"]) =>
+  flights.filter(({ from, to }) => isNode(from) && isNode(to));
 
 /** A program that does something with each `echo`, in place of answering it. */
 function onEcho(act: (turn: Turn) => void) {
@@ -345,7 +346,7 @@ Deno.test("the same elements in another order are no sign of catching up", () =>
     };
   };
   const { reason } = virtualTrial(unordered, { workload: "broadcast", nodes: 2, timeMs: 4000 });
-  assert.equal(reason.advice, "The nodes never sent each other a message");
+  assert.equal(reason!.advice, "The nodes never sent each other a message");
 });
 
 Deno.test("a program may refuse to poll a log that nobody has sent to", () => {

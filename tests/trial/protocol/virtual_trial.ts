@@ -71,7 +71,7 @@ export function virtualTrial(program: VirtualProgram, options: Any = {}) {
       lines.push(line);
     },
     control(node, action) {
-      controls.push([Math.round(now - trial.beganAt), action, node]);
+      controls.push([Math.round(now - trial.beganAt!), action, node]);
       if (action === "start") handlers[node] = program();
       if (action === "start" || action === "kill") inboxes[node] = [];
       stopped[action === "stop" ? "add" : "delete"](node);
@@ -98,8 +98,15 @@ export function virtualTrial(program: VirtualProgram, options: Any = {}) {
     if (node >= 0) handle(node, inboxes[node]!.shift()!);
     trial.tick(now);
   }
-  const { record, beganAt } = trial;
-  return { record, beganAt, flights, controls, lines, ...judgeTrial(record, claims) };
+  const { record } = trial;
+  return {
+    record,
+    beganAt: trial.beganAt!,
+    flights,
+    controls,
+    lines,
+    ...judgeTrial(record, claims),
+  };
 }
 
 /** Answers `echo`. */

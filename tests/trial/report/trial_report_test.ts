@@ -3,7 +3,7 @@ import { headOf, rowsOf, textOf } from "../../../src/trial/report/event_rows.ts"
 import { summarize } from "../../../src/trial/report/trial_summary.ts";
 import { forgetfulReport } from "./forgetful_report.ts";
 
-const ALL = { hidden: new Set(), lane: null, search: "" };
+const ALL = { hidden: new Set<never>(), lane: null, search: "" };
 
 Deno.test("events are in the order of time, and each message has its two ends", () => {
   const { events } = forgetfulReport().trial;
@@ -32,7 +32,7 @@ Deno.test("the witnesses are the request whose message is missed, and the read t
     "violation",
   ]);
   assert.match(headOf(lanes, witnesses[0]), /^c\d asks n[12]$/);
-  assert.match(witnesses[2].text, /"type":"read"/);
+  assert.match(witnesses[2].text!, /"type":"read"/);
 });
 
 Deno.test("a search finds a number as a whole, at both ends of its messages", () => {

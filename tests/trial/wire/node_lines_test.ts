@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { sortedText } from "../../../src/core/protocol/json_text.ts";
 import { LineSplitter, parseLine } from "../../../src/trial/wire/node_lines.ts";
+import type { Message } from "../../../src/trial/protocol/messages.ts";
 
 const MESSAGE = '{"src": "n0", "dest": "c0", "body": {"type": "hi"}}';
 
@@ -27,7 +28,8 @@ Deno.test("a byte order mark, a carriage return and blank lines do no harm", () 
 });
 
 Deno.test("numbers of 64 bits keep all their digits", () => {
-  const idOf = (id: string) => sortedText(parseLine(MESSAGE.replace('"hi"', `[${id}]`)).body.type);
+  const idOf = (id: string) =>
+    sortedText((parseLine(MESSAGE.replace('"hi"', `[${id}]`)) as Message).body.type);
   assert.equal(idOf("7234567890123456789"), "[7234567890123456789]");
   assert.notEqual(idOf("7234567890123456789"), idOf("7234567890123456788"));
   assert.equal(idOf("0.12345678901234567"), `[${Number("0.12345678901234567")}]`);
@@ -55,7 +57,8 @@ const WRONG: [line: string, advice: RegExp][] = [
 for (const [line, advice] of WRONG) {
   Deno.test(`advice on ${line.slice(0, 60)}: ${advice.source}`, () => {
     const complaint = parseLine(line);
+    assert.ok(complaint !== null && "sentence" in complaint);
     assert.ok(complaint.sentence.includes(line.slice(0, 40)));
-    assert.match(complaint.advice, advice);
+    assert.match(complaint.advice!, advice);
   });
 }

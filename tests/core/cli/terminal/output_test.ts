@@ -75,7 +75,7 @@ Deno.test("what is printed while nobody reads comes later, in its sequence on bo
   for (const merged of [true, undefined]) {
     const streams = new SlowStreams(merged);
     const terminal = terminalOn(streams);
-    const expected = [];
+    const expected: string[] = [];
     for (let i = 0; i < 2000; i++) {
       if (i % 3 === 0) terminal.notice(`notice ${i}`);
       else terminal.say(`line ${i}`);

@@ -39,7 +39,7 @@ class Wire {
 
   /** Brings everything until nothing is under way. */
   settle(now = 0): string[] {
-    const results = [];
+    const results: string[] = [];
     while (this.under.length > 0) results.push(this.bring(this.under.shift()!, now));
     return results;
   }
@@ -118,7 +118,7 @@ Deno.test("whoever starts again takes nothing from before, and is met anew", () 
   const a = wire.open("a");
   wire.open("b");
   a.send(bytes("old"), "b", 0);
-  const old = [];
+  const old: typeof wire.under = [];
   while (wire.under.length > 0) {
     old.push(wire.under[0]!);
     wire.bring(wire.under.shift()!);

@@ -48,7 +48,7 @@ Deno.test("what leaves after a pause asks, what follows it doesn't", () => {
 Deno.test("while a window fills, each quarter of it asks once", () => {
   const requests = new PromptRequests(25);
   requests.ask(0, 1, 0, false, false);
-  const asked = [];
+  const asked: number[] = [];
   for (let last = 2; last <= 64; last++) {
     if (requests.ask(1, last, 0, last > 16, false)) asked.push(last);
   }

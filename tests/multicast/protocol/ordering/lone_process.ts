@@ -30,6 +30,7 @@ export type Said = string | readonly Position[];
 
 /** One process of a group of which nobody else is there. */
 export class LoneProcess implements SegmentSink {
+  readonly isSated = false;
   readonly ordering: Ordering;
   /** What it has multicast, the first first. */
   readonly said: Said[] = [];

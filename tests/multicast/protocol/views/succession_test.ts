@@ -46,6 +46,7 @@ function agree(random: Random): number[] {
       // Each proposal differs from all others.
       plan: () => ({ members, newcomers: [], left: [], cut, time: ++plans }),
       obtain: () => random.chance(0.8),
+      mayGoOn: () => false,
     };
     const isUnheard = (p: ProcessId) => unheard[self]!.includes(p);
     const absences = { hasEnded: () => false, isUnheard, signMs: 0 };
