@@ -2,7 +2,7 @@
  * Regenerates the README's pictures: reports of runs on this machine, as a browser shows them.
  *
  * ```sh
- * deno task screenshots
+ * deno run -A scripts/screenshots.ts
  * ```
  *
  * @module

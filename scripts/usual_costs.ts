@@ -3,8 +3,8 @@
  * it. To be run when a change of a protocol or of its swarm has changed these costs on purpose.
  *
  * ```sh
- * deno task usual-costs               # all simulators, which takes a while
- * deno task usual-costs persistent    # one of them
+ * deno run -A scripts/usual_costs.ts               # all simulators, which takes a while
+ * deno run -A scripts/usual_costs.ts persistent    # one of them
  * ```
  *
  * @module

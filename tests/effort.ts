@@ -1,6 +1,6 @@
 /**
- * How much a test that draws its cases at random does: little in the gate, and as many times that as
- * the environment says in `deno task test:long`.
+ * How many cases a randomized test tries: few by default, and `MPCOMM_EFFORT` times as many in
+ * `deno task campaigns long`.
  *
  * ```ts
  * import { effort } from "./effort.ts";

@@ -1,8 +1,6 @@
 /**
- * Where tests that draw their cases at random begin: at the seed that `MPCOMM_SEED` gives, and at a
- * fresh one without it. The gate gives one, so that what a change breaks is the change's own fault;
- * `deno task test:long` looks for what nobody has seen yet. Loaded before the tests (`--preload`), it
- * holds for fast-check too, which prints the seed of what fails.
+ * The seed of randomized tests. It is fixed, so that a test fails only because of a change.
+ * `MPCOMM_SEED` sets another number, and `MPCOMM_SEED=random` draws one.
  *
  * ```ts
  * import { firstSeed } from "./seeds.ts";
@@ -15,16 +13,17 @@
  * @module
  */
 
-import fc from "fast-check";
 import { optionalEnv } from "./permissions.ts";
 
-const GIVEN = optionalEnv("MPCOMM_SEED");
+const GIVEN = optionalEnv("MPCOMM_SEED") ?? "20261030";
 
-if (GIVEN !== undefined) fc.configureGlobal({ seed: Number(GIVEN) });
+if (!/^(?:\d+|random)$/.test(GIVEN)) {
+  throw new TypeError(`MPCOMM_SEED must be a whole number or "random", not "${GIVEN}"`);
+}
 
 /** A seed below 2 ** 32. */
 export function firstSeed(): number {
-  return GIVEN === undefined
+  return GIVEN === "random"
     ? crypto.getRandomValues(new Uint32Array(1))[0]!
     : Number(GIVEN) % 2 ** 32;
 }

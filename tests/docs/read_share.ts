@@ -62,6 +62,6 @@ function openHere(command: string): Session | null {
 
 /** What a task comes to, as a command line of the program. Whether it starts is another test's. */
 function lineOfTask(name: string): string {
-  const tasks: Readonly<Record<string, { readonly command: string }>> = project.tasks;
-  return tasks[name]!.command.replace(/^deno run .* main\.ts /, "mpcomm ");
+  const tasks: Readonly<Record<string, string>> = project.tasks;
+  return tasks[name]!.replace(/^deno run .* main\.ts /, "mpcomm ");
 }

@@ -2,8 +2,8 @@
  * Gives the parsers ten million odd inputs, and judges how long they take and how much memory.
  *
  * ```sh
- * deno task test:parsers
- * deno task test:parsers --seed 7 --parser "a log" --from 1234 --inputs 1
+ * deno task campaigns parsers
+ * deno task campaigns parsers --seed 7 --parser "a log" --from 1234 --inputs 1
  * ```
  *
  * The second command repeats one input. Times are those of the processor, so a busy machine doesn't

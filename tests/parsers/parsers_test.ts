@@ -1,5 +1,5 @@
 /**
- * Parsers read what is valid, and refuse or read what is nearly so. `deno task test:parsers` tries ten
+ * Parsers read what is valid, and refuse or read what is nearly so. `deno task campaigns parsers` tries ten
  * million inputs, and looks at their time and memory too.
  *
  * @module

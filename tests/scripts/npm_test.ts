@@ -25,6 +25,7 @@ const SOURCES = [
   "package.json",
   "scripts",
   "src",
+  "tests",
 ];
 
 /** Somebody else's program, of a group at this manager. */

@@ -147,7 +147,7 @@ async function programHere(folder: string): Promise<string> {
   return gunzipSync(gzip).toString();
 }
 
-/** In the gate this machine's platform alone: each is a hundred megabytes. */
+/** By default this machine's platform alone: each is a hundred megabytes. */
 const TRIED = PLATFORMS.toSorted((a, b) =>
   Number(b.system === SYSTEM) - Number(a.system === SYSTEM)
 )

@@ -17,7 +17,7 @@ interface Simulated {
   readonly order?: string;
 }
 
-/** The usual costs of default swarms; null where none are known. `deno task usual-costs` makes
+/** The usual costs of default swarms; null where none are known. `deno run -A scripts/usual_costs.ts` makes
  * them. */
 export async function usualCosts({ protocol, order }: Simulated): Promise<CampaignCosts | null> {
   const { default: usual } = await import("./usual_costs.json", { with: { type: "json" } });

@@ -48,7 +48,7 @@ async function check<Run extends FinishedRun>(
   assert.deepEqual(wordless, [], "costs are named in words");
   const usual = await usualCosts(plan) ?? {};
   const changed = compareCosts(tally.costs, usual).filter(({ change }) => change !== null);
-  assert.deepEqual(changed, [], "if this is on purpose: deno task usual-costs");
+  assert.deepEqual(changed, [], "if this is on purpose: deno run -A scripts/usual_costs.ts");
 }
 
 ioTest("everything still happens to ordered multicast", async () => {

@@ -11,7 +11,7 @@ import { effort } from "../../effort.ts";
 import { assertFifo, Chats, delivered, linesOf } from "./chats.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** Few in the gate. */
+/** Few by default. */
 const ROUNDS = effort(1) > 1 ? 200 : 3;
 
 /** One stop in so many is long enough for the others to miss the member. */

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import config from "../../../deno.json" with { type: "json" };
-import { BUNDLE_FLAGS, PERMISSIONS, selfCommand } from "../../../src/core/host/self_command.ts";
+import { BUNDLE_FLAGS, selfCommand } from "../../../src/core/host/self_command.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -44,12 +43,4 @@ Deno.test("a deno compile executable is started with the bare arguments", () => 
     mainUrl: "file:///tmp/deno-compile-mpcomm/main.ts",
   };
   assert.deepEqual(selfCommand(["lab"], form), { command: "/usr/bin/mpcomm", args: ["lab"] });
-});
-
-Deno.test("the tasks of deno.json give the permissions that copies get", () => {
-  const tasks: Record<string, { command: string }> = config.tasks;
-  for (const name of ["lab", "test:unit", "ok", "compile", "bench"]) {
-    const given = tasks[name]!.command.split(" ").filter((word) => word.startsWith("--allow-"));
-    assert.deepEqual(given, PERMISSIONS, `the task ${name}`);
-  }
 });

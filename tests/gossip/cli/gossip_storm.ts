@@ -3,7 +3,7 @@
  * gone. Then nodes are killed, stopped for a moment, stopped for long, and leave: all others must notice
  * what lasts, and in the end everybody must have everything, once.
  *
- * `deno task test:gossip [--nodes 50] [--seconds 600] [--faults 24] [--seed S]` is a campaign.
+ * `deno task campaigns gossip [--nodes 50] [--seconds 600] [--faults 24] [--seed S]` is a campaign.
  *
  * @module
  */

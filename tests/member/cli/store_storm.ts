@@ -2,7 +2,7 @@
  * Kills and stops replicas of the store in `examples/14_store` while clients use it, starts them again,
  * and judges what the clients were answered.
  *
- * `deno task test:store [--runs 1000] [--seed S]` is a campaign. A seed decides what is planned in a run,
+ * `deno task campaigns store [--runs 1000] [--seed S]` is a campaign. A seed decides what is planned in a run,
  * not what comes of it: these are real processes.
  *
  * @module

@@ -4,7 +4,7 @@ import { effort } from "../../effort.ts";
 import { disturbUnderLoad } from "./persistent_kills.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** Few in the gate. */
+/** Few by default. */
 const ROUNDS = effort(1) > 1 ? 200 : 5;
 
 ioTest("kills and stops under load lose nothing acknowledged and double nothing", async () => {

@@ -183,7 +183,7 @@ test("status tells what the node knows", async () => {
   );
 });
 
-// `deno task test:ring` has five of them do it 200 times, and then kills, stops and restarts 200 times.
+// `deno task campaigns ring` has five of them do it 200 times, and then kills, stops and restarts 200 times.
 test("three nodes at once, each twice: no inner flock fails", async () => {
   assert.equal(await lockAtOnce(2, ["a", "b", "c"]), 6);
 });

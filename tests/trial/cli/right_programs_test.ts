@@ -1,6 +1,6 @@
 /**
  * The example's programs are right under all faults that they are made for: with one seed each here, and
- * with fifty in `deno task test:programs`.
+ * with fifty in `deno task campaigns programs`.
  *
  * @module
  */

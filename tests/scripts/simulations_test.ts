@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { runCampaigns, SIMULATED } from "../../scripts/campaign.ts";
-import { PERMISSIONS } from "../../src/core/host/self_command.ts";
+import { runCampaigns, SIMULATED } from "../../scripts/simulations.ts";
 import { ORDERS } from "../../src/core/protocol/process.ts";
 import { ioTest } from "../permissions.ts";
 
-const CAMPAIGN = fileURLToPath(new URL("../../scripts/campaign.ts", import.meta.url));
+const CAMPAIGN = fileURLToPath(new URL("../../scripts/simulations.ts", import.meta.url));
 
 /** Campaigns that end with these codes, and what they were called with. */
 function ending(...codes: readonly number[]) {
@@ -34,7 +33,7 @@ Deno.test("without a number of runs it goes on until a signal", async () => {
 
 ioTest("a wrong option is refused once", async () => {
   const { code, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", "--no-prompt", ...PERMISSIONS, CAMPAIGN, "--speed", "1"],
+    args: ["run", "--quiet", "--allow-all", CAMPAIGN, "--speed", "1"],
   }).output();
   assert.equal(code, 2);
   assert.match(new TextDecoder().decode(stderr), /^mpcomm simulate order: [^\n]*--speed[^\n]*\n$/);

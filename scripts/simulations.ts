@@ -2,8 +2,8 @@
  * Campaigns of all simulators, one after the other: `mpcomm simulate` with every protocol and order.
  *
  * ```sh
- * deno run scripts/campaign.ts --seed 1 --runs 2000   # two thousand seeds each
- * deno run scripts/campaign.ts                        # fresh seeds until it is stopped
+ * deno task sim --seed 1 --runs 2000   # two thousand seeds each
+ * deno task sim                        # fresh seeds until it is stopped
  * ```
  *
  * The options are those of `mpcomm simulate`. Exit code 3: a promise was broken.

@@ -1,0 +1,121 @@
+/**
+ * The campaigns that take too long for CI.
+ *
+ * ```sh
+ * deno task campaigns                      # all, one after the other
+ * deno task campaigns --help               # their names
+ * deno task campaigns parsers --seed 7     # one, with options of its own
+ * ```
+ *
+ * @module
+ */
+
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import { runScript, UsageError } from "./command_line.ts";
+
+const ROOT = fileURLToPath(new URL("..", import.meta.url));
+
+/** A long check. */
+interface Campaign {
+  readonly description: string;
+  /** The arguments of `deno`. */
+  readonly args: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+const RUN = ["run", "--quiet", "--allow-all"];
+const TEST = ["test", "--allow-all", "--no-check"];
+
+/** All campaigns, by name. */
+export const CAMPAIGNS: Readonly<Record<string, Campaign>> = {
+  sim: {
+    description: "every simulator, with 2,000 fresh seeds",
+    args: [...RUN, "scripts/simulations.ts", "--runs", "2000"],
+  },
+  long: {
+    description: "the randomized tests, with fresh seeds and thirty times as many cases",
+    args: [
+      ...TEST,
+      "tests/*/checkers/**/*_test.ts",
+      "tests/*/protocol/**/*_test.ts",
+      "tests/*/simulator/**/*_test.ts",
+      "tests/*/wire/**/*_test.ts",
+      "tests/persistent/cli/persistent_kills_test.ts",
+      "tests/chat/cli/chat_stops_test.ts",
+    ],
+    env: { MPCOMM_EFFORT: "30", MPCOMM_SEED: "random" },
+  },
+  large: {
+    description: "larger networks, all platforms of a release, and more races",
+    args: [
+      ...TEST,
+      "tests/gossip/cli/gossip_namespaces_test.ts",
+      "tests/scripts/release_test.ts",
+      "tests/scripts/self_extracting_test.ts",
+    ],
+    env: { MPCOMM_EFFORT: "4" },
+  },
+  parsers: {
+    description: "ten million damaged messages and files, with limits on time and memory",
+    args: [...RUN, "--v8-flags=--max-old-space-size=128", "tests/parsers/parser_campaign.ts"],
+    env: { MPCOMM_SEED: "random" },
+  },
+  kills: {
+    description: "persistent multicast under load, with 200 kills and stops",
+    args: [...RUN, "tests/persistent/cli/persistent_kills.ts"],
+  },
+  replicated: {
+    description: "the same with three coordinators on three NATS servers, and 100 kills",
+    args: [...RUN, "tests/persistent/cli/replicated_kills.ts"],
+  },
+  churn: {
+    description: "ordered multicast under load, with 200 kills and restarts",
+    args: [...RUN, "tests/lab/cli/lab_churn.ts"],
+  },
+  ring: {
+    description: "1,000 commands under one lock, then more under 200 kills and stops",
+    args: [...RUN, "tests/token_ring/cli/ring_storm.ts"],
+  },
+  gossip: {
+    description: "50 nodes on a busy machine without a false alarm, then kills and stops",
+    args: [...RUN, "tests/gossip/cli/gossip_storm.ts"],
+  },
+  store: {
+    description: "a replicated store in Python, in 1,000 runs with kills and stops",
+    args: [...RUN, "tests/member/cli/store_storm.ts"],
+  },
+  programs: {
+    description: "each correct program of examples/16_test under faults, with 50 seeds",
+    args: [...TEST, "tests/trial/cli/right_programs_test.ts"],
+    env: { MPCOMM_EFFORT: "50" },
+  },
+};
+
+/** Runs a campaign with further arguments, and returns its exit code. */
+async function run({ args, env }: Campaign, more: readonly string[]): Promise<number> {
+  const options = { args: [...args, ...more], cwd: ROOT, env: { ...env } };
+  return (await new Deno.Command(Deno.execPath(), options).spawn().status).code;
+}
+
+async function runAll(): Promise<number> {
+  const failed: string[] = [];
+  for (const [name, campaign] of Object.entries(CAMPAIGNS)) {
+    process.stdout.write(`== ${name}: ${campaign.description}\n`);
+    if (await run(campaign, []) !== 0) failed.push(name);
+  }
+  if (failed.length > 0) throw new Error(`failed: ${failed.join(", ")}`);
+  return 0;
+}
+
+async function main([name, ...more]: readonly string[]): Promise<number> {
+  if (name === undefined) return await runAll();
+  if (Object.hasOwn(CAMPAIGNS, name)) return await run(CAMPAIGNS[name]!, more);
+  if (name !== "--help") throw new UsageError(`there is no campaign "${name}": see --help`);
+  for (const [known, { description }] of Object.entries(CAMPAIGNS)) {
+    process.stdout.write(`${known.padEnd(12)}${description}\n`);
+  }
+  return 0;
+}
+
+if (import.meta.main) process.exitCode = await runScript("campaigns", () => main(Deno.args));

@@ -1,0 +1,68 @@
+/**
+ * Which test files belong to which suite. Paths are relative to the project's root.
+ *
+ * @module
+ */
+
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { UsageError } from "../command_line.ts";
+
+/** The default suite needs only Node.js, and takes a few minutes. The system suite has the rest. */
+export type Suite = "default" | "system";
+
+/** The files of the system suite, as globs below `tests`. */
+const SYSTEM_TESTS: readonly string[] = [
+  // Root, for network namespaces and systemd; and ssh.
+  "cloud/*_test.ts",
+  "docs/{newcomer,typed_*}_test.ts",
+  "*/cli/*namespaces_test.ts",
+  "lab/**/{deploy,lab_inventory,ssh_host,ssh_words}_test.ts",
+  // A browser.
+  "report/page/page_test.ts",
+  // NATS.
+  "persistent/*/{acknowledge,jet_stream,migrate,nats_access,replicated}_test.ts",
+  // Packaging.
+  "scripts/{compile,npm,release,self_extracting}_test.ts",
+  "scripts/release/*_test.ts",
+  // Python, Go, Prometheus, other shells and man page formatters.
+  "app/cli/{completion,examples_*,man,monitoring}_test.ts",
+  "docs/programs_md_test.ts",
+  "member/cli/store_test.ts",
+  "persistent/cli/persistent_python_test.ts",
+  "trial/cli/{right_programs,test_command,wrong_programs}_test.ts",
+];
+
+/** The files of a suite, sorted. Throws if a glob of the system suite matches nothing. */
+export function filesOfSuite(root: string, suite: Suite): string[] {
+  const system = new Set(SYSTEM_TESTS.flatMap((glob) => {
+    const files = find(root, `tests/${glob}`);
+    if (files.length === 0) throw new Error(`no test matches tests/${glob}`);
+    return files;
+  }));
+  return allTests(root).filter((file) => system.has(file) === (suite === "system"));
+}
+
+/** The test files at or below `paths`, of either suite. Throws if a path has none. */
+export function filesOfPaths(root: string, paths: readonly string[]): string[] {
+  const all = allTests(root);
+  return paths.flatMap((path) => {
+    const files = all.filter((file) => path === "" || `${file}/`.startsWith(`${path}/`));
+    if (files.length === 0) throw new UsageError(`there are no tests in ${path}`);
+    return files;
+  });
+}
+
+/** The modules whose documentation has examples, for `deno test --doc`. */
+export function filesWithExamples(root: string): string[] {
+  return find(root, "{src,scripts,tests}/**/*.ts")
+    .filter((file) => readFileSync(join(root, file), "utf8").includes("* ```ts\n"));
+}
+
+function allTests(root: string): string[] {
+  return find(root, "tests/**/*_test.ts");
+}
+
+function find(root: string, glob: string): string[] {
+  return globSync(glob, { cwd: root }).sort();
+}

@@ -1,0 +1,104 @@
+import assert from "node:assert/strict";
+import { cpSync, globSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { CAMPAIGNS } from "../../scripts/campaigns.ts";
+import { filesOfPaths, filesOfSuite } from "../../scripts/run_tests/suites.ts";
+import { ioTest } from "../permissions.ts";
+import { TemporaryFolder } from "../temporary_folder.ts";
+
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
+
+const RUNNER = ["run_tests.ts", "run_tests", "command_line.ts", "work_folder.ts"];
+
+/** A project with the runner, empty system tests, and `files`. */
+function project(files: Record<string, string>) {
+  const root = new TemporaryFolder();
+  for (const name of RUNNER) {
+    cpSync(join(ROOT, "scripts", name), `${root}/scripts/${name}`, { recursive: true });
+  }
+  const all = {
+    "deno.json": '{ "fmt": { "lineWidth": 100 } }\n',
+    "main.ts": "",
+    "src/empty.ts": "",
+    "bench/empty.ts": "",
+    ...Object.fromEntries(filesOfSuite(ROOT, "system").map((file) => [file, ""])),
+    ...files,
+  };
+  for (const [path, text] of Object.entries(all)) {
+    Deno.mkdirSync(dirname(`${root}/${path}`), { recursive: true });
+    Deno.writeTextFileSync(`${root}/${path}`, text);
+  }
+  return root;
+}
+
+async function runTests(root: TemporaryFolder, ...args: string[]) {
+  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "-qA", "scripts/run_tests.ts", ...args],
+    cwd: `${root}`,
+    env: { NO_COLOR: "1", DENO_JOBS: "1" },
+  }).output();
+  const text = new TextDecoder().decode(stdout);
+  const lastLine = text.trimEnd().split("\n").at(-1);
+  return { code, lastLine, text: text + new TextDecoder().decode(stderr) };
+}
+
+ioTest("every test file is in exactly one suite", () => {
+  const both = [...filesOfSuite(ROOT, "default"), ...filesOfSuite(ROOT, "system")];
+  assert.ok(both.includes("tests/scripts/run_tests_test.ts"));
+  assert.deepEqual(both.sort(), filesOfPaths(ROOT, ["tests"]));
+});
+
+ioTest("a renamed system test and a path without tests are errors", () => {
+  using root = new TemporaryFolder();
+  assert.throws(() => filesOfSuite(`${root}`, "default"), /no test matches tests\/cloud/);
+  assert.throws(() => filesOfPaths(ROOT, ["tests/chat", "tests/cha"]), /no tests in tests\/cha$/);
+});
+
+ioTest("every step runs after a failure, and is counted", async () => {
+  using root = project({
+    "src/bad.ts": "export const bad:   any = 1;\nexport const text: string = 1;\n",
+    "tests/a_test.ts": `Deno.test("passes", () => {});
+      Deno.test("fails <testcase >", () => { throw new Error("<failure>"); });
+      Deno.test.ignore("is ignored", () => {});`,
+    "tests/b_test.ts": `let tries = 0;
+      Deno.test("is flaky", () => { if (++tries === 1) throw new Error("bad luck"); });`,
+  });
+  const { code, lastLine, text } = await runTests(root);
+  for (const step of ["check", "lint", "fmt"]) {
+    assert.ok(text.includes(`FAILED: deno ${step}`), text);
+  }
+  assert.match(text, /\| 1 flaky/);
+  assert.deepEqual([code, lastLine], [1, "2 passed, 4 failed"]);
+
+  const alone = await runTests(root, "tests/b_test.ts");
+  assert.deepEqual([alone.code, alone.lastLine], [0, "1 passed, 0 failed"]);
+});
+
+ioTest("a failure outside of any test fails the run", async () => {
+  const modules = ['throw new Error("while loading");', 'import "./missing.ts";', "Deno.exit(0);"];
+  for (const text of modules) {
+    using root = project({ "tests/a_test.ts": `Deno.test("passes", () => {});\n${text}` });
+    const { code, lastLine } = await runTests(root, "tests/a_test.ts");
+    assert.deepEqual([code, lastLine], [1, "0 passed, 1 failed"], text);
+  }
+});
+
+ioTest("the system suite runs its own files and the examples in comments", async () => {
+  using root = project({
+    "src/a.ts": '/**\n * ```ts\n * throw new Error("a wrong example");\n * ```\n */\nexport {};\n',
+    "tests/cloud/a_test.ts": 'Deno.test("passes", () => {});',
+    "tests/a_test.ts": 'Deno.test("is in the default suite", () => {});',
+  });
+  const { code, lastLine, text } = await runTests(root, "--system");
+  assert.match(text, /a wrong example/);
+  assert.deepEqual([code, lastLine], [1, "1 passed, 1 failed"]);
+});
+
+ioTest("the files of every campaign exist", () => {
+  for (const [name, { args }] of Object.entries(CAMPAIGNS)) {
+    const paths = args.filter((word) => word.includes("/"));
+    assert.ok(paths.length > 0, name);
+    for (const path of paths) assert.notDeepEqual(globSync(path, { cwd: ROOT }), [], path);
+  }
+});
