@@ -224,7 +224,32 @@ export function defaultVotePath(list: string, node: string): string | null {
   const state = Deno.env.get("XDG_STATE_HOME") ||
     (home === undefined || home === "" ? null : join(home, ".local", "state"));
   if (state === null) return null;
-  return join(state, "mpcomm", "tokenring", `${list}-${node.replaceAll(":", "%3A")}.json`);
+  const name = `${list}-${node.replaceAll(":", "%3A")}.json`;
+  const usual = join(state, "mpcomm", "tokenring", name);
+  const isInOtherHome = Deno.uid() === 0 && home && usual.startsWith(join(home, "/")) &&
+    (ownerOf(home) ?? 0) !== 0;
+  return isInOtherHome ? rootsVotePath(usual) : usual;
+}
+
+/** After `sudo -E`, root would make folders in the user's home that the user can't write to. So it uses
+ * its own home, unless that would lose a vote that is already in the usual place. */
+function rootsVotePath(usual: string): string {
+  const { homedir } = process.getBuiltinModule("node:os").userInfo();
+  const own = join(homedir, ".local", "state", "mpcomm", "tokenring", basename(usual));
+  const folder = dirname(usual);
+  if (ownerOf(folder) === null) return own;
+  const hasRootsVotes = Array.from(Deno.readDirSync(folder))
+    .some(({ name }) => ownerOf(join(folder, name)) === 0);
+  return hasRootsVotes || (ownerOf(usual) !== null && ownerOf(own) === null) ? usual : own;
+}
+
+/** Null if there is no such file. */
+function ownerOf(path: string): number | null {
+  try {
+    return Deno.statSync(path).uid;
+  } catch {
+    return null;
+  }
 }
 
 /**

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { userInfo } from "node:os";
 import {
   defaultVotePath,
   RingVoteFile,
@@ -6,7 +7,8 @@ import {
   type VoteFileOwner,
 } from "../../../src/token_ring/host/ring_vote_file.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { ioTest } from "../../permissions.ts";
+import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
+import { denoDir } from "../../deno_dir.ts";
 
 const OWNER = {
   ...{ ring: "0123456789abcdef", list: "00112233aabbccdd", node: "a", self: 1, leaseMs: 1500 },
@@ -198,4 +200,24 @@ ioTest("in the usual place a vote is found by its ring, and there is one file fo
 ioTest("the usual place is below the folder for the state of programs", () => {
   const path = defaultVotePath("0123", "a:b");
   assert.ok(path === null || /mpcomm.tokenring.0123-a%3Ab\.json$/.test(path), String(path));
+});
+
+ioTest("root keeps out of another user's home, unless the node's vote is there", {
+  ignore: !HAS_PERMISSIONS || Deno.uid() !== 0,
+}, async () => {
+  using home = new TemporaryFolder();
+  Deno.chownSync(`${home}`, 61234, 61234);
+  const module = import.meta.resolve("../../../src/token_ring/host/ring_vote_file.ts");
+  const code = `console.log((await import("${module}")).defaultVotePath("0123", "a"))`;
+  const find = async () => {
+    const env = { HOME: `${home}`, XDG_STATE_HOME: "", DENO_DIR: await denoDir() };
+    const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["eval", code], env })
+      .output();
+    return new TextDecoder().decode(stdout).trim();
+  };
+  const tail = ".local/state/mpcomm/tokenring";
+  assert.equal(await find(), `${userInfo().homedir}/${tail}/0123-a.json`);
+  Deno.mkdirSync(`${home}/${tail}`, { recursive: true });
+  Deno.writeTextFileSync(`${home}/${tail}/0123-a.json`, "");
+  assert.equal(await find(), `${home}/${tail}/0123-a.json`);
 });
