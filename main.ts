@@ -5,7 +5,7 @@
  */
 
 import type { CommandTable } from "./src/core/cli/command.ts";
-import { runToExit } from "./src/app/cli/program.ts";
+import { startUp } from "./src/app/cli/start_up.ts";
 import { isProbe, probeToExit } from "./src/lab/host/check/probe_channel.ts";
 import { guardToExit, isGuard } from "./src/token_ring/host/guard/guard_channel.ts";
 
@@ -130,7 +130,10 @@ export const COMMANDS: CommandTable = {
 };
 
 if (import.meta.main) {
+  await startUp();
   if (isGuard(Deno.args)) await guardToExit(Deno.args);
   if (isProbe(Deno.args)) await probeToExit();
+  // Imported late, so that a guard doesn't load it, and SIGUSR1 is ignored early.
+  const { runToExit } = await import("./src/app/cli/program.ts");
   await runToExit(COMMANDS, Deno.args);
 }

@@ -4,7 +4,6 @@
  * @module
  */
 
-import { PERMISSIONS } from "../src/core/host/self_command.ts";
 import { reason, runCommand } from "./command.ts";
 
 /** Options for {@linkcode denoCompile}. */
@@ -28,7 +27,8 @@ export async function denoCompile(
   { target, env = {} }: DenoCompileOptions = {},
 ): Promise<string | null> {
   const flags = ["--quiet", "--no-check", "--no-config", "--no-lock", "--no-remote", "--no-npm"];
-  const args = ["compile", ...flags, "--no-prompt", "--unstable-net", ...PERMISSIONS];
+  // The executable would keep its code cache in the temporary folder, where any user can put one.
+  const args = ["compile", ...flags, "--no-code-cache", "--unstable-net", "--allow-all"];
   if (target !== undefined) args.push("--target", target);
   const outcome = await runCommand(
     Deno.execPath(),

@@ -40,13 +40,20 @@ mpcomm_has_program() {
 
 @START@
 
-# Becomes the program if the cache $1 holds both parts; returns otherwise.
+# Like mpcomm_open_cache, for the entries that this file runs.
+mpcomm_open() {
+  mpcomm_open_cache "$1" "${mpcomm_runtime%/*}" "$mpcomm_runtime" \
+    "${mpcomm_program%/*}" "$mpcomm_program"
+}
+
+# Becomes the program if the cache $1 holds both parts, and is secure; returns otherwise.
 mpcomm_start() {
-  mpcomm_cache=$1
-  shift
+  mpcomm_has "$1/$mpcomm_program" && mpcomm_open "$1" || return 0
   mpcomm_has_program "$mpcomm_cache" && mpcomm_has "$mpcomm_cache/$mpcomm_runtime" || return 0
-  mpcomm_set_variables "$mpcomm_self"
-  export DENO_DIR="${DENO_DIR:-$mpcomm_cache/deno}"
+  shift
+  mpcomm_save_environment "${1:-}"
+  mpcomm_set MPCOMM_EXECUTABLE "$mpcomm_self"
+  mpcomm_set DENO_DIR "$mpcomm_cache/deno"
   mpcomm_tune "$@"
   # shellcheck disable=SC2086 # It has several words, or none.
   exec "$mpcomm_cache/$mpcomm_runtime" run @FLAGS@ $mpcomm_tuning "$mpcomm_cache/$mpcomm_program" "$@"
@@ -111,8 +118,7 @@ mpcomm_unpack() (
   modules=$1/${mpcomm_program%/*}/modules.mjs
   mpcomm_part "$modules" @PROGRAM_FROM@ @PROGRAM_LENGTH@ @PROGRAM_SIZE@ @PROGRAM_BEGIN@
   # Another first start may have written them, and removed the script.
-  DENO_DIR="${DENO_DIR:-$1/deno}" DENO_NO_UPDATE_CHECK=1 \
-    "$1/$mpcomm_runtime" run @FLAGS@ "$modules" "${modules%/*}" </dev/null ||
+  DENO_DIR=$1/deno "$1/$mpcomm_runtime" run @FLAGS@ "$modules" "${modules%/*}" </dev/null ||
     mpcomm_has_program "$1" || exit 1
   rm -f "$modules"
 )
@@ -120,7 +126,11 @@ mpcomm_unpack() (
 # Unpacks into the cache $1 and becomes the program. Returns if that failed, with the reason, one
 # line, in mpcomm_reason.
 mpcomm_unpack_and_start() {
-  mpcomm_reason=$(mpcomm_unpack "$1" 2>&1)
+  if mpcomm_open "$1"; then
+    mpcomm_reason=$(mpcomm_unpack "$mpcomm_cache" 2>&1)
+  else
+    mpcomm_reason=$mpcomm_cache && false
+  fi
   case $? in
   0) mpcomm_start "$@" && mpcomm_reason="it vanished" ;;
   3) mpcomm_fail "$mpcomm_self is damaged, copy it again" ;;
@@ -140,7 +150,7 @@ mpcomm_is_private() (
   esac
 )
 
-# This file, as an absolute path. Every start comes by here: no step of it may cost a process.
+# This file, as an absolute path. Every start comes by here, so it costs no process.
 mpcomm_self=$0
 [ -f "$mpcomm_self" ] || mpcomm_self=$(command -v "$0")
 case $mpcomm_self in
@@ -148,25 +158,14 @@ case $mpcomm_self in
 *) mpcomm_self=${PWD%/}/${mpcomm_self#./} ;;
 esac
 
-case ${XDG_CACHE_HOME:-} in
-/*) mpcomm_home=$XDG_CACHE_HOME/mpcomm ;;
-*)
-  case ${HOME:-} in
-  /*) mpcomm_home=$HOME/.cache/mpcomm ;;
-  *) mpcomm_home= ;;
-  esac
-  ;;
-esac
+mpcomm_hide_runtime_variables
+mpcomm_find_home
 [ -z "$mpcomm_home" ] || mpcomm_start "$mpcomm_home" "$@"
 
 # From here on it is a first start, or one without a home to write to.
 
 mpcomm_need id ls
-case ${TMPDIR:-} in
-/*) mpcomm_temporary=$TMPDIR ;;
-*) mpcomm_temporary=/tmp ;;
-esac
-mpcomm_temporary=$mpcomm_temporary/mpcomm-$(id -u)
+mpcomm_find_temporary
 if mpcomm_is_private "$mpcomm_temporary"; then mpcomm_start "$mpcomm_temporary" "$@"; fi
 
 if ! [ -f "$mpcomm_self" ] || ! [ -r "$mpcomm_self" ]; then mpcomm_fail "cannot read $0"; fi

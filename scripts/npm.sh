@@ -25,7 +25,14 @@ until [ -e "$mpcomm_place/node_modules/deno" ]; do
 done
 mpcomm_place=$mpcomm_place/node_modules/deno
 
-mpcomm_set_variables ""
+mpcomm_hide_runtime_variables
+mpcomm_save_environment "${1:-}"
+mpcomm_set MPCOMM_EXECUTABLE ""
+mpcomm_find_home
+if [ -n "$mpcomm_home" ] && mpcomm_open_cache "$mpcomm_home"; then :
+elif mpcomm_find_temporary && mpcomm_open_cache "$mpcomm_temporary"; then :
+else mpcomm_cache=/dev/null; fi # Deno works without a cache, but starts more slowly.
+mpcomm_set DENO_DIR "$mpcomm_cache/deno"
 mpcomm_tune "$@"
 # The first of these is made by a script of that package, which npm may have been told not to run.
 for mpcomm_runtime in "$mpcomm_place/deno" \

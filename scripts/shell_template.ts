@@ -4,12 +4,26 @@
  * @module
  */
 
+import { CERTIFICATE_VARIABLES, RUNTIME_VARIABLES } from "../src/core/host/runtime_variables.ts";
+import { SECURE_FOLDER } from "../src/core/host/secure_folder.ts";
+
 /** Reads the template `name`, with what all of them share in its place. */
 export async function readTemplate(name: string): Promise<string> {
-  const [template, shared] = await Promise.all(
-    [name, "start.sh"].map((each) => Deno.readTextFile(new URL(each, import.meta.url))),
-  );
-  return template!.replace("@START@\n", () => shared!);
+  const start = await readStart();
+  return (await readScript(name)).replace("@START@\n", () => start);
+}
+
+/** Reads what all templates share. */
+export async function readStart(): Promise<string> {
+  return fill(await readScript("start.sh"), {
+    SECURE_FOLDER,
+    RUNTIME_VARIABLES: RUNTIME_VARIABLES.join(" | "),
+    CERTIFICATE_VARIABLES: CERTIFICATE_VARIABLES.join(" | "),
+  });
+}
+
+function readScript(name: string): Promise<string> {
+  return Deno.readTextFile(new URL(name, import.meta.url));
 }
 
 /** Fills in all placeholders. Throws a `TypeError` if there is no value for one. */

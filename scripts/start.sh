@@ -1,19 +1,94 @@
 # What every start of the bundled program has in common, however it was installed.
 
-# Sets the variables that the program reads; $1 is the self-extracting file, if it is in one.
-mpcomm_set_variables() {
-  # What is set here is ours, and not for what is run under a lock.
-  if [ -z "${MPCOMM_OWN_VARIABLES:-}" ]; then
-    MPCOMM_OWN_VARIABLES='DENO_NO_UPDATE_CHECK MPCOMM_EXECUTABLE MPCOMM_MERGED'
-    [ -n "${DENO_DIR:-}" ] || MPCOMM_OWN_VARIABLES="$MPCOMM_OWN_VARIABLES DENO_DIR"
-    export MPCOMM_OWN_VARIABLES
-  fi
-  export MPCOMM_EXECUTABLE="$1"
-  # Whether stdout and stderr are the same, which Deno tells nobody.
-  MPCOMM_MERGED=
-  [ ! /dev/fd/1 -ef /dev/fd/2 ] || MPCOMM_MERGED=1
-  export MPCOMM_MERGED
-  export DENO_NO_UPDATE_CHECK=1
+# Log rotation may send this at any time. The program keeps ignoring it.
+trap '' USR1
+
+@SECURE_FOLDER@
+
+# The following functions write the variables that src/core/host/environment.ts reads.
+
+export MPCOMM_OWN_VARIABLES=
+
+# Unsets the variable $1, and saves its value for the user's programs.
+mpcomm_hide() {
+  eval "[ -z \"\${$1+set}\" ] || export MPCOMM_USER_$1=\"\$$1\""
+  unset "$1"
+}
+
+# Sets the variable $1 to $2, for mpcomm alone.
+mpcomm_set() {
+  mpcomm_hide "$1"
+  export "$1=$2"
+  MPCOMM_OWN_VARIABLES="$MPCOMM_OWN_VARIABLES $1"
+}
+
+# Hides the variables that Deno would obey. A word within a value may look like a name, which is harmless.
+mpcomm_hide_runtime_variables() {
+  set -f
+  for mpcomm_name in $(export -p); do
+    mpcomm_name=${mpcomm_name%%=*}
+    # shellcheck disable=SC2195 # The placeholders are filled in.
+    case $mpcomm_name in
+    *[!A-Za-z0-9_]* | @CERTIFICATE_VARIABLES@) ;;
+    @RUNTIME_VARIABLES@) mpcomm_hide "$mpcomm_name" ;;
+    esac
+  done
+  set +f
+  mpcomm_set DENO_NO_UPDATE_CHECK 1
+  mpcomm_set DENO_NO_PACKAGE_JSON 1
+  mpcomm_set DENO_DISABLE_NODE_SHIM 1
+}
+
+# Saves the environment as this shell received it, if the command $1 runs programs of the user. Only
+# Linux shows it; the sh of macOS drops no variables. A variable holds at most 128 KiB.
+mpcomm_save_environment() {
+  case $1 in tokenring | test) ;; *) return ;; esac
+  [ -r /proc/self/environ ] || return
+  mpcomm_count=0
+  {
+    for mpcomm_chunk in $(PATH=/usr/bin:/bin:$PATH && exec base64 -w 65536); do
+      mpcomm_set "MPCOMM_ENVIRON_$mpcomm_count" "$mpcomm_chunk"
+      mpcomm_count=$((mpcomm_count + 1))
+    done
+  } </proc/self/environ
+}
+
+# Sets mpcomm_home to the user's cache, or to nothing.
+mpcomm_find_home() {
+  case ${XDG_CACHE_HOME:-} in
+  /*) mpcomm_home=$XDG_CACHE_HOME/mpcomm ;;
+  *)
+    case ${HOME:-} in
+    /*) mpcomm_home=$HOME/.cache/mpcomm ;;
+    *) mpcomm_home= ;;
+    esac
+    ;;
+  esac
+}
+
+# Sets mpcomm_temporary to the cache for a user without a usable home. After sudo, TMPDIR may belong to
+# another user too.
+mpcomm_find_temporary() {
+  case ${TMPDIR:-} in
+  /*) mpcomm_temporary=$TMPDIR ;;
+  *) mpcomm_temporary=/tmp ;;
+  esac
+  (mpcomm_secure "$mpcomm_temporary/any-new-folder") >/dev/null
+  [ $? -ne 1 ] || mpcomm_temporary=/tmp
+  mpcomm_temporary=$mpcomm_temporary/mpcomm-$(id -u)
+}
+
+# Makes the cache $1 if necessary, and sets mpcomm_cache to its real path. Fails, with the reason in
+# mpcomm_cache, if another user could change it or its entries $2... Then it makes nothing.
+mpcomm_open_cache() {
+  # Deno keeps compiled code in the entry deno.
+  mpcomm_cache=$(mpcomm_secure "$@" deno)
+  case $? in
+  0) [ ! -d "$mpcomm_cache/deno" ] || return 0 ;;
+  1) return 1 ;;
+  esac
+  mpcomm_cache=$(umask 077 && mkdir -p "$mpcomm_cache/deno" 2>&1) || return
+  mpcomm_cache=$(mpcomm_secure "$@" deno)
 }
 
 # Sets mpcomm_tuning to the runtime's further flags for the program's arguments. A machine may have many
@@ -24,7 +99,7 @@ mpcomm_tune() {
   ' participant'*' --stdin '* | ' coordinator status '* | ' coordinator remove '* | *' --help '*)
     mpcomm_tuning= ;;
   ' participant '*)
-    export MALLOC_ARENA_MAX=1 # glibc would keep a pool for each thread.
+    mpcomm_set MALLOC_ARENA_MAX 1 # glibc would keep a pool for each thread.
     mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=2,--no-turbofan,--no-sparkplug,--single-threaded-gc' ;;
   ' coordinator '*) mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=8' ;;
   *) mpcomm_tuning= ;;

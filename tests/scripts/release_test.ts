@@ -9,7 +9,6 @@ import { bundleProgram, withCommit } from "../../scripts/program_bundle.ts";
 import { release } from "../../scripts/release.ts";
 import { commitDay, describeCommit } from "../../scripts/commit.ts";
 import { type Platform, PLATFORMS } from "../../scripts/release/platforms.ts";
-import { PERMISSIONS } from "../../src/core/host/self_command.ts";
 import config from "../../deno.json" with { type: "json" };
 import { effort } from "../effort.ts";
 import { filesBelow } from "./files_below.ts";
@@ -59,7 +58,7 @@ async function run(
 async function releaseTask(args: readonly string[]): Promise<Result> {
   const script = fileURLToPath(new URL("scripts/release.ts", ROOT));
   const settings = ["--config", fileURLToPath(new URL("deno.json", ROOT)), "--no-check"];
-  const flags = ["run", "--quiet", "--no-prompt", ...settings, ...PERMISSIONS];
+  const flags = ["run", "--quiet", "--no-prompt", ...settings, "-A"];
   return await run(Deno.execPath(), [...flags, script, ...args]);
 }
 

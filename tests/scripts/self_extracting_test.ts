@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { dirname } from "node:path";
 import { Archive, archiveBytes, WHOLE } from "./archive.ts";
 import { effort } from "../effort.ts";
 import { writeExecutable } from "../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest } from "../permissions.ts";
+import { readStart } from "../../scripts/shell_template.ts";
 
 /** A program that prints its arguments, one in brackets a line. */
 const ECHO = `printf '[%s]\\n' "$@"\n`;
@@ -33,7 +35,7 @@ ioTest("a first start unpacks and runs, with the arguments as they were", async 
   assert.deepEqual(archive.unpacked(), WHOLE);
 });
 
-ioTest("later starts don't unpack: they find what is there without any tool", async () => {
+ioTest("later starts don't unpack: they find what is there without PATH", async () => {
   await using archive = await Archive.make(ECHO);
   assert.equal((await archive.run(["first"])).stdout, "[first]\n");
   const env = { PATH: "/nonexistent" };
@@ -92,10 +94,10 @@ ioTest("the program's environment is the caller's, the update check switched off
 });
 
 ioTest("the program is told which file was started, by a path from the root", async () => {
-  await using archive = await Archive.make(`echo "$MPCOMM_EXECUTABLE" "$MPCOMM_OWN_VARIABLES"\n`);
+  await using archive = await Archive.make(`echo "$MPCOMM_EXECUTABLE"\n`);
   const { folder, path } = archive;
   await Deno.symlink("mpcomm", `${folder}/link`);
-  const env = { PATH: `${Deno.env.get("PATH")}:${folder}`, PWD: "/not/here", DENO_DIR: "/d" };
+  const env = { PATH: `${Deno.env.get("PATH")}:${folder}`, PWD: "/not/here" };
   const forms = [
     [path, [], path],
     ["./mpcomm", [], path],
@@ -107,7 +109,7 @@ ioTest("the program is told which file was started, by a path from the root", as
     for (const [file, args, told] of forms) {
       const { stdout, stderr } = await archive.run(args, { file, env, cwd: folder });
       assert.equal(stderr, "", `${start}: ${file} ${args}`);
-      assert.equal(stdout, `${told} DENO_NO_UPDATE_CHECK MPCOMM_EXECUTABLE MPCOMM_MERGED\n`);
+      assert.equal(stdout, `${told}\n`);
     }
   }
 });
@@ -378,7 +380,7 @@ Deno.test("words that the shell would read as syntax are refused", async () => {
 });
 
 ioTest("only participants and coordinators that stay get a small heap", async () => {
-  const start = await Deno.readTextFile(new URL("../../scripts/start.sh", import.meta.url));
+  const start = await readStart();
   for (
     const [line, flags] of [
       ["participant a.conf --exec join", /no-turbofan/],
@@ -393,4 +395,94 @@ ioTest("only participants and coordinators that stay get a small heap", async ()
     const { stdout } = await new Deno.Command("sh", { args }).output();
     assert.match(new TextDecoder().decode(stdout), flags);
   }
+});
+
+ioTest(
+  "Deno gets none of the user's runtime variables, except those for certificates",
+  async () => {
+    await using archive = await Archive.make(`env\n`);
+    const runtime = {
+      NODE_OPTIONS: "--require x",
+      DENO_V8_FLAGS: "",
+      DENO_DIR: "/d",
+      DENO_NOT_INVENTED_YET: "it's $(exit 1) *",
+      OTEL_DENO: "true",
+      COMPLETE: "bash",
+    };
+    const kept = { DENO_CERT: "/ca", NODE_EXTRA_CA_CERTS: "/ca", TEXT: "a NODE_X=1 DENO_$(exit)=" };
+    const { stdout } = await archive.run([], { env: { ...runtime, ...kept } });
+    const lines = stdout.split("\n");
+    for (const [name, value] of Object.entries(runtime)) {
+      assert.ok(!lines.includes(`${name}=${value}`), name);
+      assert.ok(lines.includes(`MPCOMM_USER_${name}=${value}`), name);
+    }
+    for (const [name, value] of Object.entries(kept)) assert.ok(lines.includes(`${name}=${value}`));
+    assert.ok(lines.includes(`DENO_DIR=${Deno.realPathSync(archive.cache)}/mpcomm/deno`));
+  },
+);
+
+/** Starts an archive once, lets `spoil` change its cache, and returns which cache the next start uses. */
+async function cacheAfter(spoil: (paths: Record<string, string>) => void): Promise<string> {
+  await using archive = await Archive.make(`echo "$program"\n`);
+  const main = (await archive.run()).stdout.trim();
+  const cache = `${archive.cache}/mpcomm`;
+  spoil({ parent: archive.cache, cache, program: dirname(main), main, deno: `${cache}/deno` });
+  const { stdout, stderr } = await archive.run();
+  assert.equal(stderr, "");
+  return /\/mpcomm-\d+\/\w+\/mpcomm\.js/.test(stdout) ? "temporary" : "home";
+}
+
+const PARTS = ["parent", "cache", "program", "main", "deno"];
+
+ioTest("a cache that others can write to isn't used", async () => {
+  for (const part of PARTS) {
+    assert.equal(
+      await cacheAfter((paths) => Deno.chmodSync(paths[part], 0o707)),
+      "temporary",
+      part,
+    );
+  }
+  assert.equal(await cacheAfter(({ cache }) => Deno.chmodSync(cache, 0o1777)), "temporary");
+  assert.equal(await cacheAfter(({ parent }) => Deno.chmodSync(parent, 0o1777)), "home");
+});
+
+ioTest("a link in a cache's path is followed, and what it leads to is checked", async () => {
+  for (const [mode, expected] of [[0o755, "home"], [0o777, "temporary"]] as const) {
+    const used = await cacheAfter(({ parent, cache }) => {
+      Deno.mkdirSync(`${parent}/elsewhere`);
+      Deno.chmodSync(`${parent}/elsewhere`, mode);
+      Deno.renameSync(cache, `${parent}/elsewhere/moved`);
+      Deno.symlinkSync("elsewhere/moved", cache);
+    });
+    assert.equal(used, expected);
+  }
+});
+
+const IS_ROOT = HAS_PERMISSIONS && Deno.uid() === 0;
+const OTHER = 61234;
+
+ioTest("root doesn't use a cache that another user or group can change", {
+  ignore: !IS_ROOT,
+}, async () => {
+  for (const part of PARTS) {
+    const used = await cacheAfter((paths) => Deno.chownSync(paths[part], OTHER, null));
+    assert.equal(used, "temporary", part);
+  }
+  for (const [group, expected] of [[0, "home"], [OTHER, "temporary"]] as const) {
+    const used = await cacheAfter(({ parent }) => {
+      Deno.chownSync(parent, null, group);
+      Deno.chmodSync(parent, 0o775);
+    });
+    assert.equal(used, expected);
+  }
+});
+
+ioTest("root leaves nothing in another user's home", { ignore: !IS_ROOT }, async () => {
+  await using archive = await Archive.make(ECHO);
+  const home = `${archive.folder}/home`;
+  Deno.mkdirSync(home);
+  Deno.chownSync(home, OTHER, OTHER);
+  const result = await archive.run(["x"], { env: { HOME: home, XDG_CACHE_HOME: "" } });
+  assert.deepEqual(result, { code: 0, stdout: "[x]\n", stderr: "" });
+  assert.deepEqual([...Deno.readDirSync(home)], []);
 });

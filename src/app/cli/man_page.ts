@@ -28,6 +28,7 @@ import {
 import { type TopicEntry, TOPICS, topicsOf } from "./topics.ts";
 import { FENCE_VARIABLE } from "../../token_ring/host/guard/guard_channel.ts";
 import { DATA_VARIABLE } from "../../trial/protocol/messages.ts";
+import { CERTIFICATE_VARIABLES } from "../../core/host/runtime_variables.ts";
 
 /** The widest term that shares a line with its text. */
 const TERM_COLUMNS_MAX = 19;
@@ -76,7 +77,17 @@ export const VARIABLES: readonly Item[] = [
     "Where the self-extracting executable unpacks itself (default: ~/.cache).",
   ],
   ["HOME", "The parent of these two folders, if their variables aren't set."],
-  ["TMPDIR", "Where the executable unpacks itself if it can't write to the cache (default: /tmp)."],
+  [
+    "TMPDIR",
+    "Where the executable unpacks itself if it can't write to the cache, or if another user can " +
+    "(default: /tmp).",
+  ],
+  [
+    "NODE_OPTIONS",
+    "Like other NODE_, DENO_ and OTEL_ variables, it doesn't affect the self-extracting executable " +
+    "or the npm package, and reaches the programs that they run. Only those that choose " +
+    `certificates apply to mpcomm: ${CERTIFICATE_VARIABLES.join(", ")}.`,
+  ],
 ];
 
 /** Files that mpcomm writes or reads by default. */

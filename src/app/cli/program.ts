@@ -18,6 +18,8 @@ import {
   type TerminalOptions,
 } from "../../core/cli/terminal/terminal.ts";
 import { versionLine } from "../../core/cli/version.ts";
+import { changedArgument } from "../../core/host/process_bytes.ts";
+import { exitWith } from "./start_up.ts";
 
 const HELP = ["-h", "--help"];
 const OUTPUT_OPTIONS = ["--json", "--quiet", "--no-color"];
@@ -33,15 +35,28 @@ const MOMENT_MS = 50;
  * it. */
 export async function runToExit(table: CommandTable, args: readonly string[]): Promise<never> {
   let hasFailed = false;
-  const fail = async (event: Event, error: unknown) => {
-    event.preventDefault();
+  const fail = async (error: unknown) => {
     if (hasFailed) return;
     hasFailed = true;
     const look = { command: "mpcomm", logFormat: logFormatOf(args) };
-    Deno.exit(await letRead(reportError(error, look), PATIENCE_MS));
+    try {
+      Deno.exit(await letRead(reportError(error, look), PATIENCE_MS));
+    } catch {
+      // Reporting failed too. Thrown from here, that error would be ignored as a second one.
+      exitWith(EXIT_FAILURE, error instanceof Error ? error.message : String(error));
+    }
   };
-  globalThis.addEventListener("unhandledrejection", (event) => void fail(event, event.reason));
-  globalThis.addEventListener("error", (event) => void fail(event, event.error));
+  globalThis.addEventListener("unhandledrejection", (event) => {
+    event.preventDefault();
+    void fail(event.reason);
+  });
+  globalThis.addEventListener("error", (event) => {
+    event.preventDefault();
+    void fail(event.error);
+  });
+  // A changed argument would name another file, or reach a command with other bytes.
+  const changed = changedArgument();
+  if (changed !== undefined) await fail(new UsageError(`${quote(changed)} isn't valid UTF-8`));
   const code = await runProgram(table, args);
   // Deno caches compiled code for the next start in the first turn of the event loop. Without one,
   // `--help` would compile the whole program at each start, which doubles the time.

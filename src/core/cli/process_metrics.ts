@@ -11,8 +11,7 @@ import { BUILD } from "./version.ts";
 
 const US_PER_S = 1e6;
 
-/** What all programs tell of their processes, under the same names. Deno lets only programs with all
- * permissions read the others, such as the number of open files. */
+/** What all programs tell of their processes, under the same names. */
 export const PROCESS_METRICS: Metrics<unknown> = {
   process_cpu_seconds_total: counter("Processor time used, in seconds", () => {
     const { user, system } = process.cpuUsage();

@@ -51,8 +51,6 @@ export class Signals implements Disposable {
   /** Starts to catch signals. */
   constructor(options: SignalOptions = {}) {
     this.#onSecond = options.onSecond;
-    // For good: without a listener, SIGHUP would end the process.
-    if (ignoresHangUp()) Deno.addSignalListener("SIGHUP", ignore);
     for (const signal of stopSignals()) {
       const listener = () => this.#receive(signal);
       this.#listeners.set(signal, listener);
@@ -127,5 +125,3 @@ function stopSignals(): readonly ("SIGINT" | "SIGTERM" | "SIGHUP")[] {
   if (Deno.build.os === "windows") return ["SIGINT", "SIGHUP"];
   return ignoresHangUp() ? ["SIGINT", "SIGTERM"] : ["SIGINT", "SIGTERM", "SIGHUP"];
 }
-
-function ignore(): void {}

@@ -9,10 +9,10 @@ import { decodeText } from "./text_source.ts";
 
 /** The reason without the path, which the caller adds, and without Deno's advice. */
 export function fileReason(error: unknown): string {
-  const { AlreadyExists, NotADirectory, NotCapable, NotFound, PermissionDenied } = Deno.errors;
+  const { AlreadyExists, NotADirectory, NotFound, PermissionDenied } = Deno.errors;
   if (error instanceof NotFound) return "no such file or folder";
   if (error instanceof NotADirectory || error instanceof AlreadyExists) return "not a folder";
-  if (error instanceof PermissionDenied || error instanceof NotCapable) return "no permission";
+  if (error instanceof PermissionDenied) return "no permission";
   if (!(error instanceof Error)) return String(error);
   return error.message.replace(/ \(os error \d+\).*$/s, "").toLowerCase();
 }
@@ -29,7 +29,32 @@ export function makeTemporaryFolder(prefix = "mpcomm-"): string {
   }
 }
 
-/** The names of standard input. Deno opens them only for programs that may do everything. */
+/** The longest TMPDIR for sockets. With a folder, a socket's name and the suffix that ssh adds, the
+ * path must fit in the 104 bytes of macOS (108 on Linux). */
+const SOCKET_TMPDIR_BYTES = 56;
+
+/**
+ * Makes a temporary folder for Unix sockets: in /tmp if TMPDIR is too long for them, or contains
+ * characters that ssh would interpret.
+ *
+ * @throws {Error} naming the place.
+ */
+export function makeSocketFolder(): string {
+  const place = Deno.env.get("TMPDIR") || "/tmp";
+  const isPlain = /^\/[\w/.,=+ -]*$/.test(place) && place.length <= SOCKET_TMPDIR_BYTES;
+  const dir = isPlain ? place : "/tmp";
+  try {
+    return Deno.makeTempDirSync({ dir, prefix: "mpcomm-" });
+  } catch (error) {
+    const why = isPlain ? "TMPDIR" : "TMPDIR is too long or unusual for a socket";
+    throw new Error(`Cannot make a temporary folder in ${dir} (${why}): ${fileReason(error)}`, {
+      cause: error,
+    });
+  }
+}
+
+/** The names of standard input. Linux can't open them if it is a socket, as under Node.js or systemd,
+ * or a pipe that another user has made, as under sudo. */
 const STANDARD_INPUT = ["/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"];
 
 /** Opens a file or a pipe to read it.

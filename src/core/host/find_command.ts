@@ -1,11 +1,8 @@
 /**
- * What a user's command needs to run: its program, found as a shell would find it, and its
- * environment.
+ * Finds the program of a user's command, as a shell would.
  *
  * @module
  */
-
-import { join } from "node:path";
 
 /** A shell's exit code for a missing command. */
 const EXIT_NOT_FOUND = 127;
@@ -39,7 +36,7 @@ export async function findCommand(
 ): Promise<string> {
   const candidates = command.includes("/")
     ? [command]
-    : path.split(":").map((folder) => join(folder === "" ? "." : folder, command));
+    : path.split(":").map((folder) => `${folder === "" ? "." : folder}/${command}`);
   let failure = new CommandError(`Command not found: ${command}`, EXIT_NOT_FOUND);
   if (command === "") throw failure;
   for (const candidate of candidates) {
@@ -76,19 +73,4 @@ export function startError(command: string, error: unknown): CommandError {
     : (error instanceof Error ? error.message : String(error))
       .replace(/^Failed to spawn '.*': /s, "").replace(/ \(os error \d+\)$/, "");
   return new CommandError(`Can't run ${command}: ${reason}`, EXIT_NOT_EXECUTABLE);
-}
-
-/** Names the variables that the executable has set for itself, separated by blanks: a command that
- * happens to be a Deno program must not get them. */
-const OWN_VARIABLES = "MPCOMM_OWN_VARIABLES";
-
-/** The command's environment: that of mpcomm's user, and some more variables. */
-export function commandEnvironment(
-  own: Readonly<Record<string, string>>,
-  more: Readonly<Record<string, string>>,
-): Record<string, string> {
-  const environment: Record<string, string> = { ...own };
-  const names = (own[OWN_VARIABLES] ?? "").split(" ");
-  for (const name of [...names, OWN_VARIABLES]) delete environment[name];
-  return { ...environment, ...more };
 }

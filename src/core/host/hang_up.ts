@@ -4,26 +4,24 @@
  * @module
  */
 
-let ignored: boolean | undefined;
+import { libc, SIG_IGN } from "./libc.ts";
 
-/**
- * Whether SIGHUP was ignored when this process started, as by `nohup`. Ask before adding a listener
- * for any signal: with the first one Deno handles SIGHUP too, which then ends the process. (One that
- * comes in the microseconds until Deno knows that listener ends it in any case.)
- *
- * Ignored signals are inherited, so this starts a shell that sends itself SIGHUP, and sees whether
- * it survives. That works on every Unix, while Deno lets only programs with all permissions read
- * `/proc/self/status`.
- */
+const SIGHUP = 1;
+
+/** Larger than `struct sigaction`, whose first field is the handler, on Linux and macOS. */
+const SIGACTION_WORDS = 32;
+
+let isIgnored = false;
+
+/** Whether SIGHUP was ignored when this process started, as by `nohup`. */
 export function ignoresHangUp(): boolean {
-  return ignored ??= Deno.build.os !== "windows" && survivesHangUp();
+  return isIgnored;
 }
 
-function survivesHangUp(): boolean {
-  try {
-    const args = ["-c", "kill -HUP $$; exit 0"];
-    return new Deno.Command("sh", { args, stdin: "null" }).outputSync().code === 0;
-  } catch {
-    return false; // There is no shell, or no permission to run one.
-  }
+/** Keeps SIGHUP ignored if it is. Call this before adding a listener for any signal: with the first
+ * one Deno handles SIGHUP too, which would then end the process. */
+export function keepIgnoringHangUp(): void {
+  const action = new BigUint64Array(SIGACTION_WORDS);
+  isIgnored = libc("sigaction")(SIGHUP, null, action) === 0 && action[0] === SIG_IGN;
+  if (isIgnored) Deno.addSignalListener("SIGHUP", () => {});
 }

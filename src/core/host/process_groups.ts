@@ -4,7 +4,7 @@
  * @module
  */
 
-import { listProcesses } from "./process_table.ts";
+import { listGroup } from "./process_table.ts";
 
 /** Signals a process group. Does nothing if it is empty, or no process in it may be signalled. */
 export function signalGroup(group: number, signal: Deno.Signal): void {
@@ -38,8 +38,7 @@ export function groupExists(group: number): boolean {
 export async function groupLives(group: number, except = 0): Promise<boolean> {
   if (!groupExists(group)) return false;
   try {
-    const table = await listProcesses();
-    return table.values().some((row) => row.group === group && row.pid !== except && !row.isZombie);
+    return (await listGroup(group)).some((row) => row.pid !== except && !row.isZombie);
   } catch {
     return true;
   }

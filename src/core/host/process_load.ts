@@ -23,14 +23,10 @@ export interface LoadCounts {
 /** Returns the counts; null if the system has none. */
 export async function loadCounts(): Promise<LoadCounts | null> {
   if (Deno.build.os !== "linux") return null;
-  try {
-    const args = ["/proc/net/udp", "/proc/net/udp6", `/proc/${Deno.pid}/schedstat`];
-    // Deno itself reads there only with all permissions.
-    const cat = new Deno.Command("cat", { args, stdin: "null", stderr: "null" });
-    return readLoadCounts(new TextDecoder().decode((await cat.output()).stdout));
-  } catch {
-    return null;
-  }
+  const paths = ["/proc/net/udp", "/proc/net/udp6", "/proc/self/schedstat"];
+  // A kernel may lack IPv6, or the scheduler's statistics.
+  const texts = await Promise.all(paths.map((path) => Deno.readTextFile(path).catch(() => "")));
+  return texts.every((text) => text === "") ? null : readLoadCounts(texts.join("\n"));
 }
 
 const NS_PER_MS = 1e6;

@@ -1,11 +1,13 @@
 /**
  * This machine's processes: their parents, and who has the terminal.
  *
- * Deno requires full permissions to read /proc; `cat` doesn't. Elsewhere `ps` gives the same
- * numbers, with options that Linux and macOS share.
+ * Linux has them in /proc. Elsewhere `ps` gives the same numbers.
  *
  * @module
  */
+
+import { libc } from "./libc.ts";
+import { programOutput } from "./subprocess.ts";
 
 /** A snapshot of one process of this machine. */
 export interface ProcessRow {
@@ -25,9 +27,14 @@ export interface ProcessRow {
 /** The processes by number. */
 export type ProcessTable = ReadonlyMap<number, ProcessRow>;
 
-/** A shell's command that lists them. Some may end while being listed; that is no failure. */
-export const LIST_PROCESSES = "if [ -r /proc/self/stat ]; then cat /proc/[0-9]*/stat; " +
-  "else ps -A -o pid= -o stat= -o ppid= -o pgid= -o tpgid= -o rss=; fi";
+const PS_ARGS = "-A -o pid= -o stat= -o ppid= -o pgid= -o tpgid= -o rss=";
+
+/** A shell command that lists them. Some may end while being listed; that is no failure. */
+export const LIST_PROCESSES =
+  `if [ -r /proc/self/stat ]; then cat /proc/[0-9]*/stat; else ps ${PS_ARGS}; fi`;
+
+/** How many files of /proc are open at once. */
+const READS_AT_ONCE = 32;
 
 /** pid (name) state ppid pgrp session tty tpgid, 15 more, rss in pages, ...: see proc_pid_stat(5).
  * The name may contain spaces, brackets and line breaks. */
@@ -37,23 +44,61 @@ const STAT =
 const PS = /^ *(\d+) +(\S)\S* +(\d+) +(\d+) +(-?\d+)(?: +(\d+))? *$/gm;
 
 /**
- * Lists all processes, in a few milliseconds. The lister runs outside this process's group.
+ * Lists all processes, in a few milliseconds.
  *
  * @throws {Error} if /proc and `ps` are both missing.
  */
 export async function listProcesses(): Promise<ProcessTable> {
-  // Spawned first: Command.output() would not detach it.
-  const lister = new Deno.Command("/bin/sh", {
-    args: ["-c", LIST_PROCESSES],
-    stdin: "null",
-    stdout: "piped",
-    stderr: "null",
-    detached: true,
-  }).spawn();
-  const { stdout } = await lister.output();
-  const table = parseProcesses(new TextDecoder().decode(stdout));
+  const pids = processIds();
+  const table = pids === null ? await runPs() : await readProcesses(pids);
   if (!table.has(Deno.pid)) throw new Error("Can't list this machine's processes");
   return table;
+}
+
+/**
+ * Lists the processes of one process group, which is much faster on Linux.
+ *
+ * @throws {Error} if /proc and `ps` are both missing.
+ */
+export async function listGroup(group: number): Promise<ProcessRow[]> {
+  const members = processIds()?.filter((pid) => libc("getpgid")(pid) === group);
+  const table = members === undefined ? await listProcesses() : await readProcesses(members);
+  return [...table.values()].filter((row) => row.group === group);
+}
+
+/** The IDs in /proc; null if there is none, or if it belongs to another PID namespace. */
+function processIds(): number[] | null {
+  try {
+    if (Deno.readLinkSync("/proc/self") !== String(Deno.pid)) return null;
+    return Array.from(Deno.readDirSync("/proc"), ({ name }) => Number(name)).filter((n) => n > 0);
+  } catch {
+    return null;
+  }
+}
+
+async function readProcesses(pids: readonly number[]): Promise<ProcessTable> {
+  const lines: string[] = [];
+  for (let at = 0; at < pids.length; at += READS_AT_ONCE) {
+    lines.push(...await Promise.all(pids.slice(at, at + READS_AT_ONCE).map(readStat)));
+  }
+  return parseProcesses(lines.join(""));
+}
+
+/** Empty if the process has ended, or belongs to another user and is hidden. */
+async function readStat(pid: number): Promise<string> {
+  try {
+    return await Deno.readTextFile(`/proc/${pid}/stat`);
+  } catch (error) {
+    const { code = "" } = error as { readonly code?: string };
+    if (["ENOENT", "ESRCH", "EACCES", "EPERM"].includes(code)) return "";
+    throw error;
+  }
+}
+
+/** `ps` runs outside this process's group, so that it isn't counted as a member. */
+async function runPs(): Promise<ProcessTable> {
+  const { stdout } = await programOutput("ps", { args: PS_ARGS.split(" "), detached: true });
+  return parseProcesses(new TextDecoder().decode(stdout));
 }
 
 /** Parses output of /proc or `ps`; skips what it can't read. */

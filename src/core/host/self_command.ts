@@ -9,24 +9,13 @@
  */
 
 import { fileURLToPath } from "node:url";
-
-/**
- * Deno permission flags for mpcomm. They exclude loading native code and importing from other
- * hosts. Reading, writing and running aren't restricted to lists: users choose the logs, stores and
- * the command under a lock.
- */
-export const PERMISSIONS: readonly string[] = [
-  "--allow-net",
-  "--allow-read",
-  "--allow-write",
-  "--allow-run",
-  "--allow-env",
-  "--allow-sys",
-];
+import { copyVariables, type Variables } from "./environment.ts";
+import { startChild } from "./subprocess.ts";
 
 /**
  * Flags with which `deno run` starts the bundled program: it uses neither the network nor a stray
- * configuration file, and missing permissions fail instead of prompting.
+ * configuration file. A list of permissions would protect nothing, since mpcomm runs programs, and
+ * Deno would refuse files in /dev, /proc and /sys.
  */
 export const BUNDLE_FLAGS: readonly string[] = [
   "--quiet",
@@ -34,11 +23,10 @@ export const BUNDLE_FLAGS: readonly string[] = [
   "--no-lock",
   "--no-remote",
   "--no-npm",
-  "--no-prompt",
   "--unstable-net",
   // Otherwise Deno reads every module that any import() names at each start.
   "--unstable-lazy-dynamic-imports",
-  ...PERMISSIONS,
+  "--allow-all",
 ];
 
 /** A command of the operating system. */
@@ -80,8 +68,24 @@ export function selfCommand(args: readonly string[], form = runningForm()): Self
   const main = fileURLToPath(new URL("../../../main.ts", moduleUrl));
   return {
     command: execPath,
-    args: ["run", "--quiet", "--no-prompt", "--config", config, ...PERMISSIONS, main, ...args],
+    args: ["run", "--quiet", "--allow-all", "--config", config, main, ...args],
   };
+}
+
+/** Options for {@linkcode startCopy}. */
+export interface CopyOptions extends Omit<Deno.CommandOptions, "args"> {
+  /** Variables that the programs which the copy starts don't get. */
+  readonly ownEnv?: Variables;
+  /** A command that starts the copy, whose command line is appended. */
+  readonly wrapper?: readonly string[];
+}
+
+/** Starts a copy of mpcomm. */
+export function startCopy(words: readonly string[], options: CopyOptions): Deno.ChildProcess {
+  const { ownEnv, wrapper = [], env, ...rest } = options;
+  const self = selfCommand(words);
+  const [command, ...args] = [...wrapper, self.command, ...self.args];
+  return startChild(command!, { ...rest, args, env: { ...copyVariables(ownEnv), ...env } });
 }
 
 function runningForm(): RunningForm {

@@ -4,8 +4,8 @@
  * @module
  */
 
-import { selfCommand } from "../../core/host/self_command.ts";
 import type { Millis } from "../../core/protocol/process.ts";
+import { startCopy } from "../../core/host/self_command.ts";
 
 /** What happens to a process's output. */
 export type OutputMode = "piped" | "inherit";
@@ -39,15 +39,13 @@ export interface LabPlace {
 /** This machine. */
 export const HERE: LabPlace = {
   spawn(args, environment, output) {
-    const { command, args: all } = selfCommand(args);
-    return new Deno.Command(command, {
-      args: all,
+    return startCopy(args, {
       env: environment,
       stdin: "piped",
       stdout: output,
       stderr: output,
       detached: true,
-    }).spawn();
+    });
   },
   askToEnd,
   interrupt: askToEnd,

@@ -7,9 +7,10 @@
  * @module
  */
 
-import { shellQuote } from "../../core/host/shell_quote.ts";
+import { commandLine, shellQuote } from "../../core/host/shell_quote.ts";
 import { execScript, type RemoteFile, type RemotePlace } from "./remote_place.ts";
 import type { SshHost } from "./ssh/ssh_host.ts";
+import { SECURE_FOLDER } from "../../core/host/secure_folder.ts";
 
 /** An executable on this machine. */
 export interface Executable {
@@ -55,7 +56,15 @@ export function remotePath(host: SshHost, { sha256 }: Executable): string {
   return `${host.home}/.cache/mpcomm/remote/${sha256.slice(0, SHORT_DIGITS)}/mpcomm`;
 }
 
-/** Whether the complete executable is there. */
+/** A script that fails if another user could replace the file between its checksum and its start. */
+function refuseInsecure(file: string): string {
+  const slash = file.lastIndexOf("/");
+  return `${SECURE_FOLDER}
+why=$(mpcomm_secure ${commandLine([file.slice(0, slash), file.slice(slash + 1)])})
+[ $? -ne 1 ] || { echo "can't keep mpcomm there safely: $why" >&2; exit 1; }`;
+}
+
+/** Whether the complete executable is there, where no other user can change it. */
 export async function isThere(
   host: SshHost,
   { sha256 }: Executable,
@@ -63,7 +72,8 @@ export async function isThere(
 ): Promise<boolean> {
   const file = shellQuote(place.file);
   try {
-    await host.run(`${SUM}\n[ -x ${file} ] && [ "$(sum ${file})" = ${sha256} ]`);
+    const isWhole = `[ -x ${file} ] && [ "$(sum ${file})" = ${sha256} ]`;
+    await host.run(`${refuseInsecure(place.file)}\n${SUM}\n${isWhole}`);
     return true;
   } catch (error) {
     if (host.trouble !== null) throw error;
@@ -85,7 +95,9 @@ export async function reuseThere(
     place.file.slice(0, place.file.lastIndexOf("/")),
   ]
     .map(shellQuote);
-  await host.run(`umask 077\nmkdir -p ${folder} && cp ${from} ${to}.new && mv -f ${to}.new ${to}`);
+  await host.run(`${refuseInsecure(place.file)}
+umask 077
+mkdir -p ${folder} && cp ${from} ${to}.new && mv -f ${to}.new ${to}`);
   return true;
 }
 
@@ -103,7 +115,8 @@ export async function copyThere(
 ): Promise<void> {
   const folder = file.slice(0, file.lastIndexOf("/"));
   await host.run(
-    `${SUM}
+    `${refuseInsecure(file)}
+${SUM}
 umask 077
 folder=${shellQuote(folder)}
 new=$folder/new.${crypto.randomUUID()}

@@ -147,7 +147,10 @@ export async function joinGroup<State>(options: GroupOptions<State>): Promise<Gr
   });
   if (fromNowOn) args.push("--from-now-on");
   const [command, ...words] = programCommand(executable);
-  return await new Member(spawn(command, [...words, "member", "--quiet", ...args]), state).begin();
+  const child = spawn(command, [...words, "member", "--quiet", ...args], {
+    env: memberVariables(),
+  });
+  return await new Member(child, state).begin();
 }
 
 /** How `mpcomm member` calls the options that it takes as they are. */
@@ -192,12 +195,20 @@ function programCommand(executable?: string): [command: string, ...args: string[
   const words = [
     "run",
     "--quiet",
-    "--no-prompt",
     "--allow-all",
     "--config",
     path("../../../deno.json"),
   ];
   return [process.execPath, ...words, path("../../../main.ts")];
+}
+
+/** The variables that would change the Deno that runs the member, as in
+ * `core/host/runtime_variables.ts`. The source tree needs DENO_DIR for its packages. */
+const RUNTIME_VARIABLE = /^(?:(?:DENO|NODE|OTEL)_.*|COMPLETE|SSLKEYLOGFILE)$/;
+
+function memberVariables(): NodeJS.ProcessEnv {
+  const isKept = (name: string) => name === "DENO_DIR" || !RUNTIME_VARIABLE.test(name);
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => isKept(name)));
 }
 
 /** A state, and the one that the program had when it joined, as JSON. */

@@ -12,6 +12,7 @@ import { existsSync, fstatSync, lstatSync } from "node:fs";
 import { createServer, Socket } from "node:net";
 import process from "node:process";
 import type { Readable, Writable } from "node:stream";
+import { makeSocketFolder } from "../../core/host/files.ts";
 
 /** Both directions. */
 export interface ProgramStreams {
@@ -49,16 +50,19 @@ function isPipe(fd: number): boolean {
  * ECONNREFUSED, or else EPROTOTYPE. */
 async function isForsaken(path: string): Promise<boolean> {
   if (!existsSync(path) || !lstatSync(path).isSocket()) return false;
-  const own = `${path}.${Deno.pid}`;
-  const socket = Deno.listenDatagram({ transport: "unixpacket", path: own });
+  const folder = makeSocketFolder();
   try {
-    await socket.send(new Uint8Array(), { transport: "unixpacket", path });
-    return false;
-  } catch (error) {
-    return error instanceof Deno.errors.ConnectionRefused;
+    const socket = Deno.listenDatagram({ transport: "unixpacket", path: `${folder}/probe` });
+    try {
+      await socket.send(new Uint8Array(), { transport: "unixpacket", path });
+      return false;
+    } catch (error) {
+      return error instanceof Deno.errors.ConnectionRefused;
+    } finally {
+      socket.close();
+    }
   } finally {
-    socket.close();
-    await Deno.remove(own);
+    await Deno.remove(folder, { recursive: true });
   }
 }
 

@@ -5,6 +5,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
+import { startProgram } from "../../core/host/subprocess.ts";
 
 /** Ends this process at once, as `kill -9` does: nothing is sent or closed, except by the system. */
 export function crash(): void {
@@ -24,7 +25,7 @@ export function standStill(ms: Millis): void {
   const script = 'kill -STOP "$1"; sleep "$0"; kill -CONT "$1"';
   const args = ["-c", script, (ms / 1000).toFixed(3), `${Deno.pid}`];
   try {
-    new Deno.Command("sh", { args, stdin: "null", stdout: "null", stderr: "null" }).spawn().unref();
+    startProgram("sh", { args, stdin: "null", stdout: "null", stderr: "null" }).unref();
   } catch {
     block(ms); // There is no shell.
   }

@@ -10,6 +10,7 @@
 
 import { WallClock } from "../../core/host/wall_clock.ts";
 import type { Millis } from "../../core/protocol/process.ts";
+import { programOutput } from "../../core/host/subprocess.ts";
 
 /** A moment, by both clocks. */
 export interface ClockNote {
@@ -73,22 +74,19 @@ export class MachineClock {
   }
 }
 
-/** Linux, then macOS. This takes a shell, because Deno reads files in `/proc` only with all
- * permissions. */
-const BOOT = "cat /proc/sys/kernel/random/boot_id 2>&- || sysctl -n kern.bootsessionuuid";
-
 /** Identifies this start of the machine; where that can't be found out, this start of the process. */
 export async function readBoot(): Promise<string> {
   try {
-    const { success, stdout } = await new Deno.Command("sh", {
-      args: ["-c", BOOT],
-      stdin: "null",
-      stderr: "null",
-    }).output();
-    const boot = new TextDecoder().decode(stdout).trim();
-    if (success && boot !== "") return boot;
+    const boot = (await readBootId()).trim();
+    if (boot !== "") return boot;
   } catch {
-    // There is no shell on Windows.
+    // Windows has neither /proc nor sysctl.
   }
   return crypto.randomUUID();
+}
+
+async function readBootId(): Promise<string> {
+  if (Deno.build.os === "linux") return await Deno.readTextFile("/proc/sys/kernel/random/boot_id");
+  const { stdout } = await programOutput("sysctl", { args: ["-n", "kern.bootsessionuuid"] });
+  return new TextDecoder().decode(stdout);
 }

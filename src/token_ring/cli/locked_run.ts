@@ -15,9 +15,10 @@ import type { Signals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { describeMinority } from "./tokenring_output.ts";
 import type { RingEntry } from "../host/ring_entry.ts";
+import { watchSigusr1 } from "../../core/host/sigusr1.ts";
 
-/** These reach the command while it runs. */
-const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"] as const;
+/** These reach the command while it runs, and so does SIGUSR1. */
+const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;
 
 /** Before it asks again, after the node through which it waited has ended, in milliseconds. */
 const ASK_AGAIN_MS = 20;
@@ -201,6 +202,7 @@ export class LockedRun {
 
 /** Passes signals on to the command until `passing` is disposed of. */
 function passSignals(command: GuardedCommand, passing: DisposableStack): void {
+  passing.use(watchSigusr1(() => command.signal("SIGUSR1")));
   for (const signal of PASSED_ON) {
     if (signal === "SIGHUP" && ignoresHangUp()) continue;
     const listener = () => command.signal(signal);

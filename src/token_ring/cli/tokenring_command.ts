@@ -27,6 +27,8 @@ import { duration } from "../../core/cli/values/quantities.ts";
 import { anyText } from "../../core/cli/values/value_parser.ts";
 import { name, word } from "../../core/cli/values/words.ts";
 import { file } from "../../core/cli/values/path.ts";
+import { quote } from "../../core/cli/quote.ts";
+import { wordBeforeSeparator } from "../../core/cli/user_command.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -129,6 +131,13 @@ export const command: Command<TokenringOptions> = {
     const isMissing = command.length === 0 ? args.includes("--") : command[0] === "";
     if (action === "lock" && isMissing) {
       throw new UsageError("COMMAND is missing: lock -- COMMAND");
+    }
+    const stray = action === "lock" ? wordBeforeSeparator(command, args) : undefined;
+    if (stray !== undefined) {
+      throw new UsageError(
+        `unexpected ${quote(stray)} before --: a ring has one lock, which has no name. For ` +
+          "separate locks, use one machines file for each, with different ports",
+      );
     }
     if (action !== "lock" && command.length > 0) {
       throw new UsageError(`${action} takes no arguments`);

@@ -12,11 +12,9 @@ import { UsageError } from "../../core/cli/exit_codes.ts";
 import { printable } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import { LAB_VARIABLE } from "../../core/cli/terminal/standard_input.ts";
-import { MERGED_VARIABLE } from "../../core/cli/terminal/streams.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { fileReason } from "../../core/host/files.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../core/host/links/topologies.ts";
-import { selfCommand } from "../../core/host/self_command.ts";
 import { refuseUnwritable, refuseUnwritableFile } from "../../report/cli/write_report.ts";
 import { counted } from "../../report/model/formats.ts";
 import { formatTable } from "../../report/table.ts";
@@ -28,6 +26,7 @@ import type { TestOptions } from "./test_command.ts";
 import { testWords } from "./test_options.ts";
 import { verdictWord } from "./test_output.ts";
 import { topologyOf } from "./test_settings.ts";
+import { startCopy } from "../../core/host/self_command.ts";
 
 /** How long one program may take with one workload, unless `--max-time` says. */
 const MAX_TIME_MS = 600_000;
@@ -128,21 +127,20 @@ async function gradeOne(
   }
   // The test runs in another folder.
   const isFile = test.topology !== undefined && !BUILT_IN_TOPOLOGIES.has(test.topology);
-  const { command, args } = selfCommand(testWords(
+  const args = testWords(
     { ...test, topology: isFile ? resolve(test.topology!) : test.topology },
     ...["--jobs", "1", "--no-shrink", "--json", "--quiet", "--no-color"],
     ...page === null ? [] : ["--report", resolve(page)],
-  ));
-  const child = new Deno.Command(command, {
-    args,
+  );
+  const child = startCopy(args, {
     cwd: folder,
     signal: stop,
     // As the processes of a lab do, it ends when this one does, for whatever reason.
-    env: { [LAB_VARIABLE]: "1", [MERGED_VARIABLE]: "" },
+    ownEnv: { [LAB_VARIABLE]: "1" },
     stdin: "piped",
     stdout: "piped",
     stderr: "piped",
-  }).spawn();
+  });
   const { code, stdout, stderr } = await child.output();
   await child.stdin.close().catch(() => {});
   const decoder = new TextDecoder();

@@ -18,6 +18,9 @@ import { anyText } from "../../core/cli/values/value_parser.ts";
 import { word } from "../../core/cli/values/words.ts";
 import { WORKLOADS } from "../protocol/messages.ts";
 import { claimOptions, faultOptions, loadOptions, runOptions } from "./test_options.ts";
+import { quote } from "../../core/cli/quote.ts";
+import { refuseVariables, wordBeforeSeparator } from "../../core/cli/user_command.ts";
+import { binaryVariables } from "../../core/host/environment.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -111,7 +114,11 @@ export const command: Command<TestOptions> = {
       "look for a run that fails, and make it small",
     "test --grade class.txt --runs 5 --report pages": "a table of all programs of a class",
   },
-  check({ workload, command, grade, trace, runs = 1 }) {
+  check({ workload, command, grade, trace, runs = 1 }, args) {
+    const stray = wordBeforeSeparator(command, args);
+    if (stray !== undefined) {
+      throw new UsageError(`unexpected ${quote(stray)} before --: the whole command goes after it`);
+    }
     if (trace && (grade !== undefined || runs > 1)) {
       throw new UsageError(`--trace: is for one run, not for ${grade ? "--grade" : "--runs"}`);
     }
@@ -123,6 +130,7 @@ export const command: Command<TestOptions> = {
   },
   async run(options, terminal) {
     if (Deno.build.os === "windows") throw new Error("needs Linux or macOS: on Windows, use WSL");
+    refuseVariables(binaryVariables());
     const { grade } = options;
     return grade === undefined
       ? await (await import("./run_seeds.ts")).runTest(options, terminal)

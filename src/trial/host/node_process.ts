@@ -9,7 +9,6 @@
 
 import type { Buffer } from "node:buffer";
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
-import { commandEnvironment } from "../../core/host/find_command.ts";
 import { waitAtMost } from "../../core/host/pause.ts";
 import { signalGroup } from "../../core/host/process_groups.ts";
 import type { Millis } from "../../core/protocol/process.ts";
@@ -18,6 +17,8 @@ import { DATA_VARIABLE, type Message, nodeName } from "../protocol/messages.ts";
 import type { Trouble } from "../protocol/trial_record.ts";
 import { LineSplitter, parseLine, shown } from "../wire/node_lines.ts";
 import { type Family, MARK_VARIABLE, type Warden } from "./warden.ts";
+import { userEnvironment } from "../../core/host/environment.ts";
+import { startNodeChild } from "../../core/host/subprocess.ts";
 
 /** The program under test. */
 export interface Program {
@@ -78,11 +79,8 @@ export class NodeProcess {
     Deno.mkdirSync(folder, { recursive: true });
     const mark = warden.newMark();
     const [command, ...args] = program.command;
-    const env = commandEnvironment(Deno.env.toObject(), {
-      [DATA_VARIABLE]: folder,
-      [MARK_VARIABLE]: mark,
-    });
-    const child = this.#child = spawn(command, args, { detached: true, env });
+    const env = { ...userEnvironment(), [DATA_VARIABLE]: folder, [MARK_VARIABLE]: mark };
+    const child = this.#child = startNodeChild(() => spawn(command, args, { detached: true, env }));
     this.#family = child.pid === undefined ? null : warden.adopt(child.pid, mark);
     child.on("error", (error: Error & { readonly code?: string }) => {
       if (PROGRAMS_FAULTS.includes(error.code ?? "")) {

@@ -21,12 +21,13 @@ import {
   parseProcesses,
   type ProcessTable,
 } from "../../core/host/process_table.ts";
+import { startNodeChild } from "../../core/host/subprocess.ts";
 
 /** The variable by which all that a node starts is known. */
 export const MARK_VARIABLE = "MPCOMM_NODE";
 
 const SCRIPT = `
-trap '' HUP INT PIPE TERM
+trap '' HUP INT PIPE TERM USR1
 page=$(getconf PAGESIZE) || page=4096
 sweep() {
   for _ in 1 2 3 4 5; do
@@ -71,10 +72,10 @@ export class Warden implements AsyncDisposable {
   /** @param onList Is called when the families have been brought up to date. */
   constructor(onList: () => void) {
     this.folder = makeTemporaryFolder("mpcomm-nodes-");
-    this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "mpcomm-warden", this.folder, this.#id], {
-      detached: true,
-      stdio: ["pipe", "pipe", "ignore"],
-    });
+    const args = ["-c", SCRIPT, "mpcomm-warden", this.folder, this.#id];
+    this.#shell = startNodeChild(() =>
+      spawn("/bin/sh", args, { detached: true, stdio: ["pipe", "pipe", "ignore"] })
+    );
     this.#ended = once(this.#shell, "close");
     this.#shell.stdin.on("error", () => {}); // Somebody has killed it; nodes are killed here, too.
     this.#shell.stdout.setEncoding("latin1").on("data", (text: string) => {

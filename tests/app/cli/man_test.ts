@@ -23,7 +23,7 @@ const page = HAS_PERMISSIONS
 
 /** Variables by which the program and its gate speak to their own processes. */
 const INTERNAL = [
-  ...["MPCOMM_DOORBELL", "MPCOMM_EXECUTABLE", "MPCOMM_LAB", "MPCOMM_MERGED"],
+  ...["MPCOMM_DOORBELL", "MPCOMM_EXECUTABLE", "MPCOMM_LAB"],
   ...["MPCOMM_NODE", "MPCOMM_OWN_HOST", "MPCOMM_OWN_VARIABLES"],
   ...["MPCOMM_LAB_SILENCE", "MPCOMM_PROVENANCE", "MPCOMM_RELAY", "MPCOMM_SEED", "MPCOMM_TITLE"],
 ];

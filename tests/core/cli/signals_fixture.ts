@@ -7,7 +7,9 @@
 
 import { catchSignals } from "../../../src/core/cli/signals.ts";
 import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
+import { startUp } from "../../../src/app/cli/start_up.ts";
 
+await startUp();
 const [mode] = Deno.args;
 const terminal = new Terminal({ command: "fixture" });
 const signals = catchSignals({ terminal, onSecond: () => terminal.say("second") });

@@ -110,8 +110,7 @@ ioTest("a program whose output is closed stops quietly with code 141", async () 
 /** Starts the program beside this file that waits for signals, from a shell that does something
  * first. */
 function start(mode: "graceful" | "stubborn" | "flood", first = ":"): Deno.ChildProcess {
-  const permissions = ["--no-prompt", "--allow-env", "--allow-run"];
-  const args = [Deno.execPath(), "run", "--quiet", ...permissions, WAITER, mode];
+  const args = [Deno.execPath(), "run", "--quiet", "-A", WAITER, mode];
   return new Deno.Command("sh", {
     args: ["-c", `${first}; exec "$@"`, "sh", ...args],
     stdin: "piped",

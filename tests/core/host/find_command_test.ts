@@ -1,9 +1,5 @@
 import assert from "node:assert/strict";
-import {
-  commandEnvironment,
-  findCommand,
-  startError,
-} from "../../../src/core/host/find_command.ts";
+import { findCommand, startError } from "../../../src/core/host/find_command.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -50,20 +46,4 @@ Deno.test("what goes wrong at the start is said in one line", () => {
     assert.equal(found.exitCode, exitCode);
     assert.match(found.message, message);
   }
-});
-
-Deno.test("a command gets what its user has set, and the fencing number", () => {
-  assert.deepEqual(commandEnvironment({ HOME: "/h", DENO_DIR: "/d" }, { MPCOMM_FENCE: "7" }), {
-    HOME: "/h",
-    DENO_DIR: "/d",
-    MPCOMM_FENCE: "7",
-  });
-});
-
-Deno.test("and not what the executable has set for itself", () => {
-  const own = { HOME: "/h", DENO_DIR: "/d", X: "1", MPCOMM_OWN_VARIABLES: "DENO_DIR X" };
-  assert.deepEqual(commandEnvironment(own, { MPCOMM_FENCE: "7" }), {
-    HOME: "/h",
-    MPCOMM_FENCE: "7",
-  });
 });

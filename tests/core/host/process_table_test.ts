@@ -3,6 +3,7 @@ import {
   groupsBelow,
   isInBackground,
   isTerminalTaken,
+  listGroup,
   listProcesses,
   mayHandOnTerminal,
   parseProcesses,
@@ -17,16 +18,17 @@ function tableOf(...rows: [number, number, number, number][]): ProcessTable {
   }));
 }
 
-ioTest("this process and what lists it are where they should be", {
+ioTest("this process and its child are listed, also by process group", {
   ignore: Deno.build.os === "windows",
 }, async () => {
+  await using child = new Deno.Command("cat", { stdin: "piped", detached: true }).spawn();
   const table = await listProcesses();
   const own = table.get(Deno.pid)!;
   assert.equal(own.parent, Deno.ppid);
   assert.ok(own.group > 0);
-  const below = table.values().filter((row) => row.parent === Deno.pid).toArray();
-  assert.ok(below.length > 0, "the lister is a child of this process");
-  for (const { group } of below) assert.notEqual(group, own.group);
+  assert.equal(table.get(child.pid)?.parent, Deno.pid);
+  assert.deepEqual((await listGroup(child.pid)).map(({ pid }) => pid), [child.pid]);
+  await child.stdin.close();
 });
 
 Deno.test("names with brackets, spaces and line breaks don't confuse the reader of /proc", () => {

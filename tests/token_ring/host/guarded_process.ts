@@ -12,7 +12,6 @@ import {
   type CommandEnd,
   GuardedCommand,
 } from "../../../src/token_ring/host/guard/guarded_command.ts";
-import { PERMISSIONS } from "../../../src/core/host/self_command.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { News } from "../../news.ts";
 import type { Plan } from "./guarded_command_fixture.ts";
@@ -210,7 +209,7 @@ function fixtureWords(plan: Plan): string[] {
   const config = fileURLToPath(new URL("../../../deno.json", import.meta.url));
   const fixture = fileURLToPath(new URL("guarded_command_fixture.ts", import.meta.url));
   return [
-    ...[Deno.execPath(), "run", "--quiet", "--no-prompt", "--config", config, ...PERMISSIONS],
+    ...[Deno.execPath(), "run", "--quiet", "--no-prompt", "--config", config, "-A"],
     ...[fixture, JSON.stringify(plan)],
   ];
 }

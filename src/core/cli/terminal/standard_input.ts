@@ -9,6 +9,7 @@
  */
 
 import { isInBackground as isOneInBackground, listProcesses } from "../../host/process_table.ts";
+import { ownVariable } from "../../host/environment.ts";
 
 /** The variable with which a lab starts its processes. */
 export const LAB_VARIABLE = "MPCOMM_LAB";
@@ -30,7 +31,7 @@ const enter = Promise.withResolvers<void>();
  *
  * @param onInterrupt Called when the lab passes on Ctrl-C. */
 export async function stopAtEndOfInput(onInterrupt = () => {}): Promise<void> {
-  if (Deno.env.get(LAB_VARIABLE) === undefined) await new Promise(() => {});
+  if (ownVariable(LAB_VARIABLE) === undefined) await new Promise(() => {});
   const buffer = new Uint8Array(64);
   try {
     for (;;) {

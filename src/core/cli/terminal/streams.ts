@@ -32,10 +32,6 @@ export interface Streams {
   readonly isMerged?: () => boolean | undefined;
 }
 
-/** The script at the head of the executable sets this variable: to an empty text if stdout and
- * stderr are different. */
-export const MERGED_VARIABLE = "MPCOMM_MERGED";
-
 /** The process's own streams. */
 export const OWN_STREAMS: Streams = {
   stdin: Deno.stdin,
@@ -50,12 +46,10 @@ export const OWN_STREAMS: Streams = {
   },
   isMerged() {
     try {
-      const told = Deno.env.get(MERGED_VARIABLE);
-      if (told !== undefined) return told !== "";
       const [out, err] = ["/dev/fd/1", "/dev/fd/2"].map((path) => Deno.statSync(path));
       return out!.dev === err!.dev && out!.ino === err!.ino;
     } catch {
-      return undefined; // Needs all permissions, and Windows has no /dev/fd.
+      return undefined; // Windows has no /dev/fd.
     }
   },
 };

@@ -5,6 +5,7 @@
  */
 
 import { collect } from "../../host/child_output.ts";
+import { startProgram } from "../../../core/host/subprocess.ts";
 
 /**
  * Creates the folder for the results of a run. It gets its final name when it is complete.
@@ -40,13 +41,13 @@ export async function keepResults(
  * @throws {Error} with a message of one line, if the archive is incomplete or the disk is full.
  */
 export async function unpack(archive: AsyncIterable<Uint8Array>, folder: string): Promise<void> {
-  const tar = new Deno.Command("tar", {
+  const tar = startProgram("tar", {
     args: ["-xof", "-"],
     cwd: folder,
     stdin: "piped",
     stdout: "null",
     stderr: "piped",
-  }).spawn();
+  });
   const complaints = collect(tar.stderr);
   const broken = await ReadableStream.from(archive).pipeTo(tar.stdin).then(() => null, (e) => e);
   if (!(await tar.status).success) throw new Error((await complaints).split("\n")[0]);

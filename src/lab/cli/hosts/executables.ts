@@ -7,6 +7,7 @@
 import { UsageError } from "../../../core/cli/exit_codes.ts";
 import { fileReason } from "../../../core/host/files.ts";
 import { type Executable, readExecutable } from "../../host/remote_executable.ts";
+import { ownVariable } from "../../../core/host/environment.ts";
 
 /** The variable with the path of a self-extracting executable. */
 const EXECUTABLE_VARIABLE = "MPCOMM_EXECUTABLE";
@@ -98,7 +99,7 @@ async function sumOf(folder: string, name: string): Promise<string | null> {
 /** The running executable; null when running from source, or from the npm package. */
 function runningExecutable(): string | null {
   if (Deno.build.standalone) return Deno.execPath();
-  return Deno.env.get(EXECUTABLE_VARIABLE) || null;
+  return ownVariable(EXECUTABLE_VARIABLE) || null;
 }
 
 /** The release's name for this machine's platform. */

@@ -23,12 +23,10 @@ import { atEach, failuresOf, HostFailures } from "./host_failures.ts";
 import type { LabOptions } from "../lab_command.ts";
 import type { InventoryHost } from "./inventory_file.ts";
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
+import { makeSocketFolder } from "../../../core/host/files.ts";
 
 const BYTES_OF_MB = 1e6;
 const TRY_AGAIN_MS: Millis = 2000;
-/** In characters. Together with our folder, a socket's name and ssh's suffix, the path must fit in
- * 104 bytes. */
-const LONGEST_FOLDER = 56;
 
 /** A host on which mpcomm can be started. */
 export interface ReadyHost {
@@ -83,7 +81,7 @@ export class LabHosts implements AsyncDisposable {
     this.#words = await lookForSsh().catch(({ message }) => {
       throw new HostFailures([message]);
     });
-    this.#folder = await Deno.makeTempDir({ dir: folderForSockets(), prefix: "mpcomm-" });
+    this.#folder = makeSocketFolder();
   }
 
   /** The name or address at which ssh looks for a host; null if it doesn't say. */
@@ -179,13 +177,6 @@ export class LabHosts implements AsyncDisposable {
     if (this.#folder !== null) await Deno.remove(this.#folder, { recursive: true });
     this.#folder = null;
   }
-}
-
-/** A folder for sockets. Their paths are limited to about a hundred bytes, of which ssh uses some,
- * and ssh interprets some characters. */
-function folderForSockets(): string {
-  const folder = Deno.env.get("TMPDIR") ?? "";
-  return /^[\w/.,=+ -]+$/.test(folder) && folder.length <= LONGEST_FOLDER ? folder : "/tmp";
 }
 
 /** Makes sure that a host has the executable. A new copy is tried, because it unpacks itself

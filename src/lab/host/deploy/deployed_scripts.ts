@@ -7,6 +7,7 @@
 import { RELAY_MARK } from "../../../core/host/relay_frames.ts";
 import { ROLES } from "../../protocol/messages.ts";
 import { DETACH } from "../ssh/ssh_words.ts";
+import { SECURE_FOLDER } from "../../../core/host/secure_folder.ts";
 
 /** The name of the folder, in the home folder. */
 export const FOLDER = "mpcomm-deploy";
@@ -14,7 +15,8 @@ export const FOLDER = "mpcomm-deploy";
 export const NOTHING = "nothing is deployed there";
 /** Functions for all scripts. No script may contain the folder's full path, or `processes` would
  * find the shell that runs it. */
-export const LIBRARY = `${DETACH}umask 077
+export const LIBRARY = `${DETACH}${SECURE_FOLDER}
+umask 077
 die() { echo "$1" >&2; exit 1; }
 nap() { sleep 0.2 2>/dev/null || sleep 1; }
 # Writes the line $2 to the file $1. Unlike some shells, cat says that the disk is full.
@@ -56,6 +58,7 @@ stop_role() {
 }
 # Starts the process of role $1 with the script $2, as a systemd unit if possible.
 launch() {
+  why=$(mpcomm_secure "$PWD" run) || die "can't keep mpcomm there safely: $why"
   rm -f "run/$1.pid" "run/$1.json"
   : >"run/$1.claims"
   claim "$1"

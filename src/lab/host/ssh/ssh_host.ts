@@ -15,6 +15,7 @@ import { closeInput, endsWithin, signalChild } from "../lab_place.ts";
 import { SshPorts } from "./ssh_ports.ts";
 import { reasonOf, SSH_FAILED } from "./ssh_reasons.ts";
 import { remoteCommand } from "./ssh_words.ts";
+import { startProgram } from "../../../core/host/subprocess.ts";
 
 /** The options for running ssh. */
 export interface SshOptions {
@@ -245,7 +246,7 @@ export class SshHost {
   #start(words: readonly string[], script: string): Deno.ChildProcess {
     const args = [...this.#words(words), remoteCommand(script)];
     const piped = { stdin: "piped", stdout: "piped", stderr: "piped" } as const;
-    const child = new Deno.Command("ssh", { args, ...piped, detached: true }).spawn();
+    const child = startProgram("ssh", { args, ...piped, detached: true });
     this.#children.push(child);
     return child;
   }

@@ -7,6 +7,7 @@
 import { collect, lastLine } from "../child_output.ts";
 import { endsWithin } from "../lab_place.ts";
 import { SSH_FAILED } from "./ssh_reasons.ts";
+import { startProgram } from "../../../core/host/subprocess.ts";
 
 /** The longest time that a request to the connection takes. */
 const CONTROL_MS = 5000;
@@ -56,7 +57,7 @@ export class SshPorts {
       ...["-o", "ControlMaster=no", "-o", "ProxyCommand=false", ...words, "--", this.#name],
     ];
     const output = { stdin: "null", stdout: "null", stderr: "piped" } as const;
-    const child = new Deno.Command("ssh", { args, ...output, detached: true }).spawn();
+    const child = startProgram("ssh", { args, ...output, detached: true });
     const complaints = collect(child.stderr);
     await endsWithin(child, CONTROL_MS);
     return { code: (await child.status).code, stderr: await complaints };

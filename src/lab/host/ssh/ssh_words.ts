@@ -11,6 +11,8 @@
  * @module
  */
 
+import { programOutput } from "../../../core/host/subprocess.ts";
+
 /** The default values of ssh options that would get in our way if the user had set them. */
 const USUAL = ["StdinNull=no", "SessionType=default", "ForkAfterAuthentication=no"];
 /** The first version that has these options; older ones refuse them. */
@@ -24,7 +26,7 @@ const KNOWN_SINCE = [8, 7] as const;
  */
 export async function lookForSsh(): Promise<readonly string[]> {
   try {
-    const { stderr } = await new Deno.Command("ssh", { args: ["-V"], stdin: "null" }).output();
+    const { stderr } = await programOutput("ssh", { args: ["-V"] });
     return usualOptions(new TextDecoder().decode(stderr));
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
@@ -49,7 +51,7 @@ export function usualOptions(version: string): readonly string[] {
  */
 export async function lookUpAlias(name: string, words: readonly string[]): Promise<string | null> {
   const args = ["-G", ...words, "--", name];
-  const { stdout } = await new Deno.Command("ssh", { args, stdin: "null" }).output();
+  const { stdout } = await programOutput("ssh", { args });
   return /^hostname (\S+)$/m.exec(new TextDecoder().decode(stdout))?.[1]?.toLowerCase() ?? null;
 }
 

@@ -46,6 +46,8 @@ export interface StartMessage {
   readonly path: string;
   readonly command: string;
   readonly args: readonly string[];
+  /** The user's variables that are text. The guard's own have passed through a shell. */
+  readonly env: Readonly<Record<string, string>>;
   readonly fence: number;
   /** When the lease ends. */
   readonly until: Millis;

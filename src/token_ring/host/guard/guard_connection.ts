@@ -4,11 +4,9 @@
  * @module
  */
 
-import { join } from "node:path";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { CommandError } from "../../../core/host/find_command.ts";
-import { makeTemporaryFolder } from "../../../core/host/files.ts";
-import { selfCommand } from "../../../core/host/self_command.ts";
+import { makeSocketFolder } from "../../../core/host/files.ts";
 import {
   type EndedMessage,
   GuardChannel,
@@ -17,6 +15,7 @@ import {
   type ReadyMessage,
   type ReportMessage,
 } from "./guard_channel.ts";
+import { startCopy } from "../../../core/host/self_command.ts";
 
 /** After this time, a missing guard won't come. */
 const START_MS: Millis = 30_000;
@@ -72,9 +71,9 @@ export class GuardConnection {
    * @throws {Error} if it doesn't come.
    */
   static async open(place: GuardPlace): Promise<GuardConnection | null> {
-    const folder = makeTemporaryFolder();
+    const folder = makeSocketFolder();
     try {
-      const path = join(folder, "guard");
+      const path = `${folder}/guard`;
       using listener = Deno.listen({ transport: "unix", path });
       const child = startProcess(path, place);
       const connection = await accept(listener, child);
@@ -179,13 +178,11 @@ export class GuardConnection {
 }
 
 function startProcess(socket: string, { takesTerminal, stdin }: GuardPlace): Deno.ChildProcess {
-  const { command, args } = selfCommand(guardWords(socket));
   const streams = { stdin, stdout: "inherit", stderr: "inherit" } as const;
-  if (!takesTerminal) {
-    return new Deno.Command(command, { args, ...streams, detached: true }).spawn();
-  }
-  const words = ["-c", ON_TERMINAL, "sh", command, ...args];
-  return new Deno.Command("/bin/sh", { args: words, ...streams }).spawn();
+  const place = takesTerminal
+    ? { wrapper: ["/bin/sh", "-c", ON_TERMINAL, "sh"] }
+    : { detached: true };
+  return startCopy(guardWords(socket), { ...streams, ...place });
 }
 
 async function accept(listener: Deno.UnixListener, child: Deno.ChildProcess): Promise<Deno.Conn> {

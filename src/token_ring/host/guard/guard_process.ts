@@ -18,7 +18,6 @@
  * @module
  */
 
-import { dirname } from "node:path";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { type GuardDeadline, guardDeadline } from "./guard_deadline.ts";
 import { SleepWatch } from "../sleep_watch.ts";
@@ -35,7 +34,7 @@ import {
   listProcesses,
   type ProcessTable,
 } from "../../../core/host/process_table.ts";
-import { commandEnvironment, startError } from "../../../core/host/find_command.ts";
+import { startError } from "../../../core/host/find_command.ts";
 import {
   FENCE_VARIABLE,
   GuardChannel,
@@ -43,6 +42,7 @@ import {
   type ReportMessage,
   type StartMessage,
 } from "./guard_channel.ts";
+import { startProgram } from "../../../core/host/subprocess.ts";
 
 /** How long a process has to end when asked, unless the lease ends before. */
 export const GRACE_MS: Millis = 500;
@@ -60,9 +60,9 @@ const CONTINUE_MS: Millis = 50;
 /** How often to look whether the machine has slept: what is left of the lease is less by that. */
 const SLEEP_LOOK_MS: Millis = 50;
 
-/** Signals that end an unprepared process, and those that stop it. */
+/** Signals that end an unprepared process, and those that stop it. SIGUSR1 is ignored already. */
 const CAUGHT: readonly Deno.Signal[] = [
-  ...["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM", "SIGUSR1", "SIGUSR2", "SIGALRM"] as const,
+  ...["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM", "SIGUSR2", "SIGALRM"] as const,
   ...["SIGPIPE", "SIGVTALRM", "SIGPROF", "SIGIO", "SIGXCPU", "SIGXFSZ"] as const,
   ...["SIGTSTP", "SIGTTIN", "SIGTTOU", "SIGCHLD"] as const,
 ];
@@ -82,7 +82,8 @@ export async function runGuard(socket: string): Promise<number> {
 /** Removes what a killed mpcomm has left of their connection: the socket and its folder, which
  * holds nothing else. */
 async function removeSocket(socket: string): Promise<void> {
-  for (const path of [socket, dirname(socket)]) await Deno.remove(path).catch(() => {});
+  const folder = socket.slice(0, socket.lastIndexOf("/"));
+  for (const path of [socket, folder]) await Deno.remove(path).catch(() => {});
 }
 
 class Guard {
@@ -139,7 +140,7 @@ class Guard {
     }
   }
 
-  #start({ path, command, args, fence, until, leaseMs, hasTerminal }: StartMessage): void {
+  #start({ path, command, args, env, fence, until, leaseMs, hasTerminal }: StartMessage): void {
     this.#hasTerminal = hasTerminal;
     this.#setDeadline(until, leaseMs);
     if (performance.now() > this.#deadline!.startBy) {
@@ -147,14 +148,17 @@ class Guard {
       return this.#over.resolve();
     }
     try {
-      this.#child = new Deno.Command(path, {
+      // Variables that aren't text can only be inherited, so `clearEnv` won't do.
+      for (const name of Object.keys(Deno.env.toObject())) {
+        if (!Object.hasOwn(env, name)) Deno.env.delete(name);
+      }
+      this.#child = startProgram(path, {
         args: [...args],
-        env: commandEnvironment(Deno.env.toObject(), { [FENCE_VARIABLE]: String(fence) }),
-        clearEnv: true,
+        env: { ...env, [FENCE_VARIABLE]: String(fence) },
         stdin: "inherit",
         stdout: "inherit",
         stderr: "inherit",
-      }).spawn();
+      });
     } catch (error) {
       const { message, exitCode } = startError(command, error);
       this.#report({ type: "failed", reason: message, exitCode });

@@ -42,6 +42,7 @@ import {
   listProcesses,
   mayHandOnTerminal,
 } from "../../../core/host/process_table.ts";
+import { userEnvironment } from "../../../core/host/environment.ts";
 
 /** How often to check whether killed processes are gone. */
 const LOOK_MS: Millis = 10;
@@ -248,6 +249,7 @@ export class GuardedCommand {
         type: "start",
         path: this.#path,
         ...this.#line,
+        env: userEnvironment(),
         fence,
         hasTerminal: guard.hasTerminal,
         ...this.#guardLease(),

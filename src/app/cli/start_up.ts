@@ -1,0 +1,67 @@
+/**
+ * What every process of mpcomm does first: it checks how Deno was started, and replaces Deno's
+ * defaults. This imports little, so that it runs early, and without permissions or packages.
+ *
+ * @module
+ */
+
+import { EXIT_FAILURE, EXIT_USAGE } from "../../core/cli/exit_codes.ts";
+import { separateEnvironment } from "../../core/host/environment.ts";
+import { keepIgnoringHangUp } from "../../core/host/hang_up.ts";
+import { ignoreSigusr1 } from "../../core/host/sigusr1.ts";
+import { reapOrphansAsInit } from "../../core/host/subprocess.ts";
+
+/** Deno opens files in /dev, /proc and /sys only with all of these. */
+const PERMISSIONS = ["read", "write", "net", "env", "sys", "run", "ffi", "import"] as const;
+
+/** Prepares this process, or exits with a message of one line. */
+export async function startUp(): Promise<void> {
+  // Every successful run ends with an explicit exit code.
+  Deno.exitCode = EXIT_FAILURE;
+  const missing = missingFlag();
+  if (missing !== null) exitWith(EXIT_USAGE, missing);
+  try {
+    separateEnvironment();
+    if (Deno.build.os === "windows") return;
+    keepIgnoringHangUp();
+    reapOrphansAsInit();
+    await ignoreSigusr1();
+  } catch (error) {
+    exitWith(EXIT_FAILURE, `can't start: ${(error as Error).message}`);
+  }
+}
+
+/** Says what is missing from Deno's command line; null if nothing is. */
+function missingFlag(): string | null {
+  const hasAll = PERMISSIONS.every((name) => {
+    const { state, partial } = Deno.permissions.querySync({ name });
+    return state === "granted" && !partial;
+  });
+  if (!hasAll) {
+    return "needs all permissions: give Deno the flag -A (--allow-all), and no --deny flag";
+  }
+  if (hasConfig()) return null;
+  return "needs its configuration: give 'deno run' or 'deno install' the flag --config with the " +
+    "deno.json beside main.ts";
+}
+
+/** The configuration enables UDP, and names the packages unless they are bundled. */
+function hasConfig(): boolean {
+  if (!("listenDatagram" in Deno)) return false;
+  try {
+    if (import.meta.url.endsWith(".ts")) import.meta.resolve("@optique/core");
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Prints a message without relying on the rest of the program, and exits. */
+export function exitWith(code: number, message: string): never {
+  try {
+    Deno.stderr.writeSync(new TextEncoder().encode(`mpcomm: ${message}\n`));
+  } catch {
+    // Only the exit code can report it.
+  }
+  Deno.exit(code);
+}

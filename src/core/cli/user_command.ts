@@ -1,0 +1,32 @@
+/**
+ * Checks for commands that run a program of the user: `lock -- COMMAND` and `test -- COMMAND`.
+ *
+ * @module
+ */
+
+import type { BinaryVariable } from "../host/environment.ts";
+import { UsageError } from "./exit_codes.ts";
+import { quote } from "./quote.ts";
+
+/**
+ * The first word that the parser took as part of the command although it precedes `--`, if any.
+ *
+ * @param command The command as parsed: the positional arguments on both sides of `--`.
+ * @param args All arguments.
+ */
+export function wordBeforeSeparator(
+  command: readonly string[],
+  args: readonly string[],
+): string | undefined {
+  const separator = args.indexOf("--");
+  return separator >= 0 && command.length > args.length - separator - 1 ? command[0] : undefined;
+}
+
+/** @throws {UsageError} if there are any of these variables, which the command would not get. */
+export function refuseVariables([variable]: readonly BinaryVariable[]): void {
+  if (variable === undefined) return;
+  throw new UsageError(
+    `the environment variable ${quote(variable.name)} isn't valid UTF-8, and can't be passed to ` +
+      "the command: unset it",
+  );
+}

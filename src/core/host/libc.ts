@@ -1,0 +1,33 @@
+/**
+ * The few system calls that Deno has no API for, from the C library of Linux or macOS.
+ *
+ * @module
+ */
+
+const SYMBOLS = {
+  signal: { parameters: ["i32", "usize"], result: "usize" },
+  sigaction: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
+  getpgid: { parameters: ["i32"], result: "i32" },
+  waitid: { parameters: ["i32", "u32", "buffer", "i32"], result: "i32" },
+  // Only the addresses of these are needed, as signal handlers.
+  getpid: { type: "pointer" },
+  sigignore: { type: "pointer" },
+} as const;
+
+type Libc = Deno.DynamicLibrary<typeof SYMBOLS>["symbols"];
+
+/** The signal action SIG_IGN. */
+export const SIG_IGN = 1n;
+
+const loaded: Partial<Libc> = {};
+
+/**
+ * Returns a symbol of the C library. Each takes half a millisecond to load, so that is done on demand.
+ *
+ * @throws {Error} on Windows, or without permission to load native code.
+ */
+export function libc<Name extends keyof Libc>(name: Name): Libc[Name] {
+  const library = Deno.build.os === "darwin" ? "/usr/lib/libSystem.B.dylib" : "libc.so.6";
+  loaded[name] ??= Deno.dlopen(library, { [name]: SYMBOLS[name] }).symbols[name] as Libc[Name];
+  return loaded[name]!;
+}

@@ -1,0 +1,63 @@
+/**
+ * The check that no other user can replace the code in a folder. It is shell code, since it runs
+ * before mpcomm does: in the scripts that start it, and on hosts behind ssh.
+ *
+ * @module
+ */
+
+/**
+ * Defines the shell function `mpcomm_secure FOLDER [ENTRY...]`, to be called in a command
+ * substitution. It prints the absolute path FOLDER without symbolic links, and returns 0, or 2 if
+ * FOLDER doesn't exist yet: then check again after making it. Or it prints what is wrong, and
+ * returns 1. It starts one process, `ls`.
+ *
+ * FOLDER and its entries, as far as they exist, must belong to this user. Their parents, both as
+ * written and as resolved, may also belong to root or to the owner of `/`, who is root as seen from a
+ * user namespace. Nobody else may write to any of them, except to a sticky parent such as /tmp. A
+ * group counts as its owner if it has the owner's name: many systems have such groups and umask 002.
+ */
+export const SECURE_FOLDER: string = `# shellcheck disable=SC2046,SC2086,SC2254
+mpcomm_secure() {
+  set -f
+  IFS='
+'
+  PATH=/usr/bin:/bin:$PATH
+  export LC_ALL=C QUOTING_STYLE=literal
+  folder=$1 missing='' paths=/
+  shift
+  until [ -e "$folder/" ]; do missing=/\${folder##*/}$missing folder=\${folder%/*}; done
+  cd -P "$folder/" 2>/dev/null || { echo "$folder isn't accessible" && return 1; }
+  case $folder$missing$PWD in *"$IFS"*) echo "its path has a line break" && return 1 ;; esac
+  for path in "$folder" "$PWD"; do
+    while [ -n "$path" ]; do paths=$paths$IFS$path path=\${path%/*}; done
+    [ "$folder" != "$PWD" ] || break
+  done
+  [ -n "$missing" ] || for entry in '' "$@"; do
+    [ ! -h "./$entry" ] || { echo "$PWD/$entry is a symbolic link" && return 1; }
+    [ ! -e "./$entry" ] || paths=$paths$IFS./$entry
+  done
+  lines=$(exec ls -ldnL $paths 2>/dev/null) || { echo "ls can't list $folder" && return 1; }
+  root=0
+  for line in $lines; do
+    IFS=' '
+    set -- $line
+    case $line in
+    *' /') root=$3 && continue ;;
+    *' /'*) path=/\${line#* /} owners=" 0 $root " sticky='d????????[tT]*' ;;
+    *) path=$PWD/\${line##* ./} owners='' sticky='' ;;
+    esac
+    case $owners in
+    *" $3 "*) ;;
+    *) [ -O "$path" ] || { echo "\${path%/} belongs to another user" && return 1; } ;;
+    esac
+    case $1 in
+    $sticky) continue ;;
+    ????????w* | ?????w????+) ;;
+    ?????w*) set -- $(ls -ldL "$path") && [ "$3" = "$4" ] && continue ;;
+    *) continue ;;
+    esac
+    echo "other users can write to \${path%/}" && return 1
+  done
+  printf '%s\\n' "\${PWD%/}$missing"
+  [ -z "$missing" ] || return 2
+}`;

@@ -1,0 +1,84 @@
+/**
+ * Takes SIGUSR1 away from Deno, which would open its debugger on port 9229.
+ *
+ * Deno has no flag against that, and a listener doesn't prevent it: half a second after the start,
+ * Deno adds a listener of its own. But it installs a signal handler only for the first listener of a
+ * signal. So mpcomm adds the first one, and then replaces the handler. No listener hears SIGUSR1
+ * after that.
+ *
+ * A signal handler can't be JavaScript, so functions of the C library serve as handlers.
+ *
+ * @module
+ */
+
+import { libc, SIG_IGN } from "./libc.ts";
+import { commandLineBytes } from "./process_bytes.ts";
+
+const SIGUSR1 = Deno.build.os === "darwin" ? 30 : 10;
+
+/** Deno listens after 500 ms. A start that took longer than this may have lost the race. */
+const SLOW_START_MS = 400;
+
+/** How long a signal that Deno's handler has caught may take to reach its listener. */
+const DELIVERY_MS = 20;
+
+/** How often {@linkcode watchSigusr1} checks for the signal. */
+const POLL_MS = 25;
+
+let state: "deno" | "ignored" | "watched" = "deno";
+
+/** Ignores SIGUSR1 from now on, and closes the debugger if the signal came during a slow start. */
+export async function ignoreSigusr1(): Promise<void> {
+  Deno.addSignalListener("SIGUSR1", () => {});
+  libc("signal")(SIGUSR1, SIG_IGN);
+  state = "ignored";
+  if (performance.now() < SLOW_START_MS || mayHaveInspectFlag()) return;
+  await new Promise((resolve) => setTimeout(resolve, DELIVERY_MS));
+  const inspector = await import("node:inspector");
+  if (inspector.url() !== undefined) inspector.close();
+}
+
+/** Whether a developer may have asked for the debugger. Only Linux shows Deno's own flags. */
+function mayHaveInspectFlag(): boolean {
+  const words = commandLineBytes();
+  if (words === null) return Deno.mainModule.endsWith(".ts");
+  const flags = words.slice(0, words.length - Deno.args.length);
+  return flags.some((flag) => new TextDecoder().decode(flag).startsWith("--inspect"));
+}
+
+/**
+ * Calls `spawn`, whose child starts with the default action for SIGUSR1. A child inherits an ignored
+ * signal, but not a handler. Copies of mpcomm are spawned without this, so that they survive the
+ * signal while they start.
+ */
+export function withDefaultSigusr1<Child>(spawn: () => Child): Child {
+  if (state !== "ignored") return spawn();
+  libc("signal")(SIGUSR1, Deno.UnsafePointer.value(libc("getpid"))); // A handler without effect.
+  try {
+    return spawn();
+  } finally {
+    libc("signal")(SIGUSR1, SIG_IGN);
+  }
+}
+
+/**
+ * Calls `listener` shortly after each SIGUSR1, until the result is disposed of.
+ *
+ * The handler is sigignore(3), so the signal changes its own action to SIG_IGN. Installing the handler
+ * again returns the previous action, which shows whether the signal came.
+ */
+export function watchSigusr1(listener: () => void): Disposable {
+  const handler = Deno.UnsafePointer.value(libc("sigignore"));
+  libc("signal")(SIGUSR1, handler);
+  state = "watched";
+  const timer = setInterval(() => {
+    if (libc("signal")(SIGUSR1, handler) === SIG_IGN) listener();
+  }, POLL_MS);
+  return {
+    [Symbol.dispose]() {
+      clearInterval(timer);
+      libc("signal")(SIGUSR1, SIG_IGN);
+      state = "ignored";
+    },
+  };
+}
