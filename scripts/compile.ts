@@ -3,7 +3,7 @@
  *
  * If the runtime archive of `deno compile` is available (cached, named by `DENORT_BIN`, or
  * downloaded in time), that makes it. Otherwise it is a self-extracting file, which needs only this
- * Deno. It prints which it is, its size, and why.
+ * Deno. It replaces the old executable only after the new one has run, and prints which it is, its size, and why.
  *
  * ```sh
  * deno task compile --help
@@ -25,6 +25,7 @@ import { packProgram } from "./packed_program.ts";
 import { bundleProgram, MAIN } from "./program_bundle.ts";
 import { selfExtracting } from "./self_extracting.ts";
 import { inWorkFolder } from "./work_folder.ts";
+import { tryExecutable } from "./try_executable.ts";
 
 const HELP = `Makes the executable.
 
@@ -73,6 +74,7 @@ async function make(job: Job): Promise<string> {
     const main = await bundleProgram(join(work, "program"), job.entry);
     const made = await makeKind(job, main, product);
     await Deno.chmod(product, 0o755);
+    await tryExecutable(product, job.entry === MAIN ? config.version : undefined);
     const { size } = await Deno.stat(product);
     await Deno.rename(product, job.out);
     return `${job.out}: ${made}, ${(size / 1e6).toFixed(1)} MB`;

@@ -17,6 +17,7 @@ import { checksums } from "./checksums.ts";
 import { DOCUMENTS, writeDocument } from "./documents.ts";
 import { EXECUTABLES, type Platform, PLATFORMS, WINDOWS } from "./platforms.ts";
 import { fetchRuntime } from "./runtime.ts";
+import { tryExecutable } from "../try_executable.ts";
 
 /** What to make. */
 export interface ReleaseJob {
@@ -81,6 +82,7 @@ class Release {
     });
     await Deno.writeFile(path, bytes);
     await Deno.chmod(path, 0o755);
+    if (platform.target === Deno.build.target) await tryExecutable(path, config.version);
     const { version } = platform.runtime;
     const other = version === Deno.version.deno ? "" : ` (and not ${Deno.version.deno}, as here)`;
     return `Deno ${version}${other}, ${(bytes.length / 1e6).toFixed(1)} MB`;
@@ -91,7 +93,12 @@ class Release {
     const { executable, target } = WINDOWS;
     const path = join(this.#work, executable);
     const obstacle = await denoCompile(this.#main, path, this.#job.waitMs, { target });
-    if (obstacle === null) return this.#note(executable, "made by deno compile");
+    if (obstacle === null) {
+      return await this.#try(executable, async () => {
+        if (Deno.build.target === target) await tryExecutable(path, config.version);
+        return "made by deno compile";
+      });
+    }
     say(`${executable}: left out, because deno compile is not possible here (${obstacle})`);
     if (this.#job.named) this.#failures++;
   }

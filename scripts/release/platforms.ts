@@ -16,6 +16,8 @@ export interface Platform {
   readonly executable: string;
   /** What `uname -sm` says there. */
   readonly system: string;
+  /** Its name in Deno. */
+  readonly target: string;
   /** Its executables' kind. */
   readonly kind: ExecutableKind;
   /** The package that holds its Deno. */
@@ -28,6 +30,7 @@ export const PLATFORMS: readonly Platform[] = [
     name: "linux-x86_64",
     executable: "mpcomm-linux-x86_64",
     system: "Linux x86_64",
+    target: "x86_64-unknown-linux-gnu",
     kind: "ELF x86_64",
     runtime: runtimes["linux-x86_64"],
   },
@@ -35,6 +38,7 @@ export const PLATFORMS: readonly Platform[] = [
     name: "linux-arm64",
     executable: "mpcomm-linux-arm64",
     system: "Linux aarch64",
+    target: "aarch64-unknown-linux-gnu",
     kind: "ELF arm64",
     runtime: runtimes["linux-arm64"],
   },
@@ -42,6 +46,7 @@ export const PLATFORMS: readonly Platform[] = [
     name: "macos-x86_64",
     executable: "mpcomm-macos-x86_64",
     system: "Darwin x86_64",
+    target: "x86_64-apple-darwin",
     kind: "Mach-O x86_64",
     runtime: runtimes["macos-x86_64"],
   },
@@ -49,6 +54,7 @@ export const PLATFORMS: readonly Platform[] = [
     name: "macos-arm64",
     executable: "mpcomm-macos-arm64",
     system: "Darwin arm64",
+    target: "aarch64-apple-darwin",
     kind: "Mach-O arm64, signed",
     runtime: runtimes["macos-arm64"],
   },

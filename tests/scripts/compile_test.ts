@@ -10,7 +10,6 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { compile } from "../../scripts/compile.ts";
 import { denoCompile } from "../../scripts/deno_compile.ts";
 import { bundleProgram } from "../../scripts/program_bundle.ts";
-import { PERMISSIONS } from "../../src/core/host/self_command.ts";
 import { VERSION } from "../../src/core/cli/version.ts";
 import { BOUND_MS } from "../news.ts";
 import { TemporaryFolder } from "../temporary_folder.ts";
@@ -41,7 +40,7 @@ if (verb === "say") {
 } else if (verb === "permissions") {
   const names = ["net", "read", "write", "run", "env", "sys", "ffi", "import"] as const;
   console.log(names.filter((name) => Deno.permissions.querySync({ name }).state === "granted").join());
-} else {
+} else if (verb !== "--version") {
   Deno.exit(Number(verb));
 }
 `;
@@ -50,7 +49,7 @@ if (verb === "say") {
 async function compileTask(args: string[]) {
   const script = fileURLToPath(new URL("scripts/compile.ts", ROOT));
   const config = fileURLToPath(new URL("deno.json", ROOT));
-  const flags = ["run", "--quiet", "--no-check", "--no-prompt", "--config", config, ...PERMISSIONS];
+  const flags = ["run", "--quiet", "--no-check", "--no-prompt", "--config", config, "-A"];
   return await run(Deno.execPath(), [...flags, script, ...args]);
 }
 
@@ -112,9 +111,9 @@ ioTest("a self-extracting executable runs, and starts itself again", async (t) =
     });
   });
 
-  await t.step("it may do what mpcomm may, and nothing else", async () => {
+  await t.step("it has all permissions", async () => {
     const { stdout } = await run(out, ["permissions"], env);
-    assert.equal(stdout, "net,read,write,run,env,sys\n");
+    assert.equal(stdout, "net,read,write,run,env,sys,ffi,import\n");
   });
 
   await t.step("exit codes and signals pass", async () => {
@@ -204,10 +203,18 @@ ioTest("what cannot be made is told in a line that names it", async (t) => {
     [["--entry", `${place.folder}/nothing.ts`], 1, /nothing\.ts: No such file/],
     [["--entry", `${place.folder}/lost.ts`], 1, /lost\.ts: Module not found .*elsewhere\.ts/],
     [["--entry", `${place.folder}/broken.ts`], 1, /broken\.ts: /],
+    [
+      ["--kind", "self-extracting", "--entry", `${place.folder}/throws.ts`],
+      1,
+      /doesn't run: .*no start/,
+    ],
   ];
   await Deno.writeTextFile(`${place.folder}/lost.ts`, `import "./elsewhere.ts";`);
   await Deno.writeTextFile(`${place.folder}/broken.ts`, `const = 1;`);
+  await Deno.writeTextFile(`${place.folder}/throws.ts`, `throw new Error("no start");`);
   const out = `${place.folder}/out/program`;
+  await Deno.mkdir(dirname(out));
+  await Deno.writeTextFile(out, "the last good build");
   const results: Result[] = [];
   for (const [args] of cases) {
     const all = ["--out", out, ...args];
@@ -224,5 +231,6 @@ ioTest("what cannot be made is told in a line that names it", async (t) => {
       assert.equal(result.stdout, "");
     });
   }
-  assert.deepEqual([...Deno.readDirSync(`${place.folder}/out`)], []);
+  assert.deepEqual(Array.from(Deno.readDirSync(dirname(out)), ({ name }) => name), ["program"]);
+  assert.equal(await Deno.readTextFile(out), "the last good build");
 });
