@@ -23,7 +23,7 @@ const SYSTEM_TESTS: readonly string[] = [
   // NATS.
   "persistent/*/{acknowledge,jet_stream,migrate,nats_access,replicated}_test.ts",
   // Packaging.
-  "scripts/{compile,npm,release,self_extracting}_test.ts",
+  "scripts/{compile,deno_install,npm,release,self_extracting}_test.ts",
   "scripts/release/*_test.ts",
   // Python, Go, Prometheus, other shells and man page formatters.
   "app/cli/{completion,examples_*,man,monitoring}_test.ts",
