@@ -22,6 +22,8 @@ export class LinearOrder {
   readonly #run: Run;
   /** The process of each event. Counting gives its position in that process's journal. */
   readonly #processes: Uint32Array;
+  /** For each process, the positions of its events; null until one is asked for. */
+  #places: Uint32Array[] | null = null;
   /** When the run's first event happened, in milliseconds since the epoch; null if unknown. */
   readonly startAt: number | null;
 
@@ -68,11 +70,15 @@ export class LinearOrder {
 
   /** The position of an event, given its position in the process's journal; -1 if there is none. */
   placeOf(process: ProcessId, event: number): number {
-    let before = 0;
-    for (let place = 0; place < this.length; place++) {
-      if (this.#processes[place] === process && before++ === event) return place;
+    if (this.#places === null) {
+      const counts = this.countBefore(this.length);
+      this.#places = Array.from(counts, (count) => new Uint32Array(count));
+      for (let place = this.length - 1; place >= 0; place--) {
+        const owner = this.#processes[place]!;
+        this.#places[owner]![--counts[owner]!] = place;
+      }
     }
-    return -1;
+    return this.#places[process]?.[event] ?? -1;
   }
 
   /** How many events of each process come before a position. */

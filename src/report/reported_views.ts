@@ -20,22 +20,22 @@ export function reportedViews({ journals }: Run, order: LinearOrder): ReportedVi
   if (versions.length < 2) return null;
   const starts = [...journals.values()].sort((one, other) => one.process - other.process)
     .flatMap((journal) => viewStarts(journal, order));
-  let before = versions[0]![0]!.members;
+  const startsOf = Map.groupBy(starts, ({ record }) => nameOf(record));
+  let before = new Set(versions[0]![0]!.members);
   const first = versions[0]![0]!.number;
   return versions.map((version) => {
     const { number } = version[0]!;
     const members = inOrder(version[0]!.members);
     const left = departuresOf(version);
-    const came = members.filter((process) =>
-      !before.includes(process) || left.some((each) => each.process === process)
-    );
-    before = members;
+    const gone = new Set(left.map(({ process }) => process));
+    const came = members.filter((process) => !before.has(process) || gone.has(process));
+    before = new Set(members);
     return {
       number,
       members,
       came,
       left,
-      starts: starts.filter(({ record }) => version.includes(record)).map(({ start, follows }) => {
+      starts: startsOf.get(nameOf(version[0]!))!.map(({ start, follows }) => {
         const isNew = came.includes(start.process) || (!follows && number > first);
         return { ...start, isNew, since: isNew ? start.at : start.since };
       }),
@@ -78,7 +78,11 @@ function viewStarts(
   const startAt = order.startAt ?? 0;
   const waits = waitsFor(journal);
   const { kind } = journal.columns();
+  let [counted, delivered] = [0, 0];
   return views.map((record, i) => {
+    for (; counted < Math.min(record.after, kind.length); counted++) {
+      if (kind[counted] === DELIVER) delivered++;
+    }
     const place = order.placeOf(process, record.after);
     return {
       record,
@@ -88,10 +92,7 @@ function viewStarts(
         at: record.at - startAt,
         since: record.since - startAt,
         place: place < 0 ? order.length : place,
-        delivered: kind.subarray(0, record.after).reduce(
-          (n, each) => n + (each === DELIVER ? 1 : 0),
-          0,
-        ),
+        delivered,
         // Of a run in progress, not all events may be known.
         restored: Math.max(0, Math.min(kind.length, record.after) - record.after + record.restored),
         ...waits[i]!,

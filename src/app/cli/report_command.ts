@@ -45,7 +45,8 @@ export const command: Command<ReportOptions> = {
     "order.",
     "With --shiviz, it writes a file for ShiViz instead; add --out to get both. ShiViz is " +
     "slow with many events, so the file contains at most 5000: the beginning of each run.",
-    "The exit code doesn't depend on the verdicts; that of compare --logs does.",
+    "The exit code doesn't depend on the verdicts; that of compare --logs does. It is 1 if a log " +
+    "is damaged or has nothing to judge; the files are still written.",
   ],
   parser,
   examples: {

@@ -8,11 +8,12 @@ import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { fileReason, overwrite } from "../../core/host/files.ts";
 import {
+  isMeaningless,
   type JudgedLog,
   judgeLogged,
   ofKnownOrders,
   tellNothing,
-  tellUnreadable,
+  tellSkipped,
 } from "../../multicast/cli/judge_run.ts";
 import { loggedReport } from "../../multicast/cli/logged_report.ts";
 import { placeOf, protectLogs } from "../../multicast/cli/protect_logs.ts";
@@ -43,7 +44,8 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
     throw new UsageError(`--shiviz: ${shiviz} is already the file for the page`);
   }
   const runs = choose(ofKnownOrders(read, dir, terminal), options);
-  for (const run of runs) tellUnreadable(run, terminal);
+  for (const run of runs) tellSkipped(run, terminal);
+  let isUnderstood = runs.every(isUnderstoodRun);
   if (out !== undefined) {
     const judged: JudgedLog[] = [];
     for (const [i, run] of runs.entries()) {
@@ -53,10 +55,19 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
       judged.push(log);
     }
     terminal.progress("");
-    await writeReport(out, await loggedReport(judged, terminal, options), terminal);
+    const data = await loggedReport(judged, terminal, options, () => isUnderstood = false);
+    await writeReport(out, data, terminal);
   }
   if (shiviz !== undefined) await writeShiviz(shiviz, runs, terminal);
-  return 0;
+  if (isUnderstood) return 0;
+  terminal.error("the result is incomplete, because some of the input can't be read or judged");
+  return 1;
+}
+
+/** Whether there is something to judge, and nothing was left out. A run that was cut short may be
+ * understood. */
+function isUnderstoodRun(run: LoggedRun): boolean {
+  return !isMeaningless(run) && run.damaged.size === 0 && run.unseen === null;
 }
 
 async function readAll({ dir, order }: ReportOptions): Promise<LoggedRun[]> {

@@ -74,19 +74,29 @@ function formatOptional(name: string, value: number): string {
 /** Longer lines, in UTF-16 code units, are skipped: no event is nearly as long. */
 export const MAX_LINE_LENGTH = 65_536;
 
+/** Some lines, without their line breaks; null stands for a line that is too long. */
+export interface LineBatch {
+  readonly lines: readonly (string | null)[];
+  /** False only for a last line without a line break, which comes in a batch of its own. */
+  readonly isTerminated: boolean;
+}
+
 /**
- * Yields the lines of each chunk, without line breaks (LF or CRLF); null stands for a line that is
- * too long. A last line without a line break counts too, unless it is empty. A byte order mark at the
- * start is dropped.
+ * Yields the lines of each chunk. They end in LF, CRLF or CR. A last line without a line break counts
+ * too, unless it is empty. A byte order mark at the start is dropped.
  */
-export async function* readLines(
-  bytes: AsyncIterable<Uint8Array>,
-): AsyncGenerator<(string | null)[]> {
+export async function* readLines(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<LineBatch> {
   const decoder = new LosslessDecoder();
   let rest = "";
   let overlong = false;
+  let endsInCr = false;
   for await (const chunk of bytes) {
-    const lines: (string | null)[] = (rest + decoder.decode(chunk, { stream: true })).split("\n");
+    const decoded = decoder.decode(chunk, { stream: true });
+    if (decoded === "") continue;
+    // A chunk may end between the two characters of a CRLF.
+    const text = rest + (endsInCr && decoded.startsWith("\n") ? decoded.slice(1) : decoded);
+    endsInCr = decoded.endsWith("\r");
+    const lines: (string | null)[] = text.split(text.includes("\r") ? /\r\n?|\n/ : "\n");
     rest = lines.pop()!;
     for (let i = 0; i < lines.length; i++) {
       if (overlong || lines[i]!.length > MAX_LINE_LENGTH) lines[i] = null;
@@ -96,13 +106,8 @@ export async function* readLines(
       overlong = true;
       rest = "";
     }
-    if (lines.length > 0) yield lines.map(dropCarriageReturn);
+    if (lines.length > 0) yield { lines, isTerminated: true };
   }
   rest += decoder.decode();
-  if (overlong) yield [null];
-  else if (rest !== "") yield [dropCarriageReturn(rest)];
-}
-
-function dropCarriageReturn(line: string | null): string | null {
-  return line !== null && line.endsWith("\r") ? line.slice(0, -1) : line;
+  if (overlong || rest !== "") yield { lines: [overlong ? null : rest], isTerminated: false };
 }

@@ -17,19 +17,20 @@
  * @module
  */
 
-import type { Millis, ProcessId } from "../protocol/process.ts";
+import { MAX_LOGGED_PROCESSES, type Millis, type ProcessId } from "../protocol/process.ts";
 import { EVENT_KINDS, Journal, MULTICAST } from "./journal.ts";
-import { MAX_PROBLEMS, MAX_PROCESSES, type Problem, readLines } from "./json_lines.ts";
+import { MAX_PROBLEMS, type Problem, readLines } from "./json_lines.ts";
 import { isTime, isWhole, type JsonObject } from "./json_values.ts";
-import { LineFields } from "./line_fields.ts";
-import { NUMBER_MAX, type ProcessKeys } from "./process_keys.ts";
+import { LineFields, parseCutRecord } from "./line_fields.ts";
+import { NUMBER_MAX, type ProcessKeys, tooManyProcesses } from "./process_keys.ts";
 import { readView } from "./view_lines.ts";
 
 /** Limit of sequence numbers and sizes in bytes in a journal's columns. */
 const MAX_SEQ = 2 ** 32 - 1;
 const MAX_SIZE_BYTES = 2 ** 31 - 1;
-/** How many unknown kinds of events are counted. */
+/** How many unknown kinds of events are counted, and how many more that may be about messages. */
 const MAX_KINDS = 50;
+const ABOUT_MESSAGES = /deliver|cast|^sen[dt]/i;
 
 /** What a log says about a run at its start. */
 export interface RunMark {
@@ -50,8 +51,8 @@ export interface LogPart {
   readonly isComplete: boolean | null;
   /** Of each process with events, in order of appearance. Processes are numbered by the keys. */
   readonly journals: readonly Journal[];
-  /** Whether some lines could not be read. At the end of a marked run that doesn't matter, since the
-   * log then lacks its end anyway. */
+  /** Whether some lines could not be read. An event that is cut off at the end of a marked run doesn't
+   * count, since the log then lacks its end anyway. */
   readonly hasHoles: boolean;
 }
 
@@ -75,9 +76,9 @@ interface Part {
   mark: RunMark | null;
   isComplete: boolean | null;
   journals: Map<ProcessId, Journal>;
-  /** Whether a line could not be read, ... */
+  /** Whether an event is cut off. */
   isTorn: boolean;
-  /** ... and another one after it could. */
+  /** Whether a line follows that event, or a line can't be read for another reason. */
   hasHoles: boolean;
 }
 
@@ -91,6 +92,7 @@ function newPart(mark: RunMark | null): Part {
  * @param file The file's name in problems.
  * @param keys Numbers the processes; the same for all logs of a folder.
  * @param owner What the file is named after: the process whose events name none.
+ * @throws {Error} It mentions too many processes.
  */
 export async function parseLog(
   bytes: AsyncIterable<Uint8Array>,
@@ -101,8 +103,8 @@ export async function parseLog(
   const reader = new LogParser(keys, owner);
   const problems: Problem[] = [];
   let [line, unreadable] = [0, 0];
-  for await (const batch of readLines(bytes)) {
-    for (const text of batch) {
+  for await (const { lines } of readLines(bytes)) {
+    for (const text of lines) {
       line++;
       if (text !== null && text.trim() === "") continue;
       const reason = reader.read(text);
@@ -123,6 +125,8 @@ class LogParser {
   #hasNamed = false;
   /** ... and any without one, whose sender doesn't tell it either. */
   #hasUnnamed = false;
+  /** Whether a view was read. Before that, an event called "view" may mean something else. */
+  #hasViews = false;
   readonly #keys: ProcessKeys;
   readonly #owner: string;
   readonly #fields = new LineFields();
@@ -156,8 +160,11 @@ class LogParser {
       : this.#read(line);
     // After a mark, this is already the part that the mark begins.
     const part = this.#parts.at(-1)!;
-    if (reason !== null) part.isTorn = true;
-    else if (part.isTorn) part.hasHoles = true;
+    if (part.isTorn) part.hasHoles = true;
+    else if (reason !== null) {
+      part.isTorn = line !== null && parseCutRecord(line) !== null;
+      part.hasHoles ||= !part.isTorn;
+    }
     return reason;
   }
 
@@ -176,10 +183,18 @@ class LogParser {
     const kind = KIND_NUMBERS.get(event);
     if (kind !== undefined) return this.#append(kind, fields);
     const isRead = event === "view" ? this.#readView(fields) : this.#readMark(event, fields);
-    if (!isRead && this.others.size < MAX_KINDS) {
-      this.others.set(event, (this.others.get(event) ?? 0) + 1);
+    if (isRead) return null;
+    if (event === "view" && this.#hasViews) {
+      return 'Not a valid view: check "process", "number", "members", "left" and "restored"';
     }
+    this.#countOther(event);
     return null;
+  }
+
+  #countOther(kind: string): void {
+    const count = this.others.get(kind) ?? 0;
+    const room = ABOUT_MESSAGES.test(kind) ? 2 * MAX_KINDS : MAX_KINDS;
+    if (count > 0 || this.others.size < room) this.others.set(kind, count + 1);
   }
 
   #append(kind: number, fields: JsonObject): string | null {
@@ -220,6 +235,7 @@ class LogParser {
     const view = readView(fields, after, this.#keys);
     if (view === null) return false;
     this.#journalOf(this.#processOf(fields.process)).view(view);
+    this.#hasViews = true;
     return true;
   }
 
@@ -267,7 +283,11 @@ class LogParser {
       const mark = toMark(fields);
       if (mark === null) return false;
       this.#process = this.#keys.add(mark.process);
-      this.#parts.push(newPart(mark));
+      const { mark: earlier, journals, hasHoles } = this.#parts.at(-1)!;
+      const part = newPart(mark);
+      // Unreadable lines before the first run have no other run to count against.
+      part.hasHoles = hasHoles && earlier === null && journals.size === 0;
+      this.#parts.push(part);
       return true;
     }
     const part = this.#parts.at(-1)!;
@@ -298,8 +318,9 @@ function refuseUnnamed(fields: JsonObject): string {
 }
 
 function toMark({ run, order, process, peers, name }: JsonObject): RunMark | null {
-  if (typeof order !== "string" || !isWhole(peers, 1, MAX_PROCESSES)) return null;
+  if (typeof order !== "string" || !isWhole(peers, 1, Infinity)) return null;
   if (!isWhole(process, 0, peers - 1)) return null;
+  if (peers > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
   return {
     run: typeof run === "string" ? run : null,
     order,

@@ -5,10 +5,21 @@
  * @module
  */
 
+import { MAX_LOGGED_PROCESSES } from "../protocol/process.ts";
 import { isWhole } from "./json_values.ts";
 
 /** A number or a name, as a log has it. */
 export type ProcessKey = number | string;
+
+/** The logs mention more than {@linkcode MAX_LOGGED_PROCESSES} processes. */
+export function tooManyProcesses(): Error {
+  return new Error(
+    `more than ${
+      MAX_LOGGED_PROCESSES.toLocaleString("en-US")
+    } processes are mentioned, which is the ` +
+      'limit: do "process" and "sender" name processes?',
+  );
+}
 
 /** Limit of numbers that stand for processes, such as ports and process IDs of a system. */
 export const NUMBER_MAX = 2 ** 32 - 1;
@@ -23,7 +34,11 @@ export class ProcessKeys {
   readonly #numbers = new Map<ProcessKey, number>();
   readonly #keys: ProcessKey[] = [];
 
-  /** The number of a process; -1 if the value is neither a number nor a name. */
+  /**
+   * The number of a process; -1 if the value is neither a number nor a name.
+   *
+   * @throws {Error} There are certainly too many.
+   */
   add(value: unknown): number {
     const known = this.#numbers.get(value as ProcessKey);
     if (known !== undefined) return known;
@@ -31,6 +46,8 @@ export class ProcessKeys {
     if (key === null) return -1;
     let number = this.#numbers.get(key);
     if (number === undefined) {
+      // A process may have a second key, the name of its file.
+      if (this.#keys.length === 2 * MAX_LOGGED_PROCESSES) throw tooManyProcesses();
       number = this.#keys.push(key) - 1;
       this.#numbers.set(key, number);
     }

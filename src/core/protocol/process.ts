@@ -7,6 +7,10 @@
 /** A process of the group: its index in the member list, from 0. */
 export type ProcessId = number;
 
+/** The most processes that the logs of a folder may mention. Some checks take time proportional to
+ * processes times deliveries. */
+export const MAX_LOGGED_PROCESSES = 5000;
+
 /** A point in time or a duration in milliseconds, possibly fractional. Always passed as an
  * argument: a protocol owns no clock. */
 export type Millis = number;

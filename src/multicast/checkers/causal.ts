@@ -38,9 +38,15 @@ export function checkCausal(index: MessageIndex, receivers = index.logs): Verdic
   if (fifo.outcome === "violated") return fifo;
   let doubt = fifo.reason;
   const senders = index.logs.map((log) => ({ log, actions: bindingActions(log, index) }));
+  const senderCount = (index.logs.at(-1)?.process ?? 0) + 1;
   for (const receiver of receivers) {
+    const counts = new Uint32Array(senderCount);
+    for (const m of receiver.firsts) {
+      if (index.multicastEvents[m]! >= 0) counts[index.senderOf(m)]!++;
+    }
     for (const { log: sender, actions } of senders) {
-      const fault = findFault(actions, receiver, index);
+      const count = counts[sender.process]!;
+      const fault = count === 0 ? null : findFault(actions, count, receiver, index);
       if (fault === null) continue;
       if (!fault.excused) return describe(sender, receiver, fault, index);
       doubt ??= `process ${receiver.process}'s damaged log has ` +
@@ -64,8 +70,10 @@ function bindingActions(log: DeliveryLog, index: MessageIndex): Int32Array {
   return ahead.size === 0 ? log.actions : log.actions.filter((action) => !ahead.has(action));
 }
 
+/** @param count How many of the multicasts among the actions the receiver delivered. */
 function findFault(
   actions: Int32Array,
+  count: number,
   receiver: DeliveryLog,
   index: MessageIndex,
 ): Fault | null {
@@ -84,6 +92,7 @@ function findFault(
         if (!receiver.damaged) return fault;
         excused ??= fault;
       }
+      if (--count === 0) break;
     }
     if (position < 0) {
       if (never < 0) never = m;

@@ -69,12 +69,16 @@ function countRoundsOutOfOrder(logs: readonly DeliveryLog[], rounds: number): nu
   const [reference, ...others] = logs;
   if (reference === undefined) return 0;
   const differs = new Uint8Array(rounds);
+  let [shortest, longest] = [reference.messages.length, reference.messages.length];
   for (const { messages } of others) {
-    // Past its end, a typed array reads undefined: nothing.
-    for (let i = 0; i < rounds; i++) {
+    const common = Math.min(messages.length, reference.messages.length);
+    for (let i = 0; i < common; i++) {
       if (messages[i] !== reference.messages[i]) differs[i] = 1;
     }
+    shortest = Math.min(shortest, messages.length);
+    longest = Math.max(longest, messages.length);
   }
+  differs.fill(1, shortest, longest); // One log has ended, and another hasn't.
   return sum(differs);
 }
 

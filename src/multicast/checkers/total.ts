@@ -117,6 +117,7 @@ function describe(steps: readonly Step[], index: MessageIndex): Verdict {
  */
 function findOppositePair(index: MessageIndex): Verdict | null {
   for (const [second, reference] of index.logs.entries()) {
+    if (reference.firsts.length < 2) continue;
     const positions = index.positionsIn(reference);
     for (let first = 0; first < second; first++) {
       const fault = comparePair(index.logs[first]!, reference, positions, index);

@@ -77,7 +77,8 @@ function findMinority(views: GroupViews): Verdict | null {
     const before = views.find(view.number - 1);
     if (before === undefined) continue;
     const { members: { length: size } } = before;
-    const staying = before.members.filter((p) => view.members.includes(p) && !view.left.has(p));
+    const members = new Set(view.members);
+    const staying = before.members.filter((p) => members.has(p) && !view.left.has(p));
     if (2 * staying.length > size || !isTold(view, staying)) continue;
     const silent = before.members.filter((p) => view.left.get(p) === "silent");
     if (size === 2 && staying.length === 1 && silent.length === 0) continue;

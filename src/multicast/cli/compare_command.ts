@@ -7,7 +7,7 @@
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import type { InferValue } from "@optique/core/parser";
-import { ORDERS } from "../../core/protocol/process.ts";
+import { MAX_LOGGED_PROCESSES, ORDERS } from "../../core/protocol/process.ts";
 import type { Command } from "../../core/cli/command.ts";
 import { defaulted, maybe, outputOptions, required } from "../../core/cli/options.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
@@ -98,7 +98,8 @@ export const command: Command<CompareOptions> = {
     "messages to send, runs, and asks again; 0 ends it. Each round has its own logs and report: " +
     "DIR/round-2, report-2.html...",
     "With --logs, it judges existing logs: the *.jsonl files of a folder as one run, or each " +
-    "subfolder as a run of the order that it is named after.",
+    "subfolder as a run of the order that it is named after. The logs of a folder may mention " +
+    `up to ${MAX_LOGGED_PROCESSES} processes.`,
     "Exit code 3: a promised property was violated. Exit code 1: processes didn't finish, or " +
     "the logs aren't enough to judge everything that was promised.",
   ],

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { nameList } from "../../core/cli/quote.ts";
+import { nameList, printable } from "../../core/cli/quote.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { type RunPath, slowestOf } from "../../core/protocol/path_state.ts";
@@ -26,7 +26,7 @@ import {
 import type { DigestJudgement } from "../checkers/judge_digests.ts";
 import { allInconclusive, type Property, type Verdict, type Witness } from "../checkers/verdict.ts";
 import { explainInLogWords, inLogWords } from "../checkers/log_words.ts";
-import type { LoggedRun } from "../host/log_directory.ts";
+import { listKinds, type LoggedRun } from "../host/log_directory.ts";
 import { explainNameOnce } from "./message_names.ts";
 import { mostMulticast } from "../checkers/measures.ts";
 
@@ -286,7 +286,9 @@ export function ofKnownOrders(
     );
   }
   for (const { directory, order } of others) {
-    terminal.warn(`${directory}: not judged, because there is no order ${JSON.stringify(order)}`);
+    const why = `because there is no order ${JSON.stringify(order)}`;
+    terminal.event({ event: "problem", file: directory, line: 0, reason: `Not judged, ${why}` });
+    terminal.warn(`${directory}: not judged, ${why}`);
   }
   return known;
 }
@@ -311,6 +313,17 @@ export function tellUnreadable(
   }
   const left = unreadable - told;
   if (left > 0) terminal.warn(`${left} more problem${left === 1 ? "" : "s"}`);
+}
+
+/** Reports what of a run's folder could not be read, and which events were ignored. */
+export function tellSkipped(logged: LoggedRun, terminal: Terminal): void {
+  tellUnreadable(logged, terminal);
+  const { ignored, nothing, directory } = logged;
+  // If nothing can be judged, the reason lists them.
+  if (ignored.size === 0 || nothing !== null) return;
+  terminal.say(
+    printable(`${directory}: events of other kinds are ignored: ${listKinds(ignored)}.`),
+  );
 }
 
 /** Prints why nothing can be judged, if so; returns whether it did. */

@@ -9,7 +9,7 @@ import { BUILD } from "../../core/cli/version.ts";
 import type { OrderReport, Provenance, ReportData } from "../../report/report_data.ts";
 import type { RunEvent } from "../../report/run_event.ts";
 import { mostMulticast } from "../checkers/measures.ts";
-import { readTrace, type RunNotes } from "../host/log_directory.ts";
+import { readTrace, type RunNotes, TRACE_FILE } from "../host/log_directory.ts";
 import { reportedLinks } from "../report/latency_report.ts";
 import { isMeaningless, type JudgedLog, loggedEvent } from "./judge_run.ts";
 import { multicastReport, reportRun } from "./multicast_report.ts";
@@ -24,17 +24,29 @@ export interface LogSource {
 
 /** Makes the report that the original run would have made, as far as `run.json` has the data.
  *
- * @param source The arguments with which `mpcomm report` makes it again. */
+ * @param source The arguments with which `mpcomm report` makes it again.
+ * @param onUnreadable Called if the report lacks a `network.json` because that can't be read. */
 export async function loggedReport(
   runs: readonly JudgedLog[],
   terminal: Terminal,
   source: LogSource,
+  onUnreadable: () => void = () => {},
 ): Promise<ReportData> {
   const orders: OrderReport[] = [];
   const origins: (string | null)[] = [];
   for (const judged of runs) {
     const { directory, run, damaged, latencyOf, notes, nothing, logNames } = judged.logged;
-    const trace = await traceIn(directory, run.processes, terminal);
+    const trace = await readTrace(directory, run.processes).catch((error: Error) => {
+      terminal.event({
+        event: "problem",
+        file: `${directory}/${TRACE_FILE}`,
+        line: 0,
+        reason: error.message,
+      });
+      terminal.warn(error.message);
+      onUnreadable();
+      return null;
+    });
     const { delays, origin } = reportedLinks(run, latencyOf, notes.delaysMs);
     origins.push(origin);
     orders.push(
@@ -63,16 +75,6 @@ export async function loggedReport(
     origins.find((origin) => origin !== null) ?? null,
     { isPlanned: runs.every(({ logged }) => logged.notes.messagesPerPeer !== null) },
   );
-}
-
-/** What the network did, if there is a readable file about it. */
-async function traceIn(directory: string, processes: number, terminal: Terminal) {
-  try {
-    return await readTrace(directory, processes);
-  } catch (error) {
-    terminal.warn((error as Error).message);
-    return null;
-  }
 }
 
 /** The run's event, completed with the notes in `run.json`. */

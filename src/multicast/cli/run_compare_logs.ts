@@ -4,7 +4,7 @@
  * @module
  */
 
-import { EXIT_FAILURE, EXIT_VIOLATED, UsageError } from "../../core/cli/exit_codes.ts";
+import { EXIT_FAILURE, EXIT_VIOLATED, inputError } from "../../core/cli/exit_codes.ts";
 import { firstBroken, promised } from "../checkers/judge.ts";
 import { type LoggedRun, readRuns } from "../host/log_directory.ts";
 import { runTitle } from "../../report/run_event.ts";
@@ -21,7 +21,7 @@ import {
   judgeLogged,
   ofKnownOrders,
   tellNothing,
-  tellUnreadable,
+  tellSkipped,
 } from "./judge_run.ts";
 
 /** Judges the logs of a folder; returns the exit code. */
@@ -39,7 +39,7 @@ export async function runCompareLogs(
   const judged: JudgedLog[] = [];
   let code = 0;
   for (const logged of runs) {
-    tellUnreadable(logged, terminal);
+    tellSkipped(logged, terminal);
     const log = judgeLogged(logged, check);
     judged.push(log);
     const { judgement, event } = log;
@@ -60,10 +60,9 @@ export async function runCompareLogs(
   if (report !== undefined) {
     const { loggedReport } = await import("./logged_report.ts");
     const { logs, order } = options;
-    const data = await loggedReport(judged, terminal, {
-      dir: logs,
-      order: order?.[0],
-      out: report,
+    const source = { dir: logs, order: order?.[0], out: report };
+    const data = await loggedReport(judged, terminal, source, () => {
+      code = Math.max(code, EXIT_FAILURE);
     });
     await writeReport(report, data, terminal);
   }
@@ -86,6 +85,6 @@ async function readAll({ logs, order }: CompareLogsOptions): Promise<LoggedRun[]
   try {
     return await readRuns(logs, order?.[0]);
   } catch (error) {
-    throw new UsageError(`--logs: ${(error as Error).message}`);
+    throw inputError(error, "--logs");
   }
 }

@@ -8,7 +8,7 @@ import {
   EXIT_FAILURE,
   EXIT_SUCCESS,
   EXIT_VIOLATED,
-  UsageError,
+  inputError,
 } from "../../core/cli/exit_codes.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { judgeLinearizability, type LinearizabilityVerdict } from "../checkers/linearizability.ts";
@@ -26,7 +26,7 @@ const EXIT_CODES: Readonly<Record<Outcome, number>> = {
 /** Judges the history in the files; returns the exit code. */
 export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Promise<number> {
   const history = await read(files, terminal);
-  const { operations } = history;
+  const { operations, cutLines } = history;
   terminal.progress(`Judging ${count(operations.length, "operation")}`);
   const verdict = judgeLinearizability(operations);
   terminal.progress("");
@@ -45,6 +45,7 @@ export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Pro
     ...facts,
     outcome,
     reason: doubt,
+    ...(cutLines.length === 0 ? {} : { cut: cutLines.map(({ file, line }) => ({ file, line })) }),
     violatedKeys: verdict.violatedKeys.length,
     undecidedKeys: verdict.undecidedKeys.length,
     violations: verdict.violations.map((violation) => ({
@@ -60,6 +61,11 @@ export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Pro
       `${facts.failed.toLocaleString("en-US")} failed.`,
   );
   terminal.result(describe(outcome, doubt, verdict, terminal));
+  for (const { file, line } of cutLines) {
+    terminal.result(
+      `${file}:${line}: the last line is cut off, so the verdict doesn't cover all of it.`,
+    );
+  }
   return EXIT_CODES[outcome];
 }
 
@@ -67,20 +73,27 @@ async function read(files: readonly string[], terminal: Terminal): Promise<Opera
   try {
     return await readOperations(files, (file) => terminal.progress(`Reading ${file}`));
   } catch (error) {
-    throw new UsageError((error as Error).message);
+    throw inputError(error);
   }
 }
 
 /** Why the files aren't enough for a verdict; null if they are. */
 function doubtOf(
-  { operations, unreadable, cut }: OperationReader,
+  { operations, unreadable, cutLines }: OperationReader,
   { outcome, undecidedKeys }: LinearizabilityVerdict,
 ): string | null {
   if (unreadable > 0) {
     return `${count(unreadable, "line")} can't be read, and may be the missing piece`;
   }
   if (operations.length === 0) return "there are no operations";
+  if (operations.every(({ end, failed }) => end === Infinity || failed)) {
+    return 'there is no answer to judge: every operation failed or has no "end"';
+  }
+  if (mixesEncodings(operations)) {
+    return "some keys or values are in UTF-8 and others aren't: save all files in UTF-8";
+  }
   // What was never answered can explain an answer, but not contradict one.
+  const cut = cutLines.filter(({ mayExplain }) => mayExplain).length;
   if (cut > 0 && outcome === "violated") {
     return `${
       count(cut, "file")
@@ -90,6 +103,17 @@ function doubtOf(
   return `the operations on ${undecidedKeys[0]} ${
     undecidedKeys.length === 1 ? "" : `and ${count(undecidedKeys.length - 1, "other key")} `
   }allow too many orders to try them all`;
+}
+
+/** Whether the same text may be written in two ways, and so would count as two. */
+function mixesEncodings(operations: readonly Operation[]): boolean {
+  const hasText = (isSuch: (text: string) => boolean) =>
+    operations.some(({ key, value }) =>
+      isSuch(key) || (typeof value === "string" && isSuch(value))
+    );
+  // Bytes that aren't UTF-8 were read as lone surrogates.
+  return hasText((text) => !text.isWellFormed()) &&
+    hasText((text) => text.isWellFormed() && /\P{ASCII}/u.test(text));
 }
 
 function describe(

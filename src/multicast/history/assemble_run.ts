@@ -10,11 +10,15 @@
 import { DELIVER, Journal, MULTICAST } from "../../core/history/journal.ts";
 import type { Problem } from "../../core/history/json_lines.ts";
 import type { RunMark } from "../../core/history/parse_log.ts";
-import type { ProcessKey, ProcessKeys } from "../../core/history/process_keys.ts";
+import {
+  type ProcessKey,
+  type ProcessKeys,
+  tooManyProcesses,
+} from "../../core/history/process_keys.ts";
 import { parseRunFacts, type RunFacts } from "../../core/history/run.ts";
 import { renumberView } from "../../core/history/view_lines.ts";
-import { ORDERS, type ProcessId } from "../../core/protocol/process.ts";
-import { hidesMessages, listKinds, UNDERSTOOD } from "./event_kinds.ts";
+import { MAX_LOGGED_PROCESSES, ORDERS, type ProcessId } from "../../core/protocol/process.ts";
+import { countOthers, hidesMessages, listKinds, UNDERSTOOD } from "./event_kinds.ts";
 import type { LogFolder, LoggedRun, OwnLog, RunLogs } from "./logged_run.ts";
 import { type GroupNumbers, numberProcesses } from "./process_numbers.ts";
 import { readRunNotes } from "./run_notes.ts";
@@ -22,27 +26,38 @@ import { readRunNotes } from "./run_notes.ts";
 /** The order to judge by if nothing names one. */
 const ORDER = "lamport";
 
+/** The most views in a run. What a process is given when it joins is compared with all earlier ones. */
+export const MAX_VIEWS = 10_000;
+
 /**
  * Assembles a run.
  *
  * @param noted `run.json` if it is about this run; otherwise null.
- * @throws {Error} Two logs are of one process; the message names them in one line.
+ * @throws {Error} Two logs are of one process, or there are too many processes or views.
  */
 export function assembleRun(
   folder: LogFolder,
   own: RunLogs,
   noted: LogFolder["facts"],
-): LoggedRun {
+): Omit<LoggedRun, "ignored"> {
   refuseTwins(own.logs);
+  refuseManyViews(own.logs, folder.directory);
   const { mark, logs } = own;
   const problems: Problem[] = [];
   const { group, facts } = readGroup(folder.keys, logs, mark?.peers ?? null, noted, problems);
+  if (noted !== null && facts.processes > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
   const { metadata, latencyOf } = facts;
   const { processes, names: logNames } = group;
   const notes = readRunNotes(metadata, processes);
   const read = readLogs(folder.keys, own, group, facts);
-  const { journals, damaged, cut, unseen } = read;
-  const incomplete = findIncomplete(processes, read, facts, noted === null && mark === null);
+  const { journals, damaged, cut } = read;
+  // `run.json` may say that a process didn't finish, or that a payload was wrong.
+  const unreadFacts = problems.length === 0 ? null : `${problems[0]!.file} can't be read`;
+  const unseen = unreadFacts ?? read.unseen ??
+    (notes.version === null ? findNoDelivery(journals) : null);
+  const incomplete = unreadFacts === null
+    ? findIncomplete(processes, read, facts, noted === null && mark === null)
+    : new Set(Array(processes).keys());
   // If no messages were meant to be multicast, none are missing.
   const isMeant = notes.messagesPerPeer === 0 || (mark !== null && incomplete.size === 0);
   const nothing = own.doubt ?? (isMeant ? null : findNothing(folder, mark, journals));
@@ -154,6 +169,16 @@ function notedOrder({ order }: RunFacts["metadata"]): string | undefined {
   return ORDERS.find((known) => known === order);
 }
 
+function refuseManyViews(logs: readonly OwnLog[], directory: string): void {
+  const numbers = new Set(logs.flatMap(({ journal }) => journal.views.map(({ number }) => number)));
+  if (numbers.size <= MAX_VIEWS) return;
+  throw new Error(
+    `A run in ${directory} has more than ${
+      MAX_VIEWS.toLocaleString("en-US")
+    } views, which is the limit`,
+  );
+}
+
 function refuseTwins(logs: readonly OwnLog[]): void {
   const files = new Map<ProcessKey, string>();
   for (const { log: { file }, owner } of logs) {
@@ -182,6 +207,7 @@ function readGroup(
   for (const { journal } of logs) {
     for (const number of othersIn(journal)) mentioned.add(keys.keyOf(number));
   }
+  if (mentioned.size > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
   const marked = peers === null
     ? null
     : numberProcesses(owners, mentioned, { processes: peers, names: [] });
@@ -260,6 +286,14 @@ function has(journal: Journal, wanted: number): boolean {
   return journal.columns().kind.includes(wanted);
 }
 
+/** Any order would hold for messages that no process delivered. Views, like a `run.json` that mpcomm
+ * wrote, may explain why there is no delivery. */
+function findNoDelivery(journals: ReadonlyMap<ProcessId, Journal>): string | null {
+  if (journals.values().some(({ views }) => views.length > 0)) return null;
+  const have = (kind: number) => journals.values().some((journal) => has(journal, kind));
+  return have(MULTICAST) && !have(DELIVER) ? "no log has a delivery" : null;
+}
+
 /** Says why nothing can be judged; null if something can. */
 function findNothing(
   { logs, directory }: LogFolder,
@@ -267,12 +301,12 @@ function findNothing(
   journals: ReadonlyMap<ProcessId, Journal>,
 ): string | null {
   if (journals.values().some((journal) => has(journal, DELIVER))) return null;
-  const others = new Map<string, number>();
-  for (const log of logs) {
-    for (const [kind, count] of log.others) others.set(kind, (others.get(kind) ?? 0) + count);
-  }
+  const others = countOthers(logs);
   if (others.size > 0) return `the events are called ${listKinds(others)}, but ${UNDERSTOOD}`;
-  if (journals.values().some((journal) => journal.length > 0)) return null;
+  if (journals.values().some((journal) => has(journal, MULTICAST))) return null;
+  if (journals.values().some((journal) => journal.length > 0)) {
+    return `the logs in ${directory} have neither multicasts nor deliveries`;
+  }
   return logs.some(({ unreadable }) => unreadable > 0)
     ? `no line in ${directory} is an event; ${UNDERSTOOD}`
     : `the logs in ${directory} have no events${mark === null ? "" : " of this run"}`;

@@ -41,6 +41,15 @@ export function hidesMessages(others: KindCounts, own: KnownEvents, isNoted: boo
   );
 }
 
+/** Adds up the events of other kinds in several logs. */
+export function countOthers(logs: readonly { readonly others: KindCounts }[]): KindCounts {
+  const counts = new Map<string, number>();
+  for (const { others } of logs) {
+    for (const [kind, count] of others) counts.set(kind, (counts.get(kind) ?? 0) + count);
+  }
+  return counts;
+}
+
 /** Lists kinds with their numbers of events. */
 export function listKinds(others: KindCounts): string {
   const found = [...others].slice(0, KINDS_SHOWN).map(([kind, count]) =>

@@ -45,6 +45,8 @@ export class GroupViews {
   readonly all: readonly GroupView[];
   readonly #stays = new Map<ProcessId, readonly Stay[]>();
   readonly #byNumber: ReadonlyMap<number, GroupView>;
+  /** The number of the last view that each process is a member of. */
+  readonly #lastViewOf = new Map<ProcessId, number>();
   readonly #journals: Run["journals"];
   readonly #returns: Run["returns"];
 
@@ -61,6 +63,9 @@ export class GroupViews {
     }
     this.all = [...records].sort(([a], [b]) => a - b).map(([number, own]) => join(number, own));
     this.#byNumber = new Map(this.all.map((view) => [view.number, view]));
+    for (const { number, members } of this.all) {
+      for (const process of members) this.#lastViewOf.set(process, number);
+    }
     for (const [process, journal] of run.journals) {
       const end = run.cut?.has(process) ? endOfLastView(journal) : journal.length;
       this.#stays.set(process, this.#staysOf(process, journal.views, end));
@@ -84,7 +89,7 @@ export class GroupViews {
 
   /** Whether the group has gone on without this process, to the end. */
   isGone(process: ProcessId): boolean {
-    return !this.all.at(-1)!.members.includes(process);
+    return this.#lastViewOf.get(process) !== this.all.at(-1)!.number;
   }
 
   /** All this in short.
@@ -119,8 +124,7 @@ export class GroupViews {
     for (const [successor, old] of this.#returns ?? []) {
       if (numbers.includes(old)) numbers.push(successor);
     }
-    const later = this.all.filter((view) => view.number >= number);
-    return numbers.find((p) => later.some(({ members }) => members.includes(p))) ?? null;
+    return numbers.find((p) => (this.#lastViewOf.get(p) ?? 0) >= number) ?? null;
   }
 
   #staysOf(process: ProcessId, records: readonly ViewRecord[], end: number): Stay[] {

@@ -7,15 +7,24 @@
 import { DELIVER, Journal } from "../../core/history/journal.ts";
 import type { Problem } from "../../core/history/json_lines.ts";
 import type { ParsedLog, RunMark } from "../../core/history/parse_log.ts";
-import { type ProcessKey, type ProcessKeys, toKey } from "../../core/history/process_keys.ts";
+import {
+  type ProcessKey,
+  type ProcessKeys,
+  toKey,
+  tooManyProcesses,
+} from "../../core/history/process_keys.ts";
 import type { LatencyOf, Run } from "../../core/history/run.ts";
-import type { ProcessId } from "../../core/protocol/process.ts";
+import { MAX_LOGGED_PROCESSES, type ProcessId } from "../../core/protocol/process.ts";
 import { assembleRun, othersIn } from "./assemble_run.ts";
 import { countsDeliveries } from "./delivery_numbers.ts";
-import { EXPECTED } from "./event_kinds.ts";
-import { findOwner } from "./log_owner.ts";
+import { countOthers, EXPECTED, type KindCounts } from "./event_kinds.ts";
+import { ownerFinder } from "./log_owner.ts";
 import { splitRuns } from "./repeated_runs.ts";
 import type { RunNotes } from "./run_notes.ts";
+
+/** The most processes in all marked runs of a folder together. One short line can begin a run of
+ * thousands, and each takes memory. */
+export const MAX_PROCESSES_OF_RUNS = 200_000;
 
 /** A run read from a folder. */
 export interface LoggedRun {
@@ -43,6 +52,8 @@ export interface LoggedRun {
   readonly problems: readonly Problem[];
   /** The total number of problems, including those not kept. */
   readonly unreadable: number;
+  /** The events of other kinds in the folder; only its first run has them. */
+  readonly ignored: KindCounts;
 }
 
 /** A log that was read. */
@@ -90,8 +101,8 @@ export interface RunLogs {
 /**
  * Finds the runs in a folder's logs.
  *
- * @throws {Error} No log can be read, two are of one process, or nothing tells whose one is; the
- * message names them in one line.
+ * @throws {Error} No log can be read, two are of one process, nothing tells whose one is, or there
+ * are too many processes; the message says so in one line.
  */
 export function findRuns(folder: LogFolder): LoggedRun[] {
   const { logs } = folder;
@@ -99,8 +110,10 @@ export function findRuns(folder: LogFolder): LoggedRun[] {
   const marked = separateMarked(folder);
   const unmarked = separateUnmarked(folder);
   const isMarked = marked.length > 0;
+  // A file of which nothing can be read may belong to any run.
+  const strays = unmarked[0]!.strays.filter(({ unreadable }) => unreadable > 0).slice(0, 1);
   const all = isMarked && unmarked.every((run) => run.logs.length === 0)
-    ? marked
+    ? marked.map((run) => ({ ...run, strays }))
     : [...unmarked, ...marked];
   const isOnly = !isMarked && unmarked.length === 1;
   const runs = all.map((own) => assembleRun(folder, own, isOnly ? folder.facts : null));
@@ -111,6 +124,7 @@ export function findRuns(folder: LogFolder): LoggedRun[] {
     ...run,
     problems: i === 0 ? [...problems, ...run.problems] : run.problems,
     unreadable: run.problems.length + (i === 0 ? unreadable : 0),
+    ignored: countOthers(i === 0 ? logs : []),
   }));
 }
 
@@ -163,7 +177,8 @@ function separateMarked({ logs, keys, directory }: LogFolder): RunLogs[] {
         "together: put the lines of each run in a folder of its own",
     );
   }
-  for (let i = 0; i < Math.max(0, ...parts.map(({ length }) => length)); i++) {
+  const longest = parts.reduce((most, { length }) => Math.max(most, length), 0);
+  for (let i = 0; i < longest; i++) {
     for (const [log, own] of parts.entries()) {
       const part = own[i];
       if (part === undefined) continue;
@@ -182,6 +197,12 @@ function separateMarked({ logs, keys, directory }: LogFolder): RunLogs[] {
       }
     }
   }
+  if (runs.values().reduce((sum, { mark }) => sum + mark.peers, 0) > MAX_PROCESSES_OF_RUNS) {
+    throw new Error(
+      `The runs in ${directory} have more than ${MAX_PROCESSES_OF_RUNS.toLocaleString("en-US")} ` +
+        "processes together, which is the limit: put them in several folders",
+    );
+  }
   return [...runs.values()].map((run) => ({ ...run, strays: [], doubt: null }));
 }
 
@@ -197,10 +218,12 @@ function separateUnmarked({ logs, keys }: LogFolder): RunLogs[] {
     if (!log.isAnonymous) known.add(keys.keyOf(journal.process));
     for (const sender of othersIn(journal)) known.add(keys.keyOf(sender));
   }
+  if (known.size > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
   refuseAlike(known);
+  const findOwner = ownerFinder(known);
   const own = parts.map((part): OwnLog => {
     const { log, journal } = part;
-    const owner = log.isAnonymous ? findOwner(log, known) : keys.keyOf(journal.process);
+    const owner = log.isAnonymous ? findOwner(log) : keys.keyOf(journal.process);
     return { ...part, owner, name: null };
   });
   const empty: OwnLog[] = [];

@@ -90,13 +90,14 @@ export class MessageIndex {
     const journals = [...run.journals].sort(([a], [b]) => a - b)
       .map(([process, journal]) => ({ process, columns: journal.columns() }));
     this.#numbers = numberMessages(journals);
+    const seen = new Uint8Array(this.#numbers.size);
     this.logs = journals.map(({ process, columns }) => ({
       process,
       columns,
       gone: this.isGone(process),
       complete: !run.incomplete.has(process) && !damaged.has(process) && !this.isGone(process),
       damaged: damaged.has(process),
-      ...readActions(process, columns, this.#numbers),
+      ...readActions(process, columns, this.#numbers, seen),
     }));
     this.#logOf = new Map(this.logs.map((log) => [log.process, log]));
     this.size = this.#numbers.size;
@@ -312,12 +313,13 @@ function findMulticasts(
 const DELIVERED_BIT = 1;
 const MULTICAST_BIT = 2;
 
+/** @param seen Scratch space with an entry for each message: all zero before and after the call. */
 function readActions(
   process: ProcessId,
   { kind, sender, seq }: JournalColumns,
   numbers: MessageNumbers,
+  seen: Uint8Array,
 ): Pick<DeliveryLog, "messages" | "events" | "firsts" | "actions"> {
-  const seen = new Uint8Array(numbers.size);
   const messages = new Int32Array(kind.length);
   const events = new Int32Array(kind.length);
   // Null until the first duplicate: before that, all deliveries are first.
@@ -346,6 +348,7 @@ function readActions(
       actions[done++] = ~m;
     }
   }
+  for (let i = 0; i < done; i++) seen[actions[i]! < 0 ? ~actions[i]! : actions[i]!] = 0;
   // Views, not copies: memory never written to takes no space, and a copy doubles the rest.
   return {
     messages: messages.subarray(0, deliveries),

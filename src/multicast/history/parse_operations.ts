@@ -15,16 +15,24 @@
  */
 
 import { MAX_PROBLEMS, type Problem, readLines } from "../../core/history/json_lines.ts";
-import { isWhole, type JsonObject, parseObject } from "../../core/history/json_values.ts";
-import { LOGGER_PREFIX, SEVERAL } from "../../core/history/line_fields.ts";
+import { isWhole, type JsonObject } from "../../core/history/json_values.ts";
+import { parseCutRecord, parseRecord } from "../../core/history/line_fields.ts";
 import { type Operation, OPERATION_KINDS, type OperationKind } from "./operation.ts";
 
 /** Sums of millions of numbers up to this are exact. */
 const AMOUNT_MAX = 2 ** 31;
 /** Values that are nested deeper than this aren't compared. */
 const DEPTH_MAX = 100;
-/** So many fields of a cut line may be incomplete or without a use. */
-const FIELDS_TRIED = 20;
+/** Valid values for the fields that a line may lack because it is cut off. */
+const ANY_OPERATION = { client: "", op: "delete", key: "", value: 0, old: 0, start: 0 };
+
+/** A last line that is the beginning of an operation: its writer was killed, or is still writing. */
+export interface CutLine {
+  readonly file: string;
+  readonly line: number;
+  /** Whether the missing part could explain an answer that seems wrong. */
+  readonly mayExplain: boolean;
+}
 
 /** Reads the files of one history, one after the other. */
 export class OperationReader {
@@ -33,27 +41,24 @@ export class OperationReader {
   readonly problems: Problem[] = [];
   /** ... and how many there were. */
   unreadable = 0;
-  /** How many files end in the middle of an operation of which too little is known. It was never answered,
-   * but it may have happened. */
-  cut = 0;
+  /** At most one for each file. */
+  readonly cutLines: CutLine[] = [];
   /** Where operations are that have no answer so far. */
   readonly #open = new Map<string, number>();
 
   /** Reads a file from its bytes in UTF-8; `file` is its name in problems. */
   async read(bytes: AsyncIterable<Uint8Array>, file: string): Promise<void> {
     let line = 0;
-    let last: { readonly text: string; readonly problem: Problem } | null = null;
-    for await (const batch of readLines(bytes)) {
-      for (const text of batch) {
+    for await (const { lines, isTerminated } of readLines(bytes)) {
+      for (const text of lines) {
         line++;
         if (text !== null && text.trim() === "") continue;
-        if (last !== null) this.#refuse(last.problem);
-        last = null;
         const reason = this.#readLine(text);
-        if (reason !== null) last = { text: text ?? "", problem: { file, line, reason } };
+        if (reason === null) continue;
+        const isCut = !isTerminated && text !== null && this.#readCut(text, file, line);
+        if (!isCut) this.#refuse({ file, line, reason });
       }
     }
-    if (last !== null && !this.#readCut(last.text)) this.#refuse(last.problem);
   }
 
   #refuse(problem: Problem): void {
@@ -64,15 +69,12 @@ export class OperationReader {
   /** Reads a line, null if it was too long. Returns why it can't be read, or null. */
   #readLine(line: string | null): string | null {
     if (line === null) return "Line too long: put each operation on its own line";
-    const text = line.startsWith("{") ? line : line.replace(LOGGER_PREFIX, "");
     try {
-      this.#add(toOperation(parseObject(text)));
+      this.#add(toOperation(parseRecord(line, "operation")));
       return null;
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
-      return SEVERAL.test(text) && error.message === "Not JSON"
-        ? "Several operations on one line: put each on its own line"
-        : error.message;
+      return error.message;
     }
   }
 
@@ -92,33 +94,36 @@ export class OperationReader {
     this.operations.push(operation);
   }
 
-  /** Reads what there is of a last line that breaks off, because its writer was killed or is still writing.
-   * Returns whether it is one. */
-  #readCut(text: string): boolean {
-    if (!text.startsWith("{") || isObject(text)) return false;
-    let comma = text.length;
-    for (let i = 0; i < FIELDS_TRIED && (comma = text.lastIndexOf(",", comma - 1)) > 0; i++) {
-      try {
-        const { end: _, result: __, ...fields } = parseObject(`${text.slice(0, comma)}}`);
-        if (fields.op === "get") return true; // Without an answer, it says nothing.
-        // It may have begun at any time.
-        const operation = toOperation({ start: 0, ...fields });
-        this.#add("start" in fields ? operation : { ...operation, start: -Infinity });
-        return true;
-      } catch (error) {
-        if (!(error instanceof SyntaxError)) throw error;
-      }
+  /** Reads what there is of a line that is cut off. Returns false if no operation begins like this. */
+  #readCut(text: string, file: string, line: number): boolean {
+    const fields = parseCutRecord(text);
+    if (fields === null) return false;
+    const { end: _end, result: _result, ...request } = fields;
+    if (tryOperation({ ...ANY_OPERATION, ...request }) === null) return false;
+    const answered = isNumber(fields.end) ? tryOperation(fields) : null;
+    const asked = tryOperation({ start: 0, ...request });
+    const isRead = fields.op === "get"; // Without an answer, it says nothing.
+    if (answered !== null) this.#add(answered);
+    else if (asked !== null && !isRead) {
+      this.#add("start" in request ? asked : { ...asked, start: -Infinity });
     }
-    this.cut++;
+    // An answer may be followed by `"failed":true`, and an unknown request may be any write.
+    this.cutLines.push({
+      file,
+      line,
+      mayExplain: answered !== null || (asked === null && !isRead),
+    });
     return true;
   }
 }
 
-function isObject(text: string): boolean {
+/** The operation with these fields; null if they aren't those of one. */
+function tryOperation(fields: JsonObject): Operation | null {
   try {
-    return parseObject(text) !== null;
-  } catch {
-    return false;
+    return toOperation(fields);
+  } catch (error) {
+    if (error instanceof SyntaxError) return null;
+    throw error;
   }
 }
 
@@ -149,8 +154,15 @@ function toOperation(fields: JsonObject): Operation {
     }
   }
   return {
-    ...{ client, op, key, value: kept(value), old: kept(old), result: kept(result) },
-    ...{ start, end: end ?? Infinity, failed },
+    client,
+    op,
+    key,
+    value: kept(value),
+    old: kept(old),
+    result: kept(result),
+    start,
+    end: end ?? Infinity,
+    failed,
   };
 }
 

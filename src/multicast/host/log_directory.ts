@@ -7,16 +7,18 @@
  */
 
 import { type ParsedLog, parseLog } from "../../core/history/parse_log.ts";
-import { MAX_PROCESSES } from "../../core/history/json_lines.ts";
+import { MAX_PROCESSES, type Problem } from "../../core/history/json_lines.ts";
 import type { NetworkTrace } from "../../core/history/network_trace.ts";
-import { ProcessKeys } from "../../core/history/process_keys.ts";
+import { type ProcessKey, ProcessKeys } from "../../core/history/process_keys.ts";
 import { fileReason } from "../../core/host/files.ts";
 import { asUtf8, decodeText } from "../../core/host/text_source.ts";
+import { isTransient } from "../../core/host/transient_error.ts";
 import { ORDERS, type ProcessId } from "../../core/protocol/process.ts";
 import { findRuns, type LogFile, type LogFolder, type LoggedRun } from "../history/logged_run.ts";
 import { readNetworkTrace } from "../history/network_trace_file.ts";
 import type { RunNotes } from "../history/run_notes.ts";
 
+export { listKinds } from "../history/event_kinds.ts";
 export type { LoggedRun, RunNotes };
 
 /** Holds what the logs beside it don't say. */
@@ -48,7 +50,7 @@ export async function readTrace(
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
     if (!(error instanceof SyntaxError || error instanceof RangeError)) {
-      throw new Error(`Can't use ${file}: ${fileReason(error)}`);
+      throw new Error(`Can't use ${file}: ${fileReason(error)}`, { cause: error });
     }
     throw new Error(`${file}: ${error.message}`);
   }
@@ -86,6 +88,11 @@ async function withHidden(dir: string, runs: LoggedRun[]): Promise<LoggedRun[]> 
   const hidden = folders.filter((name) => ROUND.test(name) || ORDER_NAMES.includes(name));
   const reason = `Not judged, because ${dir} has logs of its own: give the path of those you want`;
   const problems = hidden.map((name) => ({ file: `${dir}/${name}`, line: 0, reason }));
+  return withProblems(runs, problems);
+}
+
+/** Adds problems to the first run. */
+function withProblems(runs: readonly LoggedRun[], problems: readonly Problem[]): LoggedRun[] {
   return runs.map((run, i) =>
     i > 0 ? run : {
       ...run,
@@ -107,17 +114,27 @@ async function readOrders(dir: string): Promise<LoggedRun[]> {
   const runs: LoggedRun[] = [];
   for (const name of await listOrders(dir)) {
     const directory = `${dir}/${name}`;
-    const files = (await listFiles(directory)).filter(isLog);
-    if (files.length > 0) runs.push(...await readFolder(directory, name, files));
+    const files = await listFiles(directory);
+    const logs = files.filter(isLog);
+    if (logs.length === 0 && ORDER_NAMES.includes(name)) {
+      for (const file of files.filter((file) => OTHER_LOG.test(file))) {
+        if (await sniffOwners(`${directory}/${file}`) !== null) logs.push(file);
+      }
+    }
+    if (logs.length === 0) continue;
+    for (const run of await readFolder(directory, name, logs)) runs.push(run);
   }
   return runs;
 }
 
 /** Numbers the runs of each order that has several. */
 function numberRuns(runs: readonly LoggedRun[]): LoggedRun[] {
+  const byOrder = Map.groupBy(runs, ({ order }) => order);
+  const counts = new Map<string, number>();
   return runs.map((run) => {
-    const same = runs.filter(({ order }) => order === run.order);
-    return { ...run, number: run.number ?? (same.length === 1 ? null : same.indexOf(run) + 1) };
+    const count = (counts.get(run.order) ?? 0) + 1;
+    counts.set(run.order, count);
+    return { ...run, number: run.number ?? (byOrder.get(run.order)!.length === 1 ? null : count) };
   });
 }
 
@@ -135,7 +152,72 @@ async function readFolder(
     ];
     logs.push({ file, name, ...await readLog(file, name, keys) });
   }
-  return findRuns({ directory, order, logs, keys, facts: await readFacts(directory) });
+  const runs = findRuns({ directory, order, logs, keys, facts: await readFacts(directory) });
+  const owners = new Set(logs.flatMap((log) => ownersOf(log, keys)));
+  const { problems, unseen } = await findSkipped(directory, new Set(names), owners);
+  return withProblems(runs.map((run) => ({ ...run, unseen: run.unseen ?? unseen })), problems);
+}
+
+/**
+ * Finds what looks like a log in a folder, and wasn't read. If it may be the only log of a process,
+ * `unseen` says so.
+ *
+ * @param owners The processes whose logs were read.
+ */
+async function findSkipped(
+  directory: string,
+  read: ReadonlySet<string>,
+  owners: ReadonlySet<ProcessKey>,
+): Promise<{ readonly problems: readonly Problem[]; readonly unseen: string | null }> {
+  const problems: Problem[] = [];
+  let unseen: string | null = null;
+  const entries = await naming(directory, () => Array.fromAsync(Deno.readDir(directory)));
+  for (const name of entries.map(({ name }) => name).sort()) {
+    if (read.has(name) || !(isLog(name) || MAYBE_LOG.test(name) && !isRunFile(name))) continue;
+    const file = `${directory}/${name}`;
+    const info = await naming(file, () => Deno.stat(file).catch(nullUnlessTransient));
+    if (isLog(name) && !info?.isDirectory) {
+      problems.push({
+        file,
+        line: 0,
+        reason: "Not judged: it is a broken link, or no regular file",
+      });
+      unseen ??= `${file} can't be read`;
+    }
+    const named = info?.isFile ? await sniffOwners(file) : null;
+    if (named === null) continue;
+    const reason =
+      "Not judged, although it has events: if it is a log, end its name in .jsonl or .csv";
+    problems.push({ file, line: 0, reason });
+    if (named.some((owner) => !owners.has(owner))) unseen ??= `${file} wasn't read`;
+  }
+  return { problems, unseen };
+}
+
+/** The processes that the first events of a file belong to, if these say so; null if it doesn't begin
+ * like a log. */
+async function sniffOwners(file: string): Promise<ProcessKey[] | null> {
+  async function* beginning() {
+    using handle = await Deno.open(file);
+    let length = 0;
+    for await (const bytes of asUtf8(handle.readable)) {
+      yield bytes.subarray(0, SNIFFED_BYTES - length);
+      length += bytes.length;
+      if (length >= SNIFFED_BYTES) return;
+    }
+  }
+  const keys = new ProcessKeys();
+  const log = await naming(
+    file,
+    () => parseLog(beginning(), file, keys, "?").catch(nullUnlessTransient),
+  );
+  return log === null || log.parts.length === 0 ? null : ownersOf(log, keys);
+}
+
+/** The processes that a log says its events belong to. */
+function ownersOf({ isAnonymous, parts }: ParsedLog, keys: ProcessKeys): ProcessKey[] {
+  if (isAnonymous) return [];
+  return parts.flatMap(({ journals }) => journals.map(({ process }) => keys.keyOf(process)));
 }
 
 async function readLog(file: string, name: string, keys: ProcessKeys): Promise<ParsedLog> {
@@ -156,6 +238,9 @@ async function readFacts(directory: string): Promise<LogFolder["facts"]> {
     return { file, text: decodeText(await Deno.readFile(file)) };
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
+    if (isTransient(error)) {
+      throw new Error(`Can't use ${file}: ${fileReason(error)}`, { cause: error });
+    }
     return { file, text: error instanceof Error ? error : new Error(String(error)) };
   }
 }
@@ -171,6 +256,9 @@ const NAMES_SHOWN = 5;
 const LOG = /\.(jsonl|ndjson|csv|tsv)(\.gz)?$/i;
 /** The same where there are no others. */
 const OTHER_LOG = /^[^.].*\.(log|txt)(\.gz)?$/i;
+/** Other files that may have events, and how much of each is looked at to tell. */
+const MAYBE_LOG = /^[^.].*\.(log|txt|json|out)(\.gz)?$/i;
+const SNIFFED_BYTES = 65_536;
 
 function isLog(name: string): boolean {
   return LOG.test(name) && !name.startsWith(".");
@@ -219,7 +307,7 @@ export async function list(
   return await naming(directory, async () => {
     const names: string[] = [];
     for await (const { name } of Deno.readDir(directory)) {
-      const info = await Deno.stat(`${directory}/${name}`).catch(() => null);
+      const info = await Deno.stat(`${directory}/${name}`).catch(nullUnlessTransient);
       if (info === null && name.includes("\uFFFD")) {
         throw new Error(`rename ${JSON.stringify(name)}: its name isn't valid UTF-8`);
       }
@@ -229,6 +317,11 @@ export async function list(
   });
 }
 
+function nullUnlessTransient(error: unknown): null {
+  if (isTransient(error)) throw error;
+  return null;
+}
+
 /** Runs a file action; if it fails, the error is one line that names the file. */
 export async function naming<T>(path: string, action: () => Promise<T>): Promise<T> {
   try {
@@ -236,6 +329,6 @@ export async function naming<T>(path: string, action: () => Promise<T>): Promise
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) throw new Error(`There is no ${path}`);
     if (error instanceof Deno.errors.NotADirectory) throw new Error(`${path} is not a folder`);
-    throw new Error(`Can't use ${path}: ${fileReason(error)}`);
+    throw new Error(`Can't use ${path}: ${fileReason(error)}`, { cause: error });
   }
 }

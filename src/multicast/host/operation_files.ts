@@ -28,7 +28,7 @@ export async function readOperations(
       const { readable } = await openToRead(file);
       await reader.read(asUtf8(readable), file);
     } catch (error) {
-      throw new Error(`${file}: ${fileReason(error)}`);
+      throw new Error(`${file}: ${fileReason(error)}`, { cause: error });
     }
   }
   return reader;

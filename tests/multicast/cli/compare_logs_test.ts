@@ -113,7 +113,7 @@ ioTest("a report on logs that say nothing claims nothing", () =>
       `${dir}/all.csv`,
       "event,process,sender,seq\nDeliver,1,1,1\nDeliver,2,1,1\n",
     );
-    assert.equal((await runHere(["report", dir])).code, 0);
+    assert.equal((await runHere(["report", dir])).code, 1);
     const { story, orders: [order] } = await readReport(`${dir}/report.html`);
     assert.match(
       story[0]!,
@@ -146,4 +146,96 @@ ioTest("of several runs in the same logs, the one without events is meant", asyn
   const event = '{"event":"deliver","process":0,"sender":0,"seq":1}\n';
   const { stderr } = await judge({ "a.jsonl": marks("1", event) + marks("2") });
   assert.match(stderr, /fifo \(2\): nothing can be judged: .* have no events of this run$/m);
+});
+
+/** The log of a healthy group of one, as `peer --log` writes it. */
+const MARKED = [
+  '{"event":"start","run":"1","order":"fifo","process":0,"peers":1}',
+  '{"event":"multicast","process":0,"seq":1}',
+  '{"event":"deliver","process":0,"sender":0,"seq":1}',
+  '{"event":"end","run":"1","process":0,"complete":true}',
+  "",
+].join("\n");
+const PLAIN = MARKED.split("\n").slice(1, 3).join("\n");
+
+ioTest("nothing passes if a line or a file that may matter wasn't read", async () => {
+  const joined = MARKED.replaceAll("\n", "");
+  const kinds = Array.from({ length: 60 }, (_, i) => `{"event":"kind${i}"}\n`).join("");
+  const view = '{"event":"view","process":0,"number":1,"members":[0]}\n';
+  const cases: Record<string, Record<string, string>> = {
+    "a run after the last one": { "a.jsonl": MARKED + joined },
+    "a run before the first one": { "a.jsonl": `${joined}\n${MARKED}` },
+    "a file beside marked logs": { "a.jsonl": MARKED, "b.jsonl": joined },
+    "run.json": { "0.jsonl": PLAIN, "run.json": '{"corrupted":[[0,1]],}' },
+    "a log with another ending": { "0.jsonl": PLAIN, "1.log": '{"process":1,"sender":0,"seq":7}' },
+    "a kind after many others": { "0.jsonl": `${kinds}{"event":"delivered"}\n${PLAIN}` },
+    "a view": { "0.jsonl": `${view}${PLAIN}\n${view.replace("[0]", "0")}` },
+    "joined rows": { "a.csv": "event,process,sender,seq\nmulticast,0,0,1\ndeliver,0,0,1,deliver" },
+  };
+  assert.equal((await judge({ "a.jsonl": MARKED, "notes.txt": "hello" })).code, 0);
+  assert.equal((await judge({ "0.jsonl": PLAIN, "raw.log": PLAIN })).code, 0);
+  assert.equal((await judge({ "a.jsonl": `${MARKED}{"event":"sta` })).code, 0);
+  for (const [what, files] of Object.entries(cases)) {
+    const { code, stdout } = await judge(files);
+    assert.equal(code, 1, what);
+    assert.match(stdout, /"event":"problem"/, what);
+    assert.doesNotMatch(stdout, /"holds"/, what);
+  }
+  assertRefused(await judge({ "a.csv": "sender,seq,seq\n0,1,2\n" }), 2, /two columns called seq/);
+});
+
+ioTest("a broken link in place of a log isn't passed over", () =>
+  inFolder(async (dir) => {
+    await Deno.writeTextFile(`${dir}/0.jsonl`, PLAIN);
+    await Deno.symlink(`${dir}/nowhere`, `${dir}/1.jsonl`);
+    const { code, stderr } = await runHere(["compare", "--logs", dir]);
+    assert.equal(code, 1);
+    assert.match(stderr, /1\.jsonl: Not judged: it is a broken link/);
+  }));
+
+ioTest("the folder of an order is judged whatever its logs end in", () =>
+  inFolder(async (dir) => {
+    for (const order of ["fifo", "causal"]) await Deno.mkdir(`${dir}/${order}`);
+    await Deno.writeTextFile(`${dir}/fifo/0.jsonl`, PLAIN);
+    await Deno.writeTextFile(`${dir}/causal/0.log`, `${PLAIN}\n${PLAIN.split("\n")[1]}`);
+    assert.equal((await runHere(["compare", "--logs", dir])).code, 3);
+  }));
+
+ioTest("logs without deliveries don't pass", async () => {
+  const received = await judge({ "0.jsonl": '{"event":"receive","sender":0,"seq":1}' });
+  assert.equal(received.code, 1);
+  assert.match(received.stderr, /neither multicasts nor deliveries/);
+  const sent = await judge({ "0.jsonl": PLAIN.split("\n")[0]! }, "--check", "fifo,total");
+  assert.equal(sent.code, 1);
+  assert.match(sent.stderr, /no log has a delivery/);
+});
+
+ioTest("events of other kinds are listed", async () => {
+  const { code, stderr } = await judge({ "0.jsonl": `{"event":"ping"}\n${PLAIN}` });
+  assert.equal(code, 0);
+  assert.match(stderr, /events of other kinds are ignored: "ping" \(1\)/);
+});
+
+ioTest("logs beyond a limit are refused, and the message states it", async () => {
+  const lines = (length: number, line: (i: number) => string) =>
+    Array.from({ length }, (_, i) => `${line(i)}\n`).join("");
+  const senders = (count: number) => `process,sender,seq\n${lines(count, (i) => `p0,p${i},1`)}`;
+  assert.equal((await judge({ "a.csv": senders(5000) })).code, 1, "judged");
+  const start = (i: number, peers: number) =>
+    `{"event":"start","run":"${i}","order":"fifo","process":0,"peers":${peers}}`;
+  for (
+    const files of [
+      { "a.csv": senders(5001) },
+      { "a.csv": senders(20_000) },
+      { "a.jsonl": start(1, 5001) },
+      { "0.jsonl": PLAIN, "run.json": '{"processes":5001}' },
+    ] as Record<string, string>[]
+  ) assertRefused(await judge(files), 2, /more than 5,000 processes/);
+  const runs = lines(41, (i) => start(i, 5000));
+  assertRefused(await judge({ "a.jsonl": runs }), 2, /more than 200,000 processes together/);
+  const views = lines(
+    10_001,
+    (i) => `{"event":"view","process":0,"number":${i + 1},"members":[0]}`,
+  );
+  assertRefused(await judge({ "a.jsonl": views }), 2, /more than 10,000 views/);
 });

@@ -77,3 +77,49 @@ ioTest("a file that isn't there, or none at all, is wrong usage", async () => {
   await refuses(["judge"], "mpcomm judge: FILE is missing: what the clients noted");
   await refuses(["judge", "none.jsonl"], "mpcomm judge: none.jsonl: no such file or folder");
 });
+
+ioTest("a stale read never passes, however the lines end", async () => {
+  const history = ONE + TWO + STALE;
+  assert.equal((await judge([history.replaceAll("\n", "\r")])).code, 3);
+  assert.equal((await judge([history.replaceAll("\n", ",\n")])).code, 3);
+  const joined = await judge([history.replaceAll("\n", "")]);
+  assert.equal(joined.code, 1);
+  assert.match(joined.stderr, /:1: Several operations on one line/);
+  assert.equal((await judge([`${history.slice(0, -2)},}\n`])).code, 1);
+  assert.equal((await judge([`${history.slice(0, -2)},`])).code, 1, "the answer is there");
+});
+
+ioTest("a last line that is cut off is named, also with --quiet and --json", async () => {
+  const texts = [`${ONE}${STALE}{"client":"c3","op":"get","ke`];
+  const { code, stdout } = await judge(texts, "--quiet");
+  assert.equal(code, 0);
+  assert.match(stdout, /^Linearizable: .*\n\S+c0\.jsonl:3: the last line is cut off/);
+  const { cut } = JSON.parse((await judge(texts, "--json", "--quiet")).stdout);
+  assert.deepEqual([cut.length, cut[0].line], [1, 3]);
+  assert.match(cut[0].file, /c0\.jsonl$/);
+});
+
+ioTest("a history without an answer doesn't pass", async () => {
+  const history = ONE + TWO + STALE;
+  for (
+    const text of [
+      history.replaceAll('"end"', '"finish"'),
+      history.replaceAll("}", ',"failed":true}'),
+      ONE.slice(0, -5),
+    ]
+  ) {
+    const { code, stdout } = await judge([text]);
+    assert.equal(code, 1, text);
+    assert.match(stdout, /\nInconclusive: there is no answer to judge/);
+  }
+});
+
+ioTest("a key in two encodings isn't taken for two keys", () =>
+  inFolder(async (dir) => {
+    const read = STALE.replace('"x","value":1', '"é","value":null');
+    await Deno.writeTextFile(`${dir}/a`, ONE.replace('"x"', '"é"'));
+    await Deno.writeFile(`${dir}/b`, Uint8Array.from(read, (each) => each.charCodeAt(0)));
+    const { code, stdout } = await runHere(["judge", `${dir}/a`, `${dir}/b`]);
+    assert.equal(code, 1);
+    assert.match(stdout, /save all files in UTF-8/);
+  }));

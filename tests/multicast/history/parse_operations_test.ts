@@ -18,6 +18,11 @@ function plain(operation: Operation | undefined): unknown {
   return JSON.parse(JSON.stringify(operation));
 }
 
+/** How many cut lines could explain a wrong answer. */
+function explaining({ cutLines }: OperationReader): number {
+  return cutLines.filter(({ mayExplain }) => mayExplain).length;
+}
+
 Deno.test("a history is read as people write it", async () => {
   const odd = `\ufeff${PUT}\r\n\r\n  \r\nINFO:root:${GET}\r\n\n`;
   const { operations, unreadable } = await read(odd, PUT.replace("c1", "c3"));
@@ -45,16 +50,16 @@ Deno.test("a line that is written again with the answer counts once", async () =
 
 Deno.test("of a last line that breaks off, what is there counts as asked", async () => {
   const known = await read(`${GET}\n{"client":"c1","op":"put","key":"x","value":1,"start":1,"en`);
-  assert.deepEqual([known.unreadable, known.cut], [0, 0]);
+  assert.deepEqual([known.unreadable, explaining(known)], [0, 0]);
   assert.deepEqual(plain(known.operations[1]), {
     ...{ client: "c1", op: "put", key: "x", value: 1, start: 1, end: null, failed: false },
   });
   const early = await read(`${GET}\n{"client":"c1","op":"put","key":"x","value":1,"sta`);
   assert.equal(early.operations[1]!.start, -Infinity, "at any time");
   const unknown = await read(`${GET}\n{"client":"c1","op":"put","key":"x","value":12`);
-  assert.deepEqual([unknown.operations.length, unknown.unreadable, unknown.cut], [1, 0, 1]);
+  assert.deepEqual([unknown.operations.length, unknown.unreadable, explaining(unknown)], [1, 0, 1]);
   const reading = await read(`${GET}\n{"client":"c1","op":"get","key":"x","va`);
-  assert.deepEqual([reading.operations.length, reading.unreadable, reading.cut], [1, 0, 0]);
+  assert.deepEqual([reading.operations.length, reading.unreadable, explaining(reading)], [1, 0, 0]);
 });
 
 Deno.test("a field without a use can't keep an operation from being shown", async () => {
@@ -68,6 +73,9 @@ Deno.test("what can't be read is named with its file and line", async () => {
   const cases: readonly (readonly [string, string])[] = [
     ["hello", "Not JSON"],
     [`${PUT}${GET}`, "Several operations on one line: put each on its own line"],
+    [PUT.replace("}", ",}"), "Not JSON: remove the comma before } or ]"],
+    ["{", "An operation spans several lines: put each on one line, as jq -c does"],
+    [`# ${PUT}`, "JSON has no comments: remove the line, or what is before the operation"],
     ["{}", '"op" is missing'],
     [PUT.replace("put", "write"), '"op" is "write", not one of get, put, delete, cas, add'],
     [PUT.replace('"c1"', "[1]"), '"client" is a list, neither a text nor a number'],
@@ -91,4 +99,46 @@ Deno.test("what can't be read is named with its file and line", async () => {
     assert.deepEqual(problems, [{ file: "c1.jsonl", line: 2, reason }]);
     assert.deepEqual([unreadable, operations.length], [1, 3]);
   }
+});
+
+Deno.test("every proper prefix of a last line counts as cut off", async () => {
+  const line = String.raw`{"client":"c\u00e9\n", "op":"cas","key":7,"old":[null,{},[]],` +
+    '"value":{"a":[-1.5e+3,true]},"result":false,"start":1,"end":2}';
+  for (let length = 1; length < line.length; length++) {
+    const { unreadable, cutLines } = await read(`${GET}\n${line.slice(0, length)}`);
+    assert.deepEqual([unreadable, cutLines.map(({ line }) => line)], [0, [2]], `${length}`);
+  }
+});
+
+Deno.test("nothing else counts as cut off", async () => {
+  const open = PUT.slice(0, -1);
+  for (
+    const last of [
+      `${open},}`,
+      `${open}\n`,
+      `${open}]`,
+      `${open},,`,
+      `${open} 3`,
+      `${PUT}${open}`,
+      `${PUT} x`,
+      open.replace("put", "write"),
+      open.replaceAll('"', "'"),
+      open.replace(":1", ":01"),
+      open.replace(":1", ":[1,]"),
+      '{"client":"c1\\x',
+      '{"client":nil',
+      "{tr",
+    ]
+  ) {
+    const { unreadable, cutLines } = await read(`${GET}\n${last}`);
+    assert.deepEqual([unreadable, cutLines], [1, []], last);
+  }
+});
+
+Deno.test("lines are counted alike wherever the chunks end", async () => {
+  const bytes = new TextEncoder().encode(`${PUT}\r\n\r${GET},\rhello\r\n`);
+  const reader = new OperationReader();
+  await reader.read(ReadableStream.from(Array.from(bytes, (byte) => Uint8Array.of(byte))), "f");
+  assert.equal(reader.operations.length, 2);
+  assert.deepEqual(reader.problems, [{ file: "f", line: 4, reason: "Not JSON" }]);
 });

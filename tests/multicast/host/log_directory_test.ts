@@ -164,7 +164,7 @@ ioTest("a damaged log is read, and its process is damaged and incomplete", async
   assert.equal(read!.run.journals.get(0)!.length, 2);
 });
 
-ioTest("a run.json that makes no sense is reported, and does not count", async () => {
+ioTest("a run.json that makes no sense is reported, and leaves every verdict open", async () => {
   using dir = new TemporaryFolder();
   await Deno.writeTextFile(`${dir}/0.jsonl`, LINE(0));
   await Deno.writeTextFile(`${dir}/1.jsonl`, LINE(1));
@@ -181,7 +181,8 @@ ioTest("a run.json that makes no sense is reported, and does not count", async (
     const [read] = await readRuns(`${dir}`);
     assert.deepEqual(read!.problems, [{ file: `${dir}/run.json`, line: 1, reason }]);
     assert.equal(read!.unreadable, 1);
-    assert.deepEqual([read!.run.processes, read!.run.incomplete.size], [2, 0]);
+    assert.deepEqual([read!.run.processes, read!.run.incomplete.size], [2, 2]);
+    assert.match(read!.unseen!, /run\.json can't be read$/);
   }
 });
 

@@ -197,7 +197,7 @@ ioTest(
       await Deno.writeTextFile(`${folder}/a.jsonl`, a);
       await Deno.writeTextFile(`${folder}/b.jsonl`, `${b}garbage\n`);
       const { code, stderr, events } = await runHere(["report", folder, "--json"]);
-      assert.equal(code, 0);
+      assert.equal(code, 1);
       const file = `${folder}/b.jsonl`;
       assert.deepEqual(events, [
         { event: "problem", file, line: 4, reason: "Not JSON" },
@@ -223,7 +223,7 @@ ioTest(
       ]);
       assert.equal(latency, null);
       const none = await runHere(["report", folder, "--order", "none"]);
-      assert.equal(none.code, 0);
+      assert.equal(none.code, 1);
       assert.equal((await readReport(`${folder}/report.html`)).orders[0]!.event.order, "none");
 
       const facts = { processes: 2, incomplete: [], latencyOf: "own-delivery", order: "fifo" };
@@ -236,7 +236,7 @@ ioTest(
       await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify({ ...facts, ...hostile }));
       await Deno.writeTextFile(`${folder}/network.json`, "{}");
       const noted = await runHere(["report", folder, "--out", `${folder}/b.html`]);
-      assert.equal(noted.code, 0);
+      assert.equal(noted.code, 1);
       assert.match(noted.stderr, /network\.json: .*"flights" is not a list/);
       const other = await readReport(`${folder}/b.html`);
       assert.equal(other.orders[0]!.event.order, "fifo", "run.json says it");
@@ -251,6 +251,8 @@ ioTest(
 
       const some = { names: ["eu", "us"], regions: ["a", null], facts: [["a", "b"]] };
       await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(some));
+      await Deno.remove(`${folder}/network.json`);
+      await Deno.writeTextFile(`${folder}/b.jsonl`, b);
       assert.equal((await runHere(["report", folder, "--out", `${folder}/b.html`])).code, 0);
       const named = await readReport(`${folder}/b.html`);
       assert.deepEqual(named.orders[0]!.processes.map(({ name }) => name), ["eu", "us"]);

@@ -1,0 +1,86 @@
+/**
+ * Recognizes a JSON object that is cut off, as a writer leaves it when it is killed.
+ *
+ * ```ts
+ * import { readObjectPrefix } from "./json_prefix.ts";
+ *
+ * console.assert(JSON.stringify(readObjectPrefix('{"a":[1,2],"b":"te')) === '{"a":[1,2]}');
+ * console.assert(readObjectPrefix('{"a":1,}') === null);
+ * ```
+ *
+ * `JSON.parse` can't tell: only the wording of its message says whether the text ended too early.
+ * The grammar is that of RFC 8259.
+ *
+ * @module
+ */
+
+import { type JsonObject, parseObject } from "./json_values.ts";
+
+const CHARACTERS = String.raw`(?:[^"\\\x00-\x1f]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*`;
+const INTEGER = String.raw`-?(?:0|[1-9]\d*)`;
+
+const WHITESPACE = /[ \t\r\n]*/y;
+/** A punctuation mark, a string, a number or a literal. */
+const TOKEN = new RegExp(
+  String.raw`[{}[\]:,]|"${CHARACTERS}"|${INTEGER}(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null`,
+  "y",
+);
+/** The beginning of a string, a number or a literal, at the end of the text. */
+const CUT_TOKEN = new RegExp(
+  String.raw`(?:"${CHARACTERS}(?:\\(?:u[\da-fA-F]{0,3})?)?|-|${INTEGER}(?:\.|(?:\.\d+)?[eE][+-]?)` +
+    "|t|tr|tru|f|fa|fal|fals|n|nu|nul)$",
+  "y",
+);
+
+/** What may come next. */
+type Expected = "key" | "colon" | "value" | "comma";
+
+/**
+ * Reads the members that are complete, which are those with a comma after them.
+ *
+ * @returns null unless the text is a proper prefix of a JSON object.
+ */
+export function readObjectPrefix(text: string): JsonObject | null {
+  if (!text.startsWith("{")) return null;
+  const closers: string[] = [];
+  let expected: Expected = "value";
+  let previous = "";
+  let completeEnd = 1;
+  for (let at = 0; at < text.length; at += matchAt(WHITESPACE, text, at)!.length) {
+    const token = matchAt(CUT_TOKEN, text, at) ?? matchAt(TOKEN, text, at);
+    if (token === undefined) return null;
+    const next = advance(expected, token, previous, closers);
+    if (next === null || closers.length === 0) return null;
+    if (token === "," && closers.length === 1) completeEnd = at;
+    expected = next;
+    previous = token;
+    at += token.length;
+  }
+  return parseObject(`${text.slice(0, completeEnd)}}`);
+}
+
+/** Returns what may follow a token, or null if the token isn't allowed here. Updates `closers`, the
+ * brackets that have yet to be closed. */
+function advance(
+  expected: Expected,
+  token: string,
+  previous: string,
+  closers: string[],
+): Expected | null {
+  if (token === "}" || token === "]") {
+    const mayClose = expected === "comma" || previous === "{" || previous === "[";
+    return mayClose && closers.pop() === token ? "comma" : null;
+  }
+  if (token === ":") return expected === "colon" ? "value" : null;
+  if (token === ",") return expected !== "comma" ? null : closers.at(-1) === "}" ? "key" : "value";
+  if (expected === "key") return token.startsWith('"') ? "colon" : null;
+  if (expected !== "value") return null;
+  if (token !== "{" && token !== "[") return "comma";
+  closers.push(token === "{" ? "}" : "]");
+  return token === "{" ? "key" : "value";
+}
+
+function matchAt(pattern: RegExp, text: string, at: number): string | undefined {
+  pattern.lastIndex = at;
+  return pattern.exec(text)?.[0];
+}
