@@ -18,7 +18,7 @@ import { type Address, formatAddress, isUnspecified } from "../protocol/address.
 import { inContext, readTextFile } from "../host/files.ts";
 import { quote } from "./quote.ts";
 import { type Entry, FileKind } from "./typed_files/file_kind.ts";
-import { readEntries } from "./typed_files/typed_file.ts";
+import { readEntries, type Warn } from "./typed_files/typed_file.ts";
 import { parseTypedAddress } from "./values/address.ts";
 import { parseName } from "./values/words.ts";
 
@@ -67,8 +67,9 @@ const ADDRESS = /^(?:localhost|\d+(?:\.\d+){3}|\[.*\]|.*:\d+)$/;
 export async function loadMembers(
   path: string,
   max = MEMBERS_MAX,
+  warn?: Warn,
 ): Promise<readonly GroupMember[]> {
-  return await parseMembers(await readTextFile(path, LONGEST_FILE_BYTES), path, max);
+  return await parseMembers(await readTextFile(path, LONGEST_FILE_BYTES), path, max, warn);
 }
 
 /**
@@ -83,11 +84,13 @@ export async function parseMembers(
   text: string,
   fileName: string,
   max = MEMBERS_MAX,
+  warn?: Warn,
 ): Promise<readonly GroupMember[]> {
   const members: GroupMember[] = [];
   const taken = new Map<string, GroupMember & { readonly line: number }>(); // names and addresses
   let first: TypedMember | undefined;
-  for (const entry of await readEntries(text, fileName, MEMBERS)) {
+  const check = (entry: MemberEntry) => checked(typedMember(entry), new Map());
+  for (const entry of await readEntries(text, fileName, MEMBERS, { check, warn })) {
     const member = inContext(`${fileName}:${entry.line}`, () => {
       const typed = typedMember(entry);
       first ??= typed;

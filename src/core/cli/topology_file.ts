@@ -19,7 +19,7 @@ import { BUILT_IN_TOPOLOGIES } from "../host/links/topologies.ts";
 import { createTopology, type DirectedLink, type Topology } from "../host/links/topology.ts";
 import { type Entry, FileKind } from "./typed_files/file_kind.ts";
 import { quote } from "./quote.ts";
-import { readEntries } from "./typed_files/typed_file.ts";
+import { readEntries, type Warn } from "./typed_files/typed_file.ts";
 
 /** The longest topology file accepted, in bytes: room for a full mesh of 150 regions. */
 const LONGEST_FILE_BYTES = 2 ** 20;
@@ -41,6 +41,7 @@ const LINKS = new FileKind<Field>({
     reorder: [],
   },
   columns: ["from", "to", "link"],
+  texts: ["from", "to"],
   lists: ["links", "topology"],
   expected: "REGION REGION LINK, such as eu us delay=40ms",
 });
@@ -52,7 +53,7 @@ const LINKS = new FileKind<Field>({
  * @throws {Error} If the file can't be read; the one-line message names it, and the built-in
  *   topologies if it doesn't exist.
  */
-export async function loadTopology(nameOrFile: string): Promise<Topology> {
+export async function loadTopology(nameOrFile: string, warn?: Warn): Promise<Topology> {
   const builtIn = BUILT_IN_TOPOLOGIES.get(nameOrFile);
   if (builtIn !== undefined) return builtIn;
   await Deno.stat(nameOrFile).catch((error) => {
@@ -62,7 +63,8 @@ export async function loadTopology(nameOrFile: string): Promise<Topology> {
     const names = [...BUILT_IN_TOPOLOGIES.keys()].join(", ");
     throw new Error(`No topology ${quote(nameOrFile)}: name a file or one of ${names}`);
   });
-  return await parseTopology(await readTextFile(nameOrFile, LONGEST_FILE_BYTES), nameOrFile);
+  const text = await readTextFile(nameOrFile, LONGEST_FILE_BYTES);
+  return await parseTopology(text, nameOrFile, warn);
 }
 
 /**
@@ -73,9 +75,13 @@ export async function loadTopology(nameOrFile: string): Promise<Topology> {
  * @throws {SyntaxError} If a line is wrong, a pair is repeated or missing, or there is no region;
  *   the one-line message has the file and, if there is one, the line: `topology.txt:3: ...`.
  */
-export async function parseTopology(text: string, fileName: string): Promise<Topology> {
+export async function parseTopology(
+  text: string,
+  fileName: string,
+  warn?: Warn,
+): Promise<Topology> {
   const links = new Map<string, DirectedLink & { readonly line: number }>();
-  for (const entry of await readEntries(text, fileName, LINKS)) {
+  for (const entry of await readEntries(text, fileName, LINKS, { check: readLink, warn })) {
     const { line } = entry;
     const link = inContext(`${fileName}:${line}`, () => readLink(entry));
     const pair = `${link.from} ${link.to}`;

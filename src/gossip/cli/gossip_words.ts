@@ -4,7 +4,7 @@
  * @module
  */
 
-import { linesOf, trim } from "../../core/cli/typed_files/rows.ts";
+import { linesOf, trim, unquoted } from "../../core/cli/typed_files/rows.ts";
 import { readTextFile } from "../../core/host/files.ts";
 
 /** The longest file of words that is read, in bytes. */
@@ -44,21 +44,45 @@ const ENGLISH = (
 ).split(" ");
 
 /**
- * The words of a file, one a line, or some that are built in. Blanks around them and empty lines don't
- * count.
+ * The words of a file, or some that are built in.
  *
  * @throws {Error} in one line with file and line, if it can't be read or has none.
  */
 export async function loadWords(path: string | undefined): Promise<readonly string[]> {
   if (path === undefined) return ENGLISH;
-  const words: string[] = [];
-  for (const [i, line] of linesOf(await readTextFile(path, LONGEST_FILE_BYTES)).entries()) {
-    const word = trim(line);
-    if (word.length > LONGEST_WORD) {
-      throw new Error(`${path}:${i + 1}: a word has at most ${LONGEST_WORD} characters`);
-    }
-    if (word !== "") words.push(word);
+  return parseWords(await readTextFile(path, LONGEST_FILE_BYTES), path);
+}
+
+/**
+ * The words of a text, one a line. There are no comments. Blanks around the words and empty lines don't
+ * count, and neither does what a spreadsheet adds: empty columns, and quotes.
+ *
+ * @throws {Error} in one line with file and line, if a word is too long or there is none.
+ */
+export function parseWords(text: string, path: string): readonly string[] {
+  const lines = linesOf(text).map(trim);
+  const long = lines.findIndex(({ length }) => length > LONGEST_WORD);
+  if (long >= 0) {
+    throw new Error(`${path}:${long + 1}: a word has at most ${LONGEST_WORD} characters`);
   }
+  const words = withoutQuotes(withoutEmptyColumns(lines.filter((line) => line !== "")));
   if (words.length === 0) throw new Error(`${path}: the file has no words`);
   return words;
+}
+
+/** Removes the separators at the end, if all lines have them. */
+function withoutEmptyColumns(lines: readonly string[]): readonly string[] {
+  if (!lines.every((line) => /[,;]$/.test(line))) return lines;
+  return lines.map((line) => trim(line.replace(/(?<![,;])[,;]+$/, ""))).filter((line) =>
+    line !== ""
+  );
+}
+
+/** Removes the quotes that a spreadsheet puts around all cells, or around those that need them. */
+function withoutQuotes(lines: readonly string[]): readonly string[] {
+  const isQuoted = (line: string) => /^"(?:[^"]|"")+"$/.test(line);
+  const areAllQuoted = lines.every(isQuoted);
+  return lines.map((line) =>
+    isQuoted(line) && (areAllQuoted || /[,;"]/.test(line.slice(1, -1))) ? unquoted(line) : line
+  );
 }

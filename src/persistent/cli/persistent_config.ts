@@ -20,7 +20,7 @@
 import type { ValueParser } from "@optique/core/valueparser";
 import { quote, refuseDamaged } from "../../core/cli/quote.ts";
 import { type Entry, FileKind } from "../../core/cli/typed_files/file_kind.ts";
-import { readSettings } from "../../core/cli/typed_files/typed_file.ts";
+import { readSettings, type Warn } from "../../core/cli/typed_files/typed_file.ts";
 import {
   parseAddress,
   parseTypedAddress,
@@ -89,6 +89,7 @@ const PARTICIPANT = new FileKind({
     port: ["coordinator port", "server port"],
   },
   columns: ["id", "log", "coordinator", "port"],
+  texts: ["id", "log"],
   expected: "ID, log and coordinator",
 });
 
@@ -146,8 +147,8 @@ export async function parseCoordinatorConfig(
  *
  * @throws {Error} in one line with file and line, if it is wrong.
  */
-export async function loadParticipantConfig(path: string): Promise<ParticipantConfig> {
-  return await parseParticipantConfig(await readTextFile(path, LONGEST_FILE_BYTES), path);
+export async function loadParticipantConfig(path: string, warn?: Warn): Promise<ParticipantConfig> {
+  return await parseParticipantConfig(await readTextFile(path, LONGEST_FILE_BYTES), path, warn);
 }
 
 /**
@@ -158,8 +159,9 @@ export async function loadParticipantConfig(path: string): Promise<ParticipantCo
 export async function parseParticipantConfig(
   text: string,
   path: string,
+  warn?: Warn,
 ): Promise<ParticipantConfig> {
-  const config = await readSettings(text, path, PARTICIPANT);
+  const config = await readSettings(text, path, PARTICIPANT, warn);
   return {
     id: valueOf(config, path, "id", "the participant's ID", parseMemberId),
     log: valueOf(config, path, "log", "the name of the log file", parsePath),

@@ -20,8 +20,9 @@ import { UsageError } from "../../core/cli/exit_codes.ts";
 import { outputOptions } from "../../core/cli/options.ts";
 import { parseOptions } from "../../core/cli/parse_options.ts";
 import { quote } from "../../core/cli/quote.ts";
+import { describeTrailing } from "../../core/cli/typed_files/comments.ts";
 import { type Entry, FileKind } from "../../core/cli/typed_files/file_kind.ts";
-import { readEntries } from "../../core/cli/typed_files/typed_file.ts";
+import { readEntries, type Warn } from "../../core/cli/typed_files/typed_file.ts";
 import { parseWord } from "../../core/cli/values/words.ts";
 import { inContext, readTextFile } from "../../core/host/files.ts";
 import { commandLine, shellWords } from "../../core/host/shell_quote.ts";
@@ -68,6 +69,8 @@ function classKind(columns: readonly Field[]): FileKind<Field> {
     },
     columns,
     isRestVerbatim: true,
+    texts: ["name", "folder", "email"],
+    allowsLeadingHash: true,
     lists: ["class", "students", "programs", "tests", "submissions"],
     expected: columns.join(" ").toUpperCase(),
   });
@@ -91,8 +94,10 @@ export async function loadClass(
   path: string,
   workload: WorkloadName | undefined,
   common: Choices,
+  warn: Warn,
 ): Promise<Assignment[]> {
-  return await parseClass(await readTextFile(path, LONGEST_FILE_BYTES), path, workload, common);
+  const text = await readTextFile(path, LONGEST_FILE_BYTES);
+  return await parseClass(text, path, workload, common, warn);
 }
 
 /** The same from text; a SyntaxError says what is wrong. */
@@ -101,12 +106,18 @@ export async function parseClass(
   path: string,
   workload: WorkloadName | undefined,
   common: Choices,
+  warn: Warn = () => {},
 ): Promise<Assignment[]> {
   const kind = classKind(workload ? ["name", "command"] : ["name", "workload", "command"]);
   const cells = new Map<string, Assignment>();
-  for (const entry of await readEntries(text, path, kind)) {
+  const read = (entry: Entry<Field>) => assignmentsIn(entry, dirname(path), workload, common);
+  const firstLines = new Map<string, number>();
+  for (const entry of await readEntries(text, path, kind, { check: read, warn })) {
     inContext(`${path}:${entry.line}`, () => {
-      for (const cell of assignmentsIn(entry, dirname(path), workload, common)) {
+      const command = entry.find("command") ?? "";
+      if (/[^\\][,;]$/.test(command)) warn(describeTrailing(command, entry.line, path));
+      firstLines.getOrInsert(nameIn(entry), entry.line);
+      for (const cell of read(entry)) {
         const earlier = cells.getOrInsert(`${cell.name}\n${cell.column}`, cell);
         if (earlier !== cell) {
           throw new SyntaxError(
@@ -120,7 +131,24 @@ export async function parseClass(
     });
   }
   if (cells.size === 0) throw new SyntaxError(`${path}: lists no programs`);
+  if (!/[\r\n]/.test(text.trim()) && cells.values().some(mayHoldEntries)) {
+    warn(`${path}: the file is one line: if it lists several programs, put each on its own line`);
+  }
+  for (const { name } of cells.values()) firstLines.delete(name);
+  for (const [name, line] of firstLines) {
+    warn(`${path}:${line}: ${quote(name)} has no program for ${workload}, and isn't graded`);
+  }
   return [...cells.values()];
+}
+
+/** Whether a command goes on with a workload and another word, as if lines had been joined. */
+function mayHoldEntries({ test: { command } }: Assignment): boolean {
+  const words = command.join(" ").split(/[\s,;|]+/).slice(1, -1);
+  return WORKLOADS.some((workload) => words.includes(workload));
+}
+
+function nameIn(entry: Entry<Field>): string {
+  return entry.get("name").replace(/:$/, "").normalize();
 }
 
 function assignmentsIn(
@@ -129,10 +157,11 @@ function assignmentsIn(
   given: WorkloadName | undefined,
   common: Choices,
 ): Assignment[] {
-  const name = entry.get("name").replace(/:$/, "").normalize();
+  const name = nameIn(entry);
   const listed = given === undefined ? entry.get("workload") : entry.find("workload") ?? given;
   const workloads = listed.toLowerCase().split(/[\s,;]+/).filter(Boolean)
     .map((word) => parseWord(word, { noun: "workload", known: WORKLOADS }));
+  if (workloads.length === 0) throw new SyntaxError(`expected a workload, found ${quote(listed)}`);
   // An empty cell of a spreadsheet is somebody who has handed in nothing.
   const isEmpty = entry.find("command") === undefined && /[;\t|]|,(?:,|$)/.test(entry.text);
   const words = isEmpty ? [] : wordsOf(entry.get("command"));

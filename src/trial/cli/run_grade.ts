@@ -8,7 +8,7 @@
 
 import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError } from "../../core/cli/exit_codes.ts";
 import { printable } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import { LAB_VARIABLE } from "../../core/cli/terminal/standard_input.ts";
@@ -53,8 +53,9 @@ export async function runGrade(
 ): Promise<number> {
   const { jobs = navigator.hardwareConcurrency, seed = newSeed(), maxTimeMs = MAX_TIME_MS } =
     options;
-  const assignments = await loadClass(file, options.workload, { ...options, seed, maxTimeMs })
-    .catch((error: Error) => Promise.reject(new UsageError(error.message)));
+  const common = { ...options, seed, maxTimeMs };
+  const assignments = await loadClass(file, options.workload, common, (text) => terminal.warn(text))
+    .catch((error) => Promise.reject(inputError(error)));
   for (const topology of new Set(assignments.map(({ test }) => test.topology))) {
     await topologyOf({ topology });
   }

@@ -177,3 +177,8 @@ ioTest("a link may be written as people write it", async () => {
   );
   assert.deepEqual(regions, ["Paris,FR", "Bogot\u00e1"]);
 });
+
+Deno.test("a region's name in a table keeps its #, and a link may still be commented out", async () => {
+  const text = "delay,from,to\n1ms,Lab #1,Lab #2\n#2ms,Lab #2,Lab #3\n";
+  assert.deepEqual((await parseTopology(text, "f")).regions, ["Lab #1", "Lab #2"]);
+});

@@ -127,3 +127,17 @@ Deno.test("a file of the greatest length is refused at once, whatever is between
   await assert.rejects(parseCoordinatorConfig(text, "f"), SyntaxError);
   await assert.rejects(parseParticipantConfig(text, "f"), SyntaxError);
 });
+
+Deno.test("a value that may have lost its end to a comment gets a warning", async () => {
+  const cases: Readonly<Record<string, RegExp>> = {
+    "id=ada\nlog=team #3.log\ncoordinator=h:1": /^f:2: "#3.log" is taken for a comment/,
+    "#42\nada.log\nh\nh:1": /^f:1: "#42" is taken for a comment/,
+    "id=ada\nlog=ada.log,\ncoordinator=h:1": /^f:2: the "," at the end is taken for part/,
+    "#ours\nid=ada # me\nlog='team #3.log'\ncoordinator=h:1 #1": /^$/,
+  };
+  for (const [text, expected] of Object.entries(cases)) {
+    const warnings: string[] = [];
+    await parseParticipantConfig(text, "f", (each) => warnings.push(each));
+    assert.match(warnings.join("\n"), expected, text);
+  }
+});

@@ -71,3 +71,71 @@ Deno.test("what is wrong with a class is said with its line", async () => {
     await assert.rejects(read(text), { message });
   }
 });
+
+/** The names and commands of a file, and the warnings. */
+async function readNoting(text: string, ...words: string[]) {
+  const options = parseOptions(command, [...words, "--grade", "f"]);
+  const warnings: string[] = [];
+  const all = await parseClass(text, "f", options.workload, options, (each) => warnings.push(each));
+  return { found: all.map(({ name, test }) => `${name}: ${test.command.join(" ")}`), warnings };
+}
+
+Deno.test("a # in a name that a spreadsheet saved is part of the name", async () => {
+  for (const name of ["#42", "Team #3", "#1 Team", "C#"]) {
+    for (
+      const text of [
+        `name,workload,command\n${name},echo,./a\n`,
+        `name;workload;command\n${name};echo;./a # late; again\n`,
+        `command\tworkload\tname\n./a\techo\t${name}\n`,
+        `| name | workload | command |\n| ${name} | echo | ./a |\n`,
+        `#,Student #,workload,command\n1,${name},echo,./a\n`,
+        `name,notes,workload,command\n${name},see #7,echo,./a\n`,
+        `"${name}" echo ./a`,
+        JSON.stringify([{ name, workload: "echo", command: "./a" }]),
+      ]
+    ) assert.deepEqual(await readNoting(text), { found: [`${name}: ./a`], warnings: [] }, text);
+  }
+  assert.deepEqual((await readNoting("#42,echo,./a")).found, ["#42: ./a"]);
+  assert.deepEqual((await readNoting('[["#42", "echo", "./a"]]')).found, ["#42: ./a"]);
+  const spaced = await readNoting("name,workload,command\nTeam # 3,echo,./a");
+  assert.deepEqual(spaced.found, ["Team # 3: ./a"]);
+});
+
+Deno.test("comments stay comments", async () => {
+  for (
+    const text of [
+      "#our class\n# ben echo ./b\n#\n## late ones\nada echo ./a # late\n//nothing else",
+      "#name,workload,command\n#1,2 and 3 are late\nada,echo,./a",
+      "# made by hand, on Monday, at night\nname,workload,command # title\nada,echo,./a # late",
+    ]
+  ) assert.deepEqual(await readNoting(text), { found: ["ada: ./a"], warnings: [] }, text);
+});
+
+Deno.test("what is left out although it may be data is named in a warning", async () => {
+  const title = "name,workload,command\n";
+  const cases: readonly (readonly [text: string, warning: RegExp, ...words: string[]])[] = [
+    ["ada echo ./a\n#42 echo ./b", /^f:2: "#42 echo .\/b" is taken for a comment: if it isn't one/],
+    [`${title}ada,echo,./a\n#ben,echo,./b`, /^f:3: "#ben,echo,.\/b" is taken/],
+    [`${title}ada,echo,./a\n# 42,echo,./b`, /^f:3: "# 42,echo,.\/b" is taken/],
+    [`${title}ada,echo,./a\n//ben,echo,./b`, /^f:3: "\/\/ben,echo,.\/b" is taken/],
+    [`${title}ada,echo,./a #3`, /^f:2: "#3" is taken/],
+    ["- name: ada #3\n  workload: echo\n  command: ./a", /^f:1: "#3" is taken/],
+    [`ben echo ./b\n${title}ada,echo,./a`, /^f:1: .* taken for a heading$/],
+    [`${title}ada,echo,./a\nben,kafka,./b`, /^f:3: "ben" has no program for echo/, "echo"],
+  ];
+  for (const [text, warning, ...words] of cases) {
+    const { found, warnings } = await readNoting(text, ...words);
+    assert.deepEqual([found, warnings.length], [["ada: ./a"], 1], text);
+    assert.match(warnings[0]!, warning);
+  }
+});
+
+Deno.test("an entry is neither taken for a title nor lost above one", async () => {
+  const { found } = await readNoting("team ./run\nben ./b", "echo");
+  assert.deepEqual(found, ["team: ./run", "ben: ./b"]);
+  await assert.rejects(
+    read("ada\techo\t./a\nname\tworkload\tcommand\nben\techo\t./b"),
+    /class.txt:1: .* is above the title line: move it below/,
+  );
+  await assert.rejects(read('name;workload;command\nada;",";./a'), /:2: expected a workload/);
+});

@@ -29,6 +29,11 @@ export interface FileKindOptions<Field extends string> {
   /** Whether the rest of a line is taken as it is written, with its quotes and separators, as a command
    * has to be. */
   readonly isRestVerbatim?: boolean;
+  /** The fields with free text, in which a `#` may be meant as data: `Team #3`. */
+  readonly texts?: readonly NoInfer<Field>[];
+  /** Whether a free text may begin a line with `#`. Elsewhere, names are often numbers, and
+   * `#3,10.0.0.3:5000` is an entry that is commented out. */
+  readonly allowsLeadingHash?: boolean;
   /** Whether an entry may have other fields, which are ignored: only where none is optional, since a
    * misspelled one would be missed then. */
   readonly allowsOthers?: boolean;
@@ -81,6 +86,8 @@ export class FileKind<Field extends string> {
   readonly columns: readonly Field[];
   readonly expected: string;
   readonly isRestVerbatim: boolean;
+  readonly texts: readonly Field[];
+  readonly allowsLeadingHash: boolean;
   readonly #names: string;
   readonly #allowsOthers: boolean;
   readonly #lists: ReadonlySet<string>;
@@ -92,6 +99,8 @@ export class FileKind<Field extends string> {
     this.columns = columns;
     this.expected = expected;
     this.isRestVerbatim = options.isRestVerbatim ?? false;
+    this.texts = options.texts ?? [];
+    this.allowsLeadingHash = options.allowsLeadingHash ?? false;
     this.#names = Object.keys(fields).join(", ");
     this.#allowsOthers = allowsOthers;
     this.#lists = new Set(lists);
@@ -105,6 +114,12 @@ export class FileKind<Field extends string> {
   /** The field that goes by this word; undefined if none does. */
   fieldCalled(word: string): Field | undefined {
     return this.#fields.get(bare(word))?.field;
+  }
+
+  /** Whether the field that goes by this word has free text. */
+  isText(word: string): boolean {
+    const field = this.fieldCalled(word);
+    return field !== undefined && this.texts.includes(field);
   }
 
   /** Whether the whole list goes by this word. */

@@ -10,8 +10,9 @@
  * console.assert(cellsOf(row!.text, ";").join("|") === "ada; #1|10.0.0.7:5000||");
  * ```
  *
- * `#` begins a comment at the start of a line and after a blank. Quotes may be straight or curly;
- * what is in them may contain blanks, separators and `#`.
+ * `#` may begin a comment at the start of a line, after a blank and after a separator; `comments.ts`
+ * decides whether it does in a table. Quotes may be straight or curly; what is in them may contain
+ * blanks, separators and `#`.
  *
  * @module
  */
@@ -24,6 +25,8 @@ export interface Row {
   readonly text: string;
   /** The same with the blanks around it: tabs there are empty cells of a spreadsheet. */
   readonly untrimmed: string;
+  /** What follows that in the line; empty if it has no comment. */
+  readonly comment: string;
 }
 
 /** What may separate cells. A blank stands for any number of spaces and tabs. */
@@ -36,7 +39,7 @@ export type Separator = (typeof SEPARATORS)[number];
 const QUOTED = "(?<![^\\s,;:=])" +
   `(?:["“”„](?:[^"“”„]|"")*["“”]|['‘’‚][^'‘’‚]*['‘’])` + "(?![^\\s,;:=])";
 
-const QUOTED_OR_COMMENT = new RegExp(`${QUOTED}|(?<!\\S)#`, "gu");
+const QUOTED_OR_HASH = new RegExp(`${QUOTED}|#`, "gu");
 const IS_QUOTED = new RegExp(`^${QUOTED}$`, "u");
 const BETWEEN: Readonly<Record<Separator, RegExp>> = {
   "|": new RegExp(`${QUOTED}|(\\|)`, "gu"),
@@ -53,12 +56,22 @@ export function linesOf(text: string): readonly string[] {
 
 /** The lines with content. */
 export function rowsOf(text: string): readonly Row[] {
-  return linesOf(text)
-    .map((row, i) => {
-      const untrimmed = withoutComment(row);
-      return { line: i + 1, text: trim(untrimmed), untrimmed };
-    })
-    .filter(({ text }) => text !== "");
+  return linesOf(text).map((raw, i) => rowOf(raw, i + 1)).filter(({ text }) => text !== "");
+}
+
+/** A line up to `end`, by default its first comment. */
+export function rowOf(raw: string, line: number, end = hashesIn(raw, " ").next().value): Row {
+  const untrimmed = raw.slice(0, end);
+  return { line, text: trim(untrimmed), untrimmed, comment: raw.slice(untrimmed.length) };
+}
+
+/** The positions of each `#` that may begin a comment. */
+export function* hashesIn(raw: string, separator: Separator): Generator<number, undefined> {
+  if (!raw.includes("#")) return;
+  for (const { 0: found, index } of raw.matchAll(QUOTED_OR_HASH)) {
+    const before = raw[index - 1] ?? " ";
+    if (found === "#" && (before === separator || /\s/.test(before))) yield index;
+  }
 }
 
 /** The values in a row. Empty ones count, except between blanks. */
@@ -72,10 +85,7 @@ export function cellsOf(row: string, separator: Separator): readonly string[] {
     start = index + found.length;
   }
   cells.push(text.slice(start));
-  const values = cells.map(trim);
-  // Behind another separator than a blank, too, `#` begins a comment.
-  const comment = values.findIndex((cell) => cell.startsWith("#"));
-  return (comment > 0 ? values.slice(0, comment) : values).map(unquoted);
+  return cells.map((cell) => unquoted(trim(cell)));
 }
 
 /** The first `count` cells of a row; the last of them has all the rest, as it is written. */
@@ -99,14 +109,6 @@ export function valuesOf(text: string, separator: Separator): readonly string[] 
 /** The text without quotes, if it is in quotes as a whole. */
 export function unquoted(text: string): string {
   return IS_QUOTED.test(text) ? text.slice(1, -1).replaceAll('""', '"') : text;
-}
-
-function withoutComment(row: string): string {
-  if (!row.includes("#")) return row;
-  for (const { 0: found, index } of row.matchAll(QUOTED_OR_COMMENT)) {
-    if (found === "#") return row.slice(0, index);
-  }
-  return row;
 }
 
 /** Blanks of all kinds, and what comes along unseen when text is copied: the marks of byte order, of

@@ -4,8 +4,9 @@
  * @module
  */
 
+import { describeDoubt, describeTrailing, isTight, type Warn } from "./comments.ts";
 import type { FileKind, FoundEntry, FoundField } from "./file_kind.ts";
-import { type Row, rowsOf, unquoted, valuesOf } from "./rows.ts";
+import { hashesIn, linesOf, type Row, rowOf, unquoted, valuesOf } from "./rows.ts";
 import { fieldIn, fieldsOf, NAMED } from "./table.ts";
 
 /** Comments of INI and properties files, beside those that begin with `#`. */
@@ -21,10 +22,23 @@ export function settingsIn<Field extends string>(
   text: string,
   fileName: string,
   kind: FileKind<Field>,
+  warn: Warn,
 ): FoundEntry {
-  const rows = withoutColumns(rowsOf(text).filter(({ text }) => !COMMENT.test(text)));
+  const all = linesOf(text).map((raw, i) => rowOf(raw, i + 1));
+  const rows = withoutColumns(all.filter(({ text }) => text !== "" && !COMMENT.test(text)));
   const line = (rows.at(-1)?.line ?? 0) + 1;
-  const fields = namedSettings(rows, kind) ?? settingsInOrder(rows, fileName, kind);
+  const named = namedSettings(rows, kind);
+  const fields = named ?? settingsInOrder(rows, fileName, kind);
+  const textLines = new Set(fields.filter(({ name }) => kind.isText(name)).map(({ line }) => line));
+  const cutTexts = rows.filter(({ line, comment }) => textLines.has(line) && isTight(comment));
+  // Among values without names, `#42` may be one, and then all later ones are shifted.
+  const hiddenValues = named !== null || kind.texts.length === 0
+    ? []
+    : all.filter(({ text, comment }) => text === "" && /^#\d\S*\s*$/.test(comment));
+  for (const row of [...hiddenValues, ...cutTexts]) warn(describeDoubt(row, fileName));
+  for (const { line, text } of rows) {
+    if (textLines.has(line) && /[,;]$/.test(text)) warn(describeTrailing(text, line, fileName));
+  }
   return { line, text: "", fields };
 }
 
@@ -79,6 +93,9 @@ function withoutColumns(rows: readonly Row[]): readonly Row[] {
   const separator = ([";", ","] as const)
     .find((separator) => rows.every(({ text }) => text.includes(separator)));
   if (separator === undefined) return rows;
-  return rows.map((row) => ({ ...row, text: valuesOf(row.text, separator).join(" ") }))
-    .filter(({ text }) => text !== "");
+  return rows.map(({ untrimmed, comment, line }) => {
+    const raw = untrimmed + comment;
+    const row = rowOf(raw, line, hashesIn(raw, separator).next().value);
+    return { ...row, text: valuesOf(row.text, separator).join(" ") };
+  }).filter(({ text }) => text !== "");
 }

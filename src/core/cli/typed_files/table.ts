@@ -5,13 +5,17 @@
  * @module
  */
 
+import { quote } from "../quote.ts";
+import { describeDoubt, type Layout, uncomment, type Warn } from "./comments.ts";
 import type { FileKind, FoundEntry, FoundField } from "./file_kind.ts";
 import {
   cellsOf,
   cellsUpTo,
+  hashesIn,
+  linesOf,
   pairOf,
   type Row,
-  rowsOf,
+  rowOf,
   type Separator,
   SEPARATORS,
   trim,
@@ -26,6 +30,16 @@ const LINES_ABOVE = 5;
 interface Title {
   readonly names: readonly string[];
   readonly separator: Separator;
+  /** Its number in the file, from 1. */
+  readonly line: number;
+}
+
+/** Who reads a list. */
+export interface ListReader {
+  /** Whether an entry is valid by itself. It decides what is data, where a line can be read in two
+   * ways. */
+  readonly isValid: (entry: FoundEntry) => boolean;
+  readonly warn: Warn;
 }
 
 /** The longest row, in UTF-16 units: no entry is nearly as long. */
@@ -34,25 +48,63 @@ const ROW_LENGTH_MAX = 10_000;
 /**
  * The entries of a text, in its sequence.
  *
- * @throws {SyntaxError} with file and line, if a line is too long to be one.
+ * @throws {SyntaxError} with file and line, if a line is too long to be one, or an entry is above the
+ *   title line.
  */
 export function* tableEntries<Field extends string>(
   text: string,
   fileName: string,
   kind: FileKind<Field>,
+  { isValid, warn }: ListReader,
 ): Generator<FoundEntry> {
-  // Lines are drawn around some tables: `|---|---|`.
-  const rows = rowsOf(text)
-    .filter(({ text }) => !text.startsWith("//") && /[\p{L}\p{N}]/u.test(text));
-  const long = rows.find(({ text }) => text.length > ROW_LENGTH_MAX);
-  if (long !== undefined) {
-    const problem = `a line has at most ${ROW_LENGTH_MAX} characters: is this the right file?`;
-    throw new SyntaxError(`${fileName}:${long.line}: ${problem}`);
+  const lines = linesOf(text).map((raw, i) => withinLimit(raw, i + 1, fileName));
+  const title = findTitle(lines, kind);
+  const entryIn = (row: Row): FoundEntry => ({
+    ...row,
+    fields: title === null ? fieldsOf(row, kind) : fieldsBelow(title, row, kind),
+  });
+  const isEntry = (row: Row) => isValid(entryIn(row));
+  const rows: Row[] = [];
+  for (const [i, raw] of lines.entries()) {
+    if (i + 1 === title?.line || !HAS_CONTENT.test(raw)) continue;
+    const layout: Layout = title === null
+      ? { separator: guessSeparator(raw, kind), names: kind.columns, hasTitle: false, isEntry }
+      : { separator: title.separator, names: title.names, hasTitle: true, isEntry };
+    const { row, isDoubtful } = uncomment(raw, i + 1, layout, kind);
+    if (isDoubtful) warn(describeDoubt(row, fileName));
+    if (!HAS_CONTENT.test(row.text)) continue;
+    if (title === null || row.line > title.line) rows.push(row);
+    else if (isEntry(row)) {
+      // Words with blanks between them may be an entry or a heading.
+      const problem = `${fileName}:${row.line}: ${quote(row.text)} is above the title line`;
+      if (valuesOf(row.text, title.separator).length > 1) {
+        throw new SyntaxError(`${problem}: move it below`);
+      }
+      warn(`${problem}, and is taken for a heading`);
+    }
   }
-  const { title, first } = findTitle(rows, kind);
-  const entries = rows.slice(first);
-  if (title === null) return yield* blocksOf(entries, kind);
-  for (const row of entries) yield { ...row, fields: fieldsBelow(title, row, kind) };
+  if (title !== null) return yield* rows.map(entryIn);
+  const hasHeading = rows[0] !== undefined && kind.isList(rows[0].text);
+  yield* blocksOf(hasHeading ? rows.slice(1) : rows, kind);
+}
+
+/** Lines are drawn around some tables: `|---|---|`. */
+const HAS_CONTENT = /[\p{L}\p{N}]/u;
+
+/** Returns a line, without its comment if that makes it too long. */
+function withinLimit(raw: string, line: number, fileName: string): string {
+  if (raw.length <= ROW_LENGTH_MAX) return raw;
+  const { text, untrimmed } = rowOf(raw, line);
+  if (text.startsWith("//") || !HAS_CONTENT.test(text)) return "";
+  if (text.length <= ROW_LENGTH_MAX) return untrimmed.length <= ROW_LENGTH_MAX ? untrimmed : text;
+  const problem = `a line has at most ${ROW_LENGTH_MAX} characters: is this the right file?`;
+  throw new SyntaxError(`${fileName}:${line}: ${problem}`);
+}
+
+/** The separator of a line without a title, or of its comment if it has nothing else. */
+function guessSeparator<Field extends string>(raw: string, kind: FileKind<Field>): Separator {
+  const { text } = rowOf(raw, 0);
+  return separatorOf(HAS_CONTENT.test(text) ? text : trim(raw), kind.columns.length);
 }
 
 /** What begins an entry over several lines. */
@@ -62,7 +114,7 @@ const HEAD = /^(?:\[([^[\]]+)\]|([^\s:]+)\s*:)$/;
 /** Entries on a line each, or with a field a line below `[ada]`, `ada:` or behind a hyphen, as INI files
  * and YAML have them. */
 function* blocksOf<Field extends string>(
-  rows: readonly Row[],
+  rows: Iterable<Row>,
   kind: FileKind<Field>,
 ): Generator<FoundEntry> {
   let open: Row & { readonly key: string; readonly fields: FoundField[] } | null = null;
@@ -119,33 +171,52 @@ export function fieldIn<Field extends string>(
   return { name: trim(name), value: unquoted(trim(value)), line };
 }
 
-/** The title line, if there is one, and the place of the row behind it. */
+/** The title line, if there is one. */
 function findTitle<Field extends string>(
-  rows: readonly Row[],
+  lines: readonly string[],
   kind: FileKind<Field>,
-): { readonly title: Title | null; readonly first: number } {
-  for (const [i, row] of rows.slice(0, LINES_ABOVE + 1).entries()) {
-    const { text } = row;
-    const title = readTitle(row, kind);
-    if (title !== null && (i === 0 || title.separator !== " ")) return { title, first: i + 1 };
+): Title | null {
+  let above = 0;
+  for (const [i, raw] of lines.entries()) {
+    const { text } = rowOf(raw, i + 1);
+    const isRow = HAS_CONTENT.test(text) && !text.startsWith("//");
+    const title = isRow || isAboveRowNumbers(lines, i) ? readTitle(raw, i + 1, kind) : null;
+    if (title !== null && (above === 0 || title.separator !== " ")) return title;
+    if (!isRow) continue;
     // A spreadsheet may have a heading above its columns, but no entry may get lost there.
     if (Math.max(valuesOf(text, ";").length, valuesOf(text, ",").length) > 1) break;
-    if (/[:=]\s*\d|\d\.\d/.test(text)) break;
+    if (/[:=]\s*\d|\d\.\d/.test(text) || ++above > LINES_ABOVE) break;
   }
-  const isHeading = rows[0] !== undefined && kind.isList(rows[0].text);
-  return { title: null, first: isHeading ? 1 : 0 };
+  return null;
 }
 
-function readTitle<Field extends string>(row: Row, kind: FileKind<Field>): Title | null {
+/** Whether a line begins with `#` as the title of a column of numbers, as in `#,name,address`. */
+function isAboveRowNumbers(lines: readonly string[], i: number): boolean {
+  const [, separator] = /^[ |]*# *([,;|\t])/.exec(lines[i]!) ?? [];
+  if (separator === undefined) return false;
+  const next = lines.slice(i + 1, i + 1 + LINES_ABOVE).find((raw) => HAS_CONTENT.test(raw)) ?? "";
+  const [title, cells] = [lines[i]!, next].map((raw) => cellsOf(trim(raw), separator as Separator));
+  return /^\d+$/.test(cells![0]!) && cells!.length >= title!.length;
+}
+
+function readTitle<Field extends string>(
+  raw: string,
+  line: number,
+  kind: FileKind<Field>,
+): Title | null {
   for (const separator of SEPARATORS) {
-    const cells = cellsIn(row, separator);
+    // At the end of a cell, `#` means "number": `Student #`.
+    const comment = hashesIn(raw, separator).find((at) =>
+      separator === " " || !raw.slice(at + 1).replace(/^ +/, "").startsWith(separator)
+    );
+    const cells = cellsIn(rowOf(raw, line, comment ?? raw.length), separator);
     const end = cells.findIndex((cell) => cell.includes("=")); // "HOST REGION ROLES KEY=VALUE"
     const names = end < 0 ? cells : cells.slice(0, end);
     const known = new Set(names.map((name) => kind.fieldCalled(name)));
     known.delete(undefined);
-    // "peer host 5000" and "name: ada, host: lab1" are entries.
-    const isEntry = names.some((name) => /^\d|:$/.test(name));
-    if (known.size >= kind.columns.length && !isEntry) return { names, separator };
+    // "peer host 5000", "name: ada, host: lab1" and "team ./run" are entries.
+    const isEntry = names.some((name) => /^\d|:$|^\.{0,2}\/|^--?\w/.test(name));
+    if (known.size >= kind.columns.length && !isEntry) return { names, separator, line };
   }
   return null;
 }
@@ -183,7 +254,9 @@ export function fieldsOf<Field extends string>(
   const { columns } = kind;
   const separator = separatorOf(text, columns.length);
   if (kind.isRestVerbatim) {
-    return verbatimFields(columns, cellsUpTo(text, separator, columns.length), line);
+    // If all cells are in quotes, those of the last one are a spreadsheet's, too.
+    const between = /^"[^\t]*"(?:\t"[^\t]*")+$/.test(text) ? "\t" : separator;
+    return verbatimFields(columns, cellsUpTo(text, between, columns.length), line);
   }
   const cells = valuesOf(text, separator);
   const [named, plain] = [true, false].map((isNamed) =>

@@ -21,14 +21,26 @@
  * ```
  *
  * A kind of file only says which fields it has (`file_kind.ts`). `rows.ts` takes lines apart,
- * `table.ts` reads lists, `settings.ts` settings, and `json.ts` both in JSON.
+ * `comments.ts` tells comments from data, `table.ts` reads lists, `settings.ts` settings, and `json.ts` both in JSON.
  *
  * @module
  */
 
-import type { Entry, FileKind } from "./file_kind.ts";
+import type { Warn } from "./comments.ts";
+import type { Entry, FileKind, FoundEntry } from "./file_kind.ts";
 import { settingsIn } from "./settings.ts";
 import { tableEntries } from "./table.ts";
+
+export type { Warn };
+
+/** What the reader of a list has to know of its caller. */
+export interface ListOptions<Field extends string> {
+  /** Reads one entry by itself, and throws a `SyntaxError` or a `RangeError` if it is invalid. It is
+   * called for lines that may be data or not, and its result isn't used. */
+  readonly check?: (entry: Entry<Field>) => unknown;
+  /** Called for what is left out although it may be data. */
+  readonly warn?: Warn | undefined;
+}
 
 /**
  * Reads a list, entry by entry.
@@ -41,10 +53,20 @@ export async function readEntries<Field extends string>(
   text: string,
   fileName: string,
   kind: FileKind<Field>,
+  { check = () => {}, warn = () => {} }: ListOptions<Field> = {},
 ): Promise<Iterable<Entry<Field>>> {
+  const isValid = (entry: FoundEntry): boolean => {
+    try {
+      check(kind.entry(entry, fileName));
+      return true;
+    } catch (error) {
+      if (error instanceof SyntaxError || error instanceof RangeError) return false;
+      throw error;
+    }
+  };
   const json = jsonIn(text);
   const found = json === null
-    ? tableEntries(text, fileName, kind)
+    ? tableEntries(text, fileName, kind, { isValid, warn })
     : (await import("./json.ts")).jsonEntries(json, fileName, kind);
   return found.map((entry) => kind.entry(entry, fileName));
 }
@@ -61,10 +83,11 @@ export async function readSettings<Field extends string>(
   text: string,
   fileName: string,
   kind: FileKind<Field>,
+  warn: Warn = () => {},
 ): Promise<Entry<Field>> {
   const json = jsonIn(text);
   const found = json === null
-    ? settingsIn(text, fileName, kind)
+    ? settingsIn(text, fileName, kind, warn)
     : (await import("./json.ts")).jsonEntry(json, fileName);
   const names = new Map<Field | undefined, string>();
   for (const { name, value, line } of found.fields) {

@@ -16,7 +16,7 @@ import { UsageError } from "../../../core/cli/exit_codes.ts";
 import { quote } from "../../../core/cli/quote.ts";
 import { loadTopology } from "../../../core/cli/topology_file.ts";
 import { type Entry, FileKind } from "../../../core/cli/typed_files/file_kind.ts";
-import { readEntries } from "../../../core/cli/typed_files/typed_file.ts";
+import { readEntries, type Warn } from "../../../core/cli/typed_files/typed_file.ts";
 import { parseAddress } from "../../../core/cli/values/address.ts";
 import { parseName } from "../../../core/cli/values/words.ts";
 import { inContext, readTextFile } from "../../../core/host/files.ts";
@@ -114,8 +114,8 @@ export async function readInventory(path: string, topology?: string): Promise<In
  * @throws {SyntaxError} If it isn't a valid inventory; the message is one line with file and line.
  * @throws {Error} If it can't be read; the message is one line and names it.
  */
-export async function loadInventory(path: string): Promise<Inventory> {
-  return await parseInventory(await readTextFile(path, LONGEST_FILE_BYTES), path);
+export async function loadInventory(path: string, warn?: Warn): Promise<Inventory> {
+  return await parseInventory(await readTextFile(path, LONGEST_FILE_BYTES), path, warn);
 }
 
 /**
@@ -125,10 +125,11 @@ export async function loadInventory(path: string): Promise<Inventory> {
  * @throws {SyntaxError} If a line is wrong, something comes twice, or a role is missing; the message
  *   is one line with file and, where there is one, line: `hosts.txt:3: ...`.
  */
-export async function parseInventory(text: string, file: string): Promise<Inventory> {
+export async function parseInventory(text: string, file: string, warn?: Warn): Promise<Inventory> {
   const hosts: InventoryHost[] = [];
   const having = (role: Role) => hosts.filter(({ roles }) => roles.has(role));
-  for (const entry of await readEntries(text, file, HOSTS)) {
+  const check = (entry: Entry<Field>) => readHost(entry, []);
+  for (const entry of await readEntries(text, file, HOSTS, { check, warn })) {
     const place = `${file}:${entry.line}`;
     hosts.push(inContext(place, () => checked(readHost(entry, hosts), hosts)));
     // Not in the end, because each host is compared with all earlier ones.

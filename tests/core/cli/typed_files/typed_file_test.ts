@@ -17,6 +17,9 @@ const FORMS: readonly string[] = [
   '"mia": "10.0.0.1:7001",\n"leo": "10.0.0.2:7002"',
   "mia 10.0.0.1 7001\nleo 10.0.0.2 , 7002",
   "mia,10.0.0.1:7001\nleo, 10.0.0.2, 7002",
+  "mia,10.0.0.1:7001,#ours\nleo;10.0.0.2:7002 #2, or 3",
+  "#,Address,Name\n1,10.0.0.1:7001,mia\n2,10.0.0.2:7002,leo",
+  "Name,Room,Host,Port\nmia,Lab #1,10.0.0.1,7001\nleo,#b,10.0.0.2,7002",
   "mia;10.0.0.1:7001;;\n;;;\n'leo';“10.0.0.2”;7002;",
   "mia\u00a010.0.0.1:7001\u200b\nleo\u2003\u202a10.0.0.2:7002\u202c",
   "mia http://10.0.0.1:7001/\nleo tcp://10.0.0.2:7002",
@@ -142,7 +145,7 @@ Deno.test("a value is what people mean by it, without comments and quotes", () =
   }
   const rows = rowsOf("\uFEFF# all\r\n\r\n 7 \r\n\t\r\n'8' # last");
   assert.deepEqual(rows.map(({ line, text }) => [line, text]), [[3, "7"], [5, "'8'"]]);
-  assert.deepEqual(cellsOf('a,"b, c", d ,,#e', ","), ["a", "b, c", "d", ""]);
+  assert.deepEqual(cellsOf('a,"b, c", d ,,#e', ","), ["a", "b, c", "d", "", "#e"]);
 });
 
 /** What a pattern that tries again and again would take minutes for. */
@@ -172,5 +175,22 @@ ioTest("a file of the greatest length is read or refused at once", async () => {
     const text = `x${piece.repeat(LONG / piece.length)} y #`;
     await assert.rejects(parseMembers(text, "f"), SyntaxError);
     await assert.rejects(parseMembers(text.slice(1), "f"), SyntaxError);
+  }
+});
+
+Deno.test("a member that is commented out gets a warning only if it may be data", async () => {
+  const cases: Readonly<Record<string, boolean>> = {
+    "mia 10.0.0.1:7001\n#leo 10.0.0.2:7002": false,
+    "mia 10.0.0.1:7001 #1\n# 2 10.0.0.2:7002": false,
+    "name,address\nmia,10.0.0.1:7001\n# leo,10.0.0.2:7002": false,
+    "mia 10.0.0.1:7001\n#2 10.0.0.2:7002": true,
+    "address,name\n10.0.0.1:7001,mia #1": true,
+    "mia,10.0.0.1:7001\n#2,10.0.0.2:7002": true,
+    "name,address\nmia,10.0.0.1:7001\n#leo,10.0.0.2:7002": true,
+  };
+  for (const [text, isDoubtful] of Object.entries(cases)) {
+    const warnings: string[] = [];
+    assert.deepEqual(await parseMembers(text, "f", 9, (each) => warnings.push(each)), [MIA], text);
+    assert.equal(warnings.length, isDoubtful ? 1 : 0, text);
   }
 });
