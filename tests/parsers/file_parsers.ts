@@ -74,7 +74,7 @@ function textOf(input: Uint8Array): string | null {
 }
 
 /** A file in pieces, as it comes from a disk. */
-async function* piecesOf(input: Uint8Array): AsyncGenerator<Uint8Array> {
+export async function* piecesOf(input: Uint8Array): AsyncGenerator<Uint8Array> {
   const middle = input.length >> 1;
   yield await Promise.resolve(input.subarray(0, middle));
   yield input.subarray(middle);
@@ -132,7 +132,7 @@ const FACTS = JSON.stringify({
   ...{ busyRates: [0.5, null, 1], command: "mpcomm lab --peers '3'", facts: [["Seed", "7"]] },
 });
 
-const TRACE = `{"healedAt":5000,"left":0,"faults":[
+export const TRACE = `{"healedAt":5000,"left":0,"faults":[
 {"kind":"pause","process":2,"at":310.25,"end":847.5},
 {"kind":"partition","links":[[0,1],[0,2]],"at":1200,"end":1950.5}
 ],"flights":[
@@ -141,7 +141,7 @@ const TRACE = `{"healedAt":5000,"left":0,"faults":[
 ]}
 `;
 
-const SAVED_RUN = formatRun({
+export const SAVED_RUN = formatRun({
   ...{ version: "0.1.0", protocol: "order", seed: 7, options: ["--order=lamport", "--peers=2"] },
   topology: {
     name: "mine",
@@ -156,12 +156,12 @@ const SAVED_RUN = formatRun({
   streams: { "1": "0123456789abcdef0123456789abcdef" },
 });
 
-const COSTS = JSON.stringify({
+export const COSTS = JSON.stringify({
   ...{ event: "simulation", protocol: "gossip" },
   costs: { datagrams: { runs: 10, median: 3.5, p95: 7, above: [[3.5, 5], [7, 1]] } },
 });
 
-const VOTE = JSON.stringify({
+export const VOTE = JSON.stringify({
   ...{ format: "mpcomm token ring 1", ring: "00112233aabbccdd", machines: "0123456789abcdef" },
   ...{ node: "a", epoch: 3, candidate: 2, leaseMs: 1500, supportsUntilSeconds: null },
 });
@@ -176,7 +176,7 @@ const PARTICIPANT_LOG = [
 ].join("\n");
 
 /** A file in memory. */
-function fileOf(content: Uint8Array): Parameters<typeof readLogTail>[0] {
+export function fileOf(content: Uint8Array): Parameters<typeof readLogTail>[0] {
   let at = 0;
   return {
     seek(offset) {

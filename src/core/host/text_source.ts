@@ -24,7 +24,10 @@ const UTF_8_MARK = [0xef, 0xbb, 0xbf];
  */
 export function decodeText(bytes: Uint8Array): string {
   const encoding = encodingOf(bytes, "mark-or-zeros") ?? "utf-8";
-  return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  // UTF-16 without a byte order mark may be valid UTF-8, with a zero beside each ASCII character.
+  if (text.includes("\0")) throw new TypeError("The text has zero bytes");
+  return text;
 }
 
 /** Turns the bytes of a file into UTF-8 without a byte order mark. What isn't UTF-16 passes

@@ -11,6 +11,10 @@ import { MAX_TEXT_BYTES, type Message } from "../protocol/messages.ts";
 import { listParts } from "./log_parts.ts";
 import { isNamed } from "./named_file.ts";
 import {
+  hasInnerCr,
+  isDamagedRemark,
+  isLinePrefix,
+  LINE_ENDS,
   parseMessageLine,
   parseRemarkLine,
   type Remark,
@@ -34,15 +38,16 @@ const CHUNK_BYTES = 64 * 1024;
 const LINE_BYTES_MAX = 4 * MAX_TEXT_BYTES + 1024;
 
 const NEWLINE = 10;
+const COLUMNS = "expected number, time, sender and text, with tabs between them";
 const FOREIGN = "it isn't the log of a participant";
 
 /** How other files begin, in Latin-1. */
-const SIGNATURES: readonly (readonly [start: string, reason: string])[] = [
-  ["\xff\xfe", "it was saved in UTF-16: save it in UTF-8"],
-  ["\xfe\xff", "it was saved in UTF-16: save it in UTF-8"],
-  ["\x1f\x8b", "it is compressed: unpack it first"],
-  ["SQLite format 3", "it is a database, such as a coordinator's store, not a participant's log"],
-  ["# mpcomm queue ", "it is the queue of a participant, not its log"],
+const SIGNATURES: readonly (readonly [start: RegExp, reason: string])[] = [
+  [/^(?:\xff\xfe|\xfe\xff|\0?(?:[^\0]\0){3})/, "it was saved in UTF-16: save it in UTF-8"],
+  // deno-lint-ignore no-control-regex
+  [/^\x1f\x8b/, "it is compressed: unpack it first"],
+  [/^SQLite format 3/, "it is a database, such as a coordinator's store, not a participant's log"],
+  [/^# mpcomm queue /, "it is the queue of a participant, not its log"],
 ];
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });
@@ -105,7 +110,7 @@ async function* readFile(file: Source, path: string): AsyncGenerator<readonly Lo
 }
 
 /** Turns the bytes of one file into entries. */
-class LogLines {
+export class LogLines {
   readonly #path: string;
   /** The line that has begun. */
   #rest: Buffer = Buffer.alloc(0);
@@ -122,7 +127,7 @@ class LogLines {
   push(bytes: Uint8Array, entries: LogEntry[]): void {
     const zero = this.#unsafeBytes > 0 ? 0 : bytes.indexOf(0);
     const known = Buffer.concat([this.#rest, zero < 0 ? bytes : bytes.subarray(0, zero)]);
-    if (this.#line === 1) this.#refuseOthers(known);
+    if (this.#line === 1) this.#refuseOthers(Buffer.concat([this.#rest, bytes.subarray(0, 32)]));
     let start = 0;
     for (let end; (end = known.indexOf(NEWLINE, start)) >= 0; start = end + 1, this.#line++) {
       const entry = this.#parse(known.subarray(start, end));
@@ -141,25 +146,33 @@ class LogLines {
     const isBegun = "# store ".startsWith(rest.slice(0, 8)) || /^\d+\t\d{4}-/.test(rest);
     if (!this.#hasEntries && (!isBegun || this.#line > 1)) throw this.#damage(FOREIGN);
     if (rest === "" && this.#unsafeBytes === 0) return;
+    if (rest !== "" && !isLinePrefix(rest)) {
+      const isSeveral = /^(?:#|\d+\t)/.test(rest);
+      throw isSeveral ? new UnreadableLog(`${this.#path}: ${LINE_ENDS}`) : this.#damage(COLUMNS);
+    }
     entries.push({ type: "torn", path: this.#path, line: this.#line });
   }
 
   #refuseOthers(head: Buffer): void {
     const text = head.toString("latin1", 0, 32);
-    const [, reason] = SIGNATURES.find(([start]) => text.startsWith(start)) ?? [];
+    const [, reason] = SIGNATURES.find(([start]) => start.test(text)) ?? [];
     if (reason !== undefined) throw new UnreadableLog(`${this.#path}: ${reason}`);
   }
 
   #parse(bytes: Uint8Array): LogEntry | null {
-    const text = this.#decode(bytes).replace(/\r$/, "");
+    const text = this.#decode(bytes).replace(/(?<!\r)\r+$/, "");
     if (text.trim() === "") return null;
+    if (hasInnerCr(text)) {
+      throw new UnreadableLog(`${this.#path}: ${LINE_ENDS}`);
+    }
     if (text.startsWith("#")) {
       const remark = parseRemarkLine(text.trimEnd());
+      if (remark === null && isDamagedRemark(text)) throw this.#damage("it isn't a valid remark");
       return remark && { ...remark, isHead: !this.#hasEntries };
     }
     const message = parseMessageLine(text);
     if (message !== null) return { type: "message", message };
-    throw this.#damage("expected number, time, sender and text, with tabs between them");
+    throw this.#damage(COLUMNS);
   }
 
   #decode(bytes: Uint8Array): string {

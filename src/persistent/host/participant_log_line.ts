@@ -98,9 +98,10 @@ export class MessageLineWriter {
 
 /** Parses a message's line, less its break; null if it is none. */
 export function parseMessageLine(line: string): Message | null {
-  // Some editors remove the tab before an empty text.
+  // Some editors remove the tab before an empty text. A tab in a text is escaped, so a further one
+  // means that lines were joined, or columns added.
   const [, seq, time = "", sender, text = ""] =
-    /^(\d{1,15})\t([\d+-]+T[\d:.]+Z)\t([^\t]+)(?:\t([^]*))?$/.exec(line) ?? [];
+    /^(\d{1,15})\t([\d+-]+T[\d:.]+Z)\t([^\t]+)(?:\t([^\t]*))?$/.exec(line) ?? [];
   const at = Date.parse(time);
   if (sender === undefined || Number.isNaN(at)) return null;
   return { seq: Number(seq), at, sender, payload: parsePayload(text) };
@@ -118,6 +119,22 @@ export function parseRemarkLine(line: string): Remark | null {
   const [, store, after, id] = /^# store (\S+) after (\d{1,15}) for (\S+)$/.exec(line) ?? [];
   if (store === undefined || after === undefined || id === undefined) return null;
   return { type: "store", store, after: Number(after), id };
+}
+
+/** Whether a line that isn't a remark begins like one that counts. */
+export function isDamagedRemark(line: string): boolean {
+  return /^# (?:store \S+ after \d|deregistered\S)/.test(line);
+}
+
+/** Whether a line of a log goes on after a CR, which is escaped in texts: then it is several lines. */
+export function hasInnerCr(line: string): boolean {
+  return /^(?:#|\d+\t)[^\r]*\r+[^\r]/.test(line);
+}
+
+/** Whether a text could be the beginning of a line, the rest of which was never written. */
+export function isLinePrefix(text: string): boolean {
+  if (text.startsWith("#")) return !/[\t\r]/.test(text) && text.lastIndexOf("# store ") <= 0;
+  return /^\d+(?:\t[\d+:.TZ-]*(?:\t[^\t\r]*){0,2})?$/.test(text);
 }
 
 /** A payload as text on one line. */
@@ -204,6 +221,9 @@ export const UNSAFE_BYTES = 5 * 1024 * 1024;
 
 const NEWLINE = 10;
 
+/** What is wrong with a log whose last line is several. */
+export const LINE_ENDS = "its lines don't end in LF or CRLF: save it with those line ends";
+
 /**
  * Reads the end of a log of `size` bytes: backwards, up to the last remark that names the store, so
  * that long logs open quickly. Changes nothing.
@@ -216,10 +236,12 @@ export async function readLogTail(file: LogBytes, size: number): Promise<LogTail
     throw new SyntaxError("it was saved in UTF-16: save it in UTF-8");
   }
   const length = await endOfWholeLines(file, size);
+  await refuseJoinedLines(file, length, size);
   let lastSeq: number | null = null;
   let at: number | undefined;
   let isMember = true;
   for await (const head of headsBackwards(file, length)) {
+    if (hasInnerCr(head)) throw new SyntaxError(LINE_ENDS);
     const [, digits, time] = /^(\d{1,15})\t(\S*)/.exec(head) ?? [];
     if (digits !== undefined) {
       if (lastSeq === null) at = Date.parse(time!) || undefined;
@@ -229,6 +251,9 @@ export async function readLogTail(file: LogBytes, size: number): Promise<LogTail
     if (head.trim() === "") continue; // An editor or a person may have added it.
     if (!head.startsWith("#")) throw foreign();
     const remark = parseRemarkLine(head.trimEnd());
+    if (remark === null && isDamagedRemark(head)) {
+      throw new SyntaxError("a remark in it is damaged");
+    }
     if (remark?.type === "deregistered") isMember = false;
     if (remark?.type !== "store") continue;
     const { id, store, after } = remark;
@@ -255,6 +280,13 @@ async function endOfWholeLines(file: LogBytes, size: number): Promise<number> {
   const end = sound.lastIndexOf(NEWLINE) + 1;
   if (end > 0 || from === 0) return from + end;
   throw foreign(); // Too long.
+}
+
+/** What follows the last line break gets cut off, so it must not hold whole lines. */
+async function refuseJoinedLines(file: LogBytes, length: number, size: number): Promise<void> {
+  const [rest = ""] = new TextDecoder().decode(await readRange(file, length, size)).split("\0", 1);
+  if (!/^(?:# store |\d+\t)/.test(rest) || isLinePrefix(rest.trimEnd())) return;
+  throw new SyntaxError(LINE_ENDS);
 }
 
 /** Cut off nothing that we can't have written. */

@@ -44,8 +44,8 @@ export function parseCosts(
   { protocol, order }: Simulated,
 ): CampaignCosts {
   const what = order === undefined ? protocol : `${protocol} --order ${order}`;
-  for (const line of text.split("\n").reverse()) {
-    const campaign = parseLine(line);
+  for (const [i, line] of [...text.split(/\r\n?|\n/).entries()].reverse()) {
+    const campaign = parseLine(line.trim(), `${path}:${i + 1}`);
     if (campaign?.event !== "simulation") continue;
     if (campaign.protocol !== protocol || campaign.order !== order) {
       throw new UsageError(`--compare: ${path} isn't from simulate ${what}`);
@@ -56,12 +56,14 @@ export function parseCosts(
   throw new UsageError(`--compare: ${path} isn't the output of simulate ${what} --json`);
 }
 
-function parseLine(line: string): Readonly<Record<string, unknown>> | null {
+/** Null for text for people, which may be among the objects. */
+function parseLine(line: string, place: string): Readonly<Record<string, unknown>> | null {
   if (!line.startsWith("{")) return null;
   try {
     return JSON.parse(line);
   } catch {
-    return null;
+    // It may be the last campaign, and then an earlier one must not be taken for it.
+    throw new UsageError(`--compare: ${place}: expected one JSON object a line, as --json writes`);
   }
 }
 

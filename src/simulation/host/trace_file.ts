@@ -8,7 +8,7 @@
  */
 
 import { basename, dirname, join } from "node:path";
-import { fileReason, overwrite, readBoundedFile } from "../../core/host/files.ts";
+import { fileReason, overwrite, readTextFile } from "../../core/host/files.ts";
 import type { DirectedLink } from "../../core/host/links/topology.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
@@ -98,14 +98,9 @@ const CONTENTS = record<SavedRun>({
  * @throws {Error} in one line that names the file and what is wrong with it.
  */
 export async function readRun(path: string): Promise<SavedRun> {
-  let bytes: Uint8Array | null;
+  const text = await readTextFile(path, LONGEST_FILE_BYTES);
   try {
-    bytes = await readBoundedFile(path, LONGEST_FILE_BYTES);
-  } catch (error) {
-    throw new Error(`${path}: ${fileReason(error)}`);
-  }
-  try {
-    return parseRun(new TextDecoder().decode(bytes ?? new Uint8Array()));
+    return parseRun(text);
   } catch (error) {
     throw new Error(`${path}: ${(error as Error).message}`);
   }

@@ -44,6 +44,8 @@ export class LineReader {
   /** The line that {@linkcode LineReader.next} is collecting, at most `#lengthMax` long. */
   #line = "";
   #ended = false;
+  /** Whether the lines of this input may end in CR alone: so far, it has had no LF. */
+  #mayEndInCr: boolean;
   #pending: Promise<number | null> | undefined;
 
   /** Reads from the source, which nothing else should read. */
@@ -52,14 +54,15 @@ export class LineReader {
     lengthMax = LINE_LENGTH_MAX,
     decoder: StreamDecoder = new TextDecoder(),
   ) {
+    this.#mayEndInCr = decoder !== BYTE_DECODER; // Bytes are passed on as they are.
     this.#source = source;
     this.#decoder = decoder;
     this.#lengthMax = lengthMax;
   }
 
   /**
-   * The next line without its line break, `\n` or `\r\n`; a last line without one counts. Calls
-   * must not overlap.
+   * The next line without its line break, `\n` or `\r\n`; a last line without one counts. In a
+   * text without any `\n`, it is `\r`. Calls must not overlap.
    *
    * @returns Null at the end, or when the signal stops the wait; the next call then continues the
    *   unfinished line.
@@ -70,6 +73,12 @@ export class LineReader {
       this.#collect(end < 0 ? this.#rest : this.#rest.slice(0, end));
       this.#rest = end < 0 ? "" : this.#rest.slice(end + 1);
       if (end >= 0) return this.#take();
+      if (this.#ended && this.#mayEndInCr && this.#line.length < this.#lengthMax) {
+        this.#mayEndInCr = false;
+        this.#rest = this.#line.replaceAll("\r", "\n");
+        this.#line = "";
+        continue;
+      }
       if (this.#ended) return this.#line === "" ? null : this.#take();
       if (!await this.#fill(signal)) return null;
     }
@@ -100,6 +109,7 @@ export class LineReader {
   #take(): string {
     const line = this.#line.replace(/\r$/, "");
     this.#line = "";
+    this.#mayEndInCr = false;
     return line;
   }
 }

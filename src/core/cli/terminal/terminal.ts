@@ -287,6 +287,9 @@ export class Terminal {
     try {
       const line = await this.#lines.next(signal);
       if (line === null && !signal?.aborted) this.checkInput();
+      if (line?.includes("\uFFFD")) {
+        this.warn("a line of stdin has characters that aren't valid UTF-8");
+      }
       return line;
     } catch (error) {
       if (!this.#output.isHangUp(this.#streams.stdin, error)) throw error;

@@ -5,9 +5,12 @@
  */
 
 import { UsageError } from "../../../core/cli/exit_codes.ts";
-import { fileReason } from "../../../core/host/files.ts";
+import { rowsOf } from "../../../core/cli/typed_files/rows.ts";
+import { fileReason, readTextFile } from "../../../core/host/files.ts";
 import { type Executable, readExecutable } from "../../host/remote_executable.ts";
 import { ownVariable } from "../../../core/host/environment.ts";
+
+const CHECKSUMS_BYTES_MAX = 2 ** 20;
 
 /** The variable with the path of a self-extracting executable. */
 const EXECUTABLE_VARIABLE = "MPCOMM_EXECUTABLE";
@@ -86,14 +89,34 @@ export class Executables {
   }
 }
 
-/** A file's SHA-256 according to the release; null if it isn't listed. */
+/** A file's SHA-256 according to the release; null if it isn't listed, or there is no list. */
 async function sumOf(folder: string, name: string): Promise<string | null> {
-  const sums = await Deno.readTextFile(`${folder}/SHA256SUMS`).catch(() => ""); // It needn't be there.
-  for (const line of sums.split("\n")) {
-    const [, sum, file] = /^([0-9a-f]{64}) [ *](.+)$/.exec(line.trimEnd()) ?? [];
-    if (file === name) return sum!;
+  const path = `${folder}/SHA256SUMS`;
+  try {
+    return parseChecksums(await readTextFile(path, CHECKSUMS_BYTES_MAX), path).get(name) ?? null;
+  } catch (error) {
+    if ((error as Error).cause instanceof Deno.errors.NotFound) return null;
+    throw error;
   }
-  return null;
+}
+
+/**
+ * Reads what `sha256sum` writes; returns the checksums by file name.
+ *
+ * @throws {SyntaxError} with file and line, if a line is anything else: skipping it would skip a check.
+ */
+export function parseChecksums(text: string, path: string): ReadonlyMap<string, string> {
+  const sums = new Map<string, string>();
+  for (const { text: row, line } of rowsOf(text)) {
+    const untagged = row.replace(/^SHA256 \((.+)\) = (\w+)$/, "$2 $1"); // As BSD writes it.
+    const [, sum, name] = /^([0-9a-f]{64})\s+\*?(?:\.\/)?(.*[^,;])$/i.exec(untagged) ?? [];
+    if (sum === undefined || name === undefined || /[0-9a-f]{64}\s/i.test(name)) {
+      throw new SyntaxError(`${path}:${line}: expected one checksum and one file name`);
+    }
+    sums.set(name, sum.toLowerCase());
+  }
+  if (sums.size === 0) throw new SyntaxError(`${path}: lists no files`);
+  return sums;
 }
 
 /** The running executable; null when running from source, or from the npm package. */

@@ -1,0 +1,327 @@
+/**
+ * All readers of files that users write, edit or copy, with valid samples. None needs permissions.
+ *
+ * @module
+ */
+
+import { UsageError } from "../../src/core/cli/exit_codes.ts";
+import { parseMembers } from "../../src/core/cli/members_file.ts";
+import { parseOptions } from "../../src/core/cli/parse_options.ts";
+import { LineReader } from "../../src/core/cli/terminal/line_reader.ts";
+import { parseTopology } from "../../src/core/cli/topology_file.ts";
+// Loading it lazily would need read access.
+import "../../src/core/cli/typed_files/json.ts";
+import { parseLog } from "../../src/core/history/parse_log.ts";
+import { ProcessKeys } from "../../src/core/history/process_keys.ts";
+import { asUtf8, decodeText } from "../../src/core/host/text_source.ts";
+import { readSecret, writeSecret } from "../../src/core/wire/sealing/secret.ts";
+import { parseWords } from "../../src/gossip/cli/gossip_words.ts";
+import { parseChecksums } from "../../src/lab/cli/hosts/executables.ts";
+import { parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
+import { judgeLogged } from "../../src/multicast/cli/judge_run.ts";
+import { findRuns } from "../../src/multicast/history/logged_run.ts";
+import { readNetworkTrace } from "../../src/multicast/history/network_trace_file.ts";
+import { OperationReader } from "../../src/multicast/history/parse_operations.ts";
+import {
+  parseCoordinatorConfig,
+  parseParticipantConfig,
+} from "../../src/persistent/cli/persistent_config.ts";
+import { type LogEntry, LogLines, UnreadableLog } from "../../src/persistent/host/log_reader.ts";
+import { readLogTail } from "../../src/persistent/host/participant_log_line.ts";
+import { parseCosts } from "../../src/simulation/cli/earlier_costs.ts";
+import { parseRun } from "../../src/simulation/host/trace_file.ts";
+import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
+import { parseClass } from "../../src/trial/cli/class_file.ts";
+import { command as testCommand } from "../../src/trial/cli/test_command.ts";
+import { type Syntax, utf8 } from "./file_forms.ts";
+import { COSTS, fileOf, piecesOf, SAVED_RUN, TRACE, VOTE } from "./file_parsers.ts";
+
+/** A reader of one kind of file. */
+export interface FileReader {
+  readonly what: string;
+  /** The files in `src` that open it. */
+  readonly sources: readonly string[];
+  /** Each with the changes of form that alter what it says. */
+  readonly samples: readonly (readonly [syntax: Syntax, text: string, ...except: string[]])[];
+  /** Returns what the file says, or throws one of {@linkcode REFUSALS}. */
+  readonly read: (bytes: Uint8Array) => unknown;
+}
+
+/** The user is told that the file wasn't understood, in another way than by an exception. */
+class Refusal extends Error {}
+
+/** The classes of errors with which readers refuse a file. */
+export const REFUSALS = [Refusal, Error, SyntaxError, RangeError, UsageError, UnreadableLog];
+
+function refuse(reason: string): never {
+  throw new Refusal(reason);
+}
+
+function textOf(bytes: Uint8Array): string {
+  try {
+    return decodeText(bytes);
+  } catch {
+    refuse("not a text file");
+  }
+}
+
+/** Without the line numbers, which blank lines change. */
+function withoutLines(value: unknown): unknown {
+  const replace = (key: string, each: unknown) =>
+    key === "line" ? undefined : each instanceof Set ? [...each] : each;
+  return JSON.parse(JSON.stringify(value, replace));
+}
+
+/** What `compare --logs` makes of a log of runs in which every property holds. */
+async function judgeLog(bytes: Uint8Array, facts: Uint8Array | null = null): Promise<unknown> {
+  const keys = new ProcessKeys();
+  const log = await parseLog(asUtf8(piecesOf(bytes)), "0.jsonl", keys, "0");
+  const runs = findRuns({
+    directory: "logs",
+    order: null,
+    logs: [{ file: "0.jsonl", name: "0", ...log }],
+    keys,
+    facts: facts && { file: "run.json", text: textOf(facts) },
+  });
+  return runs.map((logged) => {
+    const { event } = judgeLogged(logged);
+    if (event.properties.fifo === "inconclusive") refuse("inconclusive");
+    const journals = [...logged.run.journals.values()].map((each) => [each.columns(), each.views]);
+    return { event, journals, notes: logged.notes };
+  });
+}
+
+const EVENTS = `{"event":"multicast","process":0,"seq":1,"time":1,"at":10.5,"size":100}
+{"event":"deliver","process":0,"sender":0,"seq":1,"time":2,"at":11}
+`;
+
+function marked(run: string): string {
+  return `{"event":"start","run":"${run}","order":"fifo","process":0,"peers":1}
+{"event":"view","process":0,"number":1,"members":[0]}
+${EVENTS}{"event":"end","run":"${run}","process":0,"complete":true}
+`;
+}
+
+const PARTICIPANT_LOG = `# store s1 after 4 for ada
+5\t2026-11-21T12:34:03.482Z\tben\tcafé\\tau lait
+# deregistered
+# store s2 after 0 for ada
+1\t2026-11-21T12:34:04.482Z\tada\thello
+2\t2026-11-21T12:34:05.482Z\tben\tagain
+`;
+
+/** A line ends in a text, which has whatever is added there. */
+const AT_LINE_END = ["trailing commas", "a comma at the end", "trailing blanks"];
+
+export const FILE_READERS: readonly FileReader[] = [
+  {
+    what: "a list of members",
+    sources: ["core/cli/members_file.ts"],
+    samples: [
+      ["lines", "# name address\nada 10.0.0.1:7001\nbén [::1]:7002\ncy lab3 7003\n"],
+      ["lines", "[ada]\nhost = lab1\nport = 7001\n[ben]\nhost = lab2\nport = 7002\n"],
+      ["lines", "peers:\n- name: ada\n  address: lab1:7001\n- name: ben\n  address: lab2:7002\n"],
+      ["table", "port,room,host,name\n7001,Lab #1,lab1,ada\n7002,2,lab2,bén\n"],
+      ["table", "ada,lab1,7001\nben,lab2,7002\n"],
+      ["json", '{"peers":[{"name":"ada","host":"lab1","port":7001},["bén","lab2:7002"]]}\n'],
+    ],
+    read: (bytes) => parseMembers(textOf(bytes), "f", undefined, refuse),
+  },
+  {
+    what: "a topology",
+    sources: ["core/cli/topology_file.ts"],
+    samples: [
+      ["lines", "eu us delay=12ms,loss=0.5%\nus eu delay=30ms jitter=9ms\neu eu delay=1ms\n"],
+      ["table", "from,to,delay,loss\nLab #1,Zürich,40ms,1%\nZürich,Lab #1,9ms,0%\n"],
+      ["table", "delay,from,to\n40ms,Lab #1,Lab #2\n"],
+      ["json", '[{"from":"eu","to":"us","delay":"1ms"},{"from":"us","to":"eu","loss":"1%"}]\n'],
+    ],
+    async read(bytes) {
+      const { regions, link } = await parseTopology(textOf(bytes), "f", refuse);
+      return regions.flatMap((from) => regions.map((to) => [from, to, link(from, to)]));
+    },
+  },
+  {
+    what: "an inventory",
+    sources: ["lab/cli/hosts/inventory_file.ts"],
+    samples: [
+      ["lines", "u@h1 eu manager,compare,peer\nh2 us peer port=5690 name=bén\nh3 us peer\n"],
+      ["table", "region,host,roles,port\neu,h1,manager compare peer,\nus,h2,peer,5690\n"],
+      ["json", '[{"host":"h1","region":"eu","roles":["manager","compare","peer"]}]\n'],
+    ],
+    read: async (bytes) => withoutLines(await parseInventory(textOf(bytes), "f", refuse)),
+  },
+  {
+    what: "a class",
+    sources: ["trial/cli/class_file.ts"],
+    samples: [
+      ["lines", "ada echo ./a x\nbén g-set --nodes 2 -- ./b\n"],
+      ["table", "name,workload,command\nAda,echo,./a x\n#42,echo,./b\nTeam #3,kafka,./é\n"],
+      ["table", "command,workload,name\n./a,echo,Team #3\n./b,echo,#42\n"],
+      ["table", "ada,echo,./a x\n#42,echo,./b\n"],
+      ["json", '[{"name":"#42","workload":"echo","command":["./a","#x"]}]\n'],
+    ],
+    async read(bytes) {
+      const options = parseOptions(testCommand, ["--grade", "/f"]);
+      return withoutLines(await parseClass(textOf(bytes), "/f", undefined, options, refuse));
+    },
+  },
+  {
+    what: "a coordinator's config",
+    sources: ["persistent/cli/persistent_config.ts"],
+    samples: [
+      ["lines", "5000\n30\n"],
+      ["lines", "[coordinator]\nlisten: 127.0.0.1:5000\ntd = 30\n"],
+      ["table", "port,5000\ntd,30\n"],
+      ["json", '{"port":5000,"td":30}\n'],
+    ],
+    read: (bytes) => parseCoordinatorConfig(textOf(bytes), "f"),
+  },
+  {
+    what: "a participant's config",
+    sources: ["persistent/cli/persistent_config.ts"],
+    samples: [
+      ["lines", "bén\nbén.log\n127.0.0.1 5000\n"],
+      ["lines", "coordinator=h1:5000,h2:5000\nid=ada\nlog=ada.log\n"],
+      ["table", "id,ada\ncoordinator,h1:5000\nlog,ada.log\n"],
+      ["json", '{"id":"ada","log":"ada #1.log","coordinator":["h1:5000","h2:5000"]}\n'],
+    ],
+    read: (bytes) => parseParticipantConfig(textOf(bytes), "f", refuse),
+  },
+  {
+    what: "a list of words",
+    sources: ["gossip/cli/gossip_words.ts"],
+    samples: [
+      // Any line is a word.
+      ["lines", "café\n#1\nname\n", "no newlines", "a comma at the end"],
+      ["lines", "мир\nдом\n", "no newlines", "a comma at the end"],
+    ],
+    read: (bytes) => parseWords(textOf(bytes), "f"),
+  },
+  {
+    what: "a secret",
+    sources: ["core/host/secret_file.ts"],
+    samples: [["lines", `# ours\n${writeSecret(new Uint8Array(32).fill(251))}\n`]],
+    read(bytes) {
+      const secret = readSecret(textOf(bytes));
+      return typeof secret === "string" ? refuse(secret) : secret;
+    },
+  },
+  {
+    what: "a list of checksums",
+    sources: ["lab/cli/hosts/executables.ts"],
+    samples: [["lines", `${"ab".repeat(32)}  mpcomm-linux-x64\n${"cd".repeat(32)} *mpcomm.1\n`]],
+    read: (bytes) => parseChecksums(textOf(bytes), "f"),
+  },
+  {
+    what: "a history of operations",
+    sources: ["multicast/host/operation_files.ts"],
+    samples: [[
+      "json lines",
+      `{"client":"c1","op":"put","key":"x","value":1,"start":1,"end":2}
+{"client":"c1","op":"put","key":"x","value":{"a":[2]},"start":3}
+{"client":"c2","op":"get","key":"x","value":1,"start":5,"end":6}
+`,
+    ]],
+    async read(bytes) {
+      const reader = new OperationReader();
+      await reader.read(asUtf8(piecesOf(bytes)), "f");
+      return reader.unreadable > 0 ? refuse("inconclusive") : reader.operations;
+    },
+  },
+  {
+    what: "a log",
+    sources: ["multicast/host/log_directory.ts"],
+    samples: [
+      ["json lines", EVENTS],
+      ["json lines", marked("a") + marked("b")],
+      ["table", "process,sender,seq\na,a,1\na,b,1\nb,a,1\nb,b,1\n"],
+      ["table", "sender,seq,process\n0,1,0\n0,2,0\n0,1,1\n0,2,1\n"],
+    ],
+    read: judgeLog,
+  },
+  {
+    what: "run.json",
+    sources: ["multicast/host/log_directory.ts", "multicast/host/run_folder.ts"],
+    samples: [["json", '{"processes":1,"order":"fifo","names":["é"],"corrupted":[[0,1]]}\n']],
+    read: (bytes) => judgeLog(utf8(EVENTS), bytes),
+  },
+  {
+    what: "network.json",
+    sources: ["multicast/host/log_directory.ts"],
+    samples: [["json", TRACE]],
+    read: (bytes) => readNetworkTrace(textOf(bytes), 3),
+  },
+  {
+    what: "a saved run",
+    sources: ["simulation/host/trace_file.ts"],
+    samples: [["json", SAVED_RUN.replace("mine", "miné")]],
+    read: (bytes) => parseRun(textOf(bytes)),
+  },
+  {
+    what: "the costs of a campaign",
+    sources: ["simulation/cli/earlier_costs.ts"],
+    samples: [["json lines", `${COSTS.replace("3.5", "2.5")}\n{"event":"run"}\n${COSTS}\n`]],
+    read: (bytes) => parseCosts(textOf(bytes), "f", { protocol: "gossip" }),
+  },
+  {
+    what: "a vote",
+    sources: ["token_ring/host/ring_vote_file.ts"],
+    samples: [["json", `${VOTE}\n`]],
+    read(bytes) {
+      try {
+        return parseVoteFile(bytes);
+      } catch {
+        refuse("damaged"); // As its caller does with any error.
+      }
+    },
+  },
+  {
+    what: "a participant's log",
+    sources: ["persistent/host/log_reader.ts"],
+    // A last line without its newline is an incomplete write.
+    samples: [["lines", PARTICIPANT_LOG, ...AT_LINE_END, "no final newline"]],
+    read(bytes) {
+      const entries: LogEntry[] = [];
+      const lines = new LogLines("f");
+      lines.push(bytes, entries);
+      lines.end(entries);
+      return entries;
+    },
+  },
+  {
+    what: "the end of a participant's log",
+    sources: [],
+    samples: [["lines", PARTICIPANT_LOG, "no final newline"]],
+    async read(bytes) {
+      const { id, state, length } = await readLogTail(fileOf(bytes), bytes.length);
+      if (id !== "ada") refuse("the log of another participant");
+      return { id, state, removed: new TextDecoder().decode(bytes.subarray(length)).trim() };
+    },
+  },
+  {
+    what: "a file of commands",
+    sources: [],
+    // Everything after `msend ` is the message, and may hold a CR. Quotes, tabs and zero bytes make unknown
+    // commands, which sessions refuse.
+    samples: [[
+      "lines",
+      "join\nmsend café\nquit\n",
+      ...AT_LINE_END,
+      "no newlines",
+      "mixed line ends",
+      "quoted lines",
+      "tabs for blanks",
+      "UTF-16 without a mark",
+    ]],
+    async read(bytes) {
+      const reader = new LineReader(fileOf(bytes));
+      const lines: string[] = [];
+      for (let line; (line = await reader.next()) !== null;) {
+        if (line.includes("\ufffd")) refuse("not UTF-8"); // The terminal warns.
+        if (line.trim() !== "") lines.push(line.trimStart());
+      }
+      return lines;
+    },
+  },
+];
