@@ -31,6 +31,10 @@ const SYSTEM_TESTS: readonly string[] = [
   "member/cli/store_test.ts",
   "persistent/cli/persistent_python_test.ts",
   "trial/cli/{right_programs,test_command,wrong_programs}_test.ts",
+  // Simulations that take more than ten seconds.
+  "app/cli/campaigns_test.ts",
+  "multicast/cli/{paths,simulate,simulate_path}_test.ts",
+  "multicast/simulator/order_bugs_test.ts",
 ];
 
 /** The files of a suite, sorted. Throws if a glob of the system suite matches nothing. */
