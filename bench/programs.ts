@@ -7,24 +7,11 @@
  * @module
  */
 
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { selfCommand } from "../src/core/host/self_command.ts";
-import { ManagerServer } from "../src/multicast/host/manager_server.ts";
 import { median, type Result } from "./peers/measurement.ts";
 import { mpcomm } from "./peers/mpcomm.ts";
 import { complain, table } from "./peers/output.ts";
-
-const MEMBERS = ["a", "b", "c"] as const;
-
-const PROGRAM = fileURLToPath(new URL("peers/programs/pipes.py", import.meta.url));
-
-/** What the program prints. */
-interface Report {
-  readonly p50: number;
-  readonly p99: number;
-  readonly perSecond: number;
-}
+import { measurePrograms, MEMBERS, type Report } from "./peers/programs/mpcomm.ts";
 
 const { values } = parseArgs({
   options: {
@@ -37,7 +24,7 @@ const reports: Report[] = [];
 const bare: Result[] = [];
 for (let run = 1; run <= Number(values.runs); run++) {
   complain(`run ${run} of ${values.runs}`);
-  reports.push(await measurePrograms());
+  reports.push(await measurePrograms(messages));
   bare.push(await measureLab());
 }
 
@@ -52,29 +39,6 @@ table(["", "mark", "through a program", "in the members themselves"], [
   ["own delivery, p99, µs", "", of(({ p99 }) => p99), range(bare.map((each) => each.p99Us))],
   ["messages of 100 bytes a second", "over 100,000", of(({ perSecond }) => perSecond), ""],
 ]);
-
-async function measurePrograms(): Promise<Report> {
-  const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });
-  const { host, port } = manager.address;
-  const commandOf = (name: string) =>
-    selfCommand(["member", "--manager", `${host}:${port}`, "--group", "bench", "--name", name]);
-  const [first, ...others] = MEMBERS.map(commandOf);
-  const silent = others.map(({ command, args }) =>
-    new Deno.Command(command, { args, stdin: "piped", stdout: "null" }).spawn()
-  );
-  const program = new Deno.Command("python3", {
-    args: [PROGRAM, `${MEMBERS.length}`, `${messages}`, first!.command, ...first!.args],
-    stderr: "inherit",
-  });
-  const { success, stdout } = await program.output();
-  await Promise.all(silent.map(async (child) => {
-    await child.stdin.close();
-    await child.status;
-  }));
-  await manager.close();
-  if (!success) throw new Error("the program failed");
-  return JSON.parse(new TextDecoder().decode(stdout));
-}
 
 async function measureLab(): Promise<Result> {
   const [outcome] = await mpcomm({ warmUp: 2 })[0]!.measure([{

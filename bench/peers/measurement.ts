@@ -110,7 +110,7 @@ export async function missing(
   files: readonly string[],
 ): Promise<string[]> {
   const folders = (Deno.env.get("PATH") ?? "").split(":");
-  const absent = [];
+  const absent: string[] = [];
   for (const program of programs) {
     const found = await Promise.all(folders.map((folder) => exists(`${folder}/${program}`)));
     if (!found.includes(true)) absent.push(program);

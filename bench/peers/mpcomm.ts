@@ -6,6 +6,7 @@
 
 import type { RunEvent } from "../../src/report/run_event.ts";
 import { selfCommand } from "../../src/core/host/self_command.ts";
+import type { Launcher } from "./launcher.ts";
 import type { Contender, Measurement, Outcome } from "./measurement.ts";
 
 /** The orders that are total. */
@@ -17,6 +18,7 @@ interface LabSetup {
   readonly warmUp?: number;
   /** The secret of a closed group. */
   readonly secretFile?: string;
+  readonly launch?: Launcher;
 }
 
 /** Both total orders. */
@@ -35,14 +37,14 @@ export function mpcomm(lab: LabSetup = {}): Contender[] {
 async function measure(
   order: (typeof SETUPS)[number],
   m: Measurement,
-  { warmUp = 0, secretFile }: LabSetup,
+  { warmUp = 0, secretFile, launch = selfCommand }: LabSetup,
 ): Promise<Outcome> {
   // The first process is the sequencer: what it multicasts itself would not have to travel.
   if (order === "sequencer" && m.senders < m.members) return "skipped";
   const loss = m.lossRate > 0 ? `,loss=${m.lossRate * 100}%` : "";
-  const { command, args } = selfCommand([
+  const { command, args } = launch([
     ...["lab", "--json", "--quiet", "--order", order, "--interval", "0ms"],
-    ...["--warm-up", String(warmUp)],
+    ...(warmUp > 0 ? ["--warm-up", String(warmUp)] : []),
     // No delay at all: the network of this machine as it is.
     ...["--topology", "lan", "--link", `delay=0ms,jitter=0ms${loss}`],
     ...["--peers", String(m.members), "--senders", String(m.senders)],

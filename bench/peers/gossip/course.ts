@@ -30,13 +30,13 @@ export async function run(
   contender: Contender,
   folder: string,
   size: number,
-  { words, kills }: Sizes,
+  { words, kills, settleMs = SETTLE_MS, wordPauseMs = WORD_PAUSE_MS }: Sizes,
 ): Promise<Result> {
   const observer = new Observer();
   await using network = await contender.start(folder, size, observer);
-  await pause(SETTLE_MS);
+  await pause(settleMs);
   const [before, since] = [await network.count(), performance.now()];
-  const wordMs = await sayWords(network, observer, size, words);
+  const wordMs = await sayWords(network, observer, size, words, wordPauseMs);
   const [after, ms] = [await network.count(), performance.now() - since];
   const killMs = await killNodes(network, observer, size, kills);
   const { repeated, falseAlarms } = observer;
@@ -48,10 +48,11 @@ async function sayWords(
   observer: Observer,
   size: number,
   count: number,
+  pauseMs: Millis,
 ): Promise<Millis[]> {
   const times: Millis[] = [];
   for (let i = 0; i < count; i++) {
-    await pause(Math.random() * WORD_PAUSE_MS);
+    await pause(Math.random() * pauseMs);
     const word = `word${i}`;
     observer.expectWord(word);
     network.say(Math.floor(Math.random() * size), word);

@@ -12,6 +12,10 @@ export interface Sizes {
   readonly words: number;
   /** Nodes that are killed, one after the other. */
   readonly kills: number;
+  /** How long the network idles before the first word. */
+  readonly settleMs?: Millis;
+  /** The longest pause between two words. */
+  readonly wordPauseMs?: Millis;
 }
 
 /** What came out of one run. */

@@ -5,17 +5,22 @@
  * @module
  */
 
-import { selfCommand } from "../../../src/core/host/self_command.ts";
+import { type SelfCommand, selfCommand } from "../../../src/core/host/self_command.ts";
 import { freePorts } from "../../../tests/free_ports.ts";
+import type { Launcher } from "../launcher.ts";
 import { linesOf } from "../persistent/lines.ts";
 import type { Contender, Counts, Listener, Network } from "./measurement.ts";
 
 /** A network with these options. */
-export function mpcomm(setup: string, args: readonly string[]): Contender {
+export function mpcomm(
+  setup: string,
+  args: readonly string[],
+  launch: Launcher = selfCommand,
+): Contender {
   return {
     system: "mpcomm",
     setup,
-    start: (folder, size, listener) => Gossip.start(folder, size, args, listener),
+    start: (folder, size, listener) => Gossip.start(launch, folder, size, args, listener),
   };
 }
 
@@ -24,6 +29,7 @@ class Gossip implements Network {
 
   /** Each node adds the first one, and learns of the others from it. */
   static async start(
+    launch: Launcher,
     folder: string,
     size: number,
     args: readonly string[],
@@ -38,7 +44,7 @@ class Gossip implements Network {
     const nodes = ports.map((_, i) => {
       const words = ["gossip", "--machines", machines, "--name", nameOf(i), "--json", "--quiet"];
       const peers = i === 0 ? [] : ["--peers", nameOf(0)];
-      return new Node(i, [...words, ...peers, ...args], listener);
+      return new Node(i, launch([...words, ...peers, ...args]), listener);
     });
     const gossip = new Gossip(nodes);
     try {
@@ -96,12 +102,14 @@ class Node {
   #onPeer = () => {};
   #onStatus = (_: Printed) => {};
 
-  constructor(number: number, args: readonly string[], listener: Listener) {
+  constructor(number: number, { command, args }: SelfCommand, listener: Listener) {
     this.#number = number;
     this.#listener = listener;
-    const { command, args: words } = selfCommand(args);
     this.#child = new Deno.Command(command, {
-      ...{ args: words, stdin: "piped", stdout: "piped", stderr: "inherit" },
+      args,
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "inherit",
     }).spawn();
     this.#input = this.#child.stdin.getWriter();
     this.#ended = this.#follow();

@@ -53,7 +53,7 @@ class SubscriberProcess implements Subscriber {
   constructor(system: SystemName, port: number, name: string) {
     this.#child = new Deno.Command(Deno.execPath(), {
       args: [
-        ...["run", "--quiet", "--no-prompt", "--allow-net"],
+        ...["run", "--quiet", "-A"],
         fileURLToPath(new URL("subscriber.ts", import.meta.url)),
         ...[system, String(port), name],
       ],

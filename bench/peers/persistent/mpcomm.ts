@@ -46,15 +46,15 @@ const DIGITS_AT = MSEND_HEAD.indexOf("#".charCodeAt(0));
 
 /** mpcomm with its own participants, which write what comes to disk; and with subscribers that keep
  * no log, as those of the brokers don't. */
-export function mpcomm(isReplicated = false): Contender[] {
+export function mpcomm(isReplicated = false, executable = EXECUTABLE): Contender[] {
   const { setup, acknowledged } = isReplicated
     ? describeServers(3)
     : { setup: "a file", acknowledged: "on disk" as const };
   const begin = (folder: string) =>
-    isReplicated ? startReplicated(folder) : startCoordinator(folder);
+    isReplicated ? startReplicated(folder, executable) : startCoordinator(folder, executable);
   return [{
     ...{ system: "mpcomm", acknowledged, setup: `${setup}; participants with logs on disk` },
-    start: async (folder) => await withParticipants(await begin(folder), folder),
+    start: async (folder) => await withParticipants(await begin(folder), folder, executable),
   }, {
     ...{ system: "mpcomm", acknowledged, setup: `${setup}; subscribers without logs` },
     async start(folder) {
@@ -70,11 +70,15 @@ interface Started {
   readonly port: number;
 }
 
-async function withParticipants({ coordinator, port }: Started, folder: string): Promise<Service> {
+async function withParticipants(
+  { coordinator, port }: Started,
+  folder: string,
+  executable: string,
+): Promise<Service> {
   const onlooker = new Onlooker(port);
   const subscribers: Participant[] = [];
   for (let i = 0; i < SUBSCRIBERS; i++) {
-    subscribers.push(new Participant(i, port, folder, onlooker));
+    subscribers.push(new Participant(i, port, folder, onlooker, executable));
   }
   const service = {
     subscribers,
@@ -97,11 +101,12 @@ async function withParticipants({ coordinator, port }: Started, folder: string):
 /** Starts a coordinator with a file in this folder, or with another store. */
 export async function startCoordinator(
   folder: string,
+  executable = EXECUTABLE,
   store = ["--store", `${folder}/messages.db`],
   ready = "listening",
 ) {
   const port = freePort();
-  const coordinator = start([
+  const coordinator = start(executable, [
     ...["coordinator", "--listen", `127.0.0.1:${port}`, "--td", "3600"],
     ...[...store, "--json", "--quiet"],
   ]);
@@ -112,20 +117,25 @@ export async function startCoordinator(
 }
 
 /** Three servers and three coordinators. Clients talk to the one that leads. */
-async function startReplicated(folder: string): Promise<Started> {
+async function startReplicated(folder: string, executable: string): Promise<Started> {
   const all = new AsyncDisposableStack();
   const cluster = all.use(await NatsCluster.start({}, folder));
   const ports: number[] = [];
   while (ports.length < 3) {
-    const { coordinator, port } = await startCoordinator(folder, cluster.words(), "role");
+    const { coordinator, port } = await startCoordinator(
+      folder,
+      executable,
+      cluster.words(),
+      "role",
+    );
     all.defer(() => endServer(coordinator));
     ports.push(port);
   }
   return { coordinator: all, port: ports[0]! };
 }
 
-function start(args: readonly string[]) {
-  return new Deno.Command(EXECUTABLE, {
+function start(executable: string, args: readonly string[]) {
+  return new Deno.Command(executable, {
     args: [...args],
     stdin: "null",
     stdout: "piped",
@@ -158,7 +168,13 @@ class Participant implements Subscriber {
   readonly #child: Deno.ChildProcess;
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
 
-  constructor(number: number, port: number, folder: string, onlooker: Onlooker) {
+  constructor(
+    number: number,
+    port: number,
+    folder: string,
+    onlooker: Onlooker,
+    executable: string,
+  ) {
     this.#onlooker = onlooker;
     this.#id = idOf(number);
     this.#log = `${folder}/${this.#id}.log`;
@@ -166,7 +182,7 @@ class Participant implements Subscriber {
       ...["participant", "--id", this.#id, "--log", this.#log],
       ...["--coordinator", `127.0.0.1:${port}`, "--exec", "register", "--quiet"],
     ];
-    this.#child = new Deno.Command(EXECUTABLE, {
+    this.#child = new Deno.Command(executable, {
       args,
       stdin: "piped",
       stdout: "null",

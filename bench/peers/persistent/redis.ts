@@ -134,7 +134,7 @@ function parseEntries(bytes: Uint8Array): Entries | null {
   }
   const count = line();
   if (count === null) return null;
-  const payloads = [];
+  const payloads: { from: number; length: number }[] = [];
   let last = "";
   for (let i = Number(count.slice(1)); i > 0; i--) {
     // *2 $ID-LENGTH ID *2 $1 d $LENGTH

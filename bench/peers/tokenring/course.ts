@@ -34,7 +34,8 @@ const NOTHING: Measured = {
   ...{ grantP50Ms: NaN, grantP99Ms: NaN, sectionsPerSecond: NaN, commandMs: NaN },
 };
 
-async function measure(service: Service, sizes: Sizes): Promise<Measured> {
+/** Measures the grants of a running service, and stops it. */
+export async function measure(service: Service, sizes: Sizes): Promise<Measured> {
   await using running = service;
   const watch = new Watch();
   // So that all code is compiled.

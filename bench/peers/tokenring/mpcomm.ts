@@ -5,8 +5,9 @@
  * @module
  */
 
-import { selfCommand } from "../../../src/core/host/self_command.ts";
+import { type SelfCommand, selfCommand } from "../../../src/core/host/self_command.ts";
 import type { Millis } from "../../../src/core/protocol/process.ts";
+import type { Launcher } from "../launcher.ts";
 import {
   type Client,
   CLIENTS,
@@ -29,23 +30,23 @@ const LEASE: Readonly<Record<LeaseKind, readonly string[]>> = {
 const KILLS_A_RING = 2;
 
 /** A ring of five. */
-export function mpcomm(): Contender {
+export function mpcomm(launch: Launcher = selfCommand, warmUpMs = WARM_UP_MS): Contender {
   return {
     system: "mpcomm",
     setup: `${CLIENTS} nodes`,
-    start: startService,
-    kill: killHolders,
-    countHops,
+    start: (folder) => startService(launch, folder),
+    kill: (folder, lease, kills) => killHolders(launch, folder, lease, kills),
+    countHops: (folder, ms) => countHops(launch, folder, warmUpMs, ms),
   };
 }
 
-async function startService(folder: string): Promise<Service> {
-  const ring = await Ring.start(folder, ["--json"]);
+async function startService(launch: Launcher, folder: string): Promise<Service> {
+  const ring = await Ring.start(launch, folder, ["--json"]);
   return {
     clients: ring.nodes,
     runCommand: async () => {
       const args = ["tokenring", "--machines", ring.machines, "--name", "b", "lock", "--", "true"];
-      const { command, args: words } = selfCommand(args);
+      const { command, args: words } = launch(args);
       const { success } = await new Deno.Command(command, { args: words, stderr: "inherit" })
         .output();
       if (!success) throw new Error("lock -- true failed");
@@ -54,11 +55,16 @@ async function startService(folder: string): Promise<Service> {
   };
 }
 
-async function killHolders(folder: string, lease: LeaseKind, kills: number): Promise<Millis[]> {
+async function killHolders(
+  launch: Launcher,
+  folder: string,
+  lease: LeaseKind,
+  kills: number,
+): Promise<Millis[]> {
   const times: Millis[] = [];
   while (times.length < kills) {
     const dir = await Deno.makeTempDir({ dir: folder });
-    const ring = await Ring.start(dir, ["--json", ...LEASE[lease]]);
+    const ring = await Ring.start(launch, dir, ["--json", ...LEASE[lease]]);
     try {
       await ring.nodes[0]!.lock();
       for (let i = 0; i < KILLS_A_RING && times.length < kills; i++) {
@@ -76,11 +82,16 @@ async function killHolders(folder: string, lease: LeaseKind, kills: number): Pro
   return times;
 }
 
-async function countHops(folder: string, ms: Millis): Promise<number> {
+async function countHops(
+  launch: Launcher,
+  folder: string,
+  warmUpMs: Millis,
+  ms: Millis,
+): Promise<number> {
   // Without --json: nobody wants to read each hop.
-  const ring = await Ring.start(folder, ["--pace", "0ms"]);
+  const ring = await Ring.start(launch, folder, ["--pace", "0ms"]);
   try {
-    await pause(WARM_UP_MS);
+    await pause(warmUpMs);
     const [node] = ring.nodes;
     const [before, since] = [await node!.tokenValue(), performance.now()];
     await pause(ms);
@@ -97,21 +108,21 @@ class Ring {
   readonly nodes: readonly Node[];
 
   /** Resolves when all are in the ring. */
-  static async start(folder: string, args: readonly string[]): Promise<Ring> {
+  static async start(launch: Launcher, folder: string, args: readonly string[]): Promise<Ring> {
     const machines = `${folder}/machines`;
     const ports = freePorts(NAMES.length);
     const lines = NAMES.map((name, i) => `${name} 127.0.0.1:${ports[i]}\n`);
     await Deno.writeTextFile(machines, lines.join(""));
-    const ring = new Ring(folder, machines, args);
+    const ring = new Ring(launch, folder, machines, args);
     await Promise.all(ring.nodes.map((node) => node.until(isWholeRing)));
     return ring;
   }
 
-  private constructor(folder: string, machines: string, args: readonly string[]) {
+  private constructor(launch: Launcher, folder: string, machines: string, args: readonly string[]) {
     this.machines = machines;
     this.nodes = NAMES.map((name) =>
       new Node(
-        ["tokenring", "--machines", machines, "--name", name, "--start", ...args],
+        launch(["tokenring", "--machines", machines, "--name", name, "--start", ...args]),
         { XDG_STATE_HOME: folder },
       )
     );
@@ -137,10 +148,13 @@ class Node implements Client {
   readonly #waiting = new Map<(line: string) => boolean, (line: string) => void>();
   readonly #ended: Promise<unknown>;
 
-  constructor(args: readonly string[], env: Record<string, string>) {
-    const { command, args: words } = selfCommand(args);
+  constructor({ command, args }: SelfCommand, env: Record<string, string>) {
     this.#child = new Deno.Command(command, {
-      ...{ args: words, env, stdin: "piped", stdout: "piped", stderr: "piped" },
+      args,
+      env,
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "piped",
     }).spawn();
     this.#input = this.#child.stdin.getWriter();
     const { stdout, stderr, status } = this.#child;

@@ -26,7 +26,7 @@ async function countHops(ms: Millis): Promise<number> {
   const nodes = ports.map((port, i) =>
     new Deno.Command(Deno.execPath(), {
       args: [
-        ...["run", "--quiet", "--no-prompt", "--allow-net", fileURLToPath(import.meta.url)],
+        ...["run", "--quiet", "-A", fileURLToPath(import.meta.url)],
         ...[String(port), String(ports[(i + 1) % CLIENTS]), String(ms), i === 0 ? "start" : "wait"],
       ],
       stdout: "piped",

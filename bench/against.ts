@@ -1,0 +1,169 @@
+/**
+ * Builds an earlier commit and the working tree, and prints today's ratio to that commit for the
+ * main figures of each protocol and of the simulator.
+ *
+ * `deno run -A bench/against.ts [REVISION] [--only NAME,...] [--runs N] [--json]`
+ *
+ * @module
+ */
+
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import { parseArgs } from "node:util";
+import { runScript, UsageError } from "../scripts/command_line.ts";
+import {
+  type Build,
+  buildCommit,
+  buildWorkingTree,
+  hasCommand,
+  resolveCommit,
+} from "./against/build.ts";
+import { MIN_RUNS } from "./against/comparison.ts";
+import { type Experiment, EXPERIMENTS } from "./against/experiments.ts";
+import { type FigureResult, runSeries, type Sample, type Side } from "./against/results.ts";
+import { Workspace } from "./against/workspace.ts";
+import { complain, table, write } from "./peers/output.ts";
+
+const LAST_RELEASE = "9f4620cf";
+
+/** A run takes a few seconds; after this long, it hangs. */
+const RUN_TIMEOUT_MS = 90_000;
+
+const EXPERIMENT_PROGRAM = fileURLToPath(new URL("against/experiments.ts", import.meta.url));
+const NAMES = EXPERIMENTS.map(({ name }) => name);
+
+const HELP = `Usage: against.ts [REVISION] [--only NAME,...] [--runs N] [--json]
+
+Prints the ratio of the working tree's speed to that of a git revision (default: ${LAST_RELEASE}).
+
+  --only NAME,...  run only these experiments:
+                   ${NAMES.join(", ")}
+  --runs N         runs of each build (default: ${MIN_RUNS}, the fewest that give a verdict)
+  --json           print one JSON object for each figure
+
+Exit code 1 if a build or a measurement failed. A loss is marked, and doesn't change the exit code.`;
+
+interface Options {
+  readonly revision: string;
+  readonly experiments: readonly Experiment[];
+  readonly runs: number;
+  readonly json: boolean;
+}
+
+/** Returns null if the command line asks for help. */
+function parseOptions(args: string[]): Options | null {
+  let parsed;
+  try {
+    parsed = parseArgs({
+      args,
+      allowPositionals: true,
+      options: {
+        only: { type: "string", default: NAMES.join() },
+        runs: { type: "string", default: `${MIN_RUNS}` },
+        json: { type: "boolean", default: false },
+        help: { type: "boolean", short: "h" },
+      },
+    });
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+  const { values, positionals } = parsed;
+  if (values.help) return null;
+  if (positionals.length > 1) throw new UsageError("give at most one revision");
+  if (!/^[1-9]\d?$/.test(values.runs)) throw new UsageError("--runs must be between 1 and 99");
+  const only = values.only.split(",");
+  const unknown = only.find((name) => !NAMES.includes(name));
+  if (unknown !== undefined) {
+    throw new UsageError(`--only: "${unknown}" is not one of ${NAMES.join(", ")}`);
+  }
+  return {
+    revision: positionals[0] ?? LAST_RELEASE,
+    experiments: EXPERIMENTS.filter(({ name }) => only.includes(name)),
+    runs: Number(values.runs),
+    json: values.json,
+  };
+}
+
+async function main(args: string[]): Promise<number> {
+  const options = parseOptions(args);
+  if (options === null) {
+    write(HELP);
+    return 0;
+  }
+  const since = performance.now();
+  using workspace = new Workspace();
+  const commit = await resolveCommit(workspace, options.revision);
+  complain(`building the working tree and ${commit}`);
+  const [today, earlier] = await Promise.all([
+    buildWorkingTree(workspace),
+    buildCommit(workspace, commit),
+  ]);
+  const results: FigureResult[] = [];
+  for (const experiment of options.experiments) {
+    for (const result of await runExperiment(workspace, experiment, { today, earlier }, options)) {
+      results.push(result);
+      if (options.json) write(JSON.stringify({ event: "figure", commit, ...result }));
+    }
+  }
+  if (!options.json) printTable(results, commit);
+  const failed = results.filter(({ status }) => status === "failed").map(({ name }) => name);
+  if (failed.length > 0) complain(`failed: ${failed.join(", ")}`);
+  complain(`took ${Math.round((performance.now() - since) / 1000)} s`);
+  return failed.length > 0 ? 1 : 0;
+}
+
+async function runExperiment(
+  workspace: Workspace,
+  { name, command, figures }: Experiment,
+  builds: Readonly<Record<Side, Build>>,
+  { runs }: Options,
+): Promise<FigureResult[]> {
+  const isAvailable = await hasCommand(workspace, builds.earlier, command);
+  return await runSeries({
+    figures,
+    runs,
+    unavailable: isAvailable ? null : `${builds.earlier.name} has no command "${command}"`,
+    // Each run gets a new process, so that the driver is equally cold for both builds.
+    async measure(side, run) {
+      complain(`${name}, run ${run} of ${runs}: ${builds[side].name}`);
+      const folder = await Deno.makeTempDir({ dir: workspace.folder });
+      const program = [EXPERIMENT_PROGRAM, name, builds[side].executable, folder];
+      const stdout = await workspace.run(Deno.execPath(), ["run", "--quiet", "-A", ...program], {
+        timeoutMs: RUN_TIMEOUT_MS,
+      });
+      await Deno.remove(folder, { recursive: true });
+      return JSON.parse(stdout);
+    },
+  });
+}
+
+function printTable(results: readonly FigureResult[], commit: string): void {
+  table(
+    ["figure", "today", commit, "ratio", "verdict"],
+    results.map((result) => [`${result.description}, ${result.unit}`, ...cellsOf(result, commit)]),
+  );
+  write("\nMedians and ranges. A ratio above 1 means that today is better.");
+}
+
+function cellsOf(result: FigureResult, commit: string): string[] {
+  switch (result.status) {
+    case "compared": {
+      const { today, earlier, ratio, verdict } = result;
+      const mark = verdict === "loss" ? "**LOSS**" : verdict;
+      return [formatSample(today), formatSample(earlier), ratio.toFixed(2), mark];
+    }
+    case "unavailable":
+      return [formatSample(result.today), "-", "-", result.reason];
+    case "failed": {
+      const build = result.side === "today" ? "today" : commit;
+      return ["-", "-", "-", `**FAILED** (${build}): ${result.reason}`];
+    }
+  }
+}
+
+function formatSample({ median, min, max }: Sample): string {
+  const format = (value: number) => value.toLocaleString("en-US", { maximumSignificantDigits: 3 });
+  return `${format(median)} (${format(min)}-${format(max)})`;
+}
+
+if (import.meta.main) process.exitCode = await runScript("against", () => main(Deno.args));
