@@ -6,6 +6,7 @@
  */
 
 import { decodeText } from "./text_source.ts";
+import { unlessTransient } from "./transient_error.ts";
 
 /** The reason without the path, which the caller adds, and without Deno's advice. */
 export function fileReason(error: unknown): string {
@@ -120,11 +121,27 @@ function lineOfDamage(bytes: Uint8Array): string {
   return after === undefined ? "" : `:${before!.split(/\r\n|\n|\r/).length}`;
 }
 
+/** Writes a file piece by piece. Deno's own functions for that (`FsFile.writable`, and `writeFile`
+ * with a stream) report success when the disk is full.
+ *
+ * @throws {Error} what Deno throws if it can't be written. */
+export async function writeChunks(
+  path: string,
+  chunks: Iterable<string | Uint8Array>,
+): Promise<void> {
+  const encoder = new TextEncoder();
+  using file = await Deno.open(path, { write: true, create: true, truncate: true });
+  for (const chunk of chunks) {
+    const bytes = typeof chunk === "string" ? encoder.encode(chunk) : chunk;
+    for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
+  }
+}
+
 /** Overwrites a file. If `write` fails, for instance because the disk is full, the file gets its older
  * content back. */
 export async function overwrite(path: string, write: () => Promise<void>): Promise<void> {
-  const info = await Deno.stat(path).catch(() => null);
-  const older = info?.isFile ? await Deno.readFile(path).catch(() => null) : null;
+  const info = await Deno.stat(path).catch(unlessTransient(null));
+  const older = info?.isFile ? await Deno.readFile(path).catch(unlessTransient(null)) : null;
   try {
     await write();
   } catch (error) {

@@ -5,7 +5,7 @@
  */
 
 /** A failure that may pass without a change to the command or its files, and that has no errno to
- * show it: a host name that doesn't resolve, a lock that another process holds. */
+ * show it, such as a lock that another process holds. */
 export class TransientError extends Error {}
 
 /**
@@ -16,18 +16,18 @@ export class TransientError extends Error {}
 const PERMANENT_ERRNOS: ReadonlySet<string> = new Set([
   "EACCES",
   "EEXIST",
-  "EILSEQ",
   "EINVAL",
   "EISDIR",
   "ELOOP",
   "ENAMETOOLONG",
   "ENOENT",
-  "ENOEXEC",
   "ENOTDIR",
   "ENOTEMPTY",
-  "ENXIO", // A socket, opened as a file.
+  "ENOTSUP",
   "EPERM",
-  "ESPIPE", // A pipe, where a regular file is needed.
+  // Deno has no names for these. The numbers are the same on Linux and macOS.
+  "os error 6", // ENXIO: a socket, opened as a file.
+  "os error 29", // ESPIPE: a pipe, where a regular file is needed.
 ]);
 
 /** Whether a retry may succeed, judged by the error and its chain of causes. Code that rewords an
@@ -39,11 +39,21 @@ export function isTransient(error: unknown): boolean {
   return errno === undefined ? isTransient(error.cause) : !PERMANENT_ERRNOS.has(errno);
 }
 
-/** The name of a failed system call's errno. Node's own codes, such as ERR_INVALID_URL, aren't. */
+/** A handler for `catch` where a missing or forbidden file stands for `fallback`. It rethrows a
+ * transient error, which says nothing about the file. */
+export function unlessTransient<T>(fallback: T): (error: unknown) => T {
+  return (error) => {
+    if (isTransient(error)) throw error;
+    return fallback;
+  };
+}
+
+/** The errno of a failed system call. Node's own codes, such as ERR_INVALID_URL, don't count. */
 function errnoOf(error: Error): string | undefined {
   const { code } = error as { readonly code?: unknown };
   if (typeof code === "string" && /^E(?!RR_)[A-Z\d_]+$/.test(code)) return code;
-  // Deno has no name for some numbers, among them EDQUOT and ESTALE.
-  const isUnnamed = error.cause === undefined && /^[^:]* \(os error \d+\)/.test(error.message);
-  return isUnnamed ? "UNKNOWN" : undefined;
+  // Deno sets `code` only for the common values. EDQUOT and ESTALE are not among them.
+  return error.cause === undefined
+    ? /^[^:]* \((os error \d+)\)/.exec(error.message)?.[1]
+    : undefined;
 }

@@ -18,9 +18,10 @@ import { formatJournal } from "../../core/history/json_lines.ts";
 import { isObject, type JsonObject, parseObject } from "../../core/history/json_values.ts";
 import type { NetworkTrace } from "../../core/history/network_trace.ts";
 import { formatRunFacts, type RunFacts } from "../../core/history/run.ts";
-import { readBoundedFile } from "../../core/host/files.ts";
+import { readBoundedFile, writeChunks } from "../../core/host/files.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Millis, Order } from "../../core/protocol/process.ts";
+import { TransientError, unlessTransient } from "../../core/host/transient_error.ts";
 import { haveChanged } from "../history/group_views.ts";
 import { formatNetworkTrace } from "../history/network_trace_file.ts";
 import {
@@ -101,7 +102,9 @@ async function alone<T>(directory: string, work: () => Promise<T>): Promise<T> {
   using folder = await Deno.open(directory).catch(() => null); // Windows can't open folders.
   const end = performance.now() + PATIENCE_MS;
   while (folder !== null && !await folder.tryLock(true)) {
-    if (performance.now() > end) throw new Error(`Another command is writing to ${directory}`);
+    if (performance.now() > end) {
+      throw new TransientError(`Another command is writing to ${directory}`);
+    }
     await pause(POLL_MS);
   }
   return await work();
@@ -117,7 +120,7 @@ async function writeFiles(
   const files: Record<string, number> = {};
   const write = async (name: string, texts: Iterable<string>) => {
     const file = `${draft}/${name}`;
-    await naming(file, () => Deno.writeTextFile(file, ReadableStream.from(texts)));
+    await naming(file, () => writeChunks(file, texts));
     files[name] = (await Deno.stat(file)).size;
   };
   const all = [...journals];
@@ -266,8 +269,12 @@ async function countLines(file: string): Promise<number> {
 
 /** The text of a folder's `run.json`; null if there is none, or only a part of one. */
 async function readFacts(directory: string): Promise<string | null> {
+  const file = `${directory}/${FACTS_FILE}`;
+  const bytes = await naming(
+    file,
+    () => readBoundedFile(file, MAX_FACTS_BYTES).catch(unlessTransient(null)),
+  );
   try {
-    const bytes = await readBoundedFile(`${directory}/${FACTS_FILE}`, MAX_FACTS_BYTES);
     const text = new TextDecoder().decode(bytes ?? new Uint8Array());
     parseObject(text);
     return text;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { overwrite } from "../../../src/core/host/files.ts";
+import { overwrite, writeChunks } from "../../../src/core/host/files.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -16,3 +16,14 @@ ioTest("a file that can't be written as a whole is as it was", async () => {
   await assert.rejects(overwrite(file, fail), /the disk is full/);
   assert.equal(await Deno.readTextFile(file), "old");
 });
+
+ioTest(
+  "Writing in chunks fails on a full disk",
+  { ignore: Deno.build.os !== "linux" },
+  async () => {
+    using dir = new TemporaryFolder();
+    await writeChunks(`${dir}/log`, ["é", new Uint8Array([33])]);
+    assert.equal(await Deno.readTextFile(`${dir}/log`), "é!");
+    await assert.rejects(writeChunks("/dev/full", ["é"]), { code: "ENOSPC" });
+  },
+);

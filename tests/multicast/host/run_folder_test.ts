@@ -153,11 +153,13 @@ ioTest("wherever a process is killed while it replaces a run, one of both is who
  * it was writing. Returns whether the work was done before. */
 async function killedAfter(actions: number, work: () => Promise<unknown>): Promise<boolean> {
   const real = { ...Deno };
-  const names = ["mkdir", "remove", "rename", "writeTextFile"] as const;
+  const names = ["mkdir", "remove", "rename", "writeTextFile", "open"] as const;
   for (const name of names) {
     const act = real[name] as (...args: unknown[]) => Promise<void>;
     const value = async (...args: unknown[]) => {
-      if (actions-- > 0) return await act(...args);
+      const isRead = name === "open" && !(args[1] as Deno.OpenOptions | undefined)?.write;
+      if (isRead || actions-- > 0) return await act(...args);
+      if (actions === -1 && name === "open") await real.writeTextFile(args[0] as string, '{"eve');
       if (actions === -1 && name === "writeTextFile") {
         const text = (await Array.fromAsync(args[1] as Iterable<string>)).join("");
         await act(args[0], text.slice(0, text.length / 2));

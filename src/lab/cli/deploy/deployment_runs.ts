@@ -86,9 +86,14 @@ export class DeploymentRuns {
         await unpack(deployed.results(), part);
         await Deno.copyFile(file, `${part}/inventory.txt`);
         await Deno.mkdir(`${part}/hosts`);
+        // A host that can't be reached only lacks its log. A log that can't be written is an error.
+        const logs = new Map<string, string>();
         await this.#hosts.atEach(hosts, async (deployed, { host }) => {
-          await Deno.writeTextFile(`${part}/hosts/${host}.log`, await deployed.logs());
+          logs.set(host, await deployed.logs());
         }).catch((error) => tellFailures(error, this.#terminal));
+        for (const [host, text] of logs) {
+          await Deno.writeTextFile(`${part}/hosts/${host}.log`, text);
+        }
       });
       this.#terminal.notice(`results: ${folder}`);
       await deployed.mark(fate);

@@ -9,7 +9,7 @@
 import { REPORT_NAME } from "../../../core/cli/lab_relay.ts";
 import { quote } from "../../../core/cli/quote.ts";
 import { writeFully } from "../../../core/cli/terminal/write_fully.ts";
-import { fileReason, overwrite } from "../../../core/host/files.ts";
+import { fileReason, overwrite, writeChunks } from "../../../core/host/files.ts";
 import { FACTS_FILE } from "../../../multicast/host/log_directory.ts";
 import { beginRun, finishRun, isOfRun } from "../../../multicast/host/run_folder.ts";
 
@@ -115,7 +115,7 @@ export class ReceivedFiles implements Disposable {
   async #writeReport(path: string, report: Uint8Array<ArrayBuffer>[]): Promise<void> {
     try {
       // The destination may be something that can't be replaced, such as a device.
-      await overwrite(path, () => Deno.writeFile(path, ReadableStream.from(report)));
+      await overwrite(path, () => writeChunks(path, report));
       this.#onReport(path);
     } catch (error) {
       this.#failure ??= `Cannot write ${path}: ${fileReason(error)}`;
