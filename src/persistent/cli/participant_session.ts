@@ -14,7 +14,7 @@ import type {
 import { MAX_TEXT_BYTES } from "../protocol/messages.ts";
 import type { ParticipantOutput } from "./participant_output.ts";
 import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { parseWholeNumber } from "../../core/cli/values/numbers.ts";
 
 /** How long `quit` waits for the coordinator, in milliseconds. */
@@ -36,6 +36,7 @@ export type ParticipantPort = Pick<
   | "msend"
   | "status"
   | "giveUp"
+  | "stopRetryingLog"
 >;
 
 /** What people and scripts tell a participant to do. */
@@ -112,7 +113,10 @@ export class ParticipantSession {
   /** Does what a line says, after all before it. Resolves when it is answered. */
   feed(line: string): Promise<void> {
     // Only a person can say so now: the next line of a script would wait.
-    if (this.#isWaiting && line.trim() === "quit") this.#port.giveUp();
+    if (line.trim() === "quit") {
+      this.#port.stopRetryingLog();
+      if (this.#isWaiting) this.#port.giveUp();
+    }
     return this.#after(() => PARTICIPANT_COMMANDS.obey(line, this));
   }
 
@@ -131,6 +135,7 @@ export class ParticipantSession {
   /** The same as `quit`, but after no other command: that under way is given up. */
   async stop(): Promise<void> {
     this.#hasEnded = true;
+    this.#port.stopRetryingLog();
     this.#port.giveUp();
     await this.#last;
     this.#hasEnded = false;
@@ -197,6 +202,7 @@ export class ParticipantSession {
   async goodbye(failure: string | null = null): Promise<void> {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
+    this.#port.stopRetryingLog();
     if (this.#port.state === "online") {
       const outcome = await this.#port.disconnect(GOODBYE_MS);
       // If it has turned out not to be a member, it needn't say goodbye.
@@ -239,7 +245,7 @@ function parsePort(text: string): number | undefined {
   try {
     return parseWholeNumber(digits, { min: 0, max: PORT_MAX });
   } catch (error) {
-    throw new UsageError((error as Error).message);
+    throw inputError(error);
   }
 }
 

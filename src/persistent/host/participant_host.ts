@@ -156,6 +156,11 @@ export class ParticipantHost {
     return this.#log.taken;
   }
 
+  /** Why the log lacks something at the end: see {@linkcode stopRetryingLog}. Otherwise null. */
+  get logFailure(): string | null {
+    return this.#log.failure;
+  }
+
   /** How many messages wait in its queue. */
   get queued(): number {
     return this.#queue.messages.length;
@@ -245,6 +250,11 @@ export class ParticipantHost {
   giveUp(): void {
     void this.#sender.stop();
     this.#requests.giveUp();
+  }
+
+  /** Commands no longer wait for a log that can't be written. For a process that is about to end. */
+  stopRetryingLog(): void {
+    this.#log.stopRetrying();
   }
 
   /** Ends at once, without telling the coordinator: this member then counts as offline since its
@@ -370,6 +380,7 @@ export class ParticipantHost {
     }
     if (type !== "msend") await this.#remember(type, reply.store, reply.seq);
     if (!("address" in request)) return { ok: true, seq: reply.seq };
+    if (this.logFailure !== null) return { ok: false, reason: this.logFailure };
     const gap = gapBetween(state, reply, type === "register");
     if (gap !== null) this.#options.onEvent({ type: "gap", gap });
     if (type === "register" || reply.store !== state.store) this.#warnOfDoubt();

@@ -3,7 +3,8 @@
  * they are acknowledged.
  *
  * What arrives while a batch is being written forms the next batch. A failed write is retried until
- * it succeeds: until then nothing is acknowledged, and the coordinator keeps the messages.
+ * it succeeds or the process is about to end: until then nothing is acknowledged, and the coordinator
+ * keeps the messages.
  *
  * @module
  */
@@ -43,8 +44,8 @@ interface Batch {
 export class ParticipantLog {
   readonly #id: MemberId;
   readonly #file: LogFile;
-  /** Aborted on closing, to end all waiting. */
-  readonly #closing = new AbortController();
+  /** Aborted when failed writes are no longer retried. */
+  readonly #retrying = new AbortController();
   /** Its state, with all that was appended, on disk or not. */
   #state: LogState;
   /** What the file says. */
@@ -55,7 +56,12 @@ export class ParticipantLog {
   #next: Batch = emptyBatch();
   #writing: Promise<void> | null = null;
   #events: LogEvents | null = null;
-  #isInTrouble = false;
+  /** Why the latest write failed; null if it succeeded. */
+  #failure: string | null = null;
+  /** Whether a batch was given up. All later ones are too, or the log would have a gap that a
+   * restart doesn't notice. */
+  #hasGivenUp = false;
+  #isClosed = false;
 
   /** Bytes of a last line, torn by a crash, that were cut off. */
   readonly repairedBytes: number;
@@ -86,6 +92,11 @@ export class ParticipantLog {
   /** Why it can't be written, if another process has it; otherwise null. */
   get taken(): string | null {
     return this.#file.taken;
+  }
+
+  /** Why something that was appended will never be on disk; null if nothing was given up. */
+  get failure(): string | null {
+    return this.#hasGivenUp ? this.#failure : null;
   }
 
   /** Takes the log if the other process has ended: it may say more now.
@@ -134,15 +145,21 @@ export class ParticipantLog {
     this.#writing ??= this.#write();
   }
 
-  /** Resolves when everything appended so far is on disk, or the log is closed. */
+  /** Resolves when everything appended so far is on disk, or has been given up. */
   async flush(): Promise<void> {
     if (this.#writing !== null) await this.#next.written.promise;
   }
 
+  /** From now on, gives up at the first write that fails. For a process that is about to end. */
+  stopRetrying(): void {
+    this.#retrying.abort();
+  }
+
   /** Writes what is pending, if that is possible now, and releases the file. */
   async close(): Promise<void> {
-    if (this.#closing.signal.aborted) return;
-    this.#closing.abort();
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.stopRetrying();
     await this.#writing;
     this.#file.close();
   }
@@ -176,25 +193,26 @@ export class ParticipantLog {
     if (messages.length > 0) this.#events?.onLogged(messages, store === this.#state.store);
   }
 
-  /** Retries until success, or the log is closed. */
+  /** Retries until it succeeds, or {@linkcode stopRetrying} is called. */
   async #writeBatch(lines: Uint8Array): Promise<boolean> {
-    do {
+    while (!this.#hasGivenUp) {
       try {
         await this.#file.append(lines, this.#written);
-        this.#isInTrouble = false;
+        this.#failure = null;
         return true;
       } catch (error) {
         this.#complain((error as Error).message);
-        await pause(RETRY_MS, this.#closing.signal);
+        await pause(RETRY_MS, this.#retrying.signal);
+        this.#hasGivenUp = this.#retrying.signal.aborted;
       }
-    } while (!this.#closing.signal.aborted);
+    }
     return false;
   }
 
   #complain(reason: string): void {
-    if (this.#isInTrouble) return;
-    this.#isInTrouble = true;
-    this.#events?.onTrouble(`${reason}; the coordinator keeps the messages`);
+    const isNew = this.#failure === null;
+    this.#failure = reason;
+    if (isNew) this.#events?.onTrouble(`${reason}; the coordinator keeps the messages`);
   }
 }
 

@@ -38,6 +38,7 @@ function makeSession(more: Partial<ParticipantPort> = {}) {
     disconnect: note("disconnect"),
     msend: (payload: Uint8Array) => note("msend")(UTF_8.decode(payload)),
     status: () => (did.push(["status"]), Promise.resolve(STATUS)),
+    stopRetryingLog: () => {},
     ...more,
   } as unknown as ParticipantPort;
   const streams = new FakeStreams();
@@ -178,6 +179,7 @@ Deno.test("quit ends a command that waits for the coordinator", async () => {
   const waiting = Promise.withResolvers<{ ok: false; reason: string }>();
   const { session, streams } = makeSession({
     join: () => waiting.promise,
+    stopRetryingLog: () => {},
     giveUp: () => waiting.resolve({ ok: false, reason: "given up" }),
   });
   const joining = session.feed("join");

@@ -343,3 +343,20 @@ testLog("messages are told of once they are in the file, each once and in order"
   assert.deepEqual(told, numbers);
   await log.close();
 });
+
+testLog("After a batch is given up, no later one is written", async (path) => {
+  await writeLog(path, 1);
+  const log = await ParticipantLog.open(path, "a");
+  const failed = Promise.withResolvers<string>();
+  log.follow({ onLogged: () => {}, onTrouble: failed.resolve });
+  Deno.renameSync(path, `${path}.moved`);
+  Deno.mkdirSync(path);
+  log.append([message(2)]);
+  await failed.promise;
+  log.append([message(3)]);
+  Deno.removeSync(path);
+  Deno.renameSync(`${path}.moved`, path);
+  await log.close();
+  assert.equal((await stateOf(path)).logged, 1);
+  assert.match(log.failure!, /^Cannot write /);
+});
