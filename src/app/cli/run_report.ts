@@ -5,7 +5,7 @@
  */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { fileReason, overwrite } from "../../core/host/files.ts";
 import {
   isMeaningless,
@@ -74,7 +74,7 @@ async function readAll({ dir, order }: ReportOptions): Promise<LoggedRun[]> {
   try {
     return await readRuns(dir, order);
   } catch (error) {
-    throw new UsageError((error as Error).message);
+    throw inputError(error);
   }
 }
 
@@ -102,7 +102,7 @@ async function writeShiviz(
   try {
     await overwrite(file, () => Deno.writeTextFile(file, text));
   } catch (error) {
-    throw new Error(`Cannot write ${file}: ${fileReason(error)}`);
+    throw new Error(`Cannot write ${file}: ${fileReason(error)}`, { cause: error });
   }
   terminal.event({ event: "shiviz", file, runs: parts });
   terminal.say(`For ShiViz: ${file}`);

@@ -8,7 +8,7 @@ import { isTransient } from "../host/transient_error.ts";
 
 /** Success. */
 export const EXIT_SUCCESS = 0;
-/** Failure while running; in a simulation, also a planted mistake that wasn't caught. */
+/** A failure that a retry may fix; in a simulation, also an injected bug that wasn't caught. */
 export const EXIT_FAILURE = 1;
 /** Wrong usage or a bad file. Only for what a retry can't fix: the systemd units don't restart a
  * command after it. */
@@ -19,8 +19,8 @@ export const EXIT_VIOLATED = 3;
 /** Each code, or kind of code, and what it means. */
 export const EXIT_CODES: readonly (readonly [code: string, means: string])[] = [
   ["0", "success"],
-  ["1", "failure while running, or a planted mistake that wasn't caught"],
-  ["2", "wrong usage, or a bad file"],
+  ["1", "failure that a retry may fix, or an injected bug that wasn't caught"],
+  ["2", "wrong usage or a bad file, which a retry can't fix"],
   ["3", "a promised property was violated"],
   ["128+n", "stopped by signal n"],
 ];

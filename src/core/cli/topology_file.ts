@@ -58,10 +58,12 @@ export async function loadTopology(nameOrFile: string, warn?: Warn): Promise<Top
   if (builtIn !== undefined) return builtIn;
   await Deno.stat(nameOrFile).catch((error) => {
     if (!(error instanceof Deno.errors.NotFound)) {
-      throw new Error(`${nameOrFile}: ${fileReason(error)}`);
+      throw new Error(`${nameOrFile}: ${fileReason(error)}`, { cause: error });
     }
     const names = [...BUILT_IN_TOPOLOGIES.keys()].join(", ");
-    throw new Error(`No topology ${quote(nameOrFile)}: name a file or one of ${names}`);
+    throw new Error(`No topology ${quote(nameOrFile)}: name a file or one of ${names}`, {
+      cause: error,
+    });
   });
   const text = await readTextFile(nameOrFile, LONGEST_FILE_BYTES);
   return await parseTopology(text, nameOrFile, warn);

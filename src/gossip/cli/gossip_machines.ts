@@ -9,7 +9,7 @@ import { type GroupMember, loadMembers } from "../../core/cli/members_file.ts";
 import { nameList, quote } from "../../core/cli/quote.ts";
 import type { Prompt } from "../../core/cli/terminal/prompt.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { parseWholeNumber } from "../../core/cli/values/numbers.ts";
 import { isIP } from "../../core/host/resolve.ts";
 import { MAX_MEMBERS } from "../host/gossip_host.ts";
@@ -38,7 +38,7 @@ export interface GossipPlace {
  */
 export async function loadGossipMachines(path: string): Promise<readonly GroupMember[]> {
   return await loadMembers(path, MAX_MEMBERS).catch((error) => {
-    throw new UsageError(`--machines: ${(error as Error).message}`);
+    throw inputError(error, "--machines");
   });
 }
 
@@ -129,6 +129,6 @@ function inContext<T>(option: string, read: () => T): T {
     return read();
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    throw new UsageError(`${option}: ${error.message}`);
+    throw inputError(error, option);
   }
 }

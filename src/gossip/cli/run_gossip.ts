@@ -9,7 +9,7 @@ import { serve } from "../../core/cli/service.ts";
 import { ChatGenerator } from "../../core/cli/random_lines.ts";
 import { Prompt } from "../../core/cli/terminal/prompt.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError } from "../../core/cli/exit_codes.ts";
 import type { Door } from "../../core/host/door.ts";
 import { SYSTEM_CLOCK } from "../../core/host/links/link_clock.ts";
 import { Random } from "../../core/protocol/random.ts";
@@ -30,7 +30,7 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
   const { machines: path } = options;
   const machines = await loadGossipMachines(path);
   const words = await loadWords(options.words).catch((error) => {
-    throw new UsageError(`--words: ${(error as Error).message}`);
+    throw inputError(error, "--words");
   });
   const door = await openDoor(options, terminal);
   const place = await placeInGossip(machines, options, terminal, prompt);

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError } from "../../core/cli/exit_codes.ts";
 import { nameList } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -64,7 +64,7 @@ async function topologyOf(name: string): Promise<Topology> {
   try {
     return await loadTopology(name);
   } catch (error) {
-    throw new UsageError(`--topology: ${(error as Error).message}`);
+    throw inputError(error, "--topology");
   }
 }
 

@@ -9,7 +9,7 @@ import { map, multiple } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { defaulted } from "../../core/cli/options.ts";
 import {
   checkPlan,
@@ -121,7 +121,7 @@ export function refuseImpossible(plan: FaultPlan, peers: number): void {
   try {
     checkPlan(plan, peers);
   } catch (error) {
-    throw new UsageError((error as Error).message);
+    throw inputError(error);
   }
   // It is told to end itself.
   const unheard = plan.crashes.find(({ process, atMs }) =>

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { loadMembers } from "../../core/cli/members_file.ts";
 import { nameList } from "../../core/cli/quote.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -29,7 +29,7 @@ export async function listedGroup(
   name: string,
 ): Promise<GroupSource> {
   const members = await loadMembers(path).catch((error) => {
-    throw new UsageError(`${option}: ${(error as Error).message}`);
+    throw inputError(error, option);
   });
   const names = members.map((member) => member.name);
   if (!names.includes(name)) {

@@ -6,7 +6,7 @@
  */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError } from "../../core/cli/exit_codes.ts";
 import { loadTopology } from "../../core/cli/topology_file.ts";
 import { createTopology, regionOf, type Topology } from "../../core/host/links/topology.ts";
 import type { Landmark } from "../../core/protocol/landmark.ts";
@@ -252,7 +252,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
 
 async function readTopology(name: string): Promise<Topology> {
   return await loadTopology(name).catch((error) => {
-    throw new UsageError(`--topology: ${error.message}`);
+    throw inputError(error, "--topology");
   });
 }
 

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import {
   checkPlan,
   plannedCuts,
@@ -250,7 +250,7 @@ export function checkPlans(turned: Turned): void {
   try {
     checkPlan(plan, run.processes);
   } catch (error) {
-    throw new UsageError((error as Error).message);
+    throw inputError(error);
   }
   const isFixed = run.patienceMs === null || turned.order === "none";
   if (isFixed && restartPlan.length > 0) {

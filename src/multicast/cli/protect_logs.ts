@@ -5,7 +5,7 @@
  */
 
 import { isRunFile } from "../host/log_directory.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import type { Order } from "../../core/protocol/process.ts";
 import { refuseUnwritable } from "../../report/cli/write_report.ts";
 import { makeRoom } from "../host/run_folder.ts";
@@ -44,7 +44,7 @@ export async function prepareFolder(
   try {
     await makeRoom(folder, orders);
   } catch (error) {
-    throw new UsageError(`${option}: ${(error as Error).message}`);
+    throw inputError(error, option);
   }
 }
 

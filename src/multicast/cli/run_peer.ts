@@ -10,7 +10,7 @@ import { nameList } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import { stopAtEndOfInput } from "../../core/cli/terminal/standard_input.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError } from "../../core/cli/exit_codes.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import { loadTopology } from "../../core/cli/topology_file.ts";
 import { knownRegion, type Topology } from "../../core/host/links/topology.ts";
@@ -93,7 +93,7 @@ async function topologyOf(options: PeerOptions): Promise<Topology | null> {
     return topology;
   } catch (error) {
     const option = error instanceof RangeError ? "--region" : "--topology";
-    throw new UsageError(`${option}: ${(error as Error).message}`);
+    throw inputError(error, option);
   }
 }
 
@@ -102,7 +102,7 @@ async function logOf({ log }: PeerOptions, terminal: Terminal): Promise<JournalF
   try {
     return await JournalFile.open(log, (reason) => terminal.error(`--log: ${reason}`));
   } catch (error) {
-    throw new UsageError(`--log: ${(error as Error).message}`);
+    throw inputError(error, "--log");
   }
 }
 

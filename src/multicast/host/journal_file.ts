@@ -73,7 +73,7 @@ export class JournalFile {
       const file = await Deno.open(path, { append: true, create: true });
       return new JournalFile(path, file, onTrouble, await endsMidLine(path));
     } catch (error) {
-      throw new Error(cannotWrite(path, error));
+      throw new Error(cannotWrite(path, error), { cause: error });
     }
   }
 

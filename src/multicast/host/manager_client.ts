@@ -323,6 +323,7 @@ function typed(answer: unknown, manager: Address): ManagerReply {
   } catch (error) {
     throw new Error(
       `${formatAddress(manager)} doesn't answer like a manager (${(error as Error).message})`,
+      { cause: error },
     );
   }
 }

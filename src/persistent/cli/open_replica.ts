@@ -5,7 +5,7 @@
  * @module
  */
 
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { Door } from "../../core/host/door.ts";
 import { outwardHosts } from "../../core/host/own_addresses.ts";
@@ -58,8 +58,8 @@ export async function openReplica(
       try {
         return await atServers("--store", place, act);
       } catch (error) {
-        if (error instanceof UsageError) throw error;
-        const { message } = error as Error;
+        const { message, cause } = error as Error;
+        if (error instanceof UsageError || cause instanceof Unusable) throw error;
         if (message !== told) terminal.warn(`${told = message}; trying again`);
       }
     }
@@ -104,25 +104,28 @@ export async function atServers<T>(
   } catch (error) {
     if (error instanceof UsageError) throw error;
     const message = `${formatNatsPlace(place)}: ${(error as Error).message}`;
-    throw error instanceof Unusable ? new UsageError(`${option}: ${message}`) : new Error(message);
+    throw error instanceof Unusable
+      ? inputError(error, option, message)
+      : new Error(message, { cause: error });
   }
 }
 
-/** @throws {UsageError} if a coordinator serves the store. */
-export async function refuseIfLed(option: string, store: ReplicatedStore): Promise<void> {
+/** Why a store that a coordinator serves must be left alone; null if none does. */
+export async function whyInUse(store: ReplicatedStore): Promise<string | null> {
   const leader = await store.leader();
-  if (leader === null) return;
-  throw new UsageError(
-    `${option}: the coordinator at ${formatAddress(leader.address)} is using this store: ` +
-      "stop all of its coordinators first",
-  );
+  if (leader === null) return null;
+  return `the coordinator at ${formatAddress(leader.address)} is using this store: ` +
+    "stop all of its coordinators first";
 }
 
 /** A store that can't be read any more has no leader. */
 async function empty(jetStream: JetStream): Promise<void> {
-  await refuseIfLed("--fresh", new ReplicatedStore(jetStream)).catch((error) => {
+  const reason = await whyInUse(new ReplicatedStore(jetStream)).catch((error) => {
     if (!(error instanceof Disturbed)) throw error;
+    return null;
   });
+  // Not transient: a service manager that retried would erase the store at the next failover.
+  if (reason !== null) throw new UsageError(`--fresh: ${reason}`);
   await jetStream.destroy();
 }
 

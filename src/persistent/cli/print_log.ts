@@ -4,7 +4,7 @@
  * @module
  */
 
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError } from "../../core/cli/exit_codes.ts";
 import { printable } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { type LogEntry, readLog, UnreadableLog } from "../host/log_reader.ts";
@@ -24,7 +24,7 @@ export async function printLog(path: string, terminal: Terminal): Promise<number
       if (closed.aborted) break;
     }
   } catch (error) {
-    throw error instanceof UnreadableLog ? new UsageError(error.message) : error;
+    throw error instanceof UnreadableLog ? inputError(error) : error;
   }
   return 0;
 }

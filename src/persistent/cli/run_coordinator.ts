@@ -10,7 +10,7 @@ import { isInBackground } from "../../core/cli/terminal/standard_input.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { formatSeconds } from "../../core/cli/values/numbers.ts";
 import type { Door } from "../../core/host/door.ts";
 import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
@@ -52,12 +52,15 @@ export async function runCoordinator(
   const door = await openDoor(options, terminal);
   const check = (acknowledgement: Acknowledgement) => demand(options, acknowledgement);
   const failed = Promise.withResolvers<never>();
+  let storeFailure: string | null = null;
   const onEvent = (event: CoordinatorEvent) => {
+    if (event.type === "store") storeFailure = event.failure;
     reportEvent(event, config.tdMs, terminal);
     try {
       if (event.type === "acknowledgement") check(event.acknowledgement);
     } catch (error) {
-      failed.reject(new Error((error as Error).message));
+      // Never wrong usage: the same options were accepted at the start.
+      failed.reject(new Error((error as Error).message, { cause: error }));
     }
   };
   const surroundings = { config, door, terminal, stop: signals.stop, onEvent, check };
@@ -76,7 +79,9 @@ export async function runCoordinator(
     await host.close();
   }
   warnOfMalformed(host.figures.malformed, terminal);
-  return signals.exitCode(0);
+  if (storeFailure === null) return signals.exitCode(0);
+  terminal.error(`the last write to the store failed: ${storeFailure}`);
+  return signals.exitCode(1);
 }
 
 /** Options win over the file. */
@@ -85,18 +90,23 @@ async function configOf({ config, listen, td }: CoordinatorOptions): Promise<Coo
   try {
     if (config !== undefined) fromFile = await loadCoordinatorConfig(config);
   } catch (error) {
-    throw new UsageError((error as Error).message);
+    throw inputError(error);
   }
   return { listen: (listen ?? fromFile?.listen)!, tdMs: (td ?? fromFile?.tdMs)! };
 }
 
-/** @throws {UsageError} if an acknowledgement means less than was asked for. */
+/** @throws {UsageError} if an acknowledgement means less than was asked for.
+ * @throws {Error} if that is unknown, because a server's monitoring endpoint doesn't answer. */
 function demand({ acknowledge }: CoordinatorOptions, acknowledgement: Acknowledgement): void {
   const levels: readonly (string | undefined)[] = ACKNOWLEDGEMENTS;
   if (levels.indexOf(acknowledgement.means) >= levels.indexOf(acknowledge)) return;
-  throw new UsageError(
-    `--acknowledge: ${acknowledge} was asked for, but ${describeAcknowledgement(acknowledgement)}`,
-  );
+  const message = `--acknowledge: ${acknowledge} was asked for, but ${
+    describeAcknowledgement(acknowledgement)
+  }`;
+  const isKnown =
+    acknowledgement.servers?.some(({ state, syncs }) => state !== "away" && syncs === false) ??
+      true;
+  throw isKnown ? new UsageError(message) : new Error(message);
 }
 
 async function openFile(
@@ -112,7 +122,7 @@ async function openFile(
   try {
     log = SqliteMessageLog.open(store, { fresh });
   } catch (error) {
-    throw new UsageError(`--store: ${(error as Error).message}`);
+    throw inputError(error, "--store");
   }
   return await CoordinatorHost.listen(listen, { tdMs, log, door, onEvent });
 }

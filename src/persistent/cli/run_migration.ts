@@ -4,15 +4,16 @@
  * @module
  */
 
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { JetStream, type NatsPlace } from "../host/replication/jet_stream.ts";
+import { TransientError } from "../../core/host/transient_error.ts";
+import { JetStream, type NatsPlace, Unusable } from "../host/replication/jet_stream.ts";
 import { type Copied, type CopyOptions, ReplicatedStore } from "../host/replication/migration.ts";
 import { SqliteMessageLog, type StoreOptions } from "../host/sqlite_message_log.ts";
 import { IN_MEMORY, replaceStoreFile } from "../host/sqlite_schema.ts";
 import type { CoordinatorMigrateOptions } from "./coordinator_migrate_command.ts";
-import { atServers, refuseIfLed } from "./open_replica.ts";
+import { atServers, whyInUse } from "./open_replica.ts";
 import { formatNatsPlace, parseNatsPlace } from "./store_option.ts";
 
 /** Copies the store; returns the exit code. */
@@ -57,7 +58,7 @@ async function toServers(path: string, place: NatsPlace, isFresh: boolean, how: 
   return await withServers("--to", place, async (store) => {
     if (await store.isUsed()) {
       if (!isFresh) throw occupied(formatNatsPlace(place));
-      await refuseIfLed("--to", store);
+      await refuseIfInUse(store);
     }
     return await store.fill(log, how);
   });
@@ -75,7 +76,7 @@ async function toFile(place: NatsPlace, path: string, isFresh: boolean, how: Cop
     if (!await store.isUsed()) {
       throw new UsageError(`--from: there is no store at ${formatNatsPlace(place)}`);
     }
-    await refuseIfLed("--from", store);
+    await refuseIfInUse(store);
     const draft = `${path}.migrating`;
     const log = openFile("--to", draft, { fresh: true });
     let copied: Copied;
@@ -108,6 +109,11 @@ async function withServers<T>(
   });
 }
 
+async function refuseIfInUse(store: ReplicatedStore): Promise<void> {
+  const reason = await whyInUse(store);
+  if (reason !== null) throw new Unusable(reason, { cause: new TransientError(reason) });
+}
+
 function occupied(place: string): UsageError {
   return new UsageError(`--to: there is a store at ${place} already; --fresh replaces it`);
 }
@@ -120,7 +126,7 @@ function openFile(
   try {
     return SqliteMessageLog.open(path, options);
   } catch (error) {
-    throw new UsageError(`${option}: ${(error as Error).message}`);
+    throw inputError(error, option);
   }
 }
 

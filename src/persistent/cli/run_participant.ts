@@ -8,7 +8,7 @@ import { openDoor } from "../../core/cli/secret_option.ts";
 import { serve } from "../../core/cli/service.ts";
 import { Prompt } from "../../core/cli/terminal/prompt.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError } from "../../core/cli/exit_codes.ts";
 import type { Door } from "../../core/host/door.ts";
 import { isOwnHost } from "../../core/host/own_addresses.ts";
 import { type Address, isLoopback } from "../../core/protocol/address.ts";
@@ -68,10 +68,14 @@ export async function runParticipant(
     prompt.close();
     if (signals.stop.aborted) await session.stop();
     await exec;
-    if (host.logTaken !== null) code = 2;
+    if (host.logTaken !== null) code = 1;
   } finally {
     prompt.close();
     await host.close();
+  }
+  if (host.logFailure !== null) {
+    terminal.error(host.logFailure);
+    code = 1;
   }
   return signals.exitCode(code);
 }
@@ -97,7 +101,7 @@ async function configOf(options: ParticipantOptions): Promise<ParticipantConfig>
   const file = isFile
     ? await loadParticipantConfig(config).catch((error) => {
       const advice = PARTICIPANT_COMMANDS.find(config) === undefined ? "" : `; ${USE_EXEC}`;
-      throw new UsageError(`${(error as Error).message}${advice}`);
+      throw inputError(error, undefined, `${(error as Error).message}${advice}`);
     })
     : undefined;
   return {
@@ -126,8 +130,7 @@ async function openHost(
       onEvent,
     });
   } catch (error) {
-    const { message } = error as Error;
-    throw new UsageError(log === undefined ? message : `--log: ${message}`);
+    throw inputError(error, log === undefined ? undefined : "--log");
   }
 }
 

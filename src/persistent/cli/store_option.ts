@@ -5,7 +5,7 @@
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError } from "../../core/cli/exit_codes.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { parseAddress } from "../../core/cli/values/address.ts";
 import { file } from "../../core/cli/values/path.ts";
@@ -59,7 +59,7 @@ export function parseNatsPlace(
       ...parseLogin(login, variable),
     };
   } catch (error) {
-    throw new UsageError(`${option}: ${(error as Error).message}`);
+    throw inputError(error, option);
   }
 }
 

@@ -10,6 +10,7 @@
  */
 
 import { fileReason } from "../../core/host/files.ts";
+import { TransientError } from "../../core/host/transient_error.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { LogState } from "../protocol/participant.ts";
 import { isRotationDue, rotate, type Rotation, undoRotation } from "./log_parts.ts";
@@ -25,7 +26,7 @@ const ROTATE_AGAIN_MS = 60_000;
 const encoder = new TextEncoder();
 
 /** Another process is using the log. */
-class TakenError extends Error {
+class TakenError extends TransientError {
   /** How the log ends so far. */
   readonly tail: LogTail;
 
@@ -129,7 +130,7 @@ export class LogFile {
       }
     } catch (error) {
       await undo(file, written);
-      throw new Error(`Cannot write ${this.#path}: ${fileReason(error)}`);
+      throw new Error(`Cannot write ${this.#path}: ${fileReason(error)}`, { cause: error });
     }
     await undo(file, written);
     this.close();
@@ -232,17 +233,20 @@ async function openFile(path: string, mode: number | null): Promise<Deno.FsFile>
     const options = { read: true, append: true, create: true };
     return await Deno.open(path, mode === null ? options : { ...options, mode: mode & 0o777 });
   } catch (error) {
-    throw new Error(`Cannot write ${path}: ${fileReason(error)}`);
+    throw new Error(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
   }
 }
 
 async function examine(file: Deno.FsFile, path: string, id: MemberId) {
-  const refuse = (reason: string) => new Error(`Cannot use ${path}: ${reason}`);
+  const refuse = (reason: string, options?: ErrorOptions) =>
+    new Error(`Cannot use ${path}: ${reason}`, options);
   if (!(await file.stat()).isFile) throw refuse("it is not a regular file");
   const isFree = await file.tryLock(true);
   const info = await file.stat();
   const tail: LogTail = await readLogTail(file, info.size).catch((error) => {
-    throw refuse(error instanceof SyntaxError ? error.message : fileReason(error));
+    throw refuse(error instanceof SyntaxError ? error.message : fileReason(error), {
+      cause: error,
+    });
   });
   if (tail.id !== null && tail.id !== id) {
     throw refuse(`it is the log of ${tail.id}, not of ${id}`);

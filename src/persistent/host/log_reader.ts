@@ -7,6 +7,7 @@
 
 import { Buffer } from "node:buffer";
 import { fileReason, openToRead } from "../../core/host/files.ts";
+import { unlessTransient } from "../../core/host/transient_error.ts";
 import { MAX_TEXT_BYTES, type Message } from "../protocol/messages.ts";
 import { listParts } from "./log_parts.ts";
 import { isNamed } from "./named_file.ts";
@@ -84,7 +85,8 @@ async function open(path: string): Promise<Source> {
 async function partsBefore(path: string, current: Source | null): Promise<readonly string[]> {
   const own = current instanceof Deno.FsFile ? await current.stat() : null;
   if (current !== null && !own?.isFile) return [];
-  const parts = await listParts(path).catch(() => []); // Then a participant can't rotate there either.
+  // A participant can't rotate in a folder that it may not list.
+  const parts = await listParts(path).catch(unlessTransient([]));
   if (own === null) return parts;
   for (const [i, part] of parts.entries()) if (isNamed(own, part)) return parts.slice(0, i);
   return parts;
@@ -95,7 +97,7 @@ async function* readFile(file: Source, path: string): AsyncGenerator<readonly Lo
   const chunk = new Uint8Array(CHUNK_BYTES);
   for (let count: number | null = 0; count !== null;) {
     count = await file.read(chunk).catch((error) => {
-      throw new UnreadableLog(`${path}: ${fileReason(error)}`);
+      throw new UnreadableLog(`${path}: ${fileReason(error)}`, { cause: error });
     });
     const entries: LogEntry[] = [];
     try {

@@ -8,6 +8,7 @@
  */
 
 import { fileReason } from "../../core/host/files.ts";
+import { TransientError } from "../../core/host/transient_error.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import { MessageQueue, type QueuedMessage } from "../protocol/participant_queue.ts";
 import { isNamed, syncFolder } from "./named_file.ts";
@@ -62,7 +63,7 @@ export class QueueFile {
     } catch (error) {
       this.#release();
       const reason = error instanceof SyntaxError ? error.message : fileReason(error);
-      throw new Error(`Cannot use ${this.path}: ${reason}`);
+      throw new Error(`Cannot use ${this.path}: ${reason}`, { cause: error });
     }
   }
 
@@ -110,7 +111,7 @@ export class QueueFile {
 
   #change<T>(act: () => Promise<T>): Promise<T> {
     const changed = this.#changing.then(act).catch((error) => {
-      throw new Error(`Cannot write ${this.path}: ${fileReason(error)}`);
+      throw new Error(`Cannot write ${this.path}: ${fileReason(error)}`, { cause: error });
     });
     this.#changing = changed.catch(() => {}); // Its caller is told.
     return changed;
@@ -126,7 +127,7 @@ export class QueueFile {
     if (info === null) return 0;
     if (!info.isFile) throw new SyntaxError("it is not a regular file");
     const file = this.#file = await Deno.open(this.path, { read: true, write: true });
-    if (!await file.tryLock(true)) throw new SyntaxError("another process is using it");
+    if (!await file.tryLock(true)) throw new TransientError("another process is using it");
     const { size } = await file.stat();
     checkQueueTitle(await readRange(file, 0, TITLE_BYTES), this.#id);
     const { waiting, length } = parseQueue(await readRange(file, 0, size));

@@ -5,14 +5,16 @@
  * @module
  */
 
+import { statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { DatabaseSync } from "node:sqlite";
 import { fileReason } from "../../core/host/files.ts";
+import { TransientError } from "../../core/host/transient_error.ts";
 import { LOAD_BYTES, upTo } from "../protocol/loaded_messages.ts";
 import type { Answer } from "../protocol/message_log.ts";
 import type { Message } from "../protocol/messages.ts";
 import { encodeAnswers, encodeMessages } from "../wire/stored_data.ts";
-import { syncFolder } from "./named_file.ts";
+import { folderOf, syncFolder } from "./named_file.ts";
 
 /** The path that means a store which ends with the process. */
 export const IN_MEMORY = ":memory:";
@@ -28,15 +30,37 @@ const MAGIC = "SQLite format 3\0";
 /** Files up to this size are checked when opened: that takes less than a second. */
 const CHECKED_BYTES = 256 * 1024 * 1024;
 
-/** SQLite's messages, whose error numbers Deno doesn't pass on, and ours. */
-const FAILURES: readonly (readonly [said: RegExp, reason: string])[] = [
-  [/^database is locked/, "another process is using this store"],
-  [/^database or disk is full/, "the disk is full"],
-  [/^(database disk image is malformed|file is not a database)/, "the store is damaged"],
-  [/^(malformed database schema|no such (column|table))/, "the store is damaged"],
-  [/^attempt to write a readonly database/, "no permission to write"],
-  [/^unable to open database file/, "the file can't be opened"],
-  [/^disk I\/O error/, "the disk can't be read or written"],
+/** How to report one of SQLite's errors. Deno passes on its message, but not its number. */
+interface Failure {
+  readonly pattern: RegExp;
+  readonly reason: string;
+  /** Whether a retry may succeed. */
+  readonly isTransient: boolean;
+}
+
+/** SQLite doesn't say why it can't open a file, or only for reading: see {@linkcode accessError}. */
+const NO_ACCESS = /^(unable to open database file|attempt to write a readonly database)/;
+
+const FAILURES: readonly Failure[] = [
+  {
+    pattern: /^(database is locked|locking protocol)/,
+    reason: "another process is using this store",
+    isTransient: true,
+  },
+  { pattern: /^database or disk is full/, reason: "the disk is full", isTransient: true },
+  { pattern: /^disk I\/O error/, reason: "the disk can't be read or written", isTransient: true },
+  { pattern: /^out of memory/, reason: "out of memory", isTransient: true },
+  { pattern: NO_ACCESS, reason: "the file can't be opened for writing", isTransient: true },
+  {
+    pattern: /^(database disk image is malformed|file is not a database)/,
+    reason: "the store is damaged",
+    isTransient: false,
+  },
+  {
+    pattern: /^(malformed database schema|no such (column|table))/,
+    reason: "the store is damaged",
+    isTransient: false,
+  },
 ];
 
 const SCHEMA = `
@@ -89,7 +113,28 @@ export function openStoreFile(path: string, isOnlyRead = false): DatabaseSync {
     return db;
   } catch (error) {
     db?.close();
-    throw storeError(error, path);
+    const isNoAccess = NO_ACCESS.test((error as Error).message);
+    throw (isNoAccess ? accessError(path) : null) ?? storeError(error, path);
+  }
+}
+
+/** Why SQLite can't write to the store or create its journal beside it: a missing permission, a
+ * read-only file system, too many open files. Null if nothing is in the way now. The store must be
+ * closed, because closing any descriptor of a file releases the process's locks on it. */
+function accessError(path: string): Error | null {
+  try {
+    Deno.openSync(path, { write: true, create: true }).close();
+    for (const journal of [`${path}-wal`, `${path}-journal`]) {
+      if (statSync(journal, { throwIfNoEntry: false })) {
+        Deno.openSync(journal, { write: true }).close();
+      }
+    }
+    Deno.removeSync(Deno.makeTempFileSync({ dir: folderOf(path) || "." }));
+    return null;
+  } catch (error) {
+    const isForbidden = error instanceof Deno.errors.PermissionDenied;
+    const reason = isForbidden ? "no permission to write" : fileReason(error);
+    return new StoreError(`${path}: ${reason}`, { cause: error });
   }
 }
 
@@ -101,7 +146,7 @@ export async function replaceStoreFile(path: string, draft: string): Promise<voi
     await Deno.rename(draft, path);
     await syncFolder(path);
   } catch (error) {
-    throw new StoreError(`${path}: ${fileReason(error)}`);
+    throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
   }
 }
 
@@ -110,10 +155,10 @@ export function storeError(error: unknown, path: string): Error {
   if (error instanceof StoreError) return error;
   const [said] = (error as Error).message.split("\n");
   const isUnreadable = error instanceof SyntaxError || error instanceof TypeError;
-  const reason = isUnreadable
-    ? "the store is damaged"
-    : FAILURES.find(([pattern]) => pattern.test(said!))?.[1] ?? said!;
-  return new StoreError(`${path}: ${reason}`, { cause: error });
+  if (isUnreadable) return new StoreError(`${path}: the store is damaged`, { cause: error });
+  const failure = FAILURES.find(({ pattern }) => pattern.test(said!));
+  const cause = failure?.isTransient ? new TransientError(said, { cause: error }) : error;
+  return new StoreError(`${path}: ${failure?.reason ?? said}`, { cause });
 }
 
 /** A failure already described. */
@@ -138,7 +183,7 @@ function isStore(path: string): boolean {
       refuseMissingFolder(path);
       return false;
     }
-    throw new StoreError(`${path}: ${fileReason(error)}`);
+    throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
   }
   const view = new DataView(header.buffer);
   if (length < HEADER.bytes || new TextDecoder().decode(header.subarray(0, 16)) !== MAGIC) {
@@ -159,7 +204,7 @@ function refuseMissingFolder(path: string): void {
   try {
     Deno.statSync(folder);
   } catch (error) {
-    throw new StoreError(`${path}: ${fileReason(error)}`);
+    throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
   }
 }
 

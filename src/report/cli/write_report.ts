@@ -4,7 +4,7 @@
  * @module
  */
 
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { handOverReport, isRelayed } from "../../core/cli/lab_relay.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { fileReason, overwrite } from "../../core/host/files.ts";
@@ -38,7 +38,7 @@ export async function refuseUnwritableFile(
     (await Deno.open(file, { write: true, create: true })).close();
     if (!isThere) await Deno.remove(file);
   } catch (error) {
-    throw new UsageError(`${option}: Cannot write ${file}: ${fileReason(error)}`);
+    throw inputError(error, option, `Cannot write ${file}: ${fileReason(error)}`);
   }
 }
 
@@ -69,7 +69,7 @@ async function beginningOf(file: string, option: string, length: number): Promis
     }
     return new TextDecoder().decode(bytes.subarray(0, filled));
   } catch (error) {
-    throw new UsageError(`${option}: Cannot read ${file}: ${fileReason(error)}`);
+    throw inputError(error, option, `Cannot read ${file}: ${fileReason(error)}`);
   }
 }
 
@@ -90,7 +90,7 @@ export async function writeReport(
     const page = htmlReport(data);
     await overwrite(file, () => Deno.writeTextFile(file, page));
   } catch (error) {
-    throw new Error(`Cannot write ${file}: ${fileReason(error)}`);
+    throw new Error(`Cannot write ${file}: ${fileReason(error)}`, { cause: error });
   }
   tellOfReport(file, terminal);
 }
@@ -111,6 +111,6 @@ export async function refuseUnwritable(folder: string, option = "--out"): Promis
     await Deno.mkdir(folder, { recursive: true });
     await Deno.remove(await Deno.makeTempFile({ dir: folder }));
   } catch (error) {
-    throw new UsageError(`${option}: Cannot write to ${folder}: ${fileReason(error)}`);
+    throw inputError(error, option, `Cannot write to ${folder}: ${fileReason(error)}`);
   }
 }

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { readTextFile } from "../../core/host/files.ts";
 import type { CampaignCosts } from "./cost_tally.ts";
 
@@ -30,7 +30,7 @@ export async function usualCosts({ protocol, order }: Simulated): Promise<Campai
  * @throws {UsageError} if there is none of this protocol and order. */
 export async function readCosts(path: string, simulated: Simulated): Promise<CampaignCosts> {
   const text = await readTextFile(path, LONGEST_FILE_BYTES).catch((error) => {
-    throw new UsageError(`--compare: ${error.message}`);
+    throw inputError(error, "--compare");
   });
   return parseCosts(text, path, simulated);
 }

@@ -5,7 +5,7 @@
  */
 
 import type { Command } from "../../core/cli/command.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import type { OutputOptions } from "../../core/cli/options.ts";
 import { parseOptions } from "../../core/cli/parse_options.ts";
 import { nameList } from "../../core/cli/quote.ts";
@@ -42,7 +42,7 @@ export async function replayRun<
   unsaved: readonly string[] = [],
 ): Promise<number> {
   const saved = await readRun(file).catch((error) => {
-    throw new UsageError(`--replay: ${error.message}`);
+    throw inputError(error, "--replay");
   });
   const own = readOptions(saved, file, command, unsaved);
   refuseOthers(options, own);
@@ -78,7 +78,7 @@ function readOptions<Options extends OutputOptions>(
     const origin = version === BUILD
       ? "damaged"
       : `damaged, or saved by another mpcomm, ${version}`;
-    throw new UsageError(`--replay: ${file}: ${origin}: ${error.message}`);
+    throw inputError(error, `--replay: ${file}: ${origin}`);
   }
 }
 

@@ -102,7 +102,7 @@ export async function readRun(path: string): Promise<SavedRun> {
   try {
     return parseRun(text);
   } catch (error) {
-    throw new Error(`${path}: ${(error as Error).message}`);
+    throw new Error(`${path}: ${(error as Error).message}`, { cause: error });
   }
 }
 
@@ -126,7 +126,7 @@ export function parseRun(text: string): SavedRun {
   try {
     return CONTENTS(contents, "run");
   } catch (error) {
-    throw new Error(`damaged: ${(error as Error).message}`);
+    throw new Error(`damaged: ${(error as Error).message}`, { cause: error });
   }
 }
 
@@ -150,7 +150,7 @@ export async function writeRun(path: string, run: SavedRun): Promise<void> {
     if (info !== null && !info.isFile) return await Deno.writeTextFile(target, text);
     await replace(target, text);
   } catch (error) {
-    throw new Error(`Cannot write ${path}: ${fileReason(error)}`);
+    throw new Error(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
   }
 }
 

@@ -7,7 +7,7 @@
 import { loadMembers } from "../../core/cli/members_file.ts";
 import { nameList } from "../../core/cli/quote.ts";
 import { VoteFileError } from "../host/ring_node.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { MAX_RING_NODES, type RingMachine } from "../host/ring_machines.ts";
 
 /**
@@ -17,7 +17,7 @@ import { MAX_RING_NODES, type RingMachine } from "../host/ring_machines.ts";
  */
 export async function loadMachines(path: string): Promise<readonly RingMachine[]> {
   const machines = await loadMembers(path).catch((error) => {
-    throw new UsageError(`--machines: ${(error as Error).message}`);
+    throw inputError(error, "--machines");
   });
   if (machines.length > MAX_RING_NODES) {
     throw new UsageError(`--machines: ${path}: a ring has at most ${MAX_RING_NODES} machines`);
@@ -62,8 +62,7 @@ export function nextOf(
   return place;
 }
 
-/** Turns a failure that the user has to mend into a {@linkcode UsageError}, and leaves others as they
- * are. */
+/** Reports a failure of the vote file as one of `--state`, and leaves other errors as they are. */
 export function asUsageError(error: unknown): unknown {
-  return error instanceof VoteFileError ? new UsageError(`--state: ${error.message}`) : error;
+  return error instanceof VoteFileError ? inputError(error, "--state") : error;
 }

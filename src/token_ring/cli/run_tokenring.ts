@@ -66,7 +66,7 @@ export async function runTokenring(
     session.end();
     await node.leave();
   }
-  return signals.exitCode(0);
+  return signals.exitCode(node.isEndUnsaved ? 1 : 0);
 }
 
 /** Opens the node, or returns null if stopped before that. Warnings are told at once, and what else

@@ -78,7 +78,7 @@ async function assertTakes(node: RingNodeAddress, command: RingCommand): Promise
   const client = await RingClient.connect(node).catch((error) => {
     if (error.cause instanceof NotLetIn) throw error;
     const hint = command === "lock" ? ", or use lock -- COMMAND" : "";
-    throw new Error(`${(error as Error).message}: run ${node.node} first${hint}`);
+    throw new Error(`${(error as Error).message}: run ${node.node} first${hint}`, { cause: error });
   });
   try {
     const { takesCommands, isTemporary } = await client.status();

@@ -46,7 +46,7 @@ export async function enterRing(options: TokenRingHostOptions): Promise<RingEntr
       if (tries >= MAX_TRIES) {
         const found = await whoListens(address.address, options.door) ??
           "something else than a node of this ring";
-        throw new Error(`${(error as Error).message} by ${found}`);
+        throw new Error(`${(error as Error).message} by ${found}`, { cause: error });
       }
     }
     await pause(PAUSE_MS * (1 + Math.random()));

@@ -24,6 +24,7 @@ import {
 } from "../../core/wire/validation.ts";
 import { fileReason, readBoundedFile } from "../../core/host/files.ts";
 import { pause } from "../../core/host/pause.ts";
+import { unlessTransient } from "../../core/host/transient_error.ts";
 
 /** The first thing in the file. */
 const FORMAT = "mpcomm token ring 1";
@@ -209,7 +210,7 @@ export class RingVoteFile {
       Deno.renameSync(draft, this.path);
       syncFolder(folder);
     } catch (error) {
-      throw new VoteFileError(`Cannot write ${this.path}: ${fileReason(error)}`);
+      throw new VoteFileError(`Cannot write ${this.path}: ${fileReason(error)}`, { cause: error });
     }
   }
 }
@@ -269,7 +270,7 @@ async function read(path: string): Promise<Contents | null> {
     bytes = await readBoundedFile(path, LONGEST_FILE_BYTES);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
-    throw new VoteFileError(`${path}: ${fileReason(error)}`);
+    throw new VoteFileError(`${path}: ${fileReason(error)}`, { cause: error });
   }
   try {
     return parseVoteFile(bytes ?? new Uint8Array());
@@ -313,12 +314,13 @@ async function othersBeside(path: string, node: string): Promise<[string, Conten
     for (const { name } of Deno.readDirSync(folder)) {
       if (name.startsWith(".") || !name.endsWith(suffix) || name === basename(path)) continue;
       const other = join(folder, name);
-      const contents = await read(other).catch(() => null);
+      const contents = await read(other).catch(unlessTransient(null));
       if (contents?.node === node) found.push([other, contents]);
     }
   } catch (error) {
+    if (error instanceof VoteFileError) throw error;
     if (!(error instanceof Deno.errors.NotFound)) {
-      throw new VoteFileError(`${folder}: ${fileReason(error)}`);
+      throw new VoteFileError(`${folder}: ${fileReason(error)}`, { cause: error });
     }
   }
   return found;
@@ -338,7 +340,7 @@ function makeFolder(path: string): void {
   try {
     Deno.mkdirSync(folder, { recursive: true });
   } catch (error) {
-    throw new VoteFileError(`${folder}: ${fileReason(error)}`);
+    throw new VoteFileError(`${folder}: ${fileReason(error)}`, { cause: error });
   }
 }
 

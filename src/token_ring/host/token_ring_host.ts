@@ -105,6 +105,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   #sleepLookAt: Millis = -Infinity;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   #isClosed = false;
+  #isEndUnsaved = false;
 
   /** Malformed datagrams. */
   malformed = 0;
@@ -283,6 +284,11 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       this.#noteEnd();
     }
     await this.close();
+  }
+
+  /** Whether the vote file couldn't be written on leaving, so that the next start waits a lease. */
+  get isEndUnsaved(): boolean {
+    return this.#isEndUnsaved;
   }
 
   /** Ends at once, as if killed. */
@@ -493,6 +499,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     try {
       this.#voteFile.end(supportsUntil - performance.now());
     } catch (error) {
+      this.#isEndUnsaved = true;
       this.#tell({ type: "warning", reason: (error as Error).message });
     }
   }

@@ -8,7 +8,7 @@ import {
   EXIT_FAILURE,
   EXIT_SUCCESS,
   EXIT_VIOLATED,
-  UsageError,
+  inputError,
 } from "../../core/cli/exit_codes.ts";
 import { nameList, printable } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
@@ -137,7 +137,7 @@ async function refuseMissing(command: string): Promise<void> {
       : /\s/.test(command)
       ? ": write the program and its arguments without quotes around them"
       : "";
-    throw new UsageError(`${(error as Error).message}${advice}`);
+    throw inputError(error, undefined, `${(error as Error).message}${advice}`);
   }
 }
 

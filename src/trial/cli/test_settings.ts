@@ -4,7 +4,7 @@
  * @module
  */
 
-import { UsageError } from "../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { loadTopology } from "../../core/cli/topology_file.ts";
 import { checkPlan } from "../../core/cli/values/fault_plan.ts";
 import { LinkFate } from "../../core/host/links/link_fate.ts";
@@ -119,7 +119,7 @@ export async function topologyOf({ topology }: Pick<Test, "topology">): Promise<
   try {
     return topology === undefined ? null : await loadTopology(topology);
   } catch (error) {
-    throw new UsageError(`--topology: ${(error as Error).message}`);
+    throw inputError(error, "--topology");
   }
 }
 

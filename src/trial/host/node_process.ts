@@ -85,7 +85,9 @@ export class NodeProcess {
     child.on("error", (error: Error & { readonly code?: string }) => {
       if (PROGRAMS_FAULTS.includes(error.code ?? "")) {
         this.#complain("end", whyNotStarted(command, error));
-      } else listener.onFailure(new Error(`Can't start ${nodeName(node)}: ${error.message}`));
+      } else {listener.onFailure(
+          new Error(`Can't start ${nodeName(node)}: ${error.message}`, { cause: error }),
+        );}
     });
     child.on("exit", (code, signal) => void this.#onExit(code, signal));
     child.on("close", () => this.#closed.resolve());

@@ -384,10 +384,6 @@ test(
         "--live-listen: with --inventory, the page can only be served on 127.0.0.1",
       ],
       [
-        [...on, "--live", "--live-listen", `127.0.0.1:${taken.addr.port}`],
-        `--live-listen: port ${taken.addr.port} is in use`,
-      ],
-      [
         [...on, "--report", inventory],
         `--report: ${inventory} already exists and is not an mpcomm report, so it won't be overwritten`,
       ],
@@ -409,6 +405,11 @@ test(
     for (const [args, complaint] of cases) {
       assertRefused(await runHere(args), 2, `mpcomm lab: ${complaint}`);
     }
+    assertRefused(
+      await runHere([...on, "--live", "--live-listen", `127.0.0.1:${taken.addr.port}`]),
+      1,
+      `mpcomm lab: --live-listen: Port ${taken.addr.port} on 127.0.0.1 is already in use`,
+    );
     await hosts.write("a eu boss\n");
     const roles = `--inventory: ${inventory}:1: "boss" is not a role: use manager, peer, compare`;
     assertRefused(await runHere(on), 2, `mpcomm lab: ${roles}`);

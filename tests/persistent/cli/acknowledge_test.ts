@@ -89,3 +89,11 @@ ioTest("disk is demanded of every server that is there", { ignore: !CAN_SYNC }, 
   assert.equal(code, 1);
   assert.match(stderr, /disk was asked for, but .* runs without sync_interval: always\n$/);
 });
+
+ioTest("A silent monitoring endpoint is not wrong usage", { ignore: !CAN_SYNC }, async () => {
+  await using cluster = await NatsCluster.start({ size: 1 });
+  const store = ["--store", cluster.url(), "--monitor", `127.0.0.1:${freePort()}`];
+  const { code, stderr } = await runHere([...COORDINATOR, ...store, "--acknowledge", "disk"]);
+  assert.match(stderr, /whether n1 syncs is unknown/);
+  assert.equal(code, 1);
+});

@@ -8,7 +8,8 @@ import type { Address } from "../../../src/core/protocol/address.ts";
 import { assertRefused, type Program, RunningProcess, runToEnd } from "../../core/cli/processes.ts";
 import { inFolder } from "../../core/cli/reports.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
-import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
+import { CAN_MOUNT, onTmpfs } from "../../core/cli/small_disk.ts";
+import { ioTest } from "../../permissions.ts";
 
 const IN_MEMORY = ["--td", "2", "--store", ":memory:"];
 
@@ -120,8 +121,8 @@ ioTest(
         const { lastSeq, members } = await (await clientOf(coordinator)).status();
         assert.deepEqual([lastSeq, members.length], [5, 1]);
         const complaint = /^mpcomm coordinator: --store: .*another process is using this store\n$/;
-        assertRefused(await runToEnd(words(...store)), 2, complaint);
-        assertRefused(await runHere(words(...store, "--fresh")), 2, complaint);
+        assertRefused(await runToEnd(words(...store)), 1, complaint);
+        assertRefused(await runHere(words(...store, "--fresh")), 1, complaint);
         assert.equal((await msend(await clientOf(coordinator), 10)).type, "ok");
       }
       await using coordinator = startHere(words(...store, "--fresh"));
@@ -172,12 +173,12 @@ ioTest("what a coordinator can't use is refused in one line", () =>
 
 ioTest({
   name: "on a full disk nothing is acknowledged that isn't stored, until there is room again",
-  ignore: !await canMount(),
+  ignore: !CAN_MOUNT,
   fn: () =>
     inFolder(async (dir) => {
       await using coordinator = RunningProcess.start(
         words("--td", "2", "--store", `${dir}/s.db`),
-        { prefix: onSmallDisk(dir) },
+        { prefix: onTmpfs(dir, "size=800k", 'head -c 300000 /dev/zero > "$0/ballast"') },
       );
       const client = await clientOf(coordinator);
       await register(client);
@@ -193,23 +194,3 @@ ioTest({
       await coordinator.event("store", ({ works }) => works === true);
     }),
 });
-
-/** Words that, in front of a command, give it a disk of its own at a folder, mostly full. */
-function onSmallDisk(dir: string): string[] {
-  const script = 'mount -t tmpfs -o size=800k tmpfs "$0" && ' +
-    'head -c 300000 /dev/zero > "$0/ballast" && exec "$@"';
-  return ["unshare", "--map-root-user", "--mount", "sh", "-c", script, dir];
-}
-
-async function canMount(): Promise<boolean> {
-  if (!HAS_PERMISSIONS) return false;
-  const dir = await Deno.makeTempDir();
-  try {
-    const [command, ...words] = [...onSmallDisk(dir), "true"];
-    return (await new Deno.Command(command!, { args: words, stderr: "null" }).output()).success;
-  } catch {
-    return false; // There is no such command on this system.
-  } finally {
-    await Deno.remove(dir);
-  }
-}

@@ -101,7 +101,7 @@ withServer("participants go on, and nothing is stored twice", async (cluster, fo
   const first = await send("one");
   for (const [i, [from, to]] of [[file, cluster.words()], [cluster.words(), file]].entries()) {
     const busy = await migrate(from![1]!, to![1]!, "--fresh");
-    assert.equal(busy.code, 2);
+    assert.equal(busy.code, 1);
     assert.match(busy.stderr, /--from: .* is using this store/);
     await group.kill(0);
     assert.equal((await migrate(from![1]!, to![1]!, "--fresh")).code, 0);

@@ -119,3 +119,40 @@ ioTest(
     assert.deepEqual((await streams.names().next()).sort(), ["KV_shop", "orders"]);
   },
 );
+
+/** A server that sends this INFO, answers one PING, and closes the connection on anything else. */
+function fakeServer(info: object) {
+  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const encoder = new TextEncoder();
+  const serve = async (connection: Deno.Conn) => {
+    await connection.write(
+      encoder.encode(`INFO ${JSON.stringify({ proto: 1, version: "2.10.0", ...info })}\r\n`),
+    );
+    for await (const bytes of connection.readable) {
+      const text = new TextDecoder().decode(bytes);
+      if (text.includes("PING")) await connection.write(encoder.encode("PONG\r\n"));
+      else if (!text.startsWith("CONNECT")) break;
+    }
+  };
+  void (async () => {
+    for await (const connection of listener) serve(connection).catch(() => {});
+  })();
+  return listener;
+}
+
+function withStore(store: string): string[] {
+  return ["coordinator", "--listen", "127.0.0.1:0", "--td", "60", "--store", store];
+}
+
+ioTest("A server that ends during the TLS handshake is waited for", async () => {
+  using server = fakeServer({ tls_required: true });
+  await using coordinator = RunningProcess.start(withStore(`tls://127.0.0.1:${server.addr.port}`));
+  await coordinator.complaint(/no NATS server answers .*; trying again/);
+});
+
+ioTest("A server that has disabled JetStream is not wrong usage", async () => {
+  using server = fakeServer({ jetstream: false, max_payload: 2 ** 20 });
+  const { code, stderr } = await runToEnd(withStore(`nats://127.0.0.1:${server.addr.port}`));
+  assert.match(stderr, /the server runs without JetStream/);
+  assert.equal(code, 1);
+});

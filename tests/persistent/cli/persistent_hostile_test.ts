@@ -124,7 +124,7 @@ ioTest(
     // Nor can two processes write one log.
     assertRefused(
       await runToEnd(group.words("b", "--log", group.logPath("other"))),
-      2,
+      1,
       `mpcomm participant: --log: Cannot use ${
         group.logPath("other")
       }: another process is using it`,

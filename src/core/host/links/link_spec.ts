@@ -187,7 +187,7 @@ function parseValue(key: string, knob: Knob, value: string): number {
     return knob.parse(value);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    throw new SyntaxError(`The link's ${key} is wrong: ${error.message}`);
+    throw new SyntaxError(`The link's ${key} is wrong: ${error.message}`, { cause: error });
   }
 }
 

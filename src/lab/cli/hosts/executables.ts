@@ -4,7 +4,7 @@
  * @module
  */
 
-import { UsageError } from "../../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../../core/cli/exit_codes.ts";
 import { rowsOf } from "../../../core/cli/typed_files/rows.ts";
 import { fileReason, readTextFile } from "../../../core/host/files.ts";
 import { type Executable, readExecutable } from "../../host/remote_executable.ts";
@@ -48,7 +48,7 @@ export class Executables {
       return new Executables(/^(.*)[\\/]/.exec(own)?.[1] ?? ".", own);
     }
     const info = await Deno.stat(folder).catch((error) => {
-      throw new UsageError(`--executables: ${folder}: ${fileReason(error)}`);
+      throw inputError(error, "--executables", `${folder}: ${fileReason(error)}`);
     });
     if (!info.isDirectory) throw new UsageError(`--executables: ${folder}: not a folder`);
     return new Executables(folder, null);
@@ -81,6 +81,7 @@ export class Executables {
     const executable = await reading.catch((error) => {
       throw new Error(
         `no executable for ${platform}: ${path}: ${fileReason(error)} (see --executables)`,
+        { cause: error },
       );
     });
     const sum = path === this.#own ? null : await sumOf(this.#folder, `mpcomm-${platform}`);

@@ -12,7 +12,7 @@
  * @module
  */
 
-import { UsageError } from "../../../core/cli/exit_codes.ts";
+import { inputError } from "../../../core/cli/exit_codes.ts";
 import { quote } from "../../../core/cli/quote.ts";
 import { loadTopology } from "../../../core/cli/topology_file.ts";
 import { type Entry, FileKind } from "../../../core/cli/typed_files/file_kind.ts";
@@ -92,17 +92,17 @@ const HOSTS = new FileKind<Field>({
  */
 export async function readInventory(path: string, topology?: string): Promise<Inventory> {
   const inventory = await loadInventory(path).catch((error) => {
-    throw new UsageError(`--inventory: ${error.message}`);
+    throw inputError(error, "--inventory");
   });
   if (topology === undefined) return inventory;
   const known = await loadTopology(topology).catch((error) => {
-    throw new UsageError(`--topology: ${error.message}`);
+    throw inputError(error, "--topology");
   });
   for (const { region, line } of inventory.peers) {
     try {
       knownRegion(known, region);
     } catch (error) {
-      throw new UsageError(`--inventory: ${inventory.file}:${line}: ${(error as Error).message}`);
+      throw inputError(error, `--inventory: ${inventory.file}:${line}`);
     }
   }
   return inventory;

@@ -4,8 +4,9 @@
  * @module
  */
 
-import { UsageError } from "../../../core/cli/exit_codes.ts";
+import { inputError, UsageError } from "../../../core/cli/exit_codes.ts";
 import type { Address } from "../../../core/protocol/address.ts";
+import { listenError } from "../../../core/host/tcp_errors.ts";
 import type { SshPorts } from "../../host/ssh/ssh_ports.ts";
 
 const HOST = "127.0.0.1";
@@ -20,8 +21,8 @@ export function checkLivePlace(listen: Address | undefined): void {
   }
   try {
     freePort(listen.port);
-  } catch {
-    throw new UsageError(`--live-listen: port ${listen.port} is in use`);
+  } catch (error) {
+    throw inputError(listenError(error, listen), "--live-listen");
   }
 }
 

@@ -24,6 +24,7 @@ import { connect, errors, type NatsConnection } from "@nats-io/transport-node";
 import { fileReason } from "../../../core/host/files.ts";
 import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
+import { TransientError } from "../../../core/host/transient_error.ts";
 import type { Pong } from "../../protocol/replication/entries.ts";
 import { MAX_ENTRY_BYTES } from "../../protocol/replication/limits.ts";
 import { type Call, StreamFailure } from "../../protocol/replication/tasks.ts";
@@ -49,7 +50,8 @@ export interface NatsPlace {
   readonly caFile?: string | undefined;
 }
 
-/** The servers can't be used as they are, so waiting won't help. */
+/** The servers can't be used as they are, so the command ends instead of waiting. If the cause is
+ * transient, a later start may succeed. */
 export class Unusable extends Error {}
 
 /** Marks our streams and buckets, and says their format. */
@@ -105,12 +107,16 @@ export class JetStream {
       throw connectError(error);
     });
     const { jetstream: isEnabled, max_payload: maxBytes } = connection.info!;
-    if (!isEnabled || maxBytes < MAX_ENTRY_BYTES + 128) {
+    if (!isEnabled) {
+      await connection.close();
+      throw new Unusable("the server runs without JetStream: start it with --jetstream", {
+        cause: new TransientError("A server also disables JetStream when its disk is full"),
+      });
+    }
+    if (maxBytes < MAX_ENTRY_BYTES + 128) {
       await connection.close();
       throw new Unusable(
-        isEnabled
-          ? `the server's max_payload is ${maxBytes} bytes: messages need its default, 1 MB`
-          : "the server runs without JetStream: start it with --jetstream",
+        `the server's max_payload is ${maxBytes} bytes: messages need its default, 1 MB`,
       );
     }
     const options = { timeout: CALL_MS, checkAPI: false };
@@ -329,7 +335,7 @@ async function tlsOptions({ servers, caFile }: NatsPlace) {
     return failures.includes(undefined) ? undefined : failures[0];
   };
   const ca = caFile && await Deno.readTextFile(caFile).catch((error) => {
-    throw new Unusable(`NATS_CA: ${caFile}: ${fileReason(error)}`);
+    throw new Unusable(`NATS_CA: ${caFile}: ${fileReason(error)}`, { cause: error });
   });
   return { checkServerIdentity: check, ...(ca ? { ca } : {}) };
 }
@@ -367,8 +373,17 @@ function connectError(error: Error): Error {
     return new Unusable("the server refuses the user, password or token");
   }
   const isTls = /certificate|\btls\b|UnknownIssuer/i.test(error.message);
-  if (isTls) return new Unusable(`TLS fails: ${explain(error)}`);
-  return new Error(`no NATS server answers (${error.message.split("\n")[0] || "refused"})`);
+  // A server that ends during the handshake is unreachable, like one that ends before it.
+  if (!isTls || /socket disconnected|handshake eof/.test(error.message)) {
+    return new Error(`no NATS server answers (${error.message.split("\n")[0] || "refused"})`);
+  }
+  // Deno gives this message for an unknown authority, but also for a certificate that has expired or
+  // isn't valid yet, as when the clock is behind after a boot.
+  if (/unable to verify the first certificate/.test(error.message)) {
+    const reason = `TLS fails: ${explain(error)} (check its dates, NATS_CA and the clock)`;
+    return new Unusable(reason, { cause: new TransientError(error.message) });
+  }
+  return new Unusable(`TLS fails: ${explain(error)}`);
 }
 
 /** The library says that JetStream isn't enabled whenever nobody takes a request. */
