@@ -22,8 +22,7 @@ import { BUNDLE_FLAGS } from "../src/core/host/self_command.ts";
 import { bundle } from "./bundle.ts";
 import { runScript } from "./command_line.ts";
 import { describeCommit } from "./commit.ts";
-import { licensesIn } from "./licenses.ts";
-import { bundleProgram, MAIN } from "./program_bundle.ts";
+import { bundleProgram, licensesOfProgram } from "./program_bundle.ts";
 import { fill, readTemplate } from "./shell_template.ts";
 import { inWorkFolder } from "./work_folder.ts";
 
@@ -39,7 +38,7 @@ async function makeFiles(target: string, commit: string): Promise<void> {
     bundleProgram(program),
     bundle(LIBRARY, join(target, "group.js"), { types: true }),
   ]);
-  await Deno.writeTextFile(join(target, "LICENSES"), await licensesOf(program));
+  await Deno.writeTextFile(join(target, "LICENSES"), await licensesOfProgram(program));
   const values = {
     VERSION: config.version,
     COMMIT: commit || "unknown",
@@ -47,15 +46,6 @@ async function makeFiles(target: string, commit: string): Promise<void> {
   };
   const command = fill(await readTemplate("npm.sh"), values);
   await Deno.writeTextFile(join(target, "mpcomm"), command, { mode: 0o755 });
-}
-
-/** The licenses of the packages in the modules in `program`. */
-async function licensesOf(program: string): Promise<string> {
-  const modules = await Array.fromAsync(
-    Deno.readDir(program),
-    ({ name }) => Deno.readTextFile(join(program, name)),
-  );
-  return `${await licensesIn(MAIN, modules.join("\n"))}\n`;
 }
 
 /** Whether the files in `target` were made out of exactly `commit`. */

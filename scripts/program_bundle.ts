@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { bundleModules } from "./bundle.ts";
 import { commitDay, describeCommit } from "./commit.ts";
 import { MAIN_MODULE } from "./packed_program.ts";
+import { licensesIn } from "./licenses.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
@@ -48,4 +49,13 @@ export function withCommit(modules: readonly string[], commit: string): string[]
     throw new Error(`The bundle has ${places} places for the commit, and should have 1`);
   }
   return modules.map((text) => text.replace(PLACEHOLDER, () => commit));
+}
+
+/** The licenses of the packages in the bundled program, whose modules are in `folder`. */
+export async function licensesOfProgram(folder: string): Promise<string> {
+  const modules = await Array.fromAsync(
+    Deno.readDir(folder),
+    ({ name }) => Deno.readTextFile(join(folder, name)),
+  );
+  return `${await licensesIn(MAIN, modules.join("\n"))}\n`;
 }

@@ -1,6 +1,6 @@
 /**
- * Makes a release, `dist/release/`: an executable for each platform, their checksums, the man page
- * and the completions.
+ * Makes a release, `dist/release/`: an executable for each platform, their checksums, the licenses,
+ * the man page and the completions.
  *
  * The executables are self-extracting, each with its platform's Deno, from that platform's npm
  * package; the one for Windows is made by `deno compile`, if available. Anything that can't be made

@@ -18,6 +18,7 @@ const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** What the package is made of. */
 const SOURCES = [
+  "LICENSE",
   "README.md",
   "deno.json",
   "deno.lock",
@@ -143,7 +144,7 @@ ioTest("npm makes, installs and starts the package", {
     const paths: string[] = packed.files.map(({ path }: { path: string }) => path);
     const others = paths.filter((path) => !/^dist\/npm\/program\/[\w-]+\.js$/.test(path));
     const made = ["LICENSES", "group.d.ts", "group.js", "mpcomm"].map((name) => `dist/npm/${name}`);
-    assert.deepEqual(others.toSorted(), ["README.md", ...made, "package.json"]);
+    assert.deepEqual(others.toSorted(), ["LICENSE", "README.md", ...made, "package.json"]);
     const left = Array.from(Deno.readDirSync(clone!), ({ name }) => name);
     const archive = `mpcomm-${config.version}.tgz`;
     assert.deepEqual(

@@ -26,7 +26,7 @@ const PRINTED: Readonly<Record<string, string>> = {
   "completions/mpcomm.fish": "completion fish",
   "mpcomm.1": "man",
 };
-const DOCUMENTS = Object.keys(PRINTED);
+const DOCUMENTS = ["LICENSE", "THIRD_PARTY_LICENSES", ...Object.keys(PRINTED)];
 
 /** How executables begin, in hexadecimal: four bytes, and where the machine is and which. */
 const BEGINNINGS: Readonly<Record<string, readonly [magic: string, at: number, machine: string]>> =
@@ -170,6 +170,11 @@ ioTest("a release has an executable for each platform, and what goes with them",
     for (const file of files) assert.match(stdout, new RegExp(`^${file}(: .*)?$`, "m"));
     assert.deepEqual([code, stderr === ""], [complete ? 0 : 1, complete]);
     await made.assertSums();
+  });
+
+  await t.step("it has mpcomm's license, and those of the bundled packages", async () => {
+    assert.match(await Deno.readTextFile(`${out}/LICENSE`), /^MIT License\n\n.* mpcomm authors/);
+    assert.match(await Deno.readTextFile(`${out}/THIRD_PARTY_LICENSES`), /msgpackr@/);
   });
 
   const programs = new Set<string>();

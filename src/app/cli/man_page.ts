@@ -144,6 +144,8 @@ export async function manPage(
     ...listSection("Environment", VARIABLES),
     paragraph("Other variables whose names begin with MPCOMM_ are for internal use."),
     ...listSection("Files", FILES),
+    section("Copyright"),
+    paragraph("Copyright (c) 2026 the mpcomm authors. mpcomm is under the MIT License."),
   ];
   return joinParts(parts);
 }

@@ -58,7 +58,7 @@ ioTest("the page has all sections, all commands and all topics", () => {
   assert.deepEqual(titles, [
     ...["NAME", "SYNOPSIS", "DESCRIPTION", "COMMANDS", "COMMON OPTIONS"],
     ...Object.keys(TOPICS).map((name) => name.toUpperCase()),
-    ...["EXIT STATUS", "ENVIRONMENT", "FILES"],
+    ...["EXIT STATUS", "ENVIRONMENT", "FILES", "COPYRIGHT"],
   ]);
   const [, commands = ""] = /^\.SH COMMANDS\n([^]*?)^\.SH /m.exec(page) ?? [];
   const names = [...commands.matchAll(/^\.SS mpcomm (.*)$/gm)].map(([, name]) => name);
