@@ -38,8 +38,9 @@ async function secretIn(path: string): Promise<Uint8Array> {
   throw new SyntaxError(`${path}: ${secret}`);
 }
 
-/** Whether other users of this machine can read a file. */
+/** Whether other users of this machine can read a file. On Windows, its mode doesn't tell. */
 export async function isReadByOthers(path: string): Promise<boolean> {
+  if (Deno.build.os === "windows") return false;
   const { isFile, mode } = await Deno.stat(path);
   return isFile && mode !== null && (mode & 0o077) !== 0;
 }

@@ -22,6 +22,7 @@ import { orderList } from "../../core/cli/values/order.ts";
 import { directory, file } from "../../core/cli/values/path.ts";
 import { anyText } from "../../core/cli/values/value_parser.ts";
 import { word } from "../../core/cli/values/words.ts";
+import { refuseOnWindows } from "../../core/cli/windows.ts";
 import { experimentOptions, messageCount } from "../../multicast/cli/experiment_options.ts";
 import { hostOptions, networkOptions } from "./lab_command.ts";
 
@@ -112,6 +113,7 @@ export const command: Command<DeployOptions> = {
     }
   },
   async run(options, terminal) {
+    refuseOnWindows("deploy");
     return await (await import("./deploy/run_deploy.ts")).runDeploy(options, terminal);
   },
 };

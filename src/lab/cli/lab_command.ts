@@ -17,6 +17,7 @@ import { directory, file } from "../../core/cli/values/path.ts";
 import { percentage } from "../../core/cli/values/quantities.ts";
 import { topology } from "../../core/cli/values/topology.ts";
 import { ORDERS } from "../../core/protocol/process.ts";
+import { refuseOnWindows } from "../../core/cli/windows.ts";
 import {
   checkLive,
   checkLog,
@@ -170,6 +171,7 @@ export const command: Command<LabOptions> = {
     }
   },
   async run(options, terminal) {
+    if (options.inventory !== undefined) refuseOnWindows("lab --inventory");
     if (options.inventory !== undefined && options.check) {
       return await (await import("./check/run_check.ts")).runCheck(
         options,

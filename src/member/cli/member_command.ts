@@ -16,6 +16,10 @@ import { linkOption } from "../../core/cli/values/link.ts";
 import { file } from "../../core/cli/values/path.ts";
 import { duration } from "../../core/cli/values/quantities.ts";
 import { name, word } from "../../core/cli/values/words.ts";
+import { refuseOnWindows } from "../../core/cli/windows.ts";
+
+/** How the path of a named pipe begins on Windows: `\\.\pipe\`. */
+const NAMED_PIPE = /^[\\/]{2}[.?][\\/]pipe[\\/]/i;
 
 const withManager = object("A group at a manager", {
   manager: required(
@@ -135,6 +139,9 @@ export const command: Command<MemberOptions> = {
       "with the members from a file, and binary messages",
   },
   async run(options, terminal) {
+    // On Windows, node:net takes the path for that of a named pipe.
+    const isFile = options.socket !== undefined && !NAMED_PIPE.test(options.socket);
+    if (isFile) refuseOnWindows("member --socket FILE");
     return await (await import("./run_member.ts")).runMember(options, terminal);
   },
 };

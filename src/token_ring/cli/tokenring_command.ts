@@ -29,6 +29,7 @@ import { name, word } from "../../core/cli/values/words.ts";
 import { file } from "../../core/cli/values/path.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { wordBeforeSeparator } from "../../core/cli/user_command.ts";
+import { refuseOnWindows } from "../../core/cli/windows.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -160,6 +161,7 @@ export const command: Command<TokenringOptions> = {
   async run(options, terminal) {
     const { action } = options;
     if (options.command.length > 0) {
+      refuseOnWindows("tokenring lock -- COMMAND");
       return await (await import("./run_tokenring_lock.ts")).runTokenringLock(options, terminal);
     }
     if (action === "start" || action === "lock" || action === "unlock") {

@@ -21,6 +21,7 @@ import { claimOptions, faultOptions, loadOptions, runOptions } from "./test_opti
 import { quote } from "../../core/cli/quote.ts";
 import { refuseVariables, wordBeforeSeparator } from "../../core/cli/user_command.ts";
 import { binaryVariables } from "../../core/host/environment.ts";
+import { refuseOnWindows } from "../../core/cli/windows.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -129,7 +130,7 @@ export const command: Command<TestOptions> = {
     } else if (!command[0]) throw new UsageError(`COMMAND is missing: ${USAGE}`);
   },
   async run(options, terminal) {
-    if (Deno.build.os === "windows") throw new Error("needs Linux or macOS: on Windows, use WSL");
+    refuseOnWindows("test");
     refuseVariables(binaryVariables());
     const { grade } = options;
     return grade === undefined

@@ -4,7 +4,6 @@
  * @module
  */
 
-import { UsageError } from "../../../core/cli/exit_codes.ts";
 import { pause } from "../../../core/host/pause.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import {
@@ -72,12 +71,8 @@ export class LabHosts implements AsyncDisposable {
 
   /** Prepares this machine for connections.
    *
-   * @throws {UsageError} on Windows.
    * @throws {HostFailures} if it has no ssh. */
   async open(): Promise<void> {
-    if (Deno.build.os === "windows") {
-      throw new UsageError("--inventory: ssh can't share connections on Windows: use WSL");
-    }
     this.#words = await lookForSsh().catch(({ message }) => {
       throw new HostFailures([message]);
     });

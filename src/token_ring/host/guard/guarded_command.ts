@@ -108,12 +108,9 @@ export class GuardedCommand {
    * 50 ms are left for later.
    *
    * @throws {CommandError} if there is no such command, or if it can't be run.
-   * @throws {Error} if it can't be guarded, and on Windows.
+   * @throws {Error} if it can't be guarded.
    */
   static async prepare(line: CommandLine): Promise<GuardedCommand> {
-    if (Deno.build.os === "windows") {
-      throw new Error("Running a command under a lock needs a POSIX system, not Windows");
-    }
     const path = await findCommand(line.command);
     const place = await choosePlace();
     const guard = place.takesTerminal ? null : await GuardConnection.open(place);
