@@ -28,7 +28,6 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # Some tests build earlier commits.
           persist-credentials: false
       # The checkout and the default HOME belong to the runner's user. As root, git refuses the
       # first, and mpcomm doesn't use a cache in the second.
