@@ -4,6 +4,9 @@
  * @module
  */
 
+import { fileReason } from "./files.ts";
+import { isTransient } from "./transient_error.ts";
+
 /** A shell's exit code for a missing command. */
 const EXIT_NOT_FOUND = 127;
 /** A shell's exit code for a command that can't be run. */
@@ -29,6 +32,7 @@ export class CommandError extends Error {
  * the first match in `path`, by default PATH.
  *
  * @throws {CommandError} if there is none.
+ * @throws {Error} if that is unknown, because of an I/O error or the like.
  */
 export async function findCommand(
   command: string,
@@ -39,14 +43,18 @@ export async function findCommand(
     : path.split(":").map((folder) => `${folder === "" ? "." : folder}/${command}`);
   let failure = new CommandError(`Command not found: ${command}`, EXIT_NOT_FOUND);
   if (command === "") throw failure;
+  let transient: Error | undefined;
   for (const candidate of candidates) {
-    const obstacle = await obstacleTo(candidate);
+    const obstacle = await obstacleTo(candidate).catch((error) => {
+      transient ??= new Error(`Cannot read ${candidate}: ${fileReason(error)}`, { cause: error });
+      return "missing"; // A later folder may have it.
+    });
     if (obstacle === null) return candidate;
     if (failure.exitCode === EXIT_NOT_FOUND && obstacle !== "missing") {
       failure = new CommandError(`Can't run ${candidate}: ${obstacle}`, EXIT_NOT_EXECUTABLE);
     }
   }
-  throw failure;
+  throw transient ?? failure;
 }
 
 /** Why a file can't be run, or null. Whether this particular user may run it only shows on
@@ -57,6 +65,7 @@ async function obstacleTo(file: string): Promise<string | null> {
     if (isDirectory) return "it is a folder";
     return isFile && ((mode ?? 0) & 0o111) !== 0 ? null : "it is not executable";
   } catch (error) {
+    if (isTransient(error)) throw error;
     return error instanceof Deno.errors.PermissionDenied ? "no permission" : "missing";
   }
 }

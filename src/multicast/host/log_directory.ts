@@ -12,7 +12,7 @@ import type { NetworkTrace } from "../../core/history/network_trace.ts";
 import { type ProcessKey, ProcessKeys } from "../../core/history/process_keys.ts";
 import { fileReason } from "../../core/host/files.ts";
 import { asUtf8, decodeText } from "../../core/host/text_source.ts";
-import { isTransient } from "../../core/host/transient_error.ts";
+import { isTransient, unlessTransient } from "../../core/host/transient_error.ts";
 import { ORDERS, type ProcessId } from "../../core/protocol/process.ts";
 import { findRuns, type LogFile, type LogFolder, type LoggedRun } from "../history/logged_run.ts";
 import { readNetworkTrace } from "../history/network_trace_file.ts";
@@ -175,7 +175,7 @@ async function findSkipped(
   for (const name of entries.map(({ name }) => name).sort()) {
     if (read.has(name) || !(isLog(name) || MAYBE_LOG.test(name) && !isRunFile(name))) continue;
     const file = `${directory}/${name}`;
-    const info = await naming(file, () => Deno.stat(file).catch(nullUnlessTransient));
+    const info = await naming(file, () => Deno.stat(file).catch(unlessTransient(null)));
     if (isLog(name) && !info?.isDirectory) {
       problems.push({
         file,
@@ -209,7 +209,7 @@ async function sniffOwners(file: string): Promise<ProcessKey[] | null> {
   const keys = new ProcessKeys();
   const log = await naming(
     file,
-    () => parseLog(beginning(), file, keys, "?").catch(nullUnlessTransient),
+    () => parseLog(beginning(), file, keys, "?").catch(unlessTransient(null)),
   );
   return log === null || log.parts.length === 0 ? null : ownersOf(log, keys);
 }
@@ -307,7 +307,7 @@ export async function list(
   return await naming(directory, async () => {
     const names: string[] = [];
     for await (const { name } of Deno.readDir(directory)) {
-      const info = await Deno.stat(`${directory}/${name}`).catch(nullUnlessTransient);
+      const info = await Deno.stat(`${directory}/${name}`).catch(unlessTransient(null));
       if (info === null && name.includes("\uFFFD")) {
         throw new Error(`rename ${JSON.stringify(name)}: its name isn't valid UTF-8`);
       }
@@ -315,11 +315,6 @@ export async function list(
     }
     return names.sort();
   });
-}
-
-function nullUnlessTransient(error: unknown): null {
-  if (isTransient(error)) throw error;
-  return null;
 }
 
 /** Runs a file action; if it fails, the error is one line that names the file. */

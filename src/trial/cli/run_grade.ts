@@ -8,7 +8,7 @@
 
 import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { inputError } from "../../core/cli/exit_codes.ts";
+import { EXIT_FAILURE, inputError } from "../../core/cli/exit_codes.ts";
 import { printable } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import { LAB_VARIABLE } from "../../core/cli/terminal/standard_input.ts";
@@ -27,6 +27,7 @@ import { testWords } from "./test_options.ts";
 import { verdictWord } from "./test_output.ts";
 import { topologyOf } from "./test_settings.ts";
 import { startCopy } from "../../core/host/self_command.ts";
+import { isTransient } from "../../core/host/transient_error.ts";
 
 /** How long one program may take with one workload, unless `--max-time` says. */
 const MAX_TIME_MS = 600_000;
@@ -82,10 +83,18 @@ export async function runGrade(
     return null;
   });
   terminal.result(describe(assignments, grades, terminal));
+  const unwritten = [...pages].filter(([assignment]) => lacksReport(grades.get(assignment)));
+  for (const [, page] of unwritten) terminal.error(`--report: Cannot write ${page}`);
+  if (unwritten.length > 0) return signals.exitCode(EXIT_FAILURE);
   if (options.report !== undefined) terminal.say(`Reports: ${options.report}`);
   const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
   const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
   return signals.exitCode(EXIT_CODES[worst ?? "right"]);
+}
+
+/** A test that has finished a run always has something to report. */
+function lacksReport(grade: Grade | undefined): boolean {
+  return grade !== undefined && grade.runs > 0 && grade.report === null;
 }
 
 /** A file for the report of each; no two are the same, even where case doesn't count. */
@@ -124,7 +133,10 @@ async function gradeOne(
   try {
     await Deno.stat(`${folder}/.`);
   } catch (error) {
-    return without("wrong", `${folder}: ${fileReason(error)}`);
+    return without(
+      isTransient(error) ? "inconclusive" : "wrong",
+      `${folder}: ${fileReason(error)}`,
+    );
   }
   // The test runs in another folder.
   const isFile = test.topology !== undefined && !BUILT_IN_TOPOLOGIES.has(test.topology);

@@ -96,3 +96,11 @@ ioTest("A coordinator that quits while its store fails says so", WITH_MOUNT, asy
   assert.match(stderr, /the last write to the store failed/);
   assert.equal(code, 1);
 });
+
+ioTest("Grading fails if a report can't be written", WITH_MOUNT, async () => {
+  using folder = new TemporaryFolder();
+  using disk = new TemporaryFolder();
+  Deno.writeTextFileSync(`${folder}/class.txt`, "ada echo false\n");
+  const args = ["test", "--grade", `${folder}/class.txt`, "--report", `${disk}`];
+  await assertFails(args, onFullDisk(`${disk}`), /--report: Cannot write .*ada-echo\.html/);
+});

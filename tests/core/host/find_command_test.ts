@@ -47,3 +47,15 @@ Deno.test("what goes wrong at the start is said in one line", () => {
     assert.match(found.message, message);
   }
 });
+
+ioTest("An I/O error doesn't count as a missing command", async () => {
+  const { stat } = Deno;
+  const failure = Object.assign(new Error("Input/output error"), { code: "EIO" });
+  Deno.stat = (path) => String(path).startsWith("/broken/") ? Promise.reject(failure) : stat(path);
+  try {
+    await assert.rejects(findCommand("sh", "/broken"), { cause: failure });
+    assert.equal(await findCommand("sh", "/broken:/bin"), "/bin/sh");
+  } finally {
+    Deno.stat = stat;
+  }
+});
