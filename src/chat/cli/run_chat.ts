@@ -35,7 +35,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
   const group = "peers" in options
-    ? await listedGroup("--peers", options.peers, options.name)
+    ? await listedGroup("--peers", options.peers, options.name, (text) => terminal.warn(text))
     : registeredGroup(options);
   const door = await openDoor(options, terminal);
   const { witness } = options;

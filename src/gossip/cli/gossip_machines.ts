@@ -6,6 +6,7 @@
  */
 
 import { type GroupMember, loadMembers } from "../../core/cli/members_file.ts";
+import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
 import { nameList, quote } from "../../core/cli/quote.ts";
 import type { Prompt } from "../../core/cli/terminal/prompt.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -36,8 +37,11 @@ export interface GossipPlace {
  *
  * @throws {UsageError} naming file and line, if it is none, or has too many machines.
  */
-export async function loadGossipMachines(path: string): Promise<readonly GroupMember[]> {
-  return await loadMembers(path, MAX_MEMBERS).catch((error) => {
+export async function loadGossipMachines(
+  path: string,
+  warn: Warn,
+): Promise<readonly GroupMember[]> {
+  return await loadMembers(path, MAX_MEMBERS, warn).catch((error) => {
     throw inputError(error, "--machines");
   });
 }

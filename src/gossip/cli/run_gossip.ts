@@ -28,7 +28,7 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
   const { machines: path } = options;
-  const machines = await loadGossipMachines(path);
+  const machines = await loadGossipMachines(path, (text) => terminal.warn(text));
   const words = await loadWords(options.words).catch((error) => {
     throw inputError(error, "--words");
   });

@@ -46,7 +46,7 @@ export async function runInventoryLab(
   path: string,
   terminal: Terminal,
 ): Promise<number> {
-  const inventory = await readInventory(path, given.topology);
+  const inventory = await readInventory(path, given.topology, (text) => terminal.warn(text));
   checkSenders(given.senders, inventory.peers.length);
   checkFaults(given, inventory.peers.length);
   checkLivePlace(given.liveListen);

@@ -34,7 +34,7 @@ type LocalLab = DecidedLab & { readonly topology: string };
 /** Runs the experiment; returns the exit code. */
 export async function runLab(given: LabOptions, terminal: Terminal): Promise<number> {
   const { topology: name = TOPOLOGY, peers = PEERS } = given;
-  const topology = await topologyOf(name);
+  const topology = await topologyOf(name, terminal);
   const options = { ...await decideLab(given, peers), topology: name };
   using doorbell = options.live ? new Doorbell() : null;
   const isTyped = await takesEnter(options, terminal);
@@ -60,9 +60,9 @@ export async function runLab(given: LabOptions, terminal: Terminal): Promise<num
   }
 }
 
-async function topologyOf(name: string): Promise<Topology> {
+async function topologyOf(name: string, terminal: Terminal): Promise<Topology> {
   try {
-    return await loadTopology(name);
+    return await loadTopology(name, (text) => terminal.warn(text));
   } catch (error) {
     throw inputError(error, "--topology");
   }

@@ -39,7 +39,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     throw new UsageError(`--group and --name have at most ${LONGEST_NAME - 1} characters together`);
   }
   const group = "members" in options
-    ? await listedGroup("--members", options.members, name)
+    ? await listedGroup("--members", options.members, name, (text) => terminal.warn(text))
     : registeredGroup(options);
   const door = await openDoor(options, terminal);
   const streams = await openStreams(options.socket, signals.stop);

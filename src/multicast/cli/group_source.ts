@@ -5,7 +5,8 @@
  */
 
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import { loadMembers } from "../../core/cli/members_file.ts";
+import { loadMembers, MEMBERS_MAX } from "../../core/cli/members_file.ts";
+import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
 import { nameList } from "../../core/cli/quote.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { GroupSource } from "../host/standing_host.ts";
@@ -27,8 +28,9 @@ export async function listedGroup(
   option: string,
   path: string,
   name: string,
+  warn: Warn,
 ): Promise<GroupSource> {
-  const members = await loadMembers(path).catch((error) => {
+  const members = await loadMembers(path, MEMBERS_MAX, warn).catch((error) => {
     throw inputError(error, option);
   });
   const names = members.map((member) => member.name);

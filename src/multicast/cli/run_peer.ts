@@ -24,7 +24,7 @@ import { warnIfExposed, warnIfUnreachable, warnOfMalformed } from "../../core/cl
 /** Runs a process of the group until it must stop; returns the exit code. */
 export async function runPeer(options: PeerOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
-  const topology = await topologyOf(options);
+  const topology = await topologyOf(options, terminal);
   const door = await openDoor(options, terminal);
   const log = await logOf(options, terminal);
   const replaced = Promise.withResolvers<void>();
@@ -85,10 +85,10 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
   return log?.hasFailed ? 1 : signals.exitCode(code);
 }
 
-async function topologyOf(options: PeerOptions): Promise<Topology | null> {
+async function topologyOf(options: PeerOptions, terminal: Terminal): Promise<Topology | null> {
   if (options.topology === undefined) return null;
   try {
-    const topology = await loadTopology(options.topology);
+    const topology = await loadTopology(options.topology, (text) => terminal.warn(text));
     if (options.region !== undefined) knownRegion(topology, options.region);
     return topology;
   } catch (error) {

@@ -47,7 +47,12 @@ class LogPrinter {
       if (entry.type === "message") this.#message(entry.message);
       else if (entry.type === "store") this.#begin(entry);
       else if (entry.type === "deregistered") this.#end();
-      else this.#warn(`${entry.path}:${entry.line}: left out an incomplete last line`);
+      else {
+        const what = entry.hidesLines
+          ? "a line with zero bytes, and all after it"
+          : "an incomplete last line";
+        this.#warn(`${entry.path}:${entry.line}: left out ${what}`);
+      }
     }
     this.#flush();
   }

@@ -29,7 +29,7 @@ export async function runParticipant(
 ): Promise<number> {
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
-  const config = await configOf(options);
+  const config = await configOf(options, terminal);
   const door = await openDoor(options, terminal);
   if (sendsLines(options)) {
     const { timeout: patienceMs = PATIENCE_MS } = options;
@@ -95,11 +95,14 @@ function warnOfAddress(
 }
 
 /** What the config file says, and the options that win over it. */
-async function configOf(options: ParticipantOptions): Promise<ParticipantConfig> {
+async function configOf(
+  options: ParticipantOptions,
+  terminal: Terminal,
+): Promise<ParticipantConfig> {
   const { config, action, id, log, coordinator } = options;
   const isFile = config !== undefined && !(sendsLines(options) && action === undefined);
   const file = isFile
-    ? await loadParticipantConfig(config).catch((error) => {
+    ? await loadParticipantConfig(config, (text) => terminal.warn(text)).catch((error) => {
       const advice = PARTICIPANT_COMMANDS.find(config) === undefined ? "" : `; ${USE_EXEC}`;
       throw inputError(error, undefined, `${(error as Error).message}${advice}`);
     })

@@ -27,8 +27,14 @@ export type LogEntry =
   | { readonly type: "message"; readonly message: Message }
   /** `isHead`: it begins a file, where it may only repeat how the file before ended. */
   | Remark & { readonly isHead: boolean }
-  /** The file ends in what a crash has left of a write, or in one that is under way. */
-  | { readonly type: "torn"; readonly path: string; readonly line: number };
+  /** The file ends in what a crash has left of a write, or in one that is under way. `hidesLines`: there
+   * are zero bytes, and line breaks after them. */
+  | {
+    readonly type: "torn";
+    readonly path: string;
+    readonly line: number;
+    readonly hidesLines: boolean;
+  };
 
 /** A log can't be read; the message is one line that names the file. */
 export class UnreadableLog extends Error {}
@@ -121,6 +127,7 @@ export class LogLines {
   /** Bytes since the first zero, which a machine's crash leaves of what wasn't on disk yet. The
    * participant gets all that follows again. */
   #unsafeBytes = 0;
+  #hidesLines = false;
 
   constructor(path: string) {
     this.#path = path;
@@ -138,7 +145,10 @@ export class LogLines {
       this.#hasEntries = true;
     }
     this.#rest = known.subarray(start);
-    if (zero >= 0) this.#unsafeBytes += bytes.length - zero;
+    if (zero >= 0) {
+      this.#unsafeBytes += bytes.length - zero;
+      this.#hidesLines ||= bytes.includes(NEWLINE, zero);
+    }
     if (this.#rest.length > LINE_BYTES_MAX) throw this.#damage("it is too long");
     if (this.#unsafeBytes > UNSAFE_BYTES) throw this.#damage("it has zero bytes");
   }
@@ -152,7 +162,12 @@ export class LogLines {
       const isSeveral = /^(?:#|\d+\t)/.test(rest);
       throw isSeveral ? new UnreadableLog(`${this.#path}: ${LINE_ENDS}`) : this.#damage(COLUMNS);
     }
-    entries.push({ type: "torn", path: this.#path, line: this.#line });
+    entries.push({
+      type: "torn",
+      path: this.#path,
+      line: this.#line,
+      hidesLines: this.#hidesLines,
+    });
   }
 
   #refuseOthers(head: Buffer): void {

@@ -4,7 +4,8 @@
  * @module
  */
 
-import { loadMembers } from "../../core/cli/members_file.ts";
+import { loadMembers, MEMBERS_MAX } from "../../core/cli/members_file.ts";
+import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
 import { nameList } from "../../core/cli/quote.ts";
 import { VoteFileError } from "../host/ring_node.ts";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
@@ -15,8 +16,8 @@ import { MAX_RING_NODES, type RingMachine } from "../host/ring_machines.ts";
  *
  * @throws {UsageError} naming file and line, if it is none, or has too many machines.
  */
-export async function loadMachines(path: string): Promise<readonly RingMachine[]> {
-  const machines = await loadMembers(path).catch((error) => {
+export async function loadMachines(path: string, warn?: Warn): Promise<readonly RingMachine[]> {
+  const machines = await loadMembers(path, MEMBERS_MAX, warn).catch((error) => {
     throw inputError(error, "--machines");
   });
   if (machines.length > MAX_RING_NODES) {

@@ -35,7 +35,7 @@ export async function runTokenring(
 ): Promise<number> {
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
-  const machines = await loadMachines(options.machines);
+  const machines = await loadMachines(options.machines, (text) => terminal.warn(text));
   const door = await openDoor(options, terminal);
   const place = await placeIn(machines, options, terminal, prompt);
   if (place === null) return signals.exitCode(0);
@@ -140,7 +140,7 @@ export async function runTokenringStatus(
 ): Promise<number> {
   const { machines: path, name, lease } = options;
   const door = await openDoor(options, terminal);
-  const machines = await loadMachines(path);
+  const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = placeOf(name, machines, "--name", path);
   const client = await RingClient.connect(
     await addressOf({ machines, self, leaseMs: lease, door }),

@@ -54,11 +54,12 @@ export async function runGrade(
 ): Promise<number> {
   const { jobs = navigator.hardwareConcurrency, seed = newSeed(), maxTimeMs = MAX_TIME_MS } =
     options;
+  const warn = (text: string) => terminal.warn(text);
   const common = { ...options, seed, maxTimeMs };
-  const assignments = await loadClass(file, options.workload, common, (text) => terminal.warn(text))
+  const assignments = await loadClass(file, options.workload, common, warn)
     .catch((error) => Promise.reject(inputError(error)));
   for (const topology of new Set(assignments.map(({ test }) => test.topology))) {
-    await topologyOf({ topology });
+    await topologyOf({ topology }, warn);
   }
   if (options.report !== undefined) await refuseUnwritable(options.report, "--report");
   const pages = pagesOf(assignments, options.report);

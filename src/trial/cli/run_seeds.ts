@@ -67,7 +67,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   await refuseMissing(test.command[0]);
   if (report !== undefined) await refuseUnwritableFile(report);
   let isAlone = runs === 1;
-  const run = runnerFor(await topologyOf(test), {
+  const run = runnerFor(await topologyOf(test, (text) => terminal.warn(text)), {
     isTranscribed: report !== undefined,
     listen: options.trace ? (timeOf) => tracer(terminal, timeOf) : undefined,
     onProgress: (phase, record) => isAlone && terminal.progress(describePhase(phase, record)),

@@ -6,6 +6,7 @@
 
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { loadTopology } from "../../core/cli/topology_file.ts";
+import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
 import { checkPlan } from "../../core/cli/values/fault_plan.ts";
 import { LinkFate } from "../../core/host/links/link_fate.ts";
 import { combineLinks, holdBackMs, PERFECT_LINK } from "../../core/host/links/link_spec.ts";
@@ -115,9 +116,12 @@ export function checkTest(test: Test): void {
 }
 
 /** @throws {UsageError} if the test names a topology that there isn't. */
-export async function topologyOf({ topology }: Pick<Test, "topology">): Promise<Topology | null> {
+export async function topologyOf(
+  { topology }: Pick<Test, "topology">,
+  warn: Warn,
+): Promise<Topology | null> {
   try {
-    return topology === undefined ? null : await loadTopology(topology);
+    return topology === undefined ? null : await loadTopology(topology, warn);
   } catch (error) {
     throw inputError(error, "--topology");
   }

@@ -52,7 +52,10 @@ ioTest("a log may be saved by an editor, torn, or have gaps", async () => {
       [`\ufeff${text}\n# mine\n`.replaceAll("\n", "\r\n"), ""],
       [line(1), ""],
       [text + line(2).slice(0, -2), torn],
-      [`${text}2\t\0\0\0\n${line(3)}`, torn],
+      [
+        `${text}2\t\0\0\0\n${line(3)}`,
+        torn.replace(/an inc.*/, "a line with zero bytes, and all after it"),
+      ],
       [`${text}# store s after 4 for a\n`, "mpcomm log: warning: the log lacks messages 2 to 4\n"],
     ]
   ) {

@@ -110,7 +110,7 @@ function hidesEntry<Field extends string>(
   const rest = raw.slice(start.length);
   const isDelimited = separator !== " ";
   const { allowsLeadingHash } = kind;
-  const isEntryWithoutMarker = () => isEntry(rowOf(before + rest, line));
+  const isEntryWithoutMarker = () => isEntry(rowOf(before + rest.replace(/^#+/, ""), line));
   if (!/^[^\s#]/.test(rest)) {
     return allowsLeadingHash && hasTitle && isDelimited && isEntryWithoutMarker();
   }
@@ -123,12 +123,14 @@ function hidesEntry<Field extends string>(
 /** Whether the comment of a row may be the end of a value, or may hold the row's last cells. */
 function cutsData<Field extends string>(
   { untrimmed, comment }: Row,
-  { separator, names, hasTitle }: Layout,
+  layout: Layout,
   kind: FileKind<Field>,
 ): boolean {
+  const { separator, names, hasTitle } = layout;
   if (isTight(comment) && kind.isRestVerbatim) return true;
   if (!hasTitle || separator === " ") return false;
   if (/^#\d/.test(comment)) return true;
+  if (comment !== "" && kind.isText(columnAt(untrimmed, untrimmed.length, layout))) return true;
   return valuesOf(comment, separator).length > 1 &&
     cellsOf(untrimmed + comment, separator).length === names.length;
 }

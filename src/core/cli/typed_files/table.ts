@@ -184,7 +184,9 @@ function findTitle<Field extends string>(
     if (title !== null && (above === 0 || title.separator !== " ")) return title;
     if (!isRow) continue;
     // A spreadsheet may have a heading above its columns, but no entry may get lost there.
-    if (Math.max(valuesOf(text, ";").length, valuesOf(text, ",").length) > 1) break;
+    const hasValues = (separator: Separator) =>
+      valuesOf(text.slice(0, hashesIn(text, separator).next().value), separator).length > 1;
+    if (hasValues(";") || hasValues(",")) break;
     if (/[:=]\s*\d|\d\.\d/.test(text) || ++above > LINES_ABOVE) break;
   }
   return null;

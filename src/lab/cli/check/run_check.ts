@@ -21,7 +21,7 @@ export async function runCheck(
   path: string,
   terminal: Terminal,
 ): Promise<number> {
-  const inventory = await readInventory(path, options.topology);
+  const inventory = await readInventory(path, options.topology, (text) => terminal.warn(text));
   const executables = await Executables.find(options.executables);
   using signals = catchSignals({ terminal });
   await using labHosts = new LabHosts(options, terminal, signals.stop);

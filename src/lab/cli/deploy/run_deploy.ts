@@ -22,7 +22,11 @@ import { DeploymentHosts } from "./deployment_hosts.ts";
 /** Runs the method of {@linkcode Deployment} that the verb names; returns the exit code. */
 export async function runDeploy(options: DeployOptions, terminal: Terminal): Promise<number> {
   const { verb, results } = options;
-  const inventory = await readInventory(options.inventory, options.topology);
+  const inventory = await readInventory(
+    options.inventory,
+    options.topology,
+    (text) => terminal.warn(text),
+  );
   checkSenders(options.senders, inventory.peers.length);
   if (["all", "run", "fetch", "stop"].includes(verb)) await refuseUnwritable(results, "--results");
   const find = async () => await Executables.find(options.executables);

@@ -90,12 +90,16 @@ const HOSTS = new FileKind<Field>({
  * @throws {UsageError} naming file and line, also if the topology doesn't have the region of a
  *   process.
  */
-export async function readInventory(path: string, topology?: string): Promise<Inventory> {
-  const inventory = await loadInventory(path).catch((error) => {
+export async function readInventory(
+  path: string,
+  topology: string | undefined,
+  warn: Warn,
+): Promise<Inventory> {
+  const inventory = await loadInventory(path, warn).catch((error) => {
     throw inputError(error, "--inventory");
   });
   if (topology === undefined) return inventory;
-  const known = await loadTopology(topology).catch((error) => {
+  const known = await loadTopology(topology, warn).catch((error) => {
     throw inputError(error, "--topology");
   });
   for (const { region, line } of inventory.peers) {
