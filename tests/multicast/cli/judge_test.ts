@@ -123,3 +123,25 @@ ioTest("a key in two encodings isn't taken for two keys", () =>
     assert.equal(code, 1);
     assert.match(stdout, /save all files in UTF-8/);
   }));
+
+ioTest(
+  "an I/O error isn't wrong usage",
+  { ignore: Deno.build.os !== "linux" },
+  () =>
+    inFolder(async (dir) => {
+      // Reading address 0 of a process fails with EIO.
+      await Deno.symlink("/proc/self/mem", `${dir}/0.jsonl`);
+      for (
+        const words of [
+          ["judge", `${dir}/0.jsonl`],
+          ["test", "--grade", `${dir}/0.jsonl`],
+          ["compare", "--logs", dir],
+          ["report", dir],
+        ]
+      ) {
+        const { code, stderr } = await runHere(words);
+        assert.equal(code, 1, stderr);
+        assert.match(stderr, /0\.jsonl: input\/output error/);
+      }
+    }),
+);

@@ -211,7 +211,9 @@ function readTitle<Field extends string>(
     const comment = hashesIn(raw, separator).find((at) =>
       separator === " " || !raw.slice(at + 1).replace(/^ +/, "").startsWith(separator)
     );
-    const cells = cellsIn(rowOf(raw, line, comment ?? raw.length), separator);
+    const all = cellsIn(rowOf(raw, line, comment ?? raw.length), separator);
+    // A comment that fills a cell is no column.
+    const cells = comment !== undefined && all.at(-1) === "" ? all.slice(0, -1) : all;
     const end = cells.findIndex((cell) => cell.includes("=")); // "HOST REGION ROLES KEY=VALUE"
     const names = end < 0 ? cells : cells.slice(0, end);
     const known = new Set(names.map((name) => kind.fieldCalled(name)));
