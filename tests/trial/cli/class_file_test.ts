@@ -120,6 +120,7 @@ Deno.test("what is left out although it may be data is named in a warning", asyn
     [`${title}ada,echo,./a\n//ben,echo,./b`, /^f:3: "\/\/ben,echo,.\/b" is taken/],
     [`${title}ada,echo,./a\n##1,echo,./b`, /^f:3: "##1,echo,.\/b" is taken/],
     ["command,workload,name\n./a,echo,ada # 3", /^f:2: "# 3" is taken/],
+    [`${title}ada,echo,./a\n#1 is late, again, sorry`, /^f:3: "#1 is late, again, sorry" is taken/],
     [`${title}ada,echo,./a #3`, /^f:2: "#3" is taken/],
     ["- name: ada #3\n  workload: echo\n  command: ./a", /^f:1: "#3" is taken/],
     [`ben echo ./b\n${title}ada,echo,./a`, /^f:1: .* taken for a heading$/],

@@ -40,8 +40,8 @@ export interface Uncommented {
 /** The most `#` of a line that are considered for data: each costs one attempt to read the line. */
 const HASHES_MAX = 8;
 
-/** A line that has nothing but separators before `#`, or that begins with `//`. */
-const COMMENT_LINE = /^(?:([\s,;|]*)#|\s*\/\/)/;
+/** A line that has nothing but separators or a table's rule before `#`, or that begins with `//`. */
+const COMMENT_LINE = /^(?:([\s,;|+-]*)#|\s*\/\/)/;
 
 /** Removes the comment of a line. */
 export function uncomment<Field extends string>(
@@ -94,9 +94,8 @@ function beginsEntry<Field extends string>(
 ): boolean {
   if (before === undefined || !kind.allowsLeadingHash) return false;
   if (!isNumberInText(raw, before.length, layout, kind)) return false;
-  return layout.hasTitle
-    ? cellsOf(raw, layout.separator).length >= kind.columns.length
-    : layout.isEntry(rowOf(raw, line, raw.length));
+  const later = hashesIn(raw, layout.separator).filter((at) => at > before.length).take(HASHES_MAX);
+  return [...later, raw.length].some((end) => layout.isEntry(rowOf(raw, line, end)));
 }
 
 /** Whether a line that is all comment may be an entry whose first value begins with the marker. */

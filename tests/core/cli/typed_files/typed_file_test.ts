@@ -19,6 +19,7 @@ const FORMS: readonly string[] = [
   "mia,10.0.0.1:7001\nleo, 10.0.0.2, 7002",
   "mia,10.0.0.1:7001,#ours\nleo;10.0.0.2:7002 #2, or 3",
   "Group 7;# ours\nname;address\nmia;10.0.0.1:7001\nleo;10.0.0.2:7002",
+  "| name | address |\n|--|--| #1\n| mia | 10.0.0.1:7001 |\n| leo | 10.0.0.2:7002 |",
   "#,Address,Name\n1,10.0.0.1:7001,mia\n2,10.0.0.2:7002,leo",
   "Name,Room,Host,Port\nmia,Lab #1,10.0.0.1,7001\nleo,#b,10.0.0.2,7002",
   "mia;10.0.0.1:7001;;\n;;;\n'leo';“10.0.0.2”;7002;",
