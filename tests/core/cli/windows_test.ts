@@ -24,3 +24,10 @@ ioTest("What can't work on Windows is refused there in one line", async () => {
     Object.defineProperty(Deno, "build", build);
   }
 });
+
+ioTest("The README lists what is refused on Windows", async () => {
+  const readme = await Deno.readTextFile(new URL("../../../README.md", import.meta.url));
+  const [section] = /^#+ Windows\n[^#]*/m.exec(readme)!;
+  const rows = Array.from(section.matchAll(/^\| `(.+)` +\| (.+?) +\|$/gm), (row) => row.slice(1));
+  assert.deepEqual(rows, Object.entries(UNSUPPORTED_ON_WINDOWS));
+});
