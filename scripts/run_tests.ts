@@ -21,7 +21,7 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
 /** The static checks of the default suite, as arguments of `deno`. Tests aren't type-checked. */
 const STATIC_CHECKS: readonly (readonly string[])[] = [
-  ["check", "--doc", "main.ts", "src", "scripts", "bench"],
+  ["check", "--quiet", "--doc", "main.ts", "src", "scripts", "bench"],
   ["lint"],
   ["fmt", "--check"],
 ];
@@ -80,7 +80,7 @@ async function main(args: readonly string[]): Promise<number> {
   const isWhole = paths.length === 0;
   const files = isWhole ? filesOfSuite(ROOT, suite) : filesOfPaths(ROOT, paths);
 
-  const counts = await inWorkFolder(tmpdir(), "mpcomm-run-tests-", async (work) => {
+  const counts = await inWorkFolder(tmpdir(), "mpcomm-tests-", async (work) => {
     const report = join(work, "report.xml");
     if (!isWhole) return [await runTests(files, report)];
     if (suite === "system") {

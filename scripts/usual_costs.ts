@@ -13,7 +13,7 @@
 import { fileURLToPath } from "node:url";
 import process from "node:process";
 import { selfCommand } from "../src/core/host/self_command.ts";
-import { SIMULATED } from "./campaign.ts";
+import { SIMULATED } from "./simulations.ts";
 import { reason, runCommand } from "./command.ts";
 import { runScript, UsageError } from "./command_line.ts";
 

@@ -7,7 +7,7 @@
  * @module
  */
 
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
 /** Larger batches save little more, and leave cores idle while the last ones finish. */
@@ -18,8 +18,8 @@ export async function writeBatches(files: readonly string[], folder: string): Pr
   const batches: string[] = [];
   for (let first = 0; first < files.length; first += FILES_PER_BATCH) {
     const members = files.slice(first, first + FILES_PER_BATCH);
-    const number = String(batches.length).padStart(3, "0");
-    const path = join(folder, `${number}_from_${basename(members[0]!, ".ts")}.js`);
+    const number = String(batches.length).padStart(2, "0");
+    const path = join(folder, `${number}.js`);
     const imports = members.map((file) => `import ${JSON.stringify(pathToFileURL(file))};\n`);
     await Deno.writeTextFile(path, imports.join(""));
     batches.push(path);
