@@ -38,6 +38,7 @@ import { GroupNetwork, type GroupTraffic } from "./group_network.ts";
 import { isVacant, Lifelines } from "./lifelines.ts";
 import { usualAddress } from "./manager_client.ts";
 import { StandingRegistration } from "./standing_registration.ts";
+import { answerProbe, PROBE_BEGINS } from "../wire/probe_datagram.ts";
 
 export type { Leaver, Presence };
 
@@ -229,7 +230,12 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
 
   // --- DatagramHandler
 
-  receive(bytes: Uint8Array): void {
+  receive(bytes: Uint8Array, from: Deno.NetAddr): void {
+    // The others send larger datagrams only after an answer to a probe of that size. The small probes
+    // that this process sends to itself get none: their pacing slows members on a busy machine.
+    const isLarge = bytes.length > this.#socket.roomIn(PATH_DATAGRAM_BYTES);
+    const answer = isLarge && bytes[0] === PROBE_BEGINS ? answerProbe(bytes) : null;
+    if (answer !== null) return this.#socket.send(answer, from);
     if (this.#group === null || this.#options.receiveOther?.(bytes)) return;
     this.#network.receive(bytes, this.#group, performance.now());
   }

@@ -3,6 +3,9 @@ import { setImmediate } from "node:timers/promises";
 import { startHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
+import { decodeSizeAnswer, encodeSizeProbe } from "../../../src/multicast/wire/probe_datagram.ts";
+import { freePort } from "../../free_ports.ts";
+import { BOUND_MS } from "../../news.ts";
 
 ioTest("a program may have last words after its member was asked to stop", async () => {
   using folder = new TemporaryFolder();
@@ -30,4 +33,28 @@ ioTest("a program may have last words after its member was asked to stop", async
   while (await readOn());
   assert.match(read, /"text":"my lock is free"\}\n(.*\n)*\{"event":"left"\}\n$/);
   assert.equal((await member.end()).code, 143);
+});
+
+ioTest("a member answers a probe for jumbo frames", async () => {
+  await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
+  const at = String((await manager.event("listening")).address);
+  const port = freePort();
+  using folder = new TemporaryFolder();
+  const words = ["--listen", `127.0.0.1:${port}`, "--socket", `${folder}/socket`];
+  await using _member = startHere(["member", "--manager", at, "--group", "g", ...words]);
+  let program: Deno.UnixConn | null = null;
+  while (program === null) {
+    await setImmediate();
+    program = await Deno.connect({ transport: "unix", path: `${folder}/socket` }).catch(() => null);
+  }
+  await program.read(new Uint8Array(1)); // Its first event says that it listens.
+  const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
+  const timer = setTimeout(() => socket.close(), BOUND_MS);
+  const probe = encodeSizeProbe(7, 1, 8952);
+  await socket.send(probe, { transport: "udp", hostname: "127.0.0.1", port });
+  const [answer] = await socket.receive(new Uint8Array(65_536));
+  clearTimeout(timer);
+  socket.close();
+  program.close();
+  assert.deepEqual(decodeSizeAnswer(answer, 7), { from: 1, bytes: 8952 });
 });
