@@ -18,6 +18,7 @@ export const PROCESS_METRICS: Metrics<unknown> = {
     return (user + system) / US_PER_S;
   }),
   process_resident_memory_bytes: gauge("Memory in use, in bytes", () => Deno.memoryUsage().rss),
+  process_open_fds: gauge("Open file descriptors (Linux only)", countOpenFiles),
   process_start_time_seconds: gauge(
     "When the process started, in seconds since 1970",
     () => performance.timeOrigin / 1000,
@@ -26,3 +27,11 @@ export const PROCESS_METRICS: Metrics<unknown> = {
     [BUILD, 1],
   ]),
 };
+
+function countOpenFiles(): number | null {
+  try {
+    return Array.from(Deno.readDirSync("/proc/self/fd")).length - 1; // The listing itself takes one.
+  } catch {
+    return null; // There is no /proc, or no descriptor is left to read it.
+  }
+}

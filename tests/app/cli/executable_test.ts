@@ -41,5 +41,6 @@ ioTest("the executable has what it takes to serve metrics", async () => {
   const { url } = await manager.event("metrics");
   const text = await (await fetch(String(url))).text();
   assert.match(text, /^mpcomm_manager_members 0$/m);
+  if (Deno.build.os === "linux") assert.match(text, /^process_open_fds [1-9]\d*$/m);
   assert.match(text, /^process_resident_memory_bytes [1-9]\d+$/m);
 });
