@@ -15,6 +15,10 @@ import { file } from "./values/path.ts";
 /** The variable that stands for the option. */
 export const SECRET_VARIABLE = "MPCOMM_SECRET_FILE";
 
+/** The variable in which a lab gives the secret itself to its processes on this machine. They can't
+ * read the lab's file if that was a pipe. */
+export const LAB_SECRET_VARIABLE = "MPCOMM_LAB_SECRET";
+
 /** The option, for the parser of a command. */
 export const secretOptions = object("Closed group", secretOption());
 
@@ -47,14 +51,17 @@ export interface SecretOptions {
  *
  * @throws {UsageError} if there is no secret in the file. */
 export async function openDoor(options: SecretOptions, terminal: Terminal): Promise<Door> {
-  const seal = await read(options, terminal, ({ readSecretFile }) => readSecretFile);
+  const line = options.secretFile === undefined ? Deno.env.get(LAB_SECRET_VARIABLE) : undefined;
+  const seal = line === undefined
+    ? await read(options, terminal, ({ readSecretFile }) => readSecretFile)
+    : (await import("../host/secret_file.ts")).sealOf(line);
   return new Door(seal, (reason) => {
     terminal.event({ event: "warning", reason });
     terminal.warn(reason);
   });
 }
 
-/** The line of the group's secret, for processes on other machines; null if none is given.
+/** The line of the group's secret, for the processes of a lab; null if none is given.
  *
  * @throws {UsageError} if there is no secret in the file. */
 export async function secretLineOf(

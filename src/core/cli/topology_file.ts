@@ -20,6 +20,7 @@ import { createTopology, type DirectedLink, type Topology } from "../host/links/
 import { type Entry, FileKind } from "./typed_files/file_kind.ts";
 import { quote } from "./quote.ts";
 import { readEntries, type Warn } from "./typed_files/typed_file.ts";
+import { UsageError } from "./exit_codes.ts";
 
 /** The longest topology file accepted, in bytes: room for a full mesh of 150 regions. */
 const LONGEST_FILE_BYTES = 2 ** 20;
@@ -119,4 +120,17 @@ function regionIn(text: string): string {
   const region = text.replace(/:$/, "").normalize();
   if (!/[\p{Cc}\p{Zl}\p{Zp}]/u.test(region)) return region;
   throw new SyntaxError(`${quote(region)} can't be the name of a region`);
+}
+
+/**
+ * Checks a topology that other processes will read again.
+ *
+ * @throws {UsageError} if it is a pipe, or a descriptor that only this process has.
+ */
+export async function refuseOneTimeTopology(name: string): Promise<void> {
+  if (BUILT_IN_TOPOLOGIES.has(name)) return;
+  const info = await Deno.stat(name).catch(() => null); // Loading it reports that.
+  if (info?.isFifo || /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/)/.test(name)) {
+    throw new UsageError(`--topology: ${name}: several processes read it, so save it to a file`);
+  }
 }

@@ -5,7 +5,6 @@
  * @module
  */
 
-import { SECRET_VARIABLE } from "../../core/cli/secret_option.ts";
 import type { Signals } from "../../core/cli/signals.ts";
 import {
   isInBackground,
@@ -98,12 +97,9 @@ export function labEnvironment(
   where: string,
   inventory: string | null = null,
 ): Readonly<Record<string, string>> {
-  // Other machines don't have that file.
-  const secretFile = inventory === null ? options.secretFile : undefined;
   return {
     [LAB_VARIABLE]: isTyped ? LAB_TYPED : "1",
     [TITLE_VARIABLE]: "mpcomm lab",
-    ...(secretFile === undefined ? {} : { [SECRET_VARIABLE]: secretFile }),
     [PROVENANCE_VARIABLE]: formatLabProvenance(provenanceOf(options, where, inventory)),
   };
 }

@@ -9,7 +9,7 @@ import { inputError } from "../../core/cli/exit_codes.ts";
 import { nameList } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { loadTopology } from "../../core/cli/topology_file.ts";
+import { loadTopology, refuseOneTimeTopology } from "../../core/cli/topology_file.ts";
 import { regionOf, type Topology } from "../../core/host/links/topology.ts";
 import { Doorbell, DOORBELL_VARIABLE } from "../../multicast/cli/lab_messages.ts";
 import { LabProcesses } from "../host/lab_processes.ts";
@@ -25,6 +25,7 @@ import {
   takesEnter,
   untilEnter,
 } from "./lab_experiment.ts";
+import { LAB_SECRET_VARIABLE, secretLineOf } from "../../core/cli/secret_option.ts";
 
 /** The default network between the processes. */
 const TOPOLOGY = "aws-2020";
@@ -36,10 +37,12 @@ export async function runLab(given: LabOptions, terminal: Terminal): Promise<num
   const { topology: name = TOPOLOGY, peers = PEERS } = given;
   const topology = await topologyOf(name, terminal);
   const options = { ...await decideLab(given, peers), topology: name };
+  const secret = await secretLineOf(given, terminal);
   using doorbell = options.live ? new Doorbell() : null;
   const isTyped = await takesEnter(options, terminal);
   const processes = new LabProcesses({
     ...labEnvironment(options, isTyped, "all processes on one machine"),
+    ...(secret === null ? {} : { [LAB_SECRET_VARIABLE]: secret }),
     ...(doorbell === null ? {} : { [DOORBELL_VARIABLE]: String(doorbell.port) }),
   });
   using signals = catchSignals({ terminal, onSecond: () => processes.kill() });
@@ -61,6 +64,7 @@ export async function runLab(given: LabOptions, terminal: Terminal): Promise<num
 }
 
 async function topologyOf(name: string, terminal: Terminal): Promise<Topology> {
+  await refuseOneTimeTopology(name);
   try {
     return await loadTopology(name, (text) => terminal.warn(text));
   } catch (error) {

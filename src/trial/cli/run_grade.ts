@@ -28,6 +28,7 @@ import { verdictWord } from "./test_output.ts";
 import { topologyOf } from "./test_settings.ts";
 import { startCopy } from "../../core/host/self_command.ts";
 import { isTransient } from "../../core/host/transient_error.ts";
+import { refuseOneTimeTopology } from "../../core/cli/topology_file.ts";
 
 /** How long one program may take with one workload, unless `--max-time` says. */
 const MAX_TIME_MS = 600_000;
@@ -59,6 +60,7 @@ export async function runGrade(
   const assignments = await loadClass(file, options.workload, common, warn)
     .catch((error) => Promise.reject(inputError(error)));
   for (const topology of new Set(assignments.map(({ test }) => test.topology))) {
+    if (topology !== undefined) await refuseOneTimeTopology(topology);
     await topologyOf({ topology }, warn);
   }
   if (options.report !== undefined) await refuseUnwritable(options.report, "--report");

@@ -25,7 +25,14 @@ const page = HAS_PERMISSIONS
 const INTERNAL = [
   ...["MPCOMM_DOORBELL", "MPCOMM_EXECUTABLE", "MPCOMM_LAB"],
   ...["MPCOMM_NODE", "MPCOMM_OWN_HOST", "MPCOMM_OWN_VARIABLES"],
-  ...["MPCOMM_LAB_SILENCE", "MPCOMM_PROVENANCE", "MPCOMM_RELAY", "MPCOMM_SEED", "MPCOMM_TITLE"],
+  ...[
+    "MPCOMM_LAB_SECRET",
+    "MPCOMM_LAB_SILENCE",
+    "MPCOMM_PROVENANCE",
+    "MPCOMM_RELAY",
+    "MPCOMM_SEED",
+    "MPCOMM_TITLE",
+  ],
 ];
 
 /** The text of a page as it was before it was written as one. */

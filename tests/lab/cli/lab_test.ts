@@ -59,3 +59,11 @@ ioTest("an --out that can't be written is refused before anything runs", async (
     await Deno.remove(file);
   }
 });
+
+ioTest("a lab reads a secret from a pipe once for all its processes", async () => {
+  const stdin = (await runHere(["secret"])).stdout;
+  const words = ["lab", "--peers", "2", "--messages", "1", "--order", "fifo", "--quiet"];
+  const { code, stderr } = await runToEnd([...words, "--secret-file", "/dev/stdin"], { stdin });
+  assert.deepEqual([code, stderr], [0, ""]);
+  assertRefused(await runHere([...words, "--topology", "/dev/stdin"]), 2, /save it to a file/);
+});

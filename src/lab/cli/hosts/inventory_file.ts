@@ -14,7 +14,7 @@
 
 import { inputError } from "../../../core/cli/exit_codes.ts";
 import { quote } from "../../../core/cli/quote.ts";
-import { loadTopology } from "../../../core/cli/topology_file.ts";
+import { loadTopology, refuseOneTimeTopology } from "../../../core/cli/topology_file.ts";
 import { type Entry, FileKind } from "../../../core/cli/typed_files/file_kind.ts";
 import { readEntries, type Warn } from "../../../core/cli/typed_files/typed_file.ts";
 import { parseAddress } from "../../../core/cli/values/address.ts";
@@ -99,6 +99,7 @@ export async function readInventory(
     throw inputError(error, "--inventory");
   });
   if (topology === undefined) return inventory;
+  await refuseOneTimeTopology(topology);
   const known = await loadTopology(topology, warn).catch((error) => {
     throw inputError(error, "--topology");
   });
