@@ -122,6 +122,11 @@ ioTest("npm makes, installs and starts the package", {
     assert.equal(await run(app!, `node app.mjs`, env), "done\n");
   });
 
+  await t.step("Deno's variables don't affect the command", async () => {
+    const variables = "NODE_OPTIONS='--require none' DENO_V8_FLAGS=--none";
+    assert.equal(await run(app!, `${variables} '${command}' --version`, env), version);
+  });
+
   await t.step("the command becomes the program: signals reach it", async () => {
     const args = ["manager", "--listen", "127.0.0.1:0"];
     const child = new Deno.Command(command, { args, stdout: "piped" }).spawn();

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import config from "../../../deno.json" with { type: "json" };
 import { BUNDLE_FLAGS, selfCommand } from "../../../src/core/host/self_command.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";

@@ -250,3 +250,16 @@ ioTest("what is wrong first is told, not what comes of it", async () => {
   await group.multicast("");
   await assert.rejects(group.leave(), { message: "The program that was started isn't mpcomm" });
 });
+
+ioTest("the program's variables for Deno don't reach the Deno of its member", async () => {
+  await using owned = new AsyncDisposableStack();
+  const manager = await startManager(owned);
+  const code = `import { joinGroup } from "${import.meta.resolve("mpcomm")}";
+    Deno.env.set("NODE_OPTIONS", "--require none");
+    Deno.env.set("DENO_V8_FLAGS", "--none");
+    await using group = await joinGroup({ manager: "${manager}", group: "g", name: "ada", fromNowOn: true });
+    console.log(group.name);`;
+  const output = await new Deno.Command(Deno.execPath(), { args: ["eval", code] }).output();
+  const [stdout, stderr] = [output.stdout, output.stderr].map((it) => new TextDecoder().decode(it));
+  assert.equal(stdout, "ada\n", stderr);
+});

@@ -48,7 +48,8 @@ ioTest(
   "the socket of a member that was killed is taken over, and that of a living one isn't",
   async () => {
     using folder = new TemporaryFolder();
-    const path = `${folder}/member`;
+    // Nearly as long as the path of a socket may be.
+    const path = `${folder}/member`.padEnd(103, "r");
     const { signal } = new AbortController();
     const code =
       `Deno.listen({ transport: "unix", path: "${path}" }); Deno.kill(Deno.pid, "SIGKILL")`;
