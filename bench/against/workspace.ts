@@ -43,7 +43,7 @@ export class Workspace implements Disposable {
     }
   }
 
-  /** Runs a command and returns its stdout. If it fails, the error has the end of its stderr. */
+  /** Runs a command and returns its stdout. If it fails, the error summarizes its stderr. */
   async run(command: string, args: readonly string[], options: RunOptions): Promise<string> {
     const child = new Deno.Command(command, {
       args: [...args],
@@ -69,7 +69,7 @@ export class Workspace implements Disposable {
     const [stdout, stderr] = await Promise.all(output);
     if (isLate) throw new Error(`no result after ${options.timeoutMs / 1000} s`);
     if (code === 0) return stdout!;
-    const reason = stderr!.trim().split("\n").slice(-4).join("; ");
+    const reason = summarize(stderr!);
     throw new CommandError(reason === "" ? `exit code ${code}` : reason, code);
   }
 
@@ -78,6 +78,13 @@ export class Workspace implements Disposable {
     this.#cleanup.dispose();
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
   }
+}
+
+/** Joins the first and last lines of an output: some tools give their reason first, others last. */
+function summarize(output: string): string {
+  const lines = output.split("\n").map((line) => line.trim()).filter((line) => line !== "");
+  if (lines.length > 4) lines.splice(2, lines.length - 4, "...");
+  return lines.join("; ");
 }
 
 function killGroup(leader: number): void {
