@@ -20,7 +20,6 @@ export const CERTIFICATE_VARIABLES: readonly string[] = [
   "DENO_CERT",
   "DENO_TLS_CA_STORE",
   "NODE_EXTRA_CA_CERTS",
-  "NODE_USE_SYSTEM_CA",
 ];
 
 /** Whether a variable must be hidden from the Deno that runs mpcomm. */
