@@ -276,7 +276,6 @@ export class ProcessTag {
 
   /** The numbers of the processes with this tag, those that they started included. */
   async processes(): Promise<number[]> {
-    // What /proc holds of other processes is closed to Deno programs, these tests among them.
     const { stdout } = await new Deno.Command("sh", {
       args: ["-c", 'exec grep -lzs "$0" /proc/[0-9]*/environ', `MPCOMM_TEST_TAG=${this.#value}`],
     }).output();
