@@ -83,17 +83,18 @@ async function runLab(options: readonly string[]) {
 
 /** What the processes of a lab have had at most so far. */
 async function look(lab: number): Promise<Map<number, Peak>> {
-  // What /proc holds of other processes is closed to Deno programs.
-  const script = 'ps -ww -o pid=,args= -p "$0" --ppid "$0" | while read -r pid args; do ' +
-    'echo "$pid $(sed -n "s/^VmHWM:[^0-9]*//p" /proc/$pid/status 2>/dev/null) $args"; done';
-  const { stdout } = await new Deno.Command("sh", {
-    args: ["-c", script, String(lab)],
-    stderr: "null",
+  const pid = String(lab);
+  const { stdout } = await new Deno.Command("ps", {
+    args: ["-ww", "-o", "pid=,args=", "-p", pid, "--ppid", pid],
   }).output();
   const found = new Map<number, Peak>();
   for (const line of new TextDecoder().decode(stdout).split("\n")) {
-    const match = /^(\d+) (\d+) kB .*?(?:main\.ts|mpcomm\S*) (\w+) /.exec(`${line} `);
-    if (match !== null) found.set(Number(match[1]), { role: match[3]!, kib: Number(match[2]) });
+    const [, id, role] = /^ *(\d+) .*?(?:main\.ts|mpcomm\S*) (\w+) /.exec(`${line} `) ?? [];
+    if (role === undefined) continue;
+    // The process may have ended since it was listed.
+    const status = await Deno.readTextFile(`/proc/${id}/status`).catch(() => "");
+    const kib = /^VmHWM:\s*(\d+) kB/m.exec(status)?.[1];
+    if (kib !== undefined) found.set(Number(id), { role, kib: Number(kib) });
   }
   return found;
 }
