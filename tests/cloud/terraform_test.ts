@@ -89,7 +89,7 @@ ioTest(
     );
     const machines = join(folder.path, "machines.txt");
     await Deno.writeTextFile(machines, folder.output("machines"));
-    const nodes = await loadMachines(machines);
+    const nodes = await loadMachines(machines, assert.fail);
     assert.equal(nodes.length, REGIONS.length);
     for (const { name, address } of nodes) {
       const host = inventory.find(({ region }) => region === name)!;

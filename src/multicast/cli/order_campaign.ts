@@ -7,6 +7,7 @@
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { inputError } from "../../core/cli/exit_codes.ts";
+import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
 import { loadTopology } from "../../core/cli/topology_file.ts";
 import { createTopology, regionOf, type Topology } from "../../core/host/links/topology.ts";
 import type { Landmark } from "../../core/protocol/landmark.ts";
@@ -96,10 +97,11 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   static async from(
     options: SimulateOrderOptions,
     saved: SavedTopology | null = null,
+    warn?: Warn,
   ): Promise<OrderPlan> {
     const { topology, history } = options;
     const plan = saved === null
-      ? new OrderPlan(options, topology === undefined ? null : await readTopology(topology))
+      ? new OrderPlan(options, topology === undefined ? null : await readTopology(topology, warn))
       : OrderPlan.again({ options, topology: saved });
     if (history !== undefined) await prepareFolder(history, [plan.order], "--history");
     return plan;
@@ -250,8 +252,8 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   }
 }
 
-async function readTopology(name: string): Promise<Topology> {
-  return await loadTopology(name).catch((error) => {
+async function readTopology(name: string, warn?: Warn): Promise<Topology> {
+  return await loadTopology(name, warn).catch((error) => {
     throw inputError(error, "--topology");
   });
 }

@@ -128,7 +128,7 @@ export const command: Command<SimulateOrderOptions> = {
   async run(options, terminal) {
     return await explainOrRun(command, ORDER_BUGS, options, terminal, async (options, topology) => {
       const { OrderPlan } = await import("./order_campaign.ts");
-      return await OrderPlan.from(options, topology);
+      return await OrderPlan.from(options, topology, (text) => terminal.warn(text));
     }, ["--patience=none"]);
   },
 };

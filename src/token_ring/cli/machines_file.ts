@@ -16,7 +16,7 @@ import { MAX_RING_NODES, type RingMachine } from "../host/ring_machines.ts";
  *
  * @throws {UsageError} naming file and line, if it is none, or has too many machines.
  */
-export async function loadMachines(path: string, warn?: Warn): Promise<readonly RingMachine[]> {
+export async function loadMachines(path: string, warn: Warn): Promise<readonly RingMachine[]> {
   const machines = await loadMembers(path, MEMBERS_MAX, warn).catch((error) => {
     throw inputError(error, "--machines");
   });

@@ -58,7 +58,7 @@ async function nodeOf(
   terminal: Terminal,
 ): Promise<TokenRingHostOptions> {
   const { machines: path, name, next, lease, pace, state } = options;
-  const machines = await loadMachines(path);
+  const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = placeOf(name, machines, "--name", path);
   return {
     machines,

@@ -26,7 +26,7 @@ export async function runTokenringTold(
   terminal: Terminal,
 ): Promise<number> {
   const { machines: path, name, lease, timeout } = options;
-  const machines = await loadMachines(path);
+  const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = placeOf(name, machines, "--name", path);
   const node = await addressOf({
     ...{ machines, self, leaseMs: lease },

@@ -14,6 +14,8 @@ const COMMANDS: readonly (readonly [text: string, ...words: string[]])[] = [
   [MEMBERS, "member", "--name", "nobody", "--members"],
   [INVENTORY, "lab", "--inventory"],
   ["from,to,delay\n#2,eu,1ms\n", "lab", "--topology"],
+  ["from,to,delay\n#2,eu,1ms\n", "simulate", "order", "--topology"],
+  [MEMBERS, "tokenring", "start", "--name", "nobody", "--machines"],
   ["#2 echo ./a\n", "test", "--grade"],
   ["#2\nada.log\nlocalhost\n", "participant"],
 ];
