@@ -21,18 +21,21 @@ const page = HAS_PERMISSIONS
   ? await manPage(COMMANDS, { version: "1.2.3", day: "2026-01-31" })
   : "";
 
-/** Variables by which the program and its gate speak to their own processes. */
+/** Variables that the program and its scripts set for their own processes. */
 const INTERNAL = [
-  ...["MPCOMM_DOORBELL", "MPCOMM_EXECUTABLE", "MPCOMM_LAB"],
-  ...["MPCOMM_NODE", "MPCOMM_OWN_HOST", "MPCOMM_OWN_VARIABLES"],
-  ...[
-    "MPCOMM_LAB_SECRET",
-    "MPCOMM_LAB_SILENCE",
-    "MPCOMM_PROVENANCE",
-    "MPCOMM_RELAY",
-    "MPCOMM_SEED",
-    "MPCOMM_TITLE",
-  ],
+  "MPCOMM_DOORBELL",
+  "MPCOMM_EFFORT",
+  "MPCOMM_EXECUTABLE",
+  "MPCOMM_LAB",
+  "MPCOMM_LAB_SECRET",
+  "MPCOMM_LAB_SILENCE",
+  "MPCOMM_NODE",
+  "MPCOMM_OWN_HOST",
+  "MPCOMM_OWN_VARIABLES",
+  "MPCOMM_PROVENANCE",
+  "MPCOMM_RELAY",
+  "MPCOMM_SEED",
+  "MPCOMM_TITLE",
 ];
 
 /** The text of a page as it was before it was written as one. */
