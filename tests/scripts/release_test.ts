@@ -10,6 +10,7 @@ import { release } from "../../scripts/release.ts";
 import { commitDay, describeCommit } from "../../scripts/commit.ts";
 import { type Platform, PLATFORMS } from "../../scripts/release/platforms.ts";
 import config from "../../deno.json" with { type: "json" };
+import { denoDir } from "../deno_dir.ts";
 import { effort } from "../effort.ts";
 import { filesBelow } from "./files_below.ts";
 import { type Result, runHere } from "./run_here.ts";
@@ -241,9 +242,13 @@ ioTest("a release has an executable for each platform, and what goes with them",
         PATH: `${folder}:${Deno.env.get("PATH")}`,
         XDG_CACHE_HOME: `${folder}/cache`,
         TMPDIR: folder,
+        DENO_DIR: await denoDir(),
       };
       const args = ["--platform", other!.name, "--out", relative(Deno.cwd(), out)];
-      const second = await runHere("release", () => release(args, `${modules}/mpcomm.js`), env);
+      // In a process of its own, because tests that run in parallel share one environment.
+      const script = `import { release } from "${new URL("scripts/release.ts", ROOT)}";
+        Deno.exit(await release(Deno.args, ${JSON.stringify(`${modules}/mpcomm.js`)}));`;
+      const second = await run(Deno.execPath(), ["eval", script, "--", ...args], { env });
       const { package: name, version } = other!.runtime;
       assert.equal(
         second.stderr,
