@@ -12,6 +12,9 @@ const SIGNIFICANCE = 0.02;
 /** A difference of less than this factor doesn't count, however consistent it is. */
 const MIN_FACTOR = 1.05;
 
+/** A ratio this low deserves more runs, even if noise could explain it. */
+const SUSPICIOUS_RATIO = 0.85;
+
 /** With fewer runs of each build, no outcome reaches {@linkcode SIGNIFICANCE}. */
 export const MIN_RUNS = 4;
 
@@ -19,7 +22,7 @@ export const MIN_RUNS = 4;
 export type Direction = "higher" | "lower";
 
 /** What the difference between two builds amounts to. */
-export type Verdict = "loss" | "gain" | "within noise" | "too few runs";
+export type Verdict = "loss" | "possible loss" | "gain" | "within noise" | "too few runs";
 
 /** The outcome of a comparison. */
 export interface Comparison {
@@ -45,7 +48,7 @@ export function compare(
   if (ratio <= 1 / MIN_FACTOR && pValueOfLower(numerator, denominator) <= SIGNIFICANCE) {
     return { ratio, verdict: "loss" };
   }
-  return { ratio, verdict: "within noise" };
+  return { ratio, verdict: ratio <= SUSPICIOUS_RATIO ? "possible loss" : "within noise" };
 }
 
 /** The exact one-sided Mann-Whitney U test: the probability that `low` ranks this far below `high`

@@ -17,7 +17,8 @@ Deno.test("a ratio above 1 is better, for rates and for times", () => {
 
 Deno.test("a difference counts only if it is consistent, large enough, and from enough runs", () => {
   const verdict = (current: number[]) => compare(current, FAST, "higher").verdict;
-  assert.equal(verdict([60, 70, 76, 101, 110]), "within noise");
+  assert.equal(verdict([60, 70, 90, 101, 110]), "within noise");
+  assert.equal(verdict([60, 70, 76, 101, 110]), "possible loss");
   assert.equal(verdict([96, 96.5, 97, 97.2, 97.5]), "within noise");
   assert.equal(verdict([74, 75, 76, 77, 99.5]), "loss");
   assert.equal(verdict([10, 11, 12]), "too few runs");
