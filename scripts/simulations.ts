@@ -18,12 +18,18 @@ import { selfCommand } from "../src/core/host/self_command.ts";
 /** How many runs each campaign has before the next one has its turn, if that goes on for ever. */
 const RUNS = "2000";
 
-/** What to simulate, as words behind `mpcomm simulate`. */
-export const SIMULATED: readonly (readonly string[])[] = [
+/** The campaigns that have a baseline of costs, as words behind `mpcomm simulate`. */
+export const WITH_BASELINE: readonly (readonly string[])[] = [
   ...ORDERS.map((order) => ["order", "--order", order]),
   ["persistent"],
   ["tokenring"],
   ["gossip"],
+];
+
+/** All campaigns. `simulate path` isn't among them: one of its runs takes seconds. */
+export const SIMULATED: readonly (readonly string[])[] = [
+  ...WITH_BASELINE,
+  ["persistent", "--coordinators", "3"],
 ];
 
 /** Runs the campaigns, and returns the highest exit code. Without `--runs` it begins again after the

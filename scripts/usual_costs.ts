@@ -13,7 +13,7 @@
 import { fileURLToPath } from "node:url";
 import process from "node:process";
 import { selfCommand } from "../src/core/host/self_command.ts";
-import { SIMULATED } from "./simulations.ts";
+import { WITH_BASELINE } from "./simulations.ts";
 import { reason, runCommand } from "./command.ts";
 import { runScript, UsageError } from "./command_line.ts";
 
@@ -26,11 +26,11 @@ const RUNS = 10_000;
 
 /** Measures the simulators `wanted`, or all, and returns the exit code. */
 async function measure(wanted: readonly string[]): Promise<number> {
-  const names = SIMULATED.map(([protocol]) => protocol!);
+  const names = WITH_BASELINE.map(([protocol]) => protocol!);
   const unknown = wanted.find((name) => !names.includes(name));
   if (unknown !== undefined) throw new UsageError(`There is no simulator ${unknown}`);
   const usual = JSON.parse(await Deno.readTextFile(FILE));
-  for (const words of SIMULATED) {
+  for (const words of WITH_BASELINE) {
     if (wanted.length > 0 && !wanted.includes(words[0]!)) continue;
     const name = words.filter((word) => !word.startsWith("-")).join(" ");
     process.stdout.write(`${name} ...\n`);
