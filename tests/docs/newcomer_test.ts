@@ -6,6 +6,7 @@
 
 import assert from "node:assert/strict";
 import { whyNoNamespaces } from "../core/cli/network_namespaces.ts";
+import { NOT_RUN } from "./exceptions.ts";
 import { makeNewcomersMachine, NEWCOMERS_SECTIONS } from "./newcomer.ts";
 import { readPage } from "./page.ts";
 import { Reader } from "./reader.ts";
@@ -21,6 +22,6 @@ ioTest("a newcomer with nothing but the README gets to the first steps, as print
   const sections = readPage(page).filter(({ heading }) => NEWCOMERS_SECTIONS.includes(heading));
   assert.deepEqual(sections.map(({ heading }) => heading), NEWCOMERS_SECTIONS);
   await using owned = new AsyncDisposableStack();
-  const reader = owned.use(new Reader(await makeNewcomersMachine(owned, page)));
+  const reader = owned.use(new Reader(await makeNewcomersMachine(owned, page), NOT_RUN));
   for (const section of sections) await reader.read(section);
 });

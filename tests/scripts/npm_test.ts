@@ -123,8 +123,8 @@ ioTest("npm makes, installs and starts the package", {
   });
 
   await t.step("Deno's variables don't affect the command", async () => {
-    const variables = "NODE_OPTIONS='--require none' DENO_V8_FLAGS=--none";
-    assert.equal(await run(app!, `${variables} '${command}' --version`, env), version);
+    const variables = { NODE_OPTIONS: "--require none", DENO_V8_FLAGS: "--none" };
+    assert.equal(await run(app!, `${command} --version`, variables), version);
   });
 
   await t.step("the command becomes the program: signals reach it", async () => {
