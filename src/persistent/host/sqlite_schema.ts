@@ -24,7 +24,16 @@ const APPLICATION_ID = 0x6d70_636d;
 const FORMAT_VERSION = 2;
 
 /** Where a SQLite file's header has its identifying fields. */
-const HEADER = { bytes: 100, version: 60, application: 68 } as const;
+const HEADER = {
+  bytes: 100,
+  writeVersion: 18,
+  pageCount: 28,
+  schemaCookie: 40,
+  version: 60,
+  application: 68,
+} as const;
+/** The write version of a database that has no write-ahead log. */
+const ROLLBACK_JOURNAL = 1;
 const MAGIC = "SQLite format 3\0";
 
 /** Files up to this size are checked when opened: that takes less than a second. */
@@ -101,7 +110,7 @@ export function openStoreFile(path: string, isOnlyRead = false): DatabaseSync {
   let db: DatabaseSync | undefined;
   try {
     db = new DatabaseSync(path);
-    // Written into the file at once, so only if it is ours from its first byte on.
+    // Written into the file at once, so only if it holds nothing yet.
     if (isNew) db.exec("PRAGMA auto_vacuum = INCREMENTAL");
     lockAndCreate(db);
     checkContents(db, path);
@@ -164,8 +173,8 @@ export function storeError(error: unknown, path: string): Error {
 /** A failure already described. */
 class StoreError extends Error {}
 
-/** Whether a store is there; false if nothing is. SQLite would write into anything it takes for a
- * database, so we look first.
+/** Whether a store is there; false if nothing is, or an unfinished one. SQLite would write into
+ * anything it takes for a database, so we look first.
  *
  * @throws {StoreError} if something else is there. */
 function isStore(path: string): boolean {
@@ -189,6 +198,7 @@ function isStore(path: string): boolean {
   if (length < HEADER.bytes || new TextDecoder().decode(header.subarray(0, 16)) !== MAGIC) {
     throw new StoreError(`${path}: not a coordinator's store`);
   }
+  if (isUnfinished(view)) return false;
   if (view.getUint32(HEADER.application) !== APPLICATION_ID) {
     throw new StoreError(`${path}: the database of another program`);
   }
@@ -197,6 +207,16 @@ function isStore(path: string): boolean {
     throw new StoreError(`${path}: made by another version of mpcomm`);
   }
   return true;
+}
+
+/** Whether a database has never had a schema, an application id or a version. Setting `auto_vacuum`
+ * commits such a first page, which stays if the disk is too full for the rest. The header of a
+ * database with a write-ahead log proves nothing, since it may be out of date. */
+function isUnfinished(header: DataView): boolean {
+  const fields = [HEADER.schemaCookie, HEADER.version, HEADER.application];
+  return header.getUint8(HEADER.writeVersion) === ROLLBACK_JOURNAL &&
+    header.getUint32(HEADER.pageCount) === 1 &&
+    fields.every((offset) => header.getUint32(offset) === 0);
 }
 
 function refuseMissingFolder(path: string): void {
@@ -209,8 +229,7 @@ function refuseMissingFolder(path: string): void {
 }
 
 /** Holds the file until it is closed: the first access takes the lock, then nobody else can. A new
- * file gets all of its contents at once, or nothing, and is marked as ours from the first byte
- * on. */
+ * file gets its tables and its application id in one transaction. */
 function lockAndCreate(db: DatabaseSync): void {
   db.exec("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE");
   if (db.prepare("SELECT 1 FROM sqlite_schema").get() === undefined) {

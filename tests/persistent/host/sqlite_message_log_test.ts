@@ -259,12 +259,29 @@ withStore("fresh is empty and has another name", (path) => {
   assert.deepEqual([...log.members()], []);
 });
 
+withStore("one whose creation was cut short by a full disk is finished", (path) => {
+  makeWith("PRAGMA auto_vacuum = INCREMENTAL")(path);
+  assert.equal(Deno.statSync(path).size, 4096);
+  {
+    using log = SqliteMessageLog.open(path);
+    store(log, 2);
+  }
+  using log = SqliteMessageLog.open(path);
+  assert.equal(log.lastSeq, 2);
+});
+
+const FOREIGN = "the database of another program";
+
 for (
   const [what, make, reason] of [
     ["a text file", (path: string) => Deno.writeTextFileSync(path, "hello\n".repeat(100)), "not a"],
     ["a short file", (path: string) => Deno.writeTextFileSync(path, "x"), "not a"],
     ["a folder", (path: string) => Deno.mkdirSync(path), "not a file"],
-    ["another program's database", makeForeign, "the database of another program"],
+    ["another program's database", makeForeign, FOREIGN],
+    ["an empty database with an application id", makeWith("PRAGMA application_id = 7"), FOREIGN],
+    ["an empty database with a version", makeWith("PRAGMA user_version = 7"), FOREIGN],
+    ["a database of one page with a view", makeWith("CREATE VIEW one AS SELECT 1"), FOREIGN],
+    ["a database that may have a log", makeWith("PRAGMA journal_mode = WAL"), FOREIGN],
     ["a store of a later version", makeLater, "made by another version"],
     ["a store with a damaged page", makeDamaged, "the store is damaged"],
     ["a store that was cut off", makeTruncated, "the store is damaged"],
@@ -313,6 +330,14 @@ Deno.test("the store: one in memory works alike, beside others", () => {
   assert.equal(log.lastSeq, 3);
   assert.equal(other.lastSeq, 0);
 });
+
+function makeWith(sql: string): (path: string) => void {
+  return (path) => {
+    const db = new DatabaseSync(path);
+    db.exec(sql);
+    db.close();
+  };
+}
 
 function makeForeign(path: string): void {
   const db = new DatabaseSync(path);
