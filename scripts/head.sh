@@ -40,8 +40,16 @@ mpcomm_has_program() {
 
 @START@
 
-# Like mpcomm_open_cache, for the entries that this file runs.
+# Like mpcomm_open_cache, for the entries that this file runs. The last resort ignores the parents.
+mpcomm_is_last_resort=false
 mpcomm_open() {
+  if $mpcomm_is_last_resort; then
+    mpcomm_cache=$(umask 077 && mkdir -p "${1%/*}" 2>&1) || return
+    mkdir -m 700 "$1" 2>/dev/null
+    mpcomm_cache="cannot make it for this user alone"
+    mpcomm_is_private "$1" && mpcomm_cache=$1
+    return
+  fi
   mpcomm_open_cache "$1" "${mpcomm_runtime%/*}" "$mpcomm_runtime" \
     "${mpcomm_program%/*}" "$mpcomm_program"
 }
@@ -78,6 +86,9 @@ mpcomm_part() {
     [ "$attempt" -lt 5 ] || { echo "cannot write into ${1%/*}" && exit 1; }
   done
   new=$1.new.$$.$attempt
+  chmod 700 "$new" || exit 1
+  # A noexec mount shows now, before the work: every start may try it on its way to the last resort.
+  [ -x "$new" ] || mpcomm_refused "Permission denied"
   # gzip finds damage at the end of its stream, so all of that is read; and it says so through
   # descriptor 3, since the status of a pipeline is that of its last command.
   flaw=$({ { mpcomm_slice "$2" "$3" | gzip -dc || echo gzip >&3; } |
@@ -86,7 +97,6 @@ mpcomm_part() {
     mpcomm_slice "$2" "$3" | gzip -t 2>/dev/null || exit 3
     exit 1
   fi
-  chmod 700 "$new" || exit 1
   case $1 in
   *.mjs) ;; # Only the runtime can be tried by itself.
   *) trial=$("$new" --version 2>&1 </dev/null) || mpcomm_refused "$trial" ;;
@@ -139,13 +149,14 @@ mpcomm_unpack_and_start() {
   mpcomm_reason=$(set -f && echo "cannot unpack into $1:" ${mpcomm_reason:-cannot write})
 }
 
-# Whether the directory $1 is the user's own and closed to everybody else.
+# Whether the directory $1 is the user's own and closed to everybody else. It may have inherited the
+# setgid bit.
 mpcomm_is_private() (
   set -f
   # shellcheck disable=SC2046 # Splitting is wanted: mode, links, owner.
   set -- $(ls -ldn "$1" 2>/dev/null)
   case ${1:-} in
-  drwx------*) [ "$3" = "$(id -u)" ] ;;
+  drwx--[-S]---*) [ "$3" = "$mpcomm_uid" ] ;;
   *) false ;;
   esac
 )
@@ -181,8 +192,23 @@ if [ -n "$mpcomm_home" ]; then
   mpcomm_reasons="$mpcomm_reason; "
 fi
 mkdir -m 700 "$mpcomm_temporary" 2>/dev/null
-mpcomm_is_private "$mpcomm_temporary" ||
-  mpcomm_fail "${mpcomm_reasons}cannot make $mpcomm_temporary for this user alone"
-mpcomm_unpack_and_start "$mpcomm_temporary" "$@"
-mpcomm_fail "$mpcomm_reasons$mpcomm_reason"
+mpcomm_reason="cannot make $mpcomm_temporary for this user alone"
+if mpcomm_is_private "$mpcomm_temporary"; then mpcomm_unpack_and_start "$mpcomm_temporary" "$@"; fi
+mpcomm_reasons=$mpcomm_reasons$mpcomm_reason
+
+# No secure place works. A user other than root may use a private folder although others can write to a
+# parent, as to an emptyDir of Kubernetes.
+mpcomm_is_last_resort=true
+mpcomm_remedy=
+[ "$mpcomm_in_tmpdir" != "$mpcomm_temporary" ] || mpcomm_in_tmpdir=
+for mpcomm_place in "$mpcomm_home" "$mpcomm_in_tmpdir" "$mpcomm_temporary"; do
+  [ -n "$mpcomm_place" ] || continue
+  (mpcomm_secure "$mpcomm_place") >/dev/null
+  [ $? -eq 1 ] || continue # It has failed for another reason.
+  mpcomm_remedy="; set XDG_CACHE_HOME or TMPDIR to a folder that no other user can change"
+  [ "$mpcomm_uid" -gt 0 ] || break
+  mpcomm_unpack_and_start "$mpcomm_place" "$@"
+  if mpcomm_is_private "$mpcomm_place"; then mpcomm_reasons="$mpcomm_reasons; $mpcomm_reason"; fi
+done
+mpcomm_fail "$mpcomm_reasons$mpcomm_remedy"
 }

@@ -67,15 +67,17 @@ mpcomm_find_home() {
 }
 
 # Sets mpcomm_temporary to the cache for a user without a usable home. After sudo, TMPDIR may belong to
-# another user too.
+# another user too: then this is in /tmp, and only mpcomm_in_tmpdir is in TMPDIR.
 mpcomm_find_temporary() {
   case ${TMPDIR:-} in
   /*) mpcomm_temporary=$TMPDIR ;;
   *) mpcomm_temporary=/tmp ;;
   esac
+  mpcomm_uid=$(id -u)
+  mpcomm_in_tmpdir=$mpcomm_temporary/mpcomm-$mpcomm_uid
   (mpcomm_secure "$mpcomm_temporary/any-new-folder") >/dev/null
   [ $? -ne 1 ] || mpcomm_temporary=/tmp
-  mpcomm_temporary=$mpcomm_temporary/mpcomm-$(id -u)
+  mpcomm_temporary=$mpcomm_temporary/mpcomm-$mpcomm_uid
 }
 
 # Makes the cache $1 if necessary, and sets mpcomm_cache to its real path. Fails, with the reason in

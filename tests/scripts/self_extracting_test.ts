@@ -9,6 +9,8 @@ import { readStart } from "../../scripts/shell_template.ts";
 /** A program that prints its arguments, one in brackets a line. */
 const ECHO = `printf '[%s]\\n' "$@"\n`;
 
+const REMEDY = "set XDG_CACHE_HOME or TMPDIR to a folder that no other user can change";
+
 /** Whether a command is there and does what it is told. */
 async function succeeds(command: string, args: readonly string[]): Promise<boolean> {
   if (!HAS_PERMISSIONS) return false;
@@ -257,7 +259,8 @@ ioTest("without a home it unpacks where only this user can, and trusts nothing e
   };
   await Deno.mkdir(folder);
   await Deno.chmod(folder, 0o777);
-  assert.deepEqual(await archive.run([], { env }), refused, "open to everybody");
+  const stderr = refused.stderr.replace("\n", `; ${REMEDY}\n`);
+  assert.deepEqual(await archive.run([], { env }), { ...refused, stderr }, "open to everybody");
   await Deno.chmod(folder, 0o700);
   await Deno.rename(folder, `${folder}-elsewhere`);
   await Deno.symlink(`${folder}-elsewhere`, folder);
@@ -486,3 +489,73 @@ ioTest("root leaves nothing in another user's home", { ignore: !IS_ROOT }, async
   assert.deepEqual(result, { code: 0, stdout: "[x]\n", stderr: "" });
   assert.deepEqual([...Deno.readDirSync(home)], []);
 });
+
+ioTest("a temporary folder with the setgid bit is used", async () => {
+  await using archive = await Archive.make(ECHO);
+  Deno.chmodSync(archive.folder, 0o3777);
+  const result = await archive.run(["x"], { env: { HOME: "", XDG_CACHE_HOME: "" } });
+  assert.deepEqual(result, { code: 0, stdout: "[x]\n", stderr: "" });
+});
+
+const WITH_MOUNTS = {
+  ignore: !IS_ROOT || !await succeeds("unshare", ["-m", "setpriv", `--reuid=${OTHER}`, "true"]),
+};
+
+/** Runs `script` as root, with a new /tmp that has the mount `options`. It finds the executable, which
+ * prints its cache, and an empty `home` in /mnt; `user COMMAND` runs a command as another user. */
+async function withTmp(options: string, script: string) {
+  await using archive = await Archive.make(`echo "\${program%/*/*}"\n`);
+  const setup = `exec 3<"$1" && mount -t tmpfs -o mode=755 none /mnt && cd /mnt &&
+    cat <&3 >mpcomm && chmod 755 mpcomm && mkdir -m 755 home &&
+    mount -t tmpfs -o ${options} none /tmp || exit 99
+    user() { setpriv --reuid=${OTHER} --regid=${OTHER} --clear-groups "$@"; }`;
+  return await archive.run(["-m", "sh", "-c", `${setup}\n${script}`, "sh", archive.path], {
+    file: "unshare",
+    env: { HOME: "/mnt/home", XDG_CACHE_HOME: "", TMPDIR: "" },
+  });
+}
+
+const IN_HOME = "/mnt/home/.cache/mpcomm";
+const IN_TMP = `/tmp/mpcomm-${OTHER}`;
+const SHARED_HOME = `chown ${OTHER}:0 home && chmod 775 home && chgrp ${OTHER + 1} home`;
+
+for (
+  const [what, options, setup, cache] of [
+    ["/tmp without the sticky bit", "mode=777", ":", IN_TMP],
+    ["/tmp with the setgid bit", "mode=2777", ":", IN_TMP],
+    ["only folders that everybody can write to", "mode=777", "chmod 777 home", IN_HOME],
+    ["a shared home and a noexec /tmp", "noexec", SHARED_HOME, IN_HOME],
+    ["a shared home and a secure /tmp", "mode=1777", SHARED_HOME, IN_TMP],
+    [
+      "TMPDIR without the sticky bit",
+      "ro",
+      "mkdir -m 777 t && TMPDIR=/mnt/t",
+      `/mnt/t/mpcomm-${OTHER}`,
+    ],
+    ["a cache that root has unpacked", "ro", "./mpcomm >/dev/null && chmod -R a+rX home", IN_HOME],
+  ]
+) {
+  ioTest(`a user other than root can start with ${what}`, WITH_MOUNTS, async () => {
+    const result = await withTmp(options, `${setup} && user ./mpcomm && user ./mpcomm`);
+    assert.deepEqual(result, { code: 0, stdout: `${cache}\n`.repeat(2), stderr: "" });
+  });
+}
+
+ioTest(
+  "the last resort is never root's, nor a folder that isn't private",
+  WITH_MOUNTS,
+  async () => {
+    for (
+      const script of [
+        "chmod 777 home && ./mpcomm",
+        `mkdir -m 777 ${IN_TMP} && user ./mpcomm`,
+        `user mkdir -m 770 ${IN_TMP} && user ./mpcomm`,
+        `user mkdir -m 700 /tmp/real && user ln -s real ${IN_TMP} && user ./mpcomm`,
+      ]
+    ) {
+      const { code, stdout, stderr } = await withTmp("mode=777", script);
+      assert.deepEqual([code, stdout], [1, ""], script);
+      assert.ok(stderr.endsWith(`; ${REMEDY}\n`), stderr);
+    }
+  },
+);

@@ -11,8 +11,8 @@
  * FOLDER doesn't exist yet: then check again after making it. Or it prints what is wrong, and
  * returns 1. It starts one process, `ls`.
  *
- * FOLDER and its entries, as far as they exist, must belong to this user. Their parents, both as
- * written and as resolved, may also belong to root or to the owner of `/`, who is root as seen from a
+ * FOLDER and its entries, as far as they exist, must belong to this user or to root. Their parents,
+ * both as written and as resolved, may also belong to the owner of `/`, who is root as seen from a
  * user namespace. Nobody else may write to any of them, except to a sticky parent such as /tmp. A
  * group counts as its owner if it has the owner's name: many systems have such groups and umask 002.
  */
@@ -44,7 +44,7 @@ mpcomm_secure() {
     case $line in
     *' /') root=$3 && continue ;;
     *' /'*) path=/\${line#* /} owners=" 0 $root " sticky='d????????[tT]*' ;;
-    *) path=$PWD/\${line##* ./} owners='' sticky='' ;;
+    *) path=$PWD/\${line##* ./} owners=' 0 ' sticky='' ;;
     esac
     case $owners in
     *" $3 "*) ;;
