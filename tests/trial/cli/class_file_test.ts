@@ -105,7 +105,7 @@ Deno.test("comments stay comments", async () => {
   for (
     const text of [
       "#our class\n# ben echo ./b\n#\n## late ones\nada echo ./a # late\n//nothing else",
-      "#name,workload,command\n#1,2 and 3 are late\nada,echo,./a",
+      "#name,workload,command\n# teams 1,2 and 3 are late\nada,echo,./a",
       "# made by hand, on Monday, at night\nname,workload,command # title\nada,echo,./a # late",
     ]
   ) assert.deepEqual(await readNoting(text), { found: ["ada: ./a"], warnings: [] }, text);
@@ -141,4 +141,49 @@ Deno.test("an entry is neither taken for a title nor lost above one", async () =
     /class.txt:1: .* is above the title line: move it below/,
   );
   await assert.rejects(read('name;workload;command\nada;",";./a'), /:2: expected a workload/);
+});
+
+Deno.test("a line that begins with # and a number is graded, or named in a warning", async () => {
+  const lines = [
+    "#42 Smith,echo,./b",
+    "#42,ecko,./b",
+    "#42,echo,cd x && ./b",
+    "# 42,echo,./b",
+    "#42,echo,",
+    "#42,multicast,--oder fifo -- ./b",
+    "#42,,",
+    "#42",
+  ];
+  for (const title of ["", "name,workload,command\n"]) {
+    for (const separator of [",", ";", "\t", " "]) {
+      for (const line of lines) {
+        const text = `${title}ada,echo,./a\n${line}\n`.replaceAll(",", separator);
+        const { found, warnings } = await readNoting(text);
+        const mentions = [...found, ...warnings].filter((each) => /# ?42/.test(each));
+        assert.equal(mentions.length, 1, text);
+      }
+    }
+  }
+});
+
+Deno.test("a comment that begins with a number doesn't become a student", async () => {
+  for (
+    const text of [
+      "#2026, winter term\nada ./a",
+      "#2026,winter term\nada ./a",
+      "#2026;winter term\nada,./a",
+      "#2026, winter term\nada,./a",
+      "name,command\n#2nd group, Tuesday\nada,./a",
+      "name,command\n#2nd group,Tuesday\nada,./a",
+      "name;command\n#2 groups; Tuesday\nada;./a",
+    ]
+  ) {
+    const { found, warnings } = await readNoting(text, "echo");
+    assert.deepEqual(found, ["ada: ./a"], text);
+    assert.match(warnings.join(), /^f:\d: "#2.*" is taken for a comment/, text);
+  }
+  for (const title of ["", "name,command\n"]) {
+    const { found } = await readNoting(`${title}#42,./b\nada,./a`, "echo");
+    assert.deepEqual(found, ["#42: ./b", "ada: ./a"]);
+  }
 });

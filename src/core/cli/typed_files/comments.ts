@@ -7,6 +7,8 @@
  * - before a digit, in a column with free text, or
  * - if the row is a valid entry only with what follows.
  *
+ * At the start of a line, it is data only in a row as a spreadsheet saves it: see `beginsEntry`.
+ *
  * Everywhere else it begins a comment. If that comment looks like data, there is a warning.
  *
  * @module
@@ -26,6 +28,8 @@ export interface Layout {
   readonly names: readonly string[];
   /** Whether a title line gives the separator and the names. Otherwise they are guessed. */
   readonly hasTitle: boolean;
+  /** Whether the rest of the file has this separator, too, or has no rows. */
+  readonly isSeparatorShared: boolean;
   /** Whether a row is a valid entry. */
   readonly isEntry: (row: Row) => boolean;
 }
@@ -84,7 +88,13 @@ export function isTight(comment: string): boolean {
   return /^#[^\s#]/.test(comment);
 }
 
-/** Whether the `#` that begins a line is part of its first value, as in `#42,echo,./node`. */
+/** `#` with a whole number and, unlike in a sentence, no blank after the next comma or semicolon. */
+const NUMBERED_ROW = /^#\d+\b(?![^,;|\t]*[,;] )/;
+
+/**
+ * Whether the `#` that begins a line is part of its first value, as in `#42,echo,./node`. That the
+ * line is a valid entry isn't enough: `#2026, winter term` is a valid name and command.
+ */
 function beginsEntry<Field extends string>(
   raw: string,
   line: number,
@@ -93,6 +103,7 @@ function beginsEntry<Field extends string>(
   kind: FileKind<Field>,
 ): boolean {
   if (before === undefined || !kind.allowsLeadingHash) return false;
+  if (!layout.isSeparatorShared || !NUMBERED_ROW.test(raw.slice(before.length))) return false;
   if (!isNumberInText(raw, before.length, layout, kind)) return false;
   const later = hashesIn(raw, layout.separator).filter((at) => at > before.length).take(HASHES_MAX);
   return [...later, raw.length].some((end) => layout.isEntry(rowOf(raw, line, end)));
@@ -109,6 +120,8 @@ function hidesEntry<Field extends string>(
   const rest = raw.slice(start.length);
   const isDelimited = separator !== " ";
   const { allowsLeadingHash } = kind;
+  // A row with a typo is no valid entry, but its number still shows what it is.
+  if (allowsLeadingHash && /^[\s#]*\d/.test(rest)) return true;
   const isEntryWithoutMarker = () => isEntry(rowOf(before + rest.replace(/^#+/, ""), line));
   if (!/^[^\s#]/.test(rest)) {
     return allowsLeadingHash && hasTitle && isDelimited && isEntryWithoutMarker();

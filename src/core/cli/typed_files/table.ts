@@ -64,12 +64,18 @@ export function* tableEntries<Field extends string>(
     fields: title === null ? fieldsOf(row, kind) : fieldsBelow(title, row, kind),
   });
   const isEntry = (row: Row) => isValid(entryIn(row));
+  const separators = title === null ? separatorsIn(lines, kind) : new Set([title.separator]);
   const rows: Row[] = [];
   for (const [i, raw] of lines.entries()) {
     if (i + 1 === title?.line || !HAS_CONTENT.test(raw)) continue;
-    const layout: Layout = title === null
-      ? { separator: guessSeparator(raw, kind), names: kind.columns, hasTitle: false, isEntry }
-      : { separator: title.separator, names: title.names, hasTitle: true, isEntry };
+    const separator = title?.separator ?? guessSeparator(raw, kind);
+    const layout: Layout = {
+      separator,
+      names: title?.names ?? kind.columns,
+      hasTitle: title !== null,
+      isSeparatorShared: separators.size === 0 || separators.has(separator),
+      isEntry,
+    };
     const { row, isDoubtful } = uncomment(raw, i + 1, layout, kind);
     if (isDoubtful) warn(describeDoubt(row, fileName));
     if (!HAS_CONTENT.test(row.text)) continue;
@@ -95,7 +101,7 @@ const HAS_CONTENT = /[\p{L}\p{N}]/u;
 function withinLimit(raw: string, line: number, fileName: string): string {
   if (raw.length <= ROW_LENGTH_MAX) return raw;
   const { text, untrimmed } = rowOf(raw, line);
-  if (text.startsWith("//") || !HAS_CONTENT.test(text)) return "";
+  if (!isRowText(text)) return "";
   if (text.length <= ROW_LENGTH_MAX) return untrimmed.length <= ROW_LENGTH_MAX ? untrimmed : text;
   const problem = `a line has at most ${ROW_LENGTH_MAX} characters: is this the right file?`;
   throw new SyntaxError(`${fileName}:${line}: ${problem}`);
@@ -105,6 +111,20 @@ function withinLimit(raw: string, line: number, fileName: string): string {
 function guessSeparator<Field extends string>(raw: string, kind: FileKind<Field>): Separator {
   const { text } = rowOf(raw, 0);
   return separatorOf(HAS_CONTENT.test(text) ? text : trim(raw), kind.columns.length);
+}
+
+/** The separators of the lines that are certainly no comments, in a file without a title. */
+function separatorsIn<Field extends string>(
+  lines: readonly string[],
+  kind: FileKind<Field>,
+): ReadonlySet<Separator> {
+  const rows = lines.values().map((raw) => rowOf(raw, 0).text).filter(isRowText);
+  return new Set(rows.map((text) => separatorOf(text, kind.columns.length)));
+}
+
+/** Whether the part of a line before any `#` is a row. */
+function isRowText(text: string): boolean {
+  return HAS_CONTENT.test(text) && !text.startsWith("//");
 }
 
 /** What begins an entry over several lines. */
@@ -179,7 +199,7 @@ function findTitle<Field extends string>(
   let above = 0;
   for (const [i, raw] of lines.entries()) {
     const { text } = rowOf(raw, i + 1);
-    const isRow = HAS_CONTENT.test(text) && !text.startsWith("//");
+    const isRow = isRowText(text);
     const title = isRow || isAboveRowNumbers(lines, i) ? readTitle(raw, i + 1, kind) : null;
     if (title !== null && (above === 0 || title.separator !== " ")) return title;
     if (!isRow) continue;
