@@ -231,7 +231,7 @@ export const FILE_READERS: readonly FileReader[] = [
   },
   {
     what: "a log",
-    sources: ["multicast/host/log_directory.ts"],
+    sources: ["multicast/host/log_directory.ts", "multicast/host/log_detection.ts"],
     samples: [
       ["json lines", EVENTS],
       ["json lines", marked("a") + marked("b")],

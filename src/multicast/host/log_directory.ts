@@ -9,7 +9,7 @@
 import { type ParsedLog, parseLog } from "../../core/history/parse_log.ts";
 import { MAX_PROCESSES, type Problem } from "../../core/history/json_lines.ts";
 import type { NetworkTrace } from "../../core/history/network_trace.ts";
-import { type ProcessKey, ProcessKeys } from "../../core/history/process_keys.ts";
+import { ProcessKeys } from "../../core/history/process_keys.ts";
 import { fileReason } from "../../core/host/files.ts";
 import { asUtf8, decodeText } from "../../core/host/text_source.ts";
 import { isTransient, unlessTransient } from "../../core/host/transient_error.ts";
@@ -17,6 +17,7 @@ import { ORDERS, type ProcessId } from "../../core/protocol/process.ts";
 import { findRuns, type LogFile, type LogFolder, type LoggedRun } from "../history/logged_run.ts";
 import { readNetworkTrace } from "../history/network_trace_file.ts";
 import type { RunNotes } from "../history/run_notes.ts";
+import { looksLikeLog } from "./log_detection.ts";
 
 export { listKinds } from "../history/event_kinds.ts";
 export type { LoggedRun, RunNotes };
@@ -118,7 +119,10 @@ async function readOrders(dir: string): Promise<LoggedRun[]> {
     const logs = files.filter(isLog);
     if (logs.length === 0 && ORDER_NAMES.includes(name)) {
       for (const file of files.filter((file) => OTHER_LOG.test(file))) {
-        if (await sniffOwners(`${directory}/${file}`) !== null) logs.push(file);
+        if (await isLogLike(directory, file)) logs.push(file);
+      }
+      for (const file of logs.length === 0 ? files : []) {
+        if (await isLogLike(directory, file)) throw new Error(`${directory}/${file}: ${SKIPPED}`);
       }
     }
     if (logs.length === 0) continue;
@@ -146,34 +150,35 @@ async function readFolder(
   const keys = new ProcessKeys();
   const logs: LogFile[] = [];
   for (const fileName of names) {
-    const [file, name] = [
-      `${directory}/${fileName}`,
-      fileName.replace(/(\.gz)?$/i, "").replace(/\.\w+$/, ""),
-    ];
+    const [file, name] = [`${directory}/${fileName}`, stemOf(fileName)];
     logs.push({ file, name, ...await readLog(file, name, keys) });
   }
   const runs = findRuns({ directory, order, logs, keys, facts: await readFacts(directory) });
-  const owners = new Set(logs.flatMap((log) => ownersOf(log, keys)));
-  const { problems, unseen } = await findSkipped(directory, new Set(names), owners);
+  const { problems, unseen } = await findSkipped(directory, new Set(names));
   return withProblems(runs.map((run) => ({ ...run, unseen: run.unseen ?? unseen })), problems);
 }
 
+function stemOf(fileName: string): string {
+  return fileName.replace(/(\.gz)?$/i, "").replace(/\.\w+$/, "");
+}
+
+const SKIPPED = "Not judged, although it looks like a log: " +
+  "move it away, or save it as .jsonl with one event a line, or as .csv";
+
 /**
- * Finds what looks like a log in a folder, and wasn't read. If it may be the only log of a process,
- * `unseen` says so.
- *
- * @param owners The processes whose logs were read.
+ * Finds what looks like a log in a folder, and wasn't read. Unless it only repeats logs that were
+ * read, as the output that a log was filtered from does, `unseen` says so.
  */
 async function findSkipped(
   directory: string,
   read: ReadonlySet<string>,
-  owners: ReadonlySet<ProcessKey>,
 ): Promise<{ readonly problems: readonly Problem[]; readonly unseen: string | null }> {
   const problems: Problem[] = [];
   let unseen: string | null = null;
+  let known: ReadonlySet<string> | undefined;
   const entries = await naming(directory, () => Array.fromAsync(Deno.readDir(directory)));
   for (const name of entries.map(({ name }) => name).sort()) {
-    if (read.has(name) || !(isLog(name) || MAYBE_LOG.test(name) && !isRunFile(name))) continue;
+    if (read.has(name)) continue;
     const file = `${directory}/${name}`;
     const info = await naming(file, () => Deno.stat(file).catch(unlessTransient(null)));
     if (isLog(name) && !info?.isDirectory) {
@@ -184,40 +189,38 @@ async function findSkipped(
       });
       unseen ??= `${file} can't be read`;
     }
-    const named = info?.isFile ? await sniffOwners(file) : null;
-    if (named === null) continue;
-    const reason =
-      "Not judged, although it has events: if it is a log, end its name in .jsonl or .csv";
-    problems.push({ file, line: 0, reason });
-    if (named.some((owner) => !owners.has(owner))) unseen ??= `${file} wasn't read`;
+    if (!info?.isFile || !await isLogLike(directory, name)) continue;
+    problems.push({ file, line: 0, reason: SKIPPED });
+    if (unseen !== null) continue;
+    const digests = await digestsOf(directory, [name]).catch(unlessTransient(new Set<string>()));
+    const isCopy = digests.size > 0 &&
+      digests.isSubsetOf(known ??= await digestsOf(directory, read));
+    if (!isCopy) unseen = `${file} wasn't read`;
   }
   return { problems, unseen };
 }
 
-/** The processes that the first events of a file belong to, if these say so; null if it doesn't begin
- * like a log. */
-async function sniffOwners(file: string): Promise<ProcessKey[] | null> {
-  async function* beginning() {
-    using handle = await Deno.open(file);
-    let length = 0;
-    for await (const bytes of asUtf8(handle.readable)) {
-      yield bytes.subarray(0, SNIFFED_BYTES - length);
-      length += bytes.length;
-      if (length >= SNIFFED_BYTES) return;
-    }
-  }
-  const keys = new ProcessKeys();
-  const log = await naming(
-    file,
-    () => parseLog(beginning(), file, keys, "?").catch(unlessTransient(null)),
-  );
-  return log === null || log.parts.length === 0 ? null : ownersOf(log, keys);
+/** Whether a regular file that isn't read with the run looks like a log. */
+async function isLogLike(directory: string, name: string): Promise<boolean> {
+  const file = `${directory}/${name}`;
+  return !isRunFile(name) && await naming(file, () => looksLikeLog(file, name));
 }
 
-/** The processes that a log says its events belong to. */
-function ownersOf({ isAnonymous, parts }: ParsedLog, keys: ProcessKeys): ProcessKey[] {
-  if (isAnonymous) return [];
-  return parts.flatMap(({ journals }) => journals.map(({ process }) => keys.keyOf(process)));
+/** A hash for each process in each of these logs, of the process and its sequence of events. */
+async function digestsOf(directory: string, names: Iterable<string>): Promise<Set<string>> {
+  const digests = new Set<string>();
+  for (const name of names) {
+    const keys = new ProcessKeys();
+    const { parts } = await readLog(`${directory}/${name}`, stemOf(name), keys);
+    for (const journal of parts.flatMap(({ journals }) => journals)) {
+      const { kind, sender, seq } = journal.columns();
+      const senders = Array.from(sender, (each) => keys.keyOf(each));
+      const events = [keys.keyOf(journal.process), kind.join(), senders, seq.join()];
+      const bytes = new TextEncoder().encode(JSON.stringify(events));
+      digests.add(new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)).join());
+    }
+  }
+  return digests;
 }
 
 async function readLog(file: string, name: string, keys: ProcessKeys): Promise<ParsedLog> {
@@ -256,9 +259,6 @@ const NAMES_SHOWN = 5;
 const LOG = /\.(jsonl|ndjson|csv|tsv)(\.gz)?$/i;
 /** The same where there are no others. */
 const OTHER_LOG = /^[^.].*\.(log|txt)(\.gz)?$/i;
-/** Other files that may have events, and how much of each is looked at to tell. */
-const MAYBE_LOG = /^[^.].*\.(log|txt|json|out)(\.gz)?$/i;
-const SNIFFED_BYTES = 65_536;
 
 function isLog(name: string): boolean {
   return LOG.test(name) && !name.startsWith(".");

@@ -239,3 +239,59 @@ ioTest("logs beyond a limit are refused, and the message states it", async () =>
   );
   assertRefused(await judge({ "a.jsonl": views }), 2, /more than 10,000 views/);
 });
+
+const DELIVERIES = [0, 1].map((sender) => ({ event: "deliver", sender, seq: 1 }));
+const linesOf = (events: readonly object[]) =>
+  events.map((event) => `${JSON.stringify(event)}\n`).join("");
+const TWO_LOGS = { "0.jsonl": linesOf(DELIVERIES), "1.jsonl": linesOf(DELIVERIES) };
+
+ioTest("a skipped file that looks like a log is named, and prevents a pass", async () => {
+  const reversed = DELIVERIES.toReversed();
+  const cases: readonly (readonly [name: string, text: string])[] = [
+    ["2.log", linesOf(reversed)],
+    ["1.log", linesOf(reversed.map((event) => ({ ...event, process: 1 })))],
+    ["2.json", JSON.stringify(reversed)],
+    ["2.json", JSON.stringify(reversed, null, 2)],
+    ["2.json", JSON.stringify({ events: reversed })],
+    ["2.json", '[{"sender":1,"seq":1},{"sender":0,"seq":1}]'],
+    ["2.jsonl.1", linesOf(reversed)],
+    ["2.jsonl.zst", "(\u00b5/\u00fd"],
+    ["2", linesOf(reversed)],
+  ];
+  for (const [name, text] of cases) {
+    const { code, stdout, stderr } = await judge({ ...TWO_LOGS, [name]: text }, "--check", "total");
+    assert.equal(code, 1, `${name}: ${text}`);
+    assert.ok(`${stdout}${stderr}`.includes(`/${name}`), name);
+  }
+});
+
+ioTest(
+  "other files, and the output that a log was filtered from, don't prevent a pass",
+  async () => {
+    const { code } = await judge(
+      {
+        ...TWO_LOGS,
+        "README": `A line looks like this:\n${linesOf(DELIVERIES.slice(1))}`,
+        "report.html": `<script>\n${linesOf(DELIVERIES.slice(1))}</script>`,
+        "run.json": "{}",
+        "config.json": '[{"host":"a"}]',
+        "0.err": 'listening\n{"level":"info","message":"sender 1, seq 1"}\n',
+        "1.log": `listening\n${linesOf(DELIVERIES)}`,
+      },
+      "--check",
+      "total",
+    );
+    assert.equal(code, 0);
+  },
+);
+
+ioTest(
+  "the folder of an order isn't passed over if its logs can't be read",
+  () =>
+    inFolder(async (dir) => {
+      for (const order of ["fifo", "causal"]) await Deno.mkdir(`${dir}/${order}`);
+      await Deno.writeTextFile(`${dir}/fifo/0.jsonl`, PLAIN);
+      await Deno.writeTextFile(`${dir}/causal/0.json`, JSON.stringify(DELIVERIES));
+      assertRefused(await runHere(["compare", "--logs", dir]), 2, /causal\/0\.json: Not judged/);
+    }),
+);
