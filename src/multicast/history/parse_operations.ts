@@ -15,6 +15,7 @@
  */
 
 import { MAX_PROBLEMS, type Problem, readLines } from "../../core/history/json_lines.ts";
+import { findDuplicateKey } from "../../core/history/duplicate_key.ts";
 import { isWhole, type JsonObject } from "../../core/history/json_values.ts";
 import { parseCutRecord, parseRecord } from "../../core/history/line_fields.ts";
 import { type Operation, OPERATION_KINDS, type OperationKind } from "./operation.ts";
@@ -25,6 +26,9 @@ const AMOUNT_MAX = 2 ** 31;
 const DEPTH_MAX = 100;
 /** Valid values for the fields that a line may lack because it is cut off. */
 const ANY_OPERATION = { client: "", op: "delete", key: "", value: 0, old: 0, start: 0 };
+/** What clients may write in place of `end`. */
+const MISNAMED_END =
+  /^(?:end|finish|stop|done|complete?|return)(?:ed)?[_ -]?(?:at|time|ts|[mun]s)?$/i;
 
 /** A last line that is the beginning of an operation: its writer was killed, or is still writing. */
 export interface CutLine {
@@ -45,6 +49,8 @@ export class OperationReader {
   readonly cutLines: CutLine[] = [];
   /** Where operations are that have no answer so far. */
   readonly #open = new Map<string, number>();
+  /** Those of them that have a result, by position. It is a placeholder if the answer follows. */
+  readonly #contradictory = new Map<number, Problem>();
 
   /** Reads a file from its bytes in UTF-8; `file` is its name in problems. */
   async read(bytes: AsyncIterable<Uint8Array>, file: string): Promise<void> {
@@ -53,12 +59,14 @@ export class OperationReader {
       for (const text of lines) {
         line++;
         if (text !== null && text.trim() === "") continue;
-        const reason = this.#readLine(text);
+        const reason = this.#readLine(text, file, line);
         if (reason === null) continue;
         const isCut = !isTerminated && text !== null && this.#readCut(text, file, line);
         if (!isCut) this.#refuse({ file, line, reason });
       }
     }
+    for (const problem of this.#contradictory.values()) this.#refuse(problem);
+    this.#contradictory.clear();
   }
 
   #refuse(problem: Problem): void {
@@ -67,10 +75,22 @@ export class OperationReader {
   }
 
   /** Reads a line, null if it was too long. Returns why it can't be read, or null. */
-  #readLine(line: string | null): string | null {
-    if (line === null) return "Line too long: put each operation on its own line";
+  #readLine(text: string | null, file: string, line: number): string | null {
+    if (text === null) return "Line too long: put each operation on its own line";
     try {
-      this.#add(toOperation(parseRecord(line, "operation")));
+      const fields = parseRecord(text, "operation");
+      const duplicate = findDuplicateKey(text, fields);
+      if (duplicate !== null) {
+        return `${JSON.stringify(duplicate.slice(0, SHOWN_LENGTH))} comes twice: write it once`;
+      }
+      const operation = toOperation(fields);
+      this.#add(operation);
+      const answer = answerWithoutEnd(operation);
+      if (answer !== null) {
+        const reason =
+          `"${answer}" is an answer, but there is no "end": add it, or remove "${answer}"`;
+        this.#contradictory.set(this.operations.length - 1, { file, line, reason });
+      }
       return null;
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
@@ -87,6 +107,7 @@ export class OperationReader {
       if (place !== undefined && !isOpen) {
         this.operations[place] = operation;
         this.#open.delete(asked);
+        this.#contradictory.delete(place);
         return;
       }
       if (isOpen) this.#open.set(asked, this.operations.length);
@@ -117,6 +138,14 @@ export class OperationReader {
   }
 }
 
+/** The field that holds an answer although the operation has no end; null if there is none. */
+function answerWithoutEnd({ op, value, result, end, failed }: Operation): string | null {
+  if (end !== Infinity || failed) return null;
+  if (op === "get") return (value ?? null) === null ? null : "value";
+  const hasResult = op === "cas" ? result === true : op === "add" && isNumber(result);
+  return hasResult ? "result" : null;
+}
+
 /** The operation with these fields; null if they aren't those of one. */
 function tryOperation(fields: JsonObject): Operation | null {
   try {
@@ -140,6 +169,12 @@ function toOperation(fields: JsonObject): Operation {
   if (end !== null && !isNumber(end)) refuse("end", fields, "not a number");
   if (end !== null && end < start) refuse("end", fields, `before "start": ${start}`);
   if (typeof failed !== "boolean") refuse("failed", fields, "neither true nor false");
+  if (!("end" in fields) && !failed) {
+    const name = Object.keys(fields).find((each) =>
+      isNumber(fields[each]) && MISNAMED_END.test(each)
+    );
+    if (name !== undefined) throw new SyntaxError(`"end" is missing: rename "${name}"`);
+  }
   const isAnswered = end !== null && !failed;
   if (op === "add") {
     if (!isWhole(value, -AMOUNT_MAX, AMOUNT_MAX)) {

@@ -103,7 +103,7 @@ ioTest("a history without an answer doesn't pass", async () => {
   const history = ONE + TWO + STALE;
   for (
     const text of [
-      history.replaceAll('"end"', '"finish"'),
+      (ONE + TWO).replaceAll(/,"end":[\d.]+/g, ""),
       history.replaceAll("}", ',"failed":true}'),
       ONE.slice(0, -5),
     ]
@@ -112,6 +112,9 @@ ioTest("a history without an answer doesn't pass", async () => {
     assert.equal(code, 1, text);
     assert.match(stdout, /\nInconclusive: there is no answer to judge/);
   }
+  const misnamed = await judge([ONE + TWO + STALE.replace('"end"', '"finish"')]);
+  assert.equal(misnamed.code, 1);
+  assert.match(misnamed.stdout + misnamed.stderr, /"end" is missing: rename "finish"/);
 });
 
 ioTest("a key in two encodings isn't taken for two keys", () =>

@@ -142,3 +142,39 @@ Deno.test("lines are counted alike wherever the chunks end", async () => {
   assert.equal(reader.operations.length, 2);
   assert.deepEqual(reader.problems, [{ file: "f", line: 4, reason: "Not JSON" }]);
 });
+
+Deno.test("an operation with an answer but no end is refused", async () => {
+  const noEnd = (line: string) => line.replace(/,"end":\d/, "");
+  const cases: readonly (readonly [string, RegExp])[] = [
+    [noEnd(GET), /^"value" is an answer, but there is no "end"/],
+    [GET.replace('"end":4', '"end":null'), /^"value" is an answer/],
+    [GET.replace("end", "t1"), /^"value" is an answer/],
+    [noEnd(PUT).replace('put"', 'cas","old":0,"result":true'), /^"result" is an answer/],
+    [noEnd(PUT).replace('put"', 'add","result":1'), /^"result" is an answer/],
+    [GET.replace("end", "End").replace(":1", ":null"), /^"end" is missing: rename "End"/],
+    [PUT.replace("end", "finish"), /^"end" is missing: rename "finish"/],
+    [PUT.replace("end", "end_time"), /^"end" is missing: rename "end_time"/],
+  ];
+  for (const [line, reason] of cases) {
+    const { problems } = await read(`${line}\n`);
+    assert.deepEqual(problems.map(({ line }) => line), [1], line);
+    assert.match(problems[0]!.reason, reason);
+  }
+  for (
+    const text of [
+      noEnd(GET).replace(":1", ":null"),
+      GET.replace('"end":4', '"failed":true'),
+      PUT.replace("end", "endpoint"),
+      `${noEnd(GET).replace(":1", ":0")}\n${GET}`,
+    ]
+  ) assert.deepEqual((await read(`${text}\n`)).problems, [], text);
+});
+
+Deno.test("a field that comes twice is refused", async () => {
+  for (const name of ['"value"', '"v\\u0061lue" ']) {
+    const { problems } = await read(GET.replace("}", `,${name}:2}\n`));
+    assert.deepEqual(problems.map(({ reason }) => reason), ['"value" comes twice: write it once']);
+  }
+  const nested = GET.replace(":1", String.raw`:[{"key":"\"op\":"},{"key":"}"}],"note":"op"`);
+  assert.deepEqual((await read(`12:00:01 ${nested}\n`)).problems, []);
+});

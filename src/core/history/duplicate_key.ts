@@ -1,0 +1,36 @@
+/**
+ * Finds duplicate keys in a JSON object. `JSON.parse` silently keeps the last value.
+ *
+ * @module
+ */
+
+import type { JsonObject } from "./json_values.ts";
+
+/** A string, with the colon that makes it a key, or a brace. */
+const TOKEN = /("(?:[^"\\]|\\.)*")(\s*:)?|[{}]/gs;
+
+/**
+ * The first top-level key that comes twice; null if there is none.
+ *
+ * @param line One valid JSON object. Text around it must have no braces or quotation marks.
+ * @param fields The parsed object.
+ */
+export function findDuplicateKey(line: string, fields: JsonObject): string | null {
+  // Each key has a colon, so most lines need no scan.
+  let colons = 0;
+  for (let at = line.indexOf("{"); (at = line.indexOf(":", at + 1)) >= 0;) {
+    if (line[at - 1] === '"' || line[at - 1]! <= " ") colons++;
+  }
+  if (colons === Object.keys(fields).length) return null;
+  const keys = new Set<string>();
+  let depth = 0;
+  for (const [token, literal, colon] of line.matchAll(TOKEN)) {
+    if (literal === undefined) depth += token === "{" ? 1 : -1;
+    else if (colon !== undefined && depth === 1) {
+      const key: string = literal.includes("\\") ? JSON.parse(literal) : literal.slice(1, -1);
+      if (keys.has(key)) return key;
+      keys.add(key);
+    }
+  }
+  return null;
+}
