@@ -5,6 +5,7 @@
  * @module
  */
 
+import { resolve } from "node:path";
 import { decodeText } from "./text_source.ts";
 import { unlessTransient } from "./transient_error.ts";
 
@@ -30,24 +31,28 @@ export function makeTemporaryFolder(prefix = "mpcomm-"): string {
   }
 }
 
-/** The longest TMPDIR for sockets. With a folder, a socket's name and the suffix that ssh adds, the
- * path must fit in the 104 bytes of macOS (108 on Linux). */
-const SOCKET_TMPDIR_BYTES = 56;
+/** The longest path of a Unix socket, without the final NUL. */
+const SOCKET_PATH_BYTES = Deno.build.os === "linux" ? 107 : 103;
+
+/** The longest name that Deno gives the folder, with a slash on each side. */
+const SOCKET_FOLDER_BYTES = "/mpcomm-0123456789abcdef/".length;
 
 /**
- * Makes a temporary folder for Unix sockets: in /tmp if TMPDIR is too long for them, or contains
- * characters that ssh would interpret.
+ * Makes a temporary folder for Unix sockets: in /tmp if TMPDIR is too long for them.
  *
+ * @param nameBytes The length of the longest name of a socket.
+ * @param allowed What TMPDIR must match too, if a program would interpret some characters.
  * @throws {Error} naming the place.
  */
-export function makeSocketFolder(): string {
-  const place = Deno.env.get("TMPDIR") || "/tmp";
-  const isPlain = /^\/[\w/.,=+ -]*$/.test(place) && place.length <= SOCKET_TMPDIR_BYTES;
-  const dir = isPlain ? place : "/tmp";
+export function makeSocketFolder(nameBytes: number, allowed?: RegExp): string {
+  const place = resolve(Deno.env.get("TMPDIR") || "/tmp");
+  const pathBytes = new TextEncoder().encode(place).length + SOCKET_FOLDER_BYTES + nameBytes;
+  const isUsable = pathBytes <= SOCKET_PATH_BYTES && (allowed?.test(place) ?? true);
+  const dir = isUsable ? place : "/tmp";
   try {
     return Deno.makeTempDirSync({ dir, prefix: "mpcomm-" });
   } catch (error) {
-    const why = isPlain ? "TMPDIR" : "TMPDIR is too long or unusual for a socket";
+    const why = isUsable ? "TMPDIR" : "TMPDIR is too long or unusual for a socket";
     throw new Error(`Cannot make a temporary folder in ${dir} (${why}): ${fileReason(error)}`, {
       cause: error,
     });

@@ -50,9 +50,10 @@ function isPipe(fd: number): boolean {
  * ECONNREFUSED, or else EPROTOTYPE. */
 async function isForsaken(path: string): Promise<boolean> {
   if (!existsSync(path) || !lstatSync(path).isSocket()) return false;
-  const folder = makeSocketFolder();
+  const name = "probe";
+  const folder = makeSocketFolder(name.length);
   try {
-    const socket = Deno.listenDatagram({ transport: "unixpacket", path: `${folder}/probe` });
+    const socket = Deno.listenDatagram({ transport: "unixpacket", path: `${folder}/${name}` });
     try {
       await socket.send(new Uint8Array(), { transport: "unixpacket", path });
       return false;

@@ -24,6 +24,12 @@ import type { InventoryHost } from "./inventory_file.ts";
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import { makeSocketFolder } from "../../../core/host/files.ts";
 
+/** The name of a control socket, with the suffix that ssh adds. */
+const SOCKET_NAME_BYTES = 22;
+
+/** A path without characters that ssh would interpret. */
+const PLAIN_PATH = /^[\w/.,=+ -]*$/;
+
 const BYTES_OF_MB = 1e6;
 const TRY_AGAIN_MS: Millis = 2000;
 
@@ -76,7 +82,7 @@ export class LabHosts implements AsyncDisposable {
     this.#words = await lookForSsh().catch(({ message }) => {
       throw new HostFailures([message]);
     });
-    this.#folder = makeSocketFolder();
+    this.#folder = makeSocketFolder(SOCKET_NAME_BYTES, PLAIN_PATH);
   }
 
   /** The name or address at which ssh looks for a host; null if it doesn't say. */

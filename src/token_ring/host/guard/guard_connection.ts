@@ -17,6 +17,8 @@ import {
 } from "./guard_channel.ts";
 import { startCopy } from "../../../core/host/self_command.ts";
 
+const SOCKET_NAME = "guard";
+
 /** After this time, a missing guard won't come. */
 const START_MS: Millis = 30_000;
 
@@ -71,9 +73,9 @@ export class GuardConnection {
    * @throws {Error} if it doesn't come.
    */
   static async open(place: GuardPlace): Promise<GuardConnection | null> {
-    const folder = makeSocketFolder();
+    const folder = makeSocketFolder(SOCKET_NAME.length);
     try {
-      const path = `${folder}/guard`;
+      const path = `${folder}/${SOCKET_NAME}`;
       using listener = Deno.listen({ transport: "unix", path });
       const child = startProcess(path, place);
       const connection = await accept(listener, child);
