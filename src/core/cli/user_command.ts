@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { BinaryVariable } from "../host/environment.ts";
+import { binaryVariables } from "../host/environment.ts";
 import { UsageError } from "./exit_codes.ts";
 import { quote } from "./quote.ts";
 
@@ -22,8 +22,9 @@ export function wordBeforeSeparator(
   return separator >= 0 && command.length > args.length - separator - 1 ? command[0] : undefined;
 }
 
-/** @throws {UsageError} if there are any of these variables, which the command would not get. */
-export function refuseVariables([variable]: readonly BinaryVariable[]): void {
+/** @throws {UsageError} if the user has a variable that the command would not get. */
+export function refuseLostVariables(): void {
+  const variable = binaryVariables().find(({ isInherited }) => !isInherited);
   if (variable === undefined) return;
   throw new UsageError(
     `the environment variable ${quote(variable.name)} isn't valid UTF-8, and can't be passed to ` +

@@ -15,8 +15,7 @@ import type { TokenringOptions } from "./tokenring_command.ts";
 import { printable } from "../../core/cli/quote.ts";
 import { enterRing } from "../host/ring_entry.ts";
 import type { TokenRingHostOptions } from "../host/ring_node.ts";
-import { refuseVariables } from "../../core/cli/user_command.ts";
-import { binaryVariables } from "../../core/host/environment.ts";
+import { refuseLostVariables } from "../../core/cli/user_command.ts";
 
 /** Exit code: somebody else has the lock, and `--try` doesn't wait (EX_TEMPFAIL of sysexits.h). */
 export const EXIT_BUSY = 75;
@@ -30,7 +29,7 @@ export async function runTokenringLock(
   options: TokenringOptions,
   terminal: Terminal,
 ): Promise<number> {
-  refuseVariables(binaryVariables().filter(({ isInherited }) => !isInherited));
+  refuseLostVariables();
   const node = await nodeOf(options, terminal);
   const command = await prepare(options, terminal);
   if (typeof command === "number") return command;

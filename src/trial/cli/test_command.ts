@@ -19,8 +19,7 @@ import { word } from "../../core/cli/values/words.ts";
 import { WORKLOADS } from "../protocol/messages.ts";
 import { claimOptions, faultOptions, loadOptions, runOptions } from "./test_options.ts";
 import { quote } from "../../core/cli/quote.ts";
-import { refuseVariables, wordBeforeSeparator } from "../../core/cli/user_command.ts";
-import { binaryVariables } from "../../core/host/environment.ts";
+import { refuseLostVariables, wordBeforeSeparator } from "../../core/cli/user_command.ts";
 import { refuseOnWindows } from "../../core/cli/windows.ts";
 
 const parser = merge(
@@ -131,7 +130,7 @@ export const command: Command<TestOptions> = {
   },
   async run(options, terminal) {
     refuseOnWindows("test");
-    refuseVariables(binaryVariables());
+    refuseLostVariables();
     const { grade } = options;
     return grade === undefined
       ? await (await import("./run_seeds.ts")).runTest(options, terminal)

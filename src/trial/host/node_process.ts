@@ -1,14 +1,10 @@
 /**
  * One copy of somebody's program: its process, its three streams, and what is wrong with them.
  *
- * Through `node:child_process`, whose pipes take a message there and back in 35 µs, where those of
- * `Deno.Command` take 60.
- *
  * @module
  */
 
 import type { Buffer } from "node:buffer";
-import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { waitAtMost } from "../../core/host/pause.ts";
 import { signalGroup } from "../../core/host/process_groups.ts";
 import type { Millis } from "../../core/protocol/process.ts";
@@ -17,8 +13,7 @@ import { DATA_VARIABLE, type Message, nodeName } from "../protocol/messages.ts";
 import type { Trouble } from "../protocol/trial_record.ts";
 import { LineSplitter, parseLine, shown } from "../wire/node_lines.ts";
 import { type Family, MARK_VARIABLE, type Warden } from "./warden.ts";
-import { userEnvironment } from "../../core/host/environment.ts";
-import { startNodeChild } from "../../core/host/subprocess.ts";
+import { type NodeChild, spawnNode } from "./node_child.ts";
 
 /** The program under test. */
 export interface Program {
@@ -58,7 +53,7 @@ export class NodeProcess {
   readonly #program: Program;
   readonly #listener: NodeListener;
   readonly #warden: Warden;
-  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #child: NodeChild;
   readonly #family: Family | null;
   readonly #closed = Promise.withResolvers<void>();
   readonly #lines = new LineSplitter();
@@ -79,8 +74,8 @@ export class NodeProcess {
     Deno.mkdirSync(folder, { recursive: true });
     const mark = warden.newMark();
     const [command, ...args] = program.command;
-    const env = { ...userEnvironment(), [DATA_VARIABLE]: folder, [MARK_VARIABLE]: mark };
-    const child = this.#child = startNodeChild(() => spawn(command, args, { detached: true, env }));
+    const env = { [DATA_VARIABLE]: folder, [MARK_VARIABLE]: mark };
+    const child = this.#child = spawnNode(command, args, env);
     this.#family = child.pid === undefined ? null : warden.adopt(child.pid, mark);
     child.on("error", (error: Error & { readonly code?: string }) => {
       if (PROGRAMS_FAULTS.includes(error.code ?? "")) {
@@ -142,7 +137,8 @@ export class NodeProcess {
   async close(): Promise<void> {
     if (this.#family === null) return;
     await waitAtMost(LAST_WORDS_MS, this.#closed.promise);
-    for (const stream of this.#child.stdio) stream?.destroy();
+    const { stdin, stdout, stderr } = this.#child;
+    for (const stream of [stdin, stdout, stderr]) stream.destroy();
   }
 
   /** Complains of what only shows with time. */
