@@ -559,3 +559,15 @@ ioTest(
     }
   },
 );
+
+ioTest("a new executable can be tried although TMPDIR is noexec", WITH_MOUNTS, async () => {
+  await using archive = await Archive.make(`echo mpcomm 1.2.3\n`);
+  const module = new URL("../../scripts/try_executable.ts", import.meta.url);
+  const code = `import { tryExecutable } from "${module}";
+    await tryExecutable(Deno.args[0], "1.2.3");`;
+  const script = `mount -t tmpfs -o noexec none /mnt && TMPDIR=/mnt exec "$@"`;
+  const words = ["-m", "sh", "-c", script, "sh", Deno.execPath(), "eval", code, archive.path];
+  const result = await archive.run(words, { file: "unshare" });
+  assert.deepEqual(result, { code: 0, stdout: "", stderr: "" });
+  assert.deepEqual(Array.from(Deno.readDirSync(archive.folder), ({ name }) => name), ["mpcomm"]);
+});
