@@ -41,16 +41,28 @@ mpcomm_hide_runtime_variables() {
 
 # Saves the environment as this shell received it, if the command $1 runs programs of the user. Only
 # Linux shows it; the sh of macOS drops no variables. A variable holds at most 128 KiB.
+# shellcheck disable=SC2030,SC2031 # PATH is meant for the subshells alone.
 mpcomm_save_environment() {
   case $1 in tokenring | test) ;; *) return ;; esac
   [ -r /proc/self/environ ] || return
+  { mpcomm_chunks=$(PATH=/usr/bin:/bin:$PATH && exec base64 -w 65536); } </proc/self/environ
+  # A copy of a large environment may exceed the system's limit. Of the long variables that no shell
+  # changes, the names are enough. Not every sed has -z.
+  if [ ${#mpcomm_chunks} -gt 65536 ]; then
+    {
+      mpcomm_shorter=$(
+        PATH=/usr/bin:/bin:$PATH
+        LC_ALL=C sed -zE -e '/^(_|PWD|OLDPWD|IFS|PS.|SHELLOPTS|(BASH|mpcomm_|MPCOMM_)[^=]*)=/b' \
+          -e '/^.{128}/s/^([A-Za-z_][A-Za-z0-9_]*)=.*/\1/' 2>/dev/null | base64 -w 65536
+      )
+    } </proc/self/environ
+    mpcomm_chunks=${mpcomm_shorter:-$mpcomm_chunks}
+  fi
   mpcomm_count=0
-  {
-    for mpcomm_chunk in $(PATH=/usr/bin:/bin:$PATH && exec base64 -w 65536); do
-      mpcomm_set "MPCOMM_ENVIRON_$mpcomm_count" "$mpcomm_chunk"
-      mpcomm_count=$((mpcomm_count + 1))
-    done
-  } </proc/self/environ
+  for mpcomm_chunk in $mpcomm_chunks; do
+    mpcomm_set "MPCOMM_ENVIRON_$mpcomm_count" "$mpcomm_chunk"
+    mpcomm_count=$((mpcomm_count + 1))
+  done
 }
 
 # Sets mpcomm_home to the user's cache, or to nothing.

@@ -8,7 +8,8 @@
  * MPCOMM_OWN_VARIABLES  the names of the variables that it has set, separated by spaces
  * MPCOMM_USER_<NAME>    the user's value of a variable that it has unset or replaced
  * MPCOMM_ENVIRON_<n>    optional: the whole environment before the shell changed it, in base64. A shell
- *                       drops names such as `a.b`, and sets PWD, SHLVL and others.
+ *                       drops names such as `a.b`, and sets PWD, SHLVL and others. An entry that is only
+ *                       a name stands for a variable that the shell has passed on unchanged.
  * ```
  *
  * {@linkcode separateEnvironment} moves all of that into memory. What stays in the process's
@@ -26,6 +27,7 @@ export type Variables = Readonly<Record<string, string>>;
 const OWN_VARIABLES = "MPCOMM_OWN_VARIABLES";
 const USER_PREFIX = "MPCOMM_USER_";
 const ENVIRON_PREFIX = "MPCOMM_ENVIRON_";
+const EQUALS_SIGN = 0x3d;
 
 /** Without the second one, Deno adds itself to PATH as `node` if there is no Node.js. */
 const OWN_DEFAULTS = [["DENO_NO_UPDATE_CHECK", "1"], ["DENO_DISABLE_NODE_SHIM", "1"]] as const;
@@ -71,9 +73,25 @@ function undoLauncher(current: ReadonlyMap<string, string>): Map<string, string>
     own.delete(ENVIRON_PREFIX + n);
   }
   if (base64 === "") return user;
-  snapshot = splitAtNul(Uint8Array.fromBase64(base64));
+  snapshot = withValues(splitAtNul(Uint8Array.fromBase64(base64)));
   // Of two entries with one name, getenv(3) finds the first.
   return new Map(snapshot.map(parseEntry).filter((entry) => entry !== null).reverse());
+}
+
+/** Replaces each entry that is only a name with the variable that this process has received. */
+function withValues(entries: Uint8Array[]): Uint8Array[] {
+  if (entries.every((entry) => entry.includes(EQUALS_SIGN))) return entries;
+  const decoder = new TextDecoder();
+  const received = new Map<string, Uint8Array>();
+  for (const entry of environmentBytes() ?? []) {
+    received.set(decoder.decode(entry.subarray(0, entry.indexOf(EQUALS_SIGN))), entry);
+  }
+  return entries.map((entry) => {
+    if (entry.includes(EQUALS_SIGN)) return entry;
+    const name = decoder.decode(entry);
+    const hiddenEntry = received.get(USER_PREFIX + name)?.subarray(USER_PREFIX.length);
+    return hiddenEntry ?? received.get(name) ?? entry;
+  });
 }
 
 /** Returns the user's variables, if the user has started Deno directly. */

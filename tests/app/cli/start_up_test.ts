@@ -10,6 +10,7 @@ import { pause } from "../../../src/core/host/pause.ts";
 import { IS_FROM_SOURCE, mpcommWords } from "../../core/cli/mpcomm.ts";
 import { assertRefused, Program, RunningProcess, runToEnd } from "../../core/cli/processes.ts";
 import { refuses } from "../../core/cli/run_here.ts";
+import { writeExecutable } from "../../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { Ring } from "../../token_ring/cli/rings.ts";
@@ -181,8 +182,61 @@ ioTest("bytes that aren't UTF-8 are passed on or refused, never changed", {
     /"caf\uFFFD" isn't valid UTF-8/,
   );
   assertRefused(await withLock(ring, `env a.b=${bad} "$@" -- true`), 2, /"a\.b" isn't valid UTF-8/);
-  const test = ["sh", "-c", `X=${bad} "$@" test echo -- cat`, "sh", ...mpcommWords()];
-  assertRefused(await run(test), 2, /"X" isn't valid UTF-8/);
+  const test = ["sh", "-c", `env a.b=${bad} "$@" test echo -- cat`, "sh", ...mpcommWords()];
+  assertRefused(await run(test), 2, /"a\.b" isn't valid UTF-8/);
+});
+
+/** A node of the workload echo, which first saves its variable X in the file `got`. */
+const ECHO_NODE = `printf %s "$X" >got
+exec sed -uE 's/"src"/"SRC"/; s/"dest"/"src"/; s/"SRC"/"dest"/
+  s/"type": ?"([a-z]+)"/"type":"\\1_ok"/; s/"msg_id"/"in_reply_to"/'`;
+
+ioTest("a program under test gets a variable that isn't UTF-8", { ignore: !IS_LINUX }, async () => {
+  using folder = new TemporaryFolder();
+  const script = `X="$(printf 'caf\\351')" exec "$@"`;
+  const words = ["sh", "-c", script, "sh", ...mpcommWords(), "test", "echo", "--nodes", "1"];
+  const test = (...command: string[]) =>
+    run([...words, "--time", "1s", "--", ...command], { cwd: `${folder}` });
+  const passed = await test("sh", "-c", ECHO_NODE);
+  assert.equal(passed.code, 0, passed.stdout + passed.stderr);
+  assert.equal(Deno.readFileSync(`${folder}/got`).toHex(), "636166e9");
+  const ended = await test("sh", "-c", "echo last words >&2; exit 7");
+  assert.equal(ended.code, 3);
+  assert.match(ended.stdout + ended.stderr, /exit code 7.*last words/s);
+  writeExecutable(`${folder}/broken`, "#!/no/such/interpreter\n");
+  const broken = await test("./broken");
+  assert.match(broken.stdout + broken.stderr, /interpreter/);
+});
+
+ioTest("a lock passes on an environment of 1 MB", {
+  ignore: !IS_LINUX || IS_FROM_SOURCE,
+}, async () => {
+  await using ring = Ring.of("a");
+  using folder = new TemporaryFolder();
+  const env: Record<string, string> = hardEnvironment(`${folder}`);
+  for (let i = 0; i < 9; i++) env[`LARGE_${i}`] = `${i}\né`.repeat(25_000);
+  env.NODE_LARGE = env["a.large"] = env.PS1 = "y".repeat(1000);
+  const words = [...mpcommWords(), ...ring.words("a", "lock"), "--", "cat", "/proc/self/environ"];
+  const { stdout, stderr } = await run(words, { env, clearEnv: true });
+  assert.equal(stderr, "");
+  const { MPCOMM_FENCE: _, ...got } = parseEnvironment(stdout);
+  assert.deepEqual(got, env);
+});
+
+const HAS_MOUNT_NAMESPACE = HAS_PERMISSIONS &&
+  await run(["unshare", "-rm", "true"]).then(({ code }) => code === 0, () => false);
+
+ioTest("a lock uses a TMPDIR with unusual characters, so /tmp may be read-only", {
+  ignore: !HAS_MOUNT_NAMESPACE,
+}, async () => {
+  await using ring = Ring.of("a");
+  const script = `mount -t tmpfs none /mnt && mkdir "/mnt/t@1 %é" &&
+    mount --bind "${ring.folder}" "${ring.folder}" &&
+    mount --rbind /tmp /tmp && mount -o remount,bind,ro /tmp &&
+    TMPDIR="/mnt/t@1 %é" exec "$@" -- echo ran`;
+  const lock = [...mpcommWords(), ...ring.words("a", "lock")];
+  const { code, stdout, stderr } = await run(["unshare", "-rm", "sh", "-c", script, "sh", ...lock]);
+  assert.deepEqual([code, stdout, stderr], [0, "ran\n", ""]);
 });
 
 ioTest("a lock works with a long TMPDIR, and a secret on a pipe", async () => {
