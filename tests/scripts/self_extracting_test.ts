@@ -567,7 +567,7 @@ ioTest("a new executable can be tried although TMPDIR is noexec", WITH_MOUNTS, a
     await tryExecutable(Deno.args[0], "1.2.3");`;
   const script = `mount -t tmpfs -o noexec none /mnt && TMPDIR=/mnt exec "$@"`;
   const words = ["-m", "sh", "-c", script, "sh", Deno.execPath(), "eval", code, archive.path];
-  const result = await archive.run(words, { file: "unshare" });
+  const result = await archive.run(words, { file: "unshare", env: { DENO_DIR: "/mnt/deno" } });
   assert.deepEqual(result, { code: 0, stdout: "", stderr: "" });
   assert.deepEqual(Array.from(Deno.readDirSync(archive.folder), ({ name }) => name), ["mpcomm"]);
 });
