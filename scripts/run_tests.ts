@@ -26,8 +26,8 @@ const STATIC_CHECKS: readonly (readonly string[])[] = [
   ["fmt", "--check"],
 ];
 
-/** Tests of processes and sockets spend about half of their time waiting. */
-const JOBS_PER_CORE = 2;
+/** Tests of processes and sockets spend most of their time waiting. */
+const JOBS_PER_CORE = 3;
 
 /** How many tests and other steps passed and failed. */
 interface Counts {

@@ -10,19 +10,29 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
-/** Larger batches save little more, and leave cores idle while the last ones finish. */
-const FILES_PER_BATCH = 12;
+/** Tests of commands mostly wait, so they start first, and in small batches that run in parallel. */
+const WAITING = /\/(?:cli|released)\//;
+const WAITING_FILES_PER_BATCH = 4;
 
-/** Writes modules into `folder` that together import all `files`, and returns their paths. */
+/** Larger batches save little more, and leave cores idle while the last ones finish. */
+const FILES_PER_BATCH = 16;
+
+/** Writes modules into `folder` that together import all `files`, and returns their paths.
+ * `deno test` starts them in the order of their names. */
 export async function writeBatches(files: readonly string[], folder: string): Promise<string[]> {
-  const batches: string[] = [];
-  for (let first = 0; first < files.length; first += FILES_PER_BATCH) {
-    const members = files.slice(first, first + FILES_PER_BATCH);
-    const number = String(batches.length).padStart(2, "0");
-    const path = join(folder, `${number}.js`);
-    const imports = members.map((file) => `import ${JSON.stringify(pathToFileURL(file))};\n`);
+  const batches = [
+    ...chunks(files.filter((file) => WAITING.test(file)), WAITING_FILES_PER_BATCH),
+    ...chunks(files.filter((file) => !WAITING.test(file)), FILES_PER_BATCH),
+  ];
+  return await Promise.all(batches.map(async (batch, i) => {
+    const path = join(folder, `${String(i).padStart(2, "0")}.js`);
+    const imports = batch.map((file) => `import ${JSON.stringify(pathToFileURL(file))};\n`);
     await Deno.writeTextFile(path, imports.join(""));
-    batches.push(path);
-  }
-  return batches;
+    return path;
+  }));
+}
+
+function chunks<T>(items: readonly T[], size: number): T[][] {
+  const count = Math.ceil(items.length / size);
+  return Array.from({ length: count }, (_, i) => items.slice(i * size, (i + 1) * size));
 }

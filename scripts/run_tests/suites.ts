@@ -13,7 +13,8 @@ export type Suite = "default" | "system";
 
 /** The files of the system suite, as globs below `tests`. */
 const SYSTEM_TESTS: readonly string[] = [
-  // Root, for network namespaces and systemd; and ssh.
+  // Root, for namespaces, mounts and systemd; and ssh.
+  "app/cli/full_disk_test.ts",
   "cloud/*_test.ts",
   "docs/{newcomer,typed_*}_test.ts",
   "*/cli/*namespaces_test.ts",
@@ -31,10 +32,18 @@ const SYSTEM_TESTS: readonly string[] = [
   "member/cli/store_test.ts",
   "persistent/cli/persistent_python_test.ts",
   "trial/cli/{right_programs,test_command,wrong_programs}_test.ts",
-  // Simulations that take more than ten seconds.
-  "app/cli/campaigns_test.ts",
+  // Long simulations. Shorter ones of each protocol stay in the default suite.
+  "app/cli/{campaigns,simulate_saved}_test.ts",
+  "gossip/simulator/{demers_1987,gossip_simulation}_test.ts",
   "multicast/cli/{paths,simulate,simulate_path}_test.ts",
-  "multicast/simulator/order_bugs_test.ts",
+  "multicast/protocol/views/paths_test.ts",
+  "multicast/simulator/{campaign,network_recorder,order_bugs,path_simulation}_test.ts",
+  "persistent/simulator/replicated_simulation_test.ts",
+  // Long runs of many processes.
+  "lab/cli/lab_faults_test.ts",
+  "member/client/group_test.ts",
+  "multicast/cli/compare_faults_test.ts",
+  "persistent/cli/persistent_kills_test.ts",
 ];
 
 /** The files of a suite, sorted. Throws if a glob of the system suite matches nothing. */
