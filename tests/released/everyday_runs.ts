@@ -52,7 +52,11 @@ export async function everydayRuns(more: readonly string[]): Promise<Outcomes> {
   try {
     await attempt(simulations); // They keep the processor busy, and nothing else would get an answer.
     const runs = [multicast, lab, chat, openChat, persistentMulticast, tokenRing, lock, gossip];
-    await Promise.race([Promise.all(runs.map(attempt)), pause(PATIENCE_MS, null, patience)]);
+    const ended = await Promise.race([
+      Promise.all(runs.map(attempt)),
+      pause(PATIENCE_MS, null, patience),
+    ]);
+    if (ended === null) failures.push(`the runs didn't end within ${PATIENCE_MS} ms`);
     await stage.stop();
     for (const line of more) {
       if (!stage.outcomes.some((outcome) => outcome.line === line)) await stage.run(line);
@@ -177,8 +181,8 @@ async function multicast(stage: Stage): Promise<void> {
   const interrupted = stage.run(`${compare} --messages 10000`);
   await ann!.count("started", 4);
   await ben!.stop();
+  await ann!.stop(); // It would go on alone.
   await interrupted;
-  await ann!.stop();
   await stage.run("report %/logs --shiviz %/shiviz.txt --out %/b.html");
   await stage.write("damaged/0.jsonl", '{"event":"multicast","process":0,"seq":1}\nno JSON\n');
 }
