@@ -36,13 +36,15 @@ const SYSTEM_TESTS: readonly string[] = [
   "app/cli/{campaigns,simulate_saved}_test.ts",
   "gossip/simulator/{demers_1987,gossip_simulation}_test.ts",
   "multicast/cli/{paths,simulate,simulate_path}_test.ts",
-  "multicast/protocol/views/paths_test.ts",
+  "multicast/protocol/views/{paths,survivors}_test.ts",
   "multicast/simulator/{campaign,network_recorder,order_bugs,path_simulation}_test.ts",
   "persistent/simulator/replicated_simulation_test.ts",
   // Long runs of many processes.
+  "chat/cli/chat_stops_test.ts",
   "lab/cli/lab_faults_test.ts",
   "member/client/group_test.ts",
-  "multicast/cli/compare_faults_test.ts",
+  "multicast/cli/{compare_faults,orders,runs}_test.ts",
+  "multicast/host/lasting_group_test.ts",
   "persistent/cli/persistent_kills_test.ts",
 ];
 
