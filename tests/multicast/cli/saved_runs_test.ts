@@ -60,6 +60,7 @@ async function keepAndRead(experiment: Experiment, compared: ComparedRun) {
       ...{ order: "fifo", directory: out, run: compared.run, damaged: new Set() },
       ...{ latencyOf: compared.latencyOf, metadata: {}, problems: [], unreadable: 0 },
       ...{ number: null, logNames: null, unseen: null, nothing: null },
+      ignored: new Map(),
       notes: { corrupted: [], ended: [] } as never,
     });
     await saved.keep({ order: "fifo", compared, judgement, event });
