@@ -2,14 +2,18 @@
  * Runs a test suite: `deno task test [PATH...]`, or `deno task test:system [PATH...]`.
  *
  * `deno test` runs, retries and reports the tests. This script adds what it can't do: it picks the
- * suite's files, lets them share isolates, and runs the static checks beside them. Every step runs,
- * even after a failure. The last line is `N passed, N failed`, and the exit code is 1 if any failed.
+ * suite's files, lets them share isolates, and runs them in parallel processes, beside the static
+ * checks. Every step runs, even after a failure. The last line is `N passed, N failed`, and the exit
+ * code is 1 if any failed.
+ *
+ * `deno test --parallel` uses threads instead. A child that one thread spawns holds the sockets and
+ * files of all others until it calls exec, so a test may find a closed port still in use.
  *
  * @module
  */
 
 import { tmpdir } from "node:os";
-import { join, relative, resolve } from "node:path";
+import { relative, resolve } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { runScript } from "./command_line.ts";
@@ -19,79 +23,107 @@ import { inWorkFolder } from "./work_folder.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
-/** The static checks of the default suite, as arguments of `deno`. Tests aren't type-checked. */
-const STATIC_CHECKS: readonly (readonly string[])[] = [
-  ["check", "--quiet", "--doc", "main.ts", "src", "scripts", "bench"],
-  ["lint"],
-  ["fmt", "--check"],
+/** One run of `deno`. */
+interface Step {
+  readonly name: string;
+  readonly args: readonly string[];
+}
+
+/** The result of a step. A step without tests counts as one. */
+interface Result {
+  readonly name: string;
+  readonly passed: number;
+  readonly failed: number;
+  readonly output: string;
+}
+
+/** Tests aren't type-checked. */
+const STATIC_CHECKS: readonly Step[] = [
+  { name: "deno check", args: ["check", "--quiet", "--doc", "main.ts", "src", "scripts", "bench"] },
+  { name: "deno lint", args: ["lint"] },
+  { name: "deno fmt", args: ["fmt", "--check"] },
+];
+
+const TEST = [
+  "test",
+  "--allow-all",
+  "--no-check",
+  "--config=deno.json",
+  "--preload=./scripts/run_tests/forbid_exit.ts",
+  // Seeds are fixed, so only a test of real processes, sockets or time can pass on a retry.
+  "--retry=2",
 ];
 
 /** Tests of processes and sockets spend most of their time waiting. */
 const JOBS_PER_CORE = 3;
 
-/** How many tests and other steps passed and failed. */
-interface Counts {
-  readonly passed: number;
-  readonly failed: number;
-}
+/** The last line of `deno test`. */
+const SUMMARY = /^(?:ok|FAILED) \| (\d+) passed[^|]*\| (\d+) failed/gm;
 
-/** Runs a step that passes or fails as a whole. Its output is printed only if it fails. */
-async function runStep(args: readonly string[]): Promise<Counts> {
-  const command = new Deno.Command(Deno.execPath(), { args: [...args], cwd: ROOT });
-  const { success, stdout, stderr } = await command.output();
-  if (success) return { passed: 1, failed: 0 };
-  process.stdout.write(`FAILED: deno ${args.join(" ")}\n`);
-  process.stdout.write(stdout);
-  process.stdout.write(stderr);
-  return { passed: 0, failed: 1 };
-}
+/** A line about an ignored or flaky test. */
+const NOTEWORTHY = /^.* \.\.\. (?:ignored|retrying) .*\n/gm;
 
-/** Runs `deno test` with further arguments. Its JUnit report is written to `report`. */
-async function runTests(args: readonly string[], report: string): Promise<Counts> {
-  const { success } = await new Deno.Command(Deno.execPath(), {
-    args: [
-      "test",
-      "--allow-all",
-      "--no-check",
-      `--config=${join(ROOT, "deno.json")}`,
-      "--preload=./scripts/run_tests/forbid_exit.ts",
-      "--parallel",
-      // Seeds are fixed, so only a test of real processes, sockets or time can pass on a retry.
-      "--retry=2",
-      `--junit-path=${report}`,
-      ...args,
-    ],
+async function runStep({ name, args }: Step): Promise<Result> {
+  const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: [...args],
     cwd: ROOT,
-    env: { DENO_JOBS: process.env.DENO_JOBS ?? `${JOBS_PER_CORE * navigator.hardwareConcurrency}` },
+    env: { NO_COLOR: "1" },
     stdin: "null",
-  }).spawn().status;
-  // There is no report if a module can't be resolved, or if Deno is killed.
-  const xml = await Deno.readTextFile(report).catch(() => "");
-  const count = (tag: string): number => xml.split(`<${tag}`).length - 1;
-  const failed = count("failure") + count("error");
-  const passed = count("testcase ") - count("skipped") - failed;
-  // An uncaught error outside of any test shows only in the exit code.
-  return { passed, failed: success ? failed : Math.max(failed, 1) };
+  }).output();
+  const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
+  const [, passed = success ? 1 : 0, failed = 0] = [...output.matchAll(SUMMARY)].at(-1) ?? [];
+  const notes = output.match(NOTEWORTHY)?.join("") ?? "";
+  process.stdout.write(`${success ? "ok" : "FAILED"}  ${name}\n${notes}`);
+  // There is no summary if a module can't be resolved, or if Deno is killed.
+  return {
+    name,
+    passed: Number(passed),
+    failed: Math.max(Number(failed), success ? 0 : 1),
+    output,
+  };
+}
+
+/** Starts the steps in order, several at a time. */
+async function runSteps(steps: readonly Step[]): Promise<Result[]> {
+  const results: Result[] = [];
+  const queue = steps.values();
+  await Promise.all(
+    Array.from({ length: JOBS_PER_CORE * navigator.hardwareConcurrency }, async () => {
+      for (const step of queue) results.push(await runStep(step));
+    }),
+  );
+  return results;
+}
+
+function stepOfFile(file: string): Step {
+  return { name: file, args: [...TEST, file] };
+}
+
+/** The steps that the command line asks for. The folder `work` receives generated modules. */
+async function planSteps(args: readonly string[], work: string): Promise<Step[]> {
+  const isSystem = args[0] === "--system";
+  const paths = args.slice(isSystem ? 1 : 0).map((path) => relative(ROOT, resolve(path)));
+  if (paths.length > 0) return filesOfPaths(ROOT, paths).map(stepOfFile);
+  if (isSystem) {
+    const args = [...TEST, "--doc", ...filesWithExamples(ROOT)];
+    return [
+      { name: "examples in comments", args },
+      ...filesOfSuite(ROOT, "system").map(stepOfFile),
+    ];
+  }
+  const batches = await writeBatches(ROOT, filesOfSuite(ROOT, "default"), work);
+  return [...STATIC_CHECKS, ...batches.map(({ name, path }) => ({ name, args: [...TEST, path] }))];
 }
 
 async function main(args: readonly string[]): Promise<number> {
-  const suite = args[0] === "--system" ? "system" : "default";
-  const paths = args.slice(suite === "system" ? 1 : 0).map((path) => relative(ROOT, resolve(path)));
-  const isWhole = paths.length === 0;
-  const files = isWhole ? filesOfSuite(ROOT, suite) : filesOfPaths(ROOT, paths);
-
-  const counts = await inWorkFolder(tmpdir(), "mpcomm-tests-", async (work) => {
-    const report = join(work, "report.xml");
-    if (!isWhole) return [await runTests(files, report)];
-    if (suite === "system") {
-      return [await runTests(["--doc", ...files, ...filesWithExamples(ROOT)], report)];
-    }
-    const batches = await writeBatches(files.map((file) => join(ROOT, file)), work);
-    return await Promise.all([runTests(batches, report), ...STATIC_CHECKS.map(runStep)]);
+  const results = await inWorkFolder(tmpdir(), "mpcomm-tests-", async (work) => {
+    return await runSteps(await planSteps(args, work));
   });
-
-  const passed = counts.reduce((sum, { passed }) => sum + passed, 0);
-  const failed = counts.reduce((sum, { failed }) => sum + failed, 0);
+  for (const { name, failed, output } of results) {
+    if (failed > 0) process.stdout.write(`\nFAILED: ${name}\n${output}`);
+  }
+  const passed = results.reduce((sum, { passed }) => sum + passed, 0);
+  const failed = results.reduce((sum, { failed }) => sum + failed, 0);
   process.stdout.write(`${passed} passed, ${failed} failed\n`);
   return failed === 0 ? 0 : 1;
 }

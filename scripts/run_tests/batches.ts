@@ -17,18 +17,28 @@ const WAITING_FILES_PER_BATCH = 4;
 /** Larger batches save little more, and leave cores idle while the last ones finish. */
 const FILES_PER_BATCH = 16;
 
-/** Writes modules into `folder` that together import all `files`, and returns their paths.
- * `deno test` starts them in the order of their names. */
-export async function writeBatches(files: readonly string[], folder: string): Promise<string[]> {
-  const batches = [
+/** A generated module that imports several test files. */
+export interface Batch {
+  readonly name: string;
+  readonly path: string;
+}
+
+/** Writes modules into `folder` that together import all `files`, which are relative to `root`.
+ * Returns them in the order in which they should start. */
+export async function writeBatches(
+  root: string,
+  files: readonly string[],
+  folder: string,
+): Promise<Batch[]> {
+  const groups = [
     ...chunks(files.filter((file) => WAITING.test(file)), WAITING_FILES_PER_BATCH),
     ...chunks(files.filter((file) => !WAITING.test(file)), FILES_PER_BATCH),
   ];
-  return await Promise.all(batches.map(async (batch, i) => {
-    const path = join(folder, `${String(i).padStart(2, "0")}.js`);
-    const imports = batch.map((file) => `import ${JSON.stringify(pathToFileURL(file))};\n`);
-    await Deno.writeTextFile(path, imports.join(""));
-    return path;
+  return await Promise.all(groups.map(async (group, i) => {
+    const path = join(folder, `batch_${i}.js`);
+    const urls = group.map((file) => pathToFileURL(join(root, file)));
+    await Deno.writeTextFile(path, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(""));
+    return { name: `${group[0]} to ${group.at(-1)}`, path };
   }));
 }
 

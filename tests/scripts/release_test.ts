@@ -245,7 +245,7 @@ ioTest("a release has an executable for each platform, and what goes with them",
         DENO_DIR: await denoDir(),
       };
       const args = ["--platform", other!.name, "--out", relative(Deno.cwd(), out)];
-      // In a process of its own, because tests that run in parallel share one environment.
+      // In a process of its own, because all modules of one `deno test` share an environment.
       const script = `import { release } from "${new URL("scripts/release.ts", ROOT)}";
         Deno.exit(await release(Deno.args, ${JSON.stringify(`${modules}/mpcomm.js`)}));`;
       const second = await run(Deno.execPath(), ["eval", script, "--", ...args], { env });

@@ -36,7 +36,6 @@ async function runTests(root: TemporaryFolder, ...args: string[]) {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "-qA", "scripts/run_tests.ts", ...args],
     cwd: `${root}`,
-    env: { NO_COLOR: "1", DENO_JOBS: "1" },
   }).output();
   const text = new TextDecoder().decode(stdout);
   const lastLine = text.trimEnd().split("\n").at(-1);
@@ -51,7 +50,7 @@ ioTest("every test file is in exactly one suite", () => {
 
 ioTest("a renamed system test and a path without tests are errors", () => {
   using root = new TemporaryFolder();
-  assert.throws(() => filesOfSuite(`${root}`, "default"), /no test matches tests\/cloud/);
+  assert.throws(() => filesOfSuite(`${root}`, "default"), /no test matches tests\//);
   assert.throws(() => filesOfPaths(ROOT, ["tests/chat", "tests/cha"]), /no tests in tests\/cha$/);
 });
 
@@ -59,7 +58,7 @@ ioTest("every step runs after a failure, and is counted", async () => {
   using root = project({
     "src/bad.ts": "export const bad:   any = 1;\nexport const text: string = 1;\n",
     "tests/a_test.ts": `Deno.test("passes", () => {});
-      Deno.test("fails <testcase >", () => { throw new Error("<failure>"); });
+      Deno.test("fails", () => { console.log("ok | 9 passed | 0 failed"); throw new Error(); });
       Deno.test.ignore("is ignored", () => {});`,
     "tests/b_test.ts": `let tries = 0;
       Deno.test("is flaky", () => { if (++tries === 1) throw new Error("bad luck"); });`,
@@ -68,7 +67,8 @@ ioTest("every step runs after a failure, and is counted", async () => {
   for (const step of ["check", "lint", "fmt"]) {
     assert.ok(text.includes(`FAILED: deno ${step}`), text);
   }
-  assert.match(text, /\| 1 flaky/);
+  assert.match(text, /^is flaky \.\.\. retrying .*bad luck/m);
+  assert.match(text, /^is ignored \.\.\. ignored/m);
   assert.deepEqual([code, lastLine], [1, "2 passed, 4 failed"]);
 
   const alone = await runTests(root, "tests/b_test.ts");
