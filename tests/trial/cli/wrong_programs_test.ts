@@ -6,6 +6,7 @@
  */
 
 import assert from "node:assert/strict";
+import source from "../../../examples/16_test/mistakes.py" with { type: "text" };
 import { WORKLOADS } from "../../../src/trial/protocol/messages.ts";
 import { PATIENT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 
@@ -13,7 +14,7 @@ const FILE = `${PROGRAMS}/mistakes.py`;
 
 /** The options of each class. */
 const MISTAKES = new Map(
-  Deno.readTextFileSync(FILE).matchAll(/^class (\w+).*\n +"""(.*)"""/gm)
+  source.matchAll(/^class (\w+).*\n +"""(.*)"""/gm)
     .map(([, name, options]) => [name!, options!]),
 );
 
