@@ -68,6 +68,9 @@ const PATIENCE_MS: Millis = 2000;
 const PAUSE_MS: Millis = 200;
 const TOLD_AT_ONCE = 500;
 
+/** How often a leaving node repeats a rumor if no node answers. */
+export const REPEATS_ON_LEAVING: number = 1 + (REQUESTED_AGAIN_MS + PATIENCE_MS) / PAUSE_MS;
+
 /** The most rumors to track; the latest are kept. */
 const MAX_UNHEARD = 100_000;
 

@@ -8,6 +8,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
+import { REPEATS_ON_LEAVING } from "../protocol/farewell.ts";
 import { REQUESTED_AGAIN_MS } from "../protocol/rumor_packer.ts";
 import { BROKEN_MAX_MS } from "./gossip_network.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
@@ -129,15 +130,15 @@ export function silenceMsOf(run: Run): Millis {
   return CLOCKS * hotMs + 4 * wayMsOf(run) + 1000;
 }
 
-/** How often one process may tell one rumor: to all partners in each round while it is hot, and
- * whenever it is asked. */
+/** How often one process may tell one rumor: to all partners in each round while it is hot,
+ * whenever it is asked, and while the process leaves. */
 export function toldMaxOf(run: Run): number {
   const { nodes, mode, mixedRate, fanout, intervalMs, faults, hotMaxMs = LONGEST_HOT_MS } = run;
   const { pauseMaxMs, clogMaxMs, lateMaxMs } = faults;
   const longestMs = hotMaxMs + pauseMaxMs + clogMaxMs + lateMaxMs;
   const rounds = 2 + (CLOCKS * longestMs) / intervalMs;
   const asked = mode === "push" && mixedRate === 0 ? 0 : 2 * (nodes - 1); // Questions may be duplicated.
-  return Math.ceil(fanout * rounds * (1 + asked));
+  return Math.ceil(fanout * (rounds * (1 + asked) + REPEATS_ON_LEAVING));
 }
 
 /**

@@ -271,6 +271,21 @@ const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [
       },
     },
   },
+  {
+    // The bound on tellings counted only the rounds in which a rumor is hot.
+    story: "a leaving node repeats a rumor for longer than rumors stay hot",
+    seeds: [1, 2, 3],
+    options: {
+      nodes: 3,
+      fanout: 1,
+      intervalMs: 560,
+      hotMaxMs: 600,
+      sayMeanMs: 200,
+      faultPeriodMs: 6000,
+      largeRate: 0.3,
+      faults: { ...NO_GOSSIP_FAULTS, lossRate: 0.9, leaves: 3, pauseMaxMs: 0, clogMaxMs: 0 },
+    },
+  },
 ];
 
 GOSSIP.testFoundRuns(FOUND, plain);
