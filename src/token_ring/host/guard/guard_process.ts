@@ -62,9 +62,22 @@ const SLEEP_LOOK_MS: Millis = 50;
 
 /** Signals that end an unprepared process, and those that stop it. SIGUSR1 is ignored already. */
 const CAUGHT: readonly Deno.Signal[] = [
-  ...["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM", "SIGUSR2", "SIGALRM"] as const,
-  ...["SIGPIPE", "SIGVTALRM", "SIGPROF", "SIGIO", "SIGXCPU", "SIGXFSZ"] as const,
-  ...["SIGTSTP", "SIGTTIN", "SIGTTOU", "SIGCHLD"] as const,
+  "SIGHUP",
+  "SIGINT",
+  "SIGQUIT",
+  "SIGTERM",
+  "SIGUSR2",
+  "SIGALRM",
+  "SIGPIPE",
+  "SIGVTALRM",
+  "SIGPROF",
+  "SIGIO",
+  "SIGXCPU",
+  "SIGXFSZ",
+  "SIGTSTP",
+  "SIGTTIN",
+  "SIGTTOU",
+  "SIGCHLD",
 ];
 
 /** Guards the command of the mpcomm listening at the socket; returns the exit code. */
