@@ -56,7 +56,13 @@ export interface ListedMember {
 
 /** Who may be in the group: a fixed list, the same for all, or whoever is registered. */
 export type GroupSource =
-  | { readonly kind: "static"; readonly members: readonly ListedMember[] }
+  | {
+    readonly kind: "static";
+    readonly members: readonly ListedMember[];
+    /** Where members that don't list this one should send, if not to its listed address. Port 0
+     * means the socket's. */
+    readonly advertise?: Address;
+  }
   | {
     readonly kind: "manager";
     readonly manager: Address;
@@ -96,6 +102,12 @@ export interface StandingHostOptions<Group extends StandingGroup> {
    *
    * @default {false} */
   readonly isCareful?: boolean;
+  /** Whether to declare an unreachable process of the same name dead, instead of waiting for it.
+   *
+   * @default {false} */
+  readonly replace?: boolean | undefined;
+  /** Aborts {@linkcode StandingHost.open} while it waits for the manager. */
+  readonly signal?: AbortSignal | undefined;
   /** Called once it can receive. */
   readonly onListening?: (address: Address) => void;
   /** Called with a line about each problem. */
@@ -127,6 +139,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   readonly #refusing = new Set<string>();
   readonly #closing = new AbortController();
   #closed: Promise<void> | undefined;
+  #hasGroupExisted = false;
   #addressOf: (member: Member) => Address = (member) => member;
 
   /**
@@ -176,6 +189,11 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   /** Malformed datagrams received. */
   get malformed(): number {
     return this.#network.malformed;
+  }
+
+  /** Whether this group is known to have run before this process joined or bootstrapped it. */
+  get hasGroupExisted(): boolean {
+    return this.#hasGroupExisted;
   }
 
   /** Whether this process takes no more part. */
@@ -263,7 +281,10 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     const own = contacts.find((contact) => contact.name === name)!;
     // If it only says where to listen, others reach it at the address in their list.
     const isElsewhere = listen !== undefined && !isUnspecified(address.host);
-    await this.#join({ ...own, ...isElsewhere ? address : {}, id, life: 0 }, "static", contacts);
+    const reachedAt = source.advertise === undefined
+      ? isElsewhere ? address : own
+      : advertised(source.advertise, address);
+    await this.#join({ name, ...reachedAt, id, life: 0 }, "static", contacts);
   }
 
   /** Registers, and takes this member's public address from the list. */

@@ -1,0 +1,24 @@
+/**
+ * The identity of an operating system process, as sent to other processes.
+ *
+ * @module
+ */
+
+import { type Check, integer, record, text } from "./validation.ts";
+
+/** Identifies one process among those of all machines; see host/process_identity.ts. */
+export interface ProcessIdentity {
+  /** Equal for two processes only if they run under the same boot of one kernel, and see the same
+   * process IDs and start times. Opaque. */
+  readonly scope: string;
+  readonly pid: number;
+  /** Its start time in clock ticks since boot; 0 if unknown. */
+  readonly startTicks: number;
+}
+
+/** Checks a {@linkcode ProcessIdentity}. */
+export const processIdentity: Check<ProcessIdentity> = record<ProcessIdentity>({
+  scope: text(1, 128),
+  pid: integer(1, 2 ** 31 - 1),
+  startTicks: integer(0, Number.MAX_SAFE_INTEGER),
+});
