@@ -23,8 +23,8 @@ const SYSTEM_TESTS: readonly string[] = [
   "report/page/page_test.ts",
   // NATS.
   "persistent/*/{acknowledge,jet_stream,migrate,nats_access,replicated}_test.ts",
-  // Packaging, and the test runner itself.
-  "scripts/{compile,deno_install,npm,release,run_tests,self_extracting}_test.ts",
+  // Packaging, mutation testing, and the test runner itself.
+  "scripts/{compile,deno_install,mutate,npm,release,run_tests,self_extracting}_test.ts",
   "scripts/release/*_test.ts",
   // Python, Go, Prometheus, other shells and man page formatters.
   "app/cli/{completion,examples_*,man,monitoring}_test.ts",
