@@ -9,9 +9,8 @@ import { setImmediate } from "node:timers";
 import { type Address, unmapHost } from "../protocol/address.ts";
 import type { DatagramSeal } from "../wire/sealing/datagram_seal.ts";
 import { SEALED_BEGINS, SEALED_EXTRA_BYTES } from "../wire/sealing/envelope.ts";
+import { bind } from "./bind.ts";
 import { decodeNote, Door, encodeNote, type Refusal } from "./door.ts";
-import { resolveHost } from "./resolve.ts";
-import { listenError } from "./tcp_errors.ts";
 
 /** Datagrams are received back to back into blocks of this size, and payloads are views on them:
  * nothing is copied, and a block is freed with its last payload. */
@@ -73,6 +72,9 @@ export class DatagramSocket {
   /** The address it receives on, with the actual port. */
   readonly address: Address;
 
+  /** Called with the source of each datagram that the handler gets, for the socket's address book. */
+  onHeard: ((from: Deno.NetAddr) => void) | null = null;
+
   /**
    * Opens a socket on `address`, port 0 for any.
    *
@@ -84,13 +86,9 @@ export class DatagramSocket {
     handler: DatagramHandler,
     door = new Door(),
   ): Promise<DatagramSocket> {
-    const hostname = await resolveHost(address.host);
-    try {
-      const socket = Deno.listenDatagram({ transport: "udp", hostname, port: address.port });
-      return new DatagramSocket(socket, handler, door);
-    } catch (error) {
-      throw listenError(error, address);
-    }
+    const { port } = address;
+    const listen = (hostname: string) => Deno.listenDatagram({ transport: "udp", hostname, port });
+    return new DatagramSocket(await bind(address, listen), handler, door);
   }
 
   private constructor(socket: Deno.DatagramConn, handler: DatagramHandler, door: Door) {
@@ -219,8 +217,10 @@ export class DatagramSocket {
       : bytes[0] === SEALED_BEGINS && bytes.length >= SEALED_EXTRA_BYTES
       ? "sealed"
       : bytes;
-    if (text instanceof Uint8Array) this.#handler.receive(text, from);
-    else if (text !== null) this.#refuse(text, from);
+    if (text instanceof Uint8Array) {
+      this.onHeard?.(from);
+      this.#handler.receive(text, from);
+    } else if (text !== null) this.#refuse(text, from);
   }
 
   #refuse(why: Refusal, from: Deno.NetAddr): void {

@@ -11,8 +11,7 @@ import Gauge from "prom-client/lib/gauge.js";
 import Registry from "prom-client/lib/registry.js";
 import type { Address } from "../protocol/address.ts";
 import type { Metric, Metrics } from "./metrics.ts";
-import { resolveHost } from "./resolve.ts";
-import { listenError } from "./tcp_errors.ts";
+import { bind } from "./bind.ts";
 
 const PATH = "/metrics";
 
@@ -32,12 +31,7 @@ export class MetricsServer implements AsyncDisposable {
    * @throws {Error} in one line that names the address, if that fails.
    */
   static async open(address: Address): Promise<MetricsServer> {
-    const hostname = await resolveHost(address.host);
-    try {
-      return new MetricsServer(address, hostname);
-    } catch (error) {
-      throw listenError(error, address);
-    }
+    return await bind(address, (hostname) => new MetricsServer(address, hostname));
   }
 
   private constructor({ host, port }: Address, hostname: string) {

@@ -18,53 +18,120 @@ export interface ResolveOptions {
   readonly timeoutMs?: number;
 }
 
+/** Each lookup blocks one of the runtime's threads, which file operations need too. */
+export const MAX_CONCURRENT_LOOKUPS = 8;
+
+/** How long to wait for a lookup if an earlier one has found addresses. */
+const KNOWN_NAME_TIMEOUT_MS = 1000;
+
+/** The last addresses of at most this many names are kept. */
+const MAX_KNOWN_NAMES = 2000;
+
+interface Lookup {
+  readonly done: PromiseWithResolvers<void>;
+  /** How many callers wait for it. It leaves the queue with the last one. */
+  waiting: number;
+}
+
 /**
- * Resolves a host, which may already be an IP literal. If a name has addresses of both families and
- * either will do, IPv4 wins, so that all processes of a group agree.
- *
- * @throws {Error} naming the host, if it has no address of that family or the lookup times out.
+ * Bounds what a failing name server costs. Callers share the lookup of a name, only a few lookups run
+ * at a time, and one that fails or hangs yields the name's last addresses.
  */
-export async function resolveHost(host: string, options: ResolveOptions = {}): Promise<string> {
-  const { family = 0, timeoutMs = 5000 } = options;
-  const literal = isIP(host);
-  if (literal !== 0) {
-    if (family !== 0 && family !== literal) {
+export class Resolver {
+  readonly #lookUp: (name: string) => Promise<readonly string[]>;
+  readonly #running = new Map<string, Lookup>();
+  readonly #queued = new Map<string, Lookup>();
+  /** The least recently resolved name first. */
+  readonly #known = new Map<string, readonly string[]>();
+
+  constructor(lookUp: (name: string) => Promise<readonly string[]>) {
+    this.#lookUp = lookUp;
+  }
+
+  /**
+   * All addresses of a host, which may already be an IP literal: at least one, and IPv4 first, so that
+   * all processes of a group agree.
+   *
+   * @throws {Error} naming the host, if no address of that family is known.
+   */
+  async resolve(host: string, options: ResolveOptions = {}): Promise<readonly string[]> {
+    const { family = 0, timeoutMs = 5000 } = options;
+    const literal = isIP(host);
+    if (literal !== 0) {
+      if (family === 0 || family === literal) return [host];
       throw new Error(`${host} is not an IPv${family} address`);
     }
-    return host;
+
+    const waitMs = this.#known.has(host) ? Math.min(timeoutMs, KNOWN_NAME_TIMEOUT_MS) : timeoutMs;
+    const isAnswered = await this.#refresh(host, waitMs);
+    const addresses = this.#known.get(host);
+    if (addresses === undefined) {
+      throw new Error(
+        isAnswered
+          ? `Unknown host ${host}`
+          : `No name server knows ${host} (${timeoutMs} ms passed)`,
+      );
+    }
+    const wanted = addresses.filter((address) => family === 0 || isIP(address) === family);
+    if (wanted.length === 0) throw new Error(`Host ${host} has no IPv${family} address`);
+    return wanted;
   }
 
-  const addresses = await withTimeout(lookupAll(host), timeoutMs, `No name server knows ${host}`);
-  const wanted = family === 0
-    ? addresses.find((found) => found.family === 4) ?? addresses[0]
-    : addresses.find((found) => found.family === family);
-  if (wanted !== undefined) return wanted.address;
-  throw new Error(
-    addresses.length === 0 ? `Unknown host ${host}` : `Host ${host} has no IPv${family} address`,
-  );
-}
-
-async function lookupAll(host: string): Promise<{ address: string; family: number }[]> {
-  // The operating system resolves "" to this machine.
-  if (host === "") return [];
-  try {
-    const { lookup } = await import("node:dns/promises"); // Slow to load, rarely needed.
-    return await lookup(host, { all: true });
-  } catch {
-    return []; // The reasons (no such name, name server unreachable) can't be told apart reliably.
-  }
-}
-
-async function withTimeout<T>(promise: Promise<T>, timeoutMs: number, message: string): Promise<T> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const timeout = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`${message} (${timeoutMs} ms passed)`)), timeoutMs);
-  });
-  try {
-    return await Promise.race([promise, timeout]);
-  } finally {
+  /** Resolves to whether the lookup ended in time. */
+  async #refresh(name: string, timeoutMs: number): Promise<boolean> {
+    let lookup = this.#running.get(name) ?? this.#queued.get(name);
+    if (lookup === undefined) {
+      lookup = { done: Promise.withResolvers(), waiting: 0 };
+      this.#queued.set(name, lookup);
+      this.#startQueued();
+    }
+    const timeout = Promise.withResolvers<boolean>();
+    const timer = setTimeout(() => timeout.resolve(false), timeoutMs);
+    lookup.waiting++;
+    const isAnswered = await Promise.race([lookup.done.promise.then(() => true), timeout.promise]);
     clearTimeout(timer);
+    if (--lookup.waiting === 0 && this.#queued.get(name) === lookup) this.#queued.delete(name);
+    return isAnswered;
   }
+
+  #startQueued(): void {
+    for (const [name, lookup] of this.#queued) {
+      if (this.#running.size >= MAX_CONCURRENT_LOOKUPS) return;
+      this.#queued.delete(name);
+      this.#running.set(name, lookup);
+      void this.#run(name, lookup);
+    }
+  }
+
+  async #run(name: string, lookup: Lookup): Promise<void> {
+    // The reasons (no such name, name server unreachable) can't be told apart reliably.
+    const addresses = await this.#lookUp(name).catch(() => []);
+    if (addresses.length > 0) {
+      this.#known.delete(name);
+      this.#known.set(name, [...new Set(addresses)].sort((one, other) => isIP(one) - isIP(other)));
+      if (this.#known.size > MAX_KNOWN_NAMES) this.#known.delete(this.#known.keys().next().value!);
+    }
+    this.#running.delete(name);
+    lookup.done.resolve();
+    this.#startQueued();
+  }
+}
+
+const SYSTEM_RESOLVER = new Resolver(async (name) => {
+  // The operating system resolves "" to this machine.
+  if (name === "") return [];
+  const { lookup } = await import("node:dns/promises"); // Slow to load, rarely needed.
+  return (await lookup(name, { all: true })).map(({ address }) => address);
+});
+
+/** {@linkcode Resolver.resolve} with the operating system's resolver. */
+export function resolveAll(host: string, options: ResolveOptions = {}): Promise<readonly string[]> {
+  return SYSTEM_RESOLVER.resolve(host, options);
+}
+
+/** The first address of {@linkcode resolveAll}. To reach a host, try all of them. */
+export async function resolveHost(host: string, options: ResolveOptions = {}): Promise<string> {
+  return (await resolveAll(host, options))[0]!;
 }
 
 const ZONE = /%[\da-z.:-]+$/i;

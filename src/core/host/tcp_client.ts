@@ -5,7 +5,7 @@
  */
 
 import { type Address, unmapHost } from "../protocol/address.ts";
-import { resolveHost } from "./resolve.ts";
+import { resolveAll } from "./resolve.ts";
 import type { Door } from "./door.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 import { connectError } from "./tcp_errors.ts";
@@ -13,6 +13,9 @@ import { connectError } from "./tcp_errors.ts";
 /** The variable with the host by which others know this machine. It may be unable to reach itself
  * there: behind NAT, many can't. */
 export const OWN_HOST_VARIABLE = "MPCOMM_OWN_HOST";
+
+/** How long an attempt may go unanswered before the next address is tried too (RFC 8305, section 5). */
+const ATTEMPT_DELAY_MS = 250;
 
 /** How to connect. */
 export interface ConnectOptions extends ConnectionOptions {
@@ -51,9 +54,9 @@ export async function openTcp(
 ): Promise<ByteStream> {
   const { timeoutMs = 5000 } = options;
   const isHere = address.host === Deno.env.get(OWN_HOST_VARIABLE);
-  const hostname = isHere
-    ? address.host.includes(":") ? "::1" : "127.0.0.1"
-    : await resolveHost(address.host, { timeoutMs });
+  const hostnames = isHere
+    ? [address.host.includes(":") ? "::1" : "127.0.0.1"]
+    : await resolveAll(address.host, { timeoutMs });
   const giveUp = new AbortController();
   const timer = setTimeout(
     () => giveUp.abort(new DOMException(`no answer within ${timeoutMs} ms`, "TimeoutError")),
@@ -61,17 +64,82 @@ export async function openTcp(
   );
   const signal = AbortSignal.any([giveUp.signal, ...(options.signal ? [options.signal] : [])]);
   try {
-    const conn = await Deno.connect({ hostname, port: address.port, signal });
-    if (isSelfConnection(conn)) {
-      conn.close();
-      throw new Deno.errors.ConnectionRefused();
-    }
+    const conn = await connectToAny(
+      hostnames,
+      (hostname, signal) => connect(hostname, address.port, signal),
+      signal,
+      Math.min(ATTEMPT_DELAY_MS, timeoutMs / hostnames.length),
+    );
     return options.door?.seal ? await sealed(conn, options.door, signal) : conn;
   } catch (error) {
     throw connectError(signal.aborted ? signal.reason : error, what, address, options.isServer);
   } finally {
     clearTimeout(timer);
   }
+}
+
+/**
+ * The first connection that any of the addresses accepts ("Happy Eyeballs", RFC 8305). The attempts
+ * start in turn and overlap: the next starts after `delayMs`, or as soon as one fails.
+ *
+ * @throws the most telling error, once all attempts have failed.
+ */
+export async function connectToAny<Connection extends { close(): void }>(
+  hostnames: readonly string[],
+  connect: (hostname: string, signal: AbortSignal) => Promise<Connection>,
+  signal: AbortSignal,
+  delayMs: number,
+): Promise<Connection> {
+  const result = Promise.withResolvers<Connection>();
+  const attempts: AbortController[] = [];
+  const errors: unknown[] = [];
+  let isConnected = false;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+
+  function startNext(): void {
+    clearTimeout(timer);
+    const hostname = hostnames[attempts.length];
+    if (hostname === undefined) return;
+    const attempt = new AbortController();
+    attempts.push(attempt);
+    if (attempts.length < hostnames.length) timer = setTimeout(startNext, delayMs);
+    connect(hostname, AbortSignal.any([signal, attempt.signal])).then((connection) => {
+      if (isConnected) return connection.close();
+      isConnected = true;
+      clearTimeout(timer);
+      for (const other of attempts) if (other !== attempt) other.abort();
+      result.resolve(connection);
+    }, (error) => {
+      if (isConnected) return;
+      if (errors.push(error) === hostnames.length) result.reject(mostTelling(errors));
+      else startNext();
+    });
+  }
+
+  startNext();
+  return await result.promise;
+}
+
+/** Callers read "connection refused" as "nobody listens there". That holds only if every address that
+ * this machine has a route to refuses. */
+function mostTelling(errors: readonly unknown[]): unknown {
+  const isRefused = (error: unknown) => error instanceof Deno.errors.ConnectionRefused;
+  return errors.find((error) => !isRefused(error) && !isUnroutable(error)) ??
+    errors.find(isRefused) ?? errors[0];
+}
+
+/** Whether this machine can't use the address at all, as when it has no IPv6. */
+function isUnroutable(error: unknown): boolean {
+  const { code, message } = error as Error & { readonly code?: string };
+  return code === "EADDRNOTAVAIL" || code === "ENETUNREACH" ||
+    /^Address family not supported/.test(message);
+}
+
+async function connect(hostname: string, port: number, signal: AbortSignal): Promise<Deno.TcpConn> {
+  const conn = await Deno.connect({ hostname, port, signal });
+  if (!isSelfConnection(conn)) return conn;
+  conn.close();
+  throw new Deno.errors.ConnectionRefused();
 }
 
 /** Shakes hands. */

@@ -5,11 +5,10 @@
  */
 
 import { type Address, unmapHost } from "../protocol/address.ts";
+import { bind } from "./bind.ts";
 import { pause } from "./pause.ts";
-import { resolveHost } from "./resolve.ts";
 import { Door, reasonThere, type Refusal, type Seal } from "./door.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
-import { listenError } from "./tcp_errors.ts";
 
 /** Serves one connection, which is closed when the promise settles. */
 export type ConnectionHandler = (connection: TcpConnection) => Promise<void>;
@@ -93,13 +92,10 @@ export class TcpServer {
     handler: ConnectionHandler,
     options: ServerOptions = {},
   ): Promise<TcpServer> {
-    const hostname = await resolveHost(address.host);
-    let listener: Acceptor;
-    try {
-      listener = Deno.listen({ hostname, port: address.port });
-    } catch (error) {
-      throw listenError(error, address);
-    }
+    const listener = await bind(
+      address,
+      (hostname) => Deno.listen({ hostname, port: address.port }),
+    );
     return new TcpServer(listener, handler, options);
   }
 

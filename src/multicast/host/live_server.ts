@@ -14,8 +14,8 @@ import type { Millis } from "../../core/protocol/process.ts";
 import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
 import { waitAtMost } from "../../core/host/pause.ts";
 import { LiveFeed, type LiveFeedOptions } from "./live_feed.ts";
-import { listenError } from "../../core/host/tcp_errors.ts";
-import { isIP, resolveHost } from "../../core/host/resolve.ts";
+import { bind } from "../../core/host/bind.ts";
+import { isIP } from "../../core/host/resolve.ts";
 
 /** How a page is served. */
 export interface LiveServerOptions extends LiveFeedOptions {
@@ -63,12 +63,10 @@ export class LiveServer {
     page: string,
     options: LiveServerOptions = {},
   ): Promise<LiveServer> {
-    const hostname = await resolveHost(address.host);
-    try {
-      return new LiveServer({ ...address, hostname }, page, options);
-    } catch (error) {
-      throw listenError(error, address);
-    }
+    return await bind(
+      address,
+      (hostname) => new LiveServer({ ...address, hostname }, page, options),
+    );
   }
 
   private constructor(

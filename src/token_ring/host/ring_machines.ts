@@ -7,6 +7,7 @@
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { MAX_NODES } from "../protocol/messages.ts";
 import { type Address, formatAddress, unmapHost } from "../../core/protocol/address.ts";
+import type { DatagramSocket } from "../../core/host/datagram_socket.ts";
 import type { Door } from "../../core/host/door.ts";
 import { AddressBook } from "../../core/host/address_book.ts";
 import type { RingMachine } from "../wire/ring_lists.ts";
@@ -120,32 +121,33 @@ async function hash(text: string): Promise<Uint8Array<ArrayBuffer>> {
 export class RingDestinations {
   readonly #machines: readonly RingMachine[];
   readonly #book: AddressBook;
-  /** By node, once known. */
-  readonly #known: (Deno.NetAddr | undefined)[];
 
-  /** For a socket at this address. */
-  constructor(machines: readonly RingMachine[], { host }: Address) {
+  constructor(
+    machines: readonly RingMachine[],
+    socket: Pick<DatagramSocket, "address" | "onHeard">,
+  ) {
     this.#machines = machines;
-    this.#book = new AddressBook(host.includes(":") ? 6 : 4);
-    this.#known = new Array(machines.length).fill(undefined);
+    this.#book = new AddressBook(socket);
   }
 
-  /** Where to send; undefined while the name of its host is being looked up. */
-  of(node: ProcessId): Deno.NetAddr | undefined {
-    const known = this.#known[node];
-    if (known !== undefined) return known;
-    return this.#known[node] = this.#book.find(this.#machines[node]!.address)?.address;
+  /** Where to send; nowhere while the name of its host is being looked up. */
+  of(node: ProcessId): readonly Deno.NetAddr[] {
+    return this.#book.find(this.#machines[node]!.address).addresses;
   }
 
   /** Whether a machine of the file has this address. */
   isMachine({ host, port }: Address): boolean {
-    return this.#machines.some((machine, node) =>
-      machine.address.port === port && this.of(node)?.hostname === host
+    return this.#machines.some(({ address }, node) =>
+      address.port === port && this.#isAt(node, host)
     );
   }
 
   /** Whether a machine of the file has this address, at any port. */
   isHost(host: string): boolean {
-    return this.#machines.some((_, node) => this.of(node)?.hostname === host);
+    return this.#machines.some((_, node) => this.#isAt(node, host));
+  }
+
+  #isAt(node: ProcessId, host: string): boolean {
+    return this.of(node).some(({ hostname }) => hostname === host);
   }
 }

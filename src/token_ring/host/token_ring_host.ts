@@ -153,7 +153,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#options = options;
     this.#socket = socket;
     this.#voteFile = voteFile;
-    this.#destinations = new RingDestinations(machines, socket.address);
+    this.#destinations = new RingDestinations(machines, socket);
     this.#lists = new RingLists({
       self,
       machines,
@@ -486,8 +486,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
 
   #transmit(to: ProcessId, message: RingMessage): void {
     if (message.type === "token" && this.#tokenLink.send(to, message)) return;
-    const destination = this.#destinations.of(to);
-    if (destination !== undefined) {
+    for (const destination of this.#destinations.of(to)) {
       this.#socket.send(this.#lists.of(to).encode(message), destination);
     }
   }

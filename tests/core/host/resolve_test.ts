@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import * as net from "node:net";
 import fc from "fast-check";
-import { isIP, isIPv6, resolveHost } from "../../../src/core/host/resolve.ts";
+import {
+  isIP,
+  isIPv6,
+  MAX_CONCURRENT_LOOKUPS,
+  resolveHost,
+  Resolver,
+} from "../../../src/core/host/resolve.ts";
 import { BOUND_MS } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -71,4 +77,51 @@ Deno.test("addresses are told from other texts as node:net does it", () => {
     isTheSame(text);
   }
   fc.assert(fc.property(text, isTheSame), { numRuns: 3000 });
+});
+
+/** A resolver whose lookups end when the test says so. */
+function manualResolver() {
+  const pending: ({ name: string } & PromiseWithResolvers<readonly string[]>)[] = [];
+  const resolver = new Resolver((name) => {
+    pending.push({ name, ...Promise.withResolvers() });
+    return pending.at(-1)!.promise;
+  });
+  return { resolver, pending };
+}
+
+Deno.test("a name has all its addresses, IPv4 first", async () => {
+  const resolver = new Resolver(() => Promise.resolve(["::2", "10.0.0.9", "10.0.0.3", "10.0.0.9"]));
+  assert.deepEqual(await resolver.resolve("c"), ["10.0.0.9", "10.0.0.3", "::2"]);
+  assert.deepEqual(await resolver.resolve("c", { family: 6 }), ["::2"]);
+});
+
+Deno.test("a lookup that fails or hangs yields the last addresses, a later one the new", async () => {
+  const { resolver, pending } = manualResolver();
+  const first = resolver.resolve("c");
+  pending[0]!.resolve(["10.0.0.3"]);
+  assert.deepEqual(await first, ["10.0.0.3"]);
+  const failed = resolver.resolve("c");
+  pending[1]!.reject(new Error("No name server"));
+  assert.deepEqual(await failed, ["10.0.0.3"]);
+  assert.deepEqual(await resolver.resolve("c", { timeoutMs: 0 }), ["10.0.0.3"]);
+  const shared = resolver.resolve("c");
+  pending[2]!.resolve(["10.0.0.4"]);
+  assert.deepEqual([await shared, pending.length], [["10.0.0.4"], 3]);
+});
+
+Deno.test("lookups that hang don't pile up", async () => {
+  const { resolver, pending } = manualResolver();
+  const names = Array.from({ length: 100 }, (_, at) => `host${at % 50}`);
+  await Promise.all(
+    names.map((name) => assert.rejects(resolver.resolve(name, { timeoutMs: 0 }), /No name server/)),
+  );
+  assert.equal(pending.length, MAX_CONCURRENT_LOOKUPS);
+
+  // Those that nobody waits for have left the queue.
+  const next = resolver.resolve("c");
+  pending[0]!.resolve([]);
+  await new Promise((resolve) => setTimeout(resolve));
+  assert.deepEqual(pending.slice(MAX_CONCURRENT_LOOKUPS).map(({ name }) => name), ["c"]);
+  pending.at(-1)!.resolve(["10.0.0.3"]);
+  assert.deepEqual(await next, ["10.0.0.3"]);
 });

@@ -43,7 +43,7 @@ class Node {
     const lists = new RingLists({
       ...{ self, machines, leaseMs, group: (await identifyRing(machines, leaseMs)).group },
       isSealed: false,
-      destinations: new RingDestinations(machines, address),
+      destinations: new RingDestinations(machines, { address, onHeard: null }),
       send(bytes, { host }) {
         node.told++;
         all.get(host)?.receive(bytes, address);

@@ -5,7 +5,7 @@
  */
 
 import type { Address } from "../../protocol/address.ts";
-import { AddressBook } from "../address_book.ts";
+import { AddressBook, type Destination } from "../address_book.ts";
 import type { DatagramSocket } from "../datagram_socket.ts";
 import { LinkEmulator } from "./link_emulator.ts";
 import { combineLinks, isPerfect, type LinkSpec, PERFECT_LINK } from "./link_spec.ts";
@@ -13,27 +13,27 @@ import { combineLinks, isPerfect, type LinkSpec, PERFECT_LINK } from "./link_spe
 /** The way out of one socket. */
 export class EmulatedSender {
   readonly #book: AddressBook;
-  readonly #socket: Pick<DatagramSocket, "address" | "send">;
+  readonly #socket: Pick<DatagramSocket, "send">;
   readonly #isPerfect: boolean;
   readonly #emulator: LinkEmulator;
   /** Indexed by the emulator's destination numbers. */
-  readonly #destinations: Deno.NetAddr[] = [];
+  readonly #destinations: Destination[] = [];
 
   /** @param seed Decides what the links do. */
   constructor(
-    socket: Pick<DatagramSocket, "address" | "send">,
+    socket: Pick<DatagramSocket, "address" | "send" | "onHeard">,
     link: Partial<LinkSpec>,
     seed: number,
   ) {
     const spec = combineLinks(PERFECT_LINK, link);
     this.#socket = socket;
     this.#isPerfect = isPerfect(spec);
-    this.#book = new AddressBook(socket.address.host.includes(":") ? 6 : 4);
+    this.#book = new AddressBook(socket);
     this.#emulator = new LinkEmulator({
       seed,
       process: 0,
       links: () => spec,
-      transmit: (to, datagram) => socket.send(datagram, this.#destinations[to]!),
+      transmit: (to, datagram) => this.#transmit(this.#destinations[to]!, datagram, false),
     });
   }
 
@@ -43,12 +43,12 @@ export class EmulatedSender {
    * @param isForAll See {@linkcode DatagramSocket.send}. */
   send(to: Address, datagram: Uint8Array, isForAll = false): boolean {
     const destination = this.#book.find(to);
-    if (destination === undefined) return false;
+    if (destination.addresses.length === 0) return false;
     if (this.#isPerfect) {
-      this.#socket.send(datagram, destination.address, isForAll);
+      this.#transmit(destination, datagram, isForAll);
       return true;
     }
-    this.#destinations[destination.index] = destination.address;
+    this.#destinations[destination.index] = destination;
     this.#emulator.send(destination.index, datagram);
     return true;
   }
@@ -61,5 +61,9 @@ export class EmulatedSender {
   /** Stops sending. */
   close(): void {
     this.#emulator.close();
+  }
+
+  #transmit({ addresses }: Destination, datagram: Uint8Array, isForAll: boolean): void {
+    for (const address of addresses) this.#socket.send(datagram, address, isForAll);
   }
 }
