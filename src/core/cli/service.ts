@@ -9,14 +9,17 @@
  * serve(terminal, door, GOSSIP_METRICS, () => node.report);
  * ```
  *
+ * A command whose readiness comes later, or changes, calls {@linkcode serveMetrics} and
+ * {@linkcode reportReadiness} instead.
+ *
  * @module
  */
 
 import { object } from "@optique/core/constructs";
 import type { Door } from "../host/door.ts";
 import type { Metrics } from "../host/metrics.ts";
-import type { MetricsServer } from "../host/metrics_server.ts";
-import { tellServiceManager } from "../host/service_manager.ts";
+import type { MetricsServer, Readiness } from "../host/metrics_server.ts";
+import { ServiceNotifier } from "../host/service_manager.ts";
 import { type Address, formatAddress, isUnspecified } from "../protocol/address.ts";
 import { DOOR_METRICS } from "./common_metrics.ts";
 import { defaulted, maybe, type OutputOptions } from "./options.ts";
@@ -33,9 +36,9 @@ export function serviceOption() {
     metrics: maybe(
       "--metrics",
       listenAddress(),
-      "Serve metrics for Prometheus at http://HOST:PORT/metrics; port 0 means any free port, which " +
-        "is printed. Everybody who reaches that address can read them, in a closed group too, so " +
-        "choose one inside your network (default: serve none)",
+      "Serve metrics for Prometheus at http://HOST:PORT/metrics, and a readiness probe at /ready; " +
+        "port 0 means any free port, which is printed. Everybody who reaches that address can " +
+        "read them, in a closed group too, so choose one inside your network (default: serve none)",
     ),
     logFormat: defaulted(
       "--log-format",
@@ -56,6 +59,9 @@ export interface ServiceOptions {
 /** The servers of commands that have one, by their terminals. */
 const servers = new WeakMap<Terminal, MetricsServer>();
 
+/** The notifiers of commands that have reported their readiness, by their terminals. */
+const notifiers = new WeakMap<Terminal, ServiceNotifier>();
+
 /** Runs a command, and serves its metrics if its options say so. They are there before the command does
  * anything: a port that is taken costs its group nothing, and who waits can be seen waiting.
  *
@@ -65,6 +71,8 @@ export async function inService(
   terminal: Terminal,
   run: () => Promise<number>,
 ): Promise<number> {
+  using cleanup = new DisposableStack();
+  cleanup.defer(() => notifiers.get(terminal)?.stop());
   if (address === undefined) return await run();
   const { MetricsServer } = await import("../host/metrics_server.ts");
   const { PROCESS_METRICS } = await import("./process_metrics.ts");
@@ -87,10 +95,27 @@ export function serve<State>(
   metrics: Metrics<State>,
   look: () => State,
 ): void {
+  serveMetrics(terminal, DOOR_METRICS, () => door);
+  serveMetrics(terminal, metrics, look);
+  reportReadiness(terminal, { isReady: true, status: "" });
+}
+
+/** Adds metrics to those that the command serves, if it serves any. */
+export function serveMetrics<State>(
+  terminal: Terminal,
+  metrics: Metrics<State>,
+  look: () => State,
+): void {
+  servers.get(terminal)?.add(metrics, look);
+}
+
+/** Tells systemd and `/ready` whether the command does its work now. */
+export function reportReadiness(terminal: Terminal, readiness: Readiness): void {
   const server = servers.get(terminal);
-  server?.add(DOOR_METRICS, () => door);
-  server?.add(metrics, look);
-  tellServiceManager("READY=1").catch((error) => {
+  if (server !== undefined) server.readiness = readiness;
+  const notifier = notifiers.get(terminal) ?? new ServiceNotifier((error) => {
     terminal.warn(`systemd can't be told that this process is ready: ${error.message}`);
   });
+  notifiers.set(terminal, notifier);
+  notifier.report(readiness.isReady, readiness.status);
 }

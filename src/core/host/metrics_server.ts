@@ -1,5 +1,5 @@
 /**
- * Serves metrics over HTTP, as Prometheus reads them.
+ * Serves metrics over HTTP, as Prometheus reads them, and a readiness probe.
  *
  * @module
  */
@@ -14,6 +14,14 @@ import type { Metric, Metrics } from "./metrics.ts";
 import { bind } from "./bind.ts";
 
 const PATH = "/metrics";
+const READY_PATH = "/ready";
+
+/** Whether a process does its work. */
+export interface Readiness {
+  readonly isReady: boolean;
+  /** One line for operators: what it does, or what it waits for. May be empty. */
+  readonly status: string;
+}
 
 /** Metrics at an address. */
 export class MetricsServer implements AsyncDisposable {
@@ -24,6 +32,8 @@ export class MetricsServer implements AsyncDisposable {
   readonly #closing = new AbortController();
   /** Where it listens, with the actual port. */
   readonly address: Address;
+  /** What `/ready` answers. */
+  readiness: Readiness = { isReady: false, status: "Starting" };
 
   /**
    * Listens on `address`, port 0 for any.
@@ -36,7 +46,9 @@ export class MetricsServer implements AsyncDisposable {
 
   private constructor({ host, port }: Address, hostname: string) {
     this.#server = Deno.serve({
-      ...{ hostname, port, signal: this.#closing.signal },
+      hostname,
+      port,
+      signal: this.#closing.signal,
       onListen() {
         // The caller announces the address.
       },
@@ -79,7 +91,11 @@ export class MetricsServer implements AsyncDisposable {
     }
     const { pathname } = new URL(url);
     if (pathname === "/") return answer(302, `See ${PATH}`, { location: PATH });
-    if (pathname !== PATH) return answer(404, `There is only ${PATH}`);
+    if (pathname === READY_PATH) {
+      const { isReady, status } = this.readiness;
+      return answer(isReady ? 200 : 503, status || (isReady ? "Ready" : "Not ready"));
+    }
+    if (pathname !== PATH) return answer(404, `There are only ${PATH} and ${READY_PATH}`);
     for (const update of this.#updates) update();
     const text = await this.#registry.metrics();
     return new Response(text, { headers: { "content-type": this.#registry.contentType } });

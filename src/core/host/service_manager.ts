@@ -28,3 +28,56 @@ export async function tellServiceManager(
     socket.close();
   }
 }
+
+/** While a process waits to become ready, systemd's start timeout is kept at least half this far
+ * away. */
+const EXTENSION_MS = 3_600_000;
+
+/** Reports a process's readiness to systemd: each change once, and in order. */
+export class ServiceNotifier {
+  readonly #onError: (error: Error) => void;
+  readonly #address: string;
+  #sending: Promise<void> = Promise.resolve();
+  #status = "";
+  #wasReady = false;
+  #hasFailed = false;
+  #extensions: ReturnType<typeof setInterval> | undefined;
+
+  /** `onError` is called for the first notification that fails. */
+  constructor(onError: (error: Error) => void, address = Deno.env.get("NOTIFY_SOCKET") ?? "") {
+    this.#onError = onError;
+    this.#address = address;
+  }
+
+  /** Sends `READY=1` the first time that the process is ready, and extends the start timeout until
+   * then. systemd has no way to take readiness back, so later changes only show in the status. */
+  report(isReady: boolean, status: string): void {
+    if (!ADDRESS.test(this.#address)) return;
+    if (status !== this.#status) this.#send(`STATUS=${status.replaceAll("\n", " ")}`);
+    this.#status = status;
+    if (this.#wasReady) return;
+    if (isReady) {
+      this.#wasReady = true;
+      clearInterval(this.#extensions);
+      this.#send("READY=1");
+    } else if (this.#extensions === undefined) {
+      const extend = () => this.#send(`EXTEND_TIMEOUT_USEC=${EXTENSION_MS * 1000}`);
+      this.#extensions = setInterval(extend, EXTENSION_MS / 2);
+      extend();
+    }
+  }
+
+  /** Stops extending the start timeout. */
+  stop(): void {
+    clearInterval(this.#extensions);
+  }
+
+  #send(state: string): void {
+    this.#sending = this.#sending
+      .then(() => tellServiceManager(state, this.#address))
+      .catch((error) => {
+        if (!this.#hasFailed) this.#onError(error);
+        this.#hasFailed = true;
+      });
+  }
+}

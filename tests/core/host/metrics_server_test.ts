@@ -50,7 +50,20 @@ ioTest("metrics are read when somebody asks, and what has gone isn't told any mo
   assert.equal(looks, 2, "once for all metrics");
 });
 
-ioTest("there is one page, which can only be read", async () => {
+ioTest("/ready answers 503 with the reason, except while the process is ready", async () => {
+  await using server = await MetricsServer.open(HERE);
+  const probe = async () => {
+    const response = await fetch(`http://${formatAddress(server.address)}/ready`);
+    return [response.status, await response.text()];
+  };
+  assert.deepEqual(await probe(), [503, "Starting\n"]);
+  server.readiness = { isReady: true, status: "" };
+  assert.deepEqual(await probe(), [200, "Ready\n"]);
+  server.readiness = { isReady: false, status: "Cut off from b" };
+  assert.deepEqual(await probe(), [503, "Cut off from b\n"]);
+});
+
+ioTest("the pages can only be read", async () => {
   await using server = await MetricsServer.open(HERE);
   const url = `http://${formatAddress(server.address)}`;
   const statusOf = async (path: string, method = "GET") => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { tellServiceManager } from "../../../src/core/host/service_manager.ts";
+import { ServiceNotifier, tellServiceManager } from "../../../src/core/host/service_manager.ts";
 import { startHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
@@ -37,6 +37,31 @@ Deno.test("without systemd, and where it is out of reach, nobody is told", async
   await assert.rejects(tellServiceManager("READY=1", "/no/such/socket"));
 });
 
+ioTest(
+  "systemd gets each status once, a longer timeout while waiting, and READY=1 once",
+  async () => {
+    using folder = new TemporaryFolder();
+    using systemd = new Receiver(`${folder}/notify`);
+    const notifier = new ServiceNotifier(assert.ifError, `${folder}/notify`);
+    notifier.report(false, "Waiting for\nREADY=1");
+    notifier.report(false, "Waiting for\nREADY=1");
+    notifier.report(true, "In the group");
+    notifier.report(false, "Cut off");
+    notifier.report(true, "In the group");
+    notifier.report(false, "Leaving");
+    const expected = [
+      "STATUS=Waiting for READY=1",
+      "EXTEND_TIMEOUT_USEC=3600000000",
+      "STATUS=In the group",
+      "READY=1",
+      "STATUS=Cut off",
+      "STATUS=In the group",
+      "STATUS=Leaving",
+    ];
+    for (const state of expected) assert.equal(await systemd.next(), state);
+  },
+);
+
 ioTest("a command tells it as soon as it does its work", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/notify`;
@@ -47,4 +72,14 @@ ioTest("a command tells it as soon as it does its work", async () => {
   await manager.event("listening");
   await using lost = startHere(args, { NOTIFY_SOCKET: `${folder}/gone` });
   await lost.complaint(/systemd can't be told that this process is ready/);
+});
+
+ioTest("a command that does its work answers /ready with 200", async () => {
+  using folder = new TemporaryFolder();
+  using systemd = new Receiver(`${folder}/notify`);
+  const args = ["manager", "--listen", "127.0.0.1:0", "--json", "--metrics", "127.0.0.1:0"];
+  await using manager = startHere(args, { NOTIFY_SOCKET: `${folder}/notify` });
+  assert.equal(await systemd.next(), "READY=1");
+  const response = await fetch(new URL("/ready", String((await manager.event("metrics")).url)));
+  assert.deepEqual([response.status, await response.text()], [200, "Ready\n"]);
 });
