@@ -10,11 +10,12 @@ import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { SimulationVerdict } from "../../simulation/cli/finished_run.ts";
 import { judge, promised } from "../checkers/judge.ts";
 import { findLate } from "../checkers/pace.ts";
+import { findPaxosViolation } from "../checkers/paxos.ts";
 import type { Property } from "../checkers/verdict.ts";
 import type { SimulationResult, Unfinished } from "../simulator/order_simulation_options.ts";
 
-/** Judges a run by the demanded properties. Liveness, the absence of defects and Lamport's clock
- * condition are always demanded: every protocol with a Lamport clock promises the latter. */
+/** Judges a run by the demanded properties. Liveness, the invariants of Paxos, the absence of defects
+ * and Lamport's clock condition are always demanded: every protocol with a Lamport clock promises the latter. */
 export function judgeSimulation(
   order: string,
   result: SimulationResult,
@@ -29,6 +30,8 @@ export function judgeSimulation(
     const isDemanded = property === "clock" || demanded.includes(property);
     (isDemanded ? violations : notDemanded).push({ property, witness: witness!.sentence });
   }
+  const broken = findPaxosViolation(result.ballots);
+  if (broken !== null) violations.push({ property: "paxos", witness: broken });
   const [unfinished, ...others] = result.stuck;
   if (unfinished !== undefined) {
     const witness = describe(unfinished) + alsoStuck(others);

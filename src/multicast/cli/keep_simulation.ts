@@ -189,6 +189,7 @@ function withSimulatedVerdicts(order: OrderReport, { verdict, result }: OrderRun
   const pace = found("pace");
   const defects = [
     { ...pace, sightings: deliveriesNamed(pace.sentence ?? "", result.run) },
+    found("paxos"),
     found("defect"),
   ]
     .filter(({ outcome }) => outcome === "violated");
@@ -263,6 +264,8 @@ const FAULT_NAMES: Readonly<Record<keyof OrderCounts, string>> = {
   started: "Processes started later, or again",
   excluded: "Processes left out though they lived",
   views: "Changes of members",
+  interrupted: "Phases of view changes interrupted",
+  stale: "Messages from earlier ballots",
 };
 
 /** The faults that happened, and how often. */

@@ -205,6 +205,8 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
       ["  left out though they lived", faults.excluded],
       ["partitions", faults.partitions],
       ["changes of members", faults.views],
+      ["  phases interrupted", faults.interrupted],
+      ["  messages from earlier ballots", faults.stale],
     ];
   }
 

@@ -190,6 +190,17 @@ export const ORDER_FAULT_KNOBS = {
     "How long a process may be silent before the others go on without it; with none, the members " +
     "never change: nobody joins, and after a crash the others wait for ever",
   ],
+  "--interrupt-ballots": [
+    "interruptRate",
+    share,
+    "Share of the phases of view changes in which the coordinator, or another process, is cut " +
+    "off, suspended or killed",
+  ],
+  "--stale-ballots": [
+    "staleRate",
+    share,
+    "Share of the messages of view changes that arrive, or arrive again, during a later ballot",
+  ],
   "--slow": ["slow", count(0, 100), "How many processes are slow to receive"],
   "--slow-delay": ["slowMs", spell, "How long a slow process takes for each datagram"],
   "--buffer": [

@@ -145,6 +145,25 @@ function withoutAccepted(answers: ReadonlyMap<ProcessId, Frozen>): Map<ProcessId
   return new Map([...answers].map(([p, answer]) => [p, { ...answer, accepted: null }]));
 }
 
+/** Counts an answer of this type for its latest ballot, whichever ballot it was for. */
+export function makeStaleAnswerSuccession(
+  type: "frozen" | "accept",
+  ...[view, self, context, absences]: ConstructorParameters<typeof Succession>
+): Succession {
+  let ballot = 0;
+  const observed = withOverrides(context, {
+    tell: (to, news) => {
+      if (news.type === "freeze") ballot = news.ballot;
+      context.tell(to, news);
+    },
+  });
+  const succession = new Succession(view, self, observed, absences);
+  return withOverrides(succession, {
+    receive: (from, news) =>
+      succession.receive(from, news.type === type ? { ...news, ballot } : news),
+  });
+}
+
 /** Lets those decide who can be reached. */
 export class PresentSuccession extends Succession {
   override hasQuorum(): boolean {

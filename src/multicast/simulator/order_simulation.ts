@@ -10,16 +10,17 @@
 
 import { DueQueue } from "../../core/protocol/due_queue.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { Random } from "../../core/protocol/random.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { chooseSome, scheduleFaults } from "../../simulation/simulator/fault_schedule.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { streamOf } from "../../simulation/simulator/streams.ts";
 import { TraceHash } from "../../simulation/simulator/trace_hash.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
+import type { BallotEvent } from "../history/ballot_log.ts";
 import type { GroupNews } from "../protocol/views/lasting_group.ts";
 import { type Member, runOf } from "../protocol/views/view.ts";
 import { atStart } from "./aims.ts";
+import { BallotFaults } from "./ballot_faults.ts";
 import { CalmWatch, countRounds, transferMs } from "./order_bounds.ts";
 import type { GroupObserver } from "./network_recorder.ts";
 import { costsOf } from "./order_costs.ts";
@@ -53,7 +54,7 @@ import { SIMULATED_RUN, SimulatedProcess } from "./simulated_process.ts";
 import { type Fate, ViewWatch } from "./view_watch.ts";
 
 /** Streams of random numbers: drawing from one doesn't affect the others. */
-const STREAM = { links: 1, faults: 2, workload: 3, changes: 5, stranger: 8 } as const;
+const STREAM = { links: 1, faults: 2, workload: 3, changes: 5, stranger: 8, ballots: 9 } as const;
 
 /** So long after all trouble, a run ends if too many have died to go on: nothing else would happen. */
 const REVIEW_MS: Millis = 10_000;
@@ -86,6 +87,8 @@ export class OrderSimulation {
   readonly #watch = new CalmWatch();
   readonly #views = new ViewWatch();
   readonly #troubles: OrderTroubles;
+  readonly #ballotFaults: BallotFaults;
+  readonly #ballots: BallotEvent[] = [];
   /** Machines that are slow to receive. */
   readonly #slow: ReadonlySet<number>;
   /** Processes that take a turn once everything else due now has happened; most turns are of this
@@ -129,10 +132,13 @@ export class OrderSimulation {
     });
     this.#traffic = this.#makeTraffic(places);
     const random = streamOf(options, STREAM.faults);
-    this.#troubles = this.#makeTroubles(random);
+    const world = this.#makeWorld();
+    this.#troubles = new OrderTroubles(world, random, streamOf(options, STREAM.changes, 1));
+    this.#ballotFaults = new BallotFaults(world, streamOf(options, STREAM.ballots));
     const slow = this.#slow = new Set(chooseSome(size, Math.min(faults.slow, size), random));
     for (let p = 0; p < size; p++) this.#add(p);
     const members = this.#bodies.map(({ process }) => process.group.self);
+    this.#ballots.push({ kind: "founded", members });
     for (const { process } of this.#bodies) process.found(members);
     for (const p of slow) observer?.slowed(p, faultPeriodMs);
     if (slow.size > 0) this.#watch.begin(0);
@@ -211,6 +217,7 @@ export class OrderSimulation {
       ],
       costs: this.#costs(),
       pace: this.#watch.bounds(this.#options, this.#now),
+      ballots: this.#ballots,
     };
   }
 
@@ -244,7 +251,9 @@ export class OrderSimulation {
       watcher: {
         connected: (...connection) => this.#troubles.connected(...connection),
         moved: (...move) => this.#move(...move),
+        votes: (...vote) => this.#ballotFaults.pass(body, ...vote),
       },
+      ballots: this.#ballots,
     });
     const body: Body = {
       number,
@@ -343,6 +352,7 @@ export class OrderSimulation {
       body.gone = true;
       this.#troubles.tellDeath(body);
     }
+    if (crashed || group.left) this.#ballots.push({ kind: "ended", member: group.self });
     const hasEnded = crashed || group.left || group.complete;
     if (hasEnded === body.ended) return;
     body.ended = hasEnded;
@@ -454,8 +464,8 @@ export class OrderSimulation {
     return new OrderTraffic(world, places);
   }
 
-  #makeTroubles(random: Random): OrderTroubles {
-    const world = {
+  #makeWorld(): TroubledWorld {
+    return {
       options: this.#options,
       changes: this.#changes,
       observer: this.#observer,
@@ -472,7 +482,6 @@ export class OrderSimulation {
       scheduleTurn: (p: ProcessId, at: Micros) => this.#scheduleTurn(p, at),
       noteEnd: (body: Body) => this.#noteEnd(body),
     };
-    return new OrderTroubles(world, random, streamOf(this.#options, STREAM.changes, 1));
   }
 
   // --- the end

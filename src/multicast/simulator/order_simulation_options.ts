@@ -16,6 +16,7 @@ import type { SimulatedLinks } from "../../simulation/simulator/simulated_networ
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import { PATIENCE_MS } from "../protocol/views/member_watch.ts";
 import type { WorkloadOptions } from "../protocol/workload.ts";
+import type { BallotEvent } from "../history/ballot_log.ts";
 import type { PaceBounds } from "../history/pace_bounds.ts";
 import type { Aim } from "./aims.ts";
 import type { MakeGroup } from "./simulated_process.ts";
@@ -37,6 +38,10 @@ export interface Changes {
   readonly leaves: number;
   /** How often two processes can't reach each other, while others reach both. */
   readonly linkCuts: number;
+  /** The share of the phases of view changes that a fault interrupts. */
+  readonly interruptRate: number;
+  /** The share of the messages of view changes that arrive, or arrive again, in a later ballot. */
+  readonly staleRate: number;
 }
 
 /** What is planned instead of drawn. */
@@ -59,6 +64,8 @@ export const NO_CHANGES: Changes = {
   joins: 0,
   leaves: 0,
   linkCuts: 0,
+  interruptRate: 0,
+  staleRate: 0,
 };
 
 /** A group that goes on without those who are silent for too long. */
@@ -129,11 +136,15 @@ export interface OrderCounts extends FaultCounts {
   excluded: number;
   /** Views after the first. */
   views: number;
+  /** Phases of view changes that a fault was aimed at. */
+  interrupted: number;
+  /** Messages of view changes that were delivered in a later ballot. */
+  stale: number;
 }
 
 /** All counts at zero. */
 export function noOrderCounts(): OrderCounts {
-  return { ...noFaultCounts(), started: 0, excluded: 0, views: 0 };
+  return { ...noFaultCounts(), started: 0, excluded: 0, views: 0, interrupted: 0, stale: 0 };
 }
 
 /** A process that did not finish. */
@@ -162,4 +173,5 @@ export interface SimulationResult {
   readonly defects: readonly string[];
   readonly costs: Costs;
   readonly pace: PaceBounds;
+  readonly ballots: readonly BallotEvent[];
 }

@@ -19,6 +19,7 @@ import { NO_CHANGES, type SimulationOptions } from "./order_simulation_options.t
 const STREAM = 4;
 const CHANGES_STREAM = 6;
 const CAPACITY_STREAM = 7;
+const CONTEST_STREAM = 10;
 
 /** Everything must be delivered within this time after the network heals. */
 export const LIVENESS_MS: Millis = 60_000;
@@ -29,6 +30,9 @@ const RARE = 0.003;
 
 /** The share of the other runs whose members never change, so that everybody waits for everybody. */
 const FIXED = 0.3;
+
+/** The share of the runs with changing members whose faults aim at view changes. */
+const CONTESTED = 0.25;
 
 /** What links carry: as much as IPv6 demands, as an Ethernet, or as many clouds. */
 const MTUS = [1280, 1500, 9000];
@@ -70,6 +74,8 @@ export function drawSwarmRun(seed: number, order: Order): SimulationOptions {
   };
   const changeRandom = new Random([seed, CHANGES_STREAM]);
   const changed = changeRandom.chance(FIXED) ? run : withChanges(run, changeRandom);
+  const contestRandom = new Random([seed, CONTEST_STREAM]);
+  if (changed !== run && contestRandom.chance(CONTESTED)) return contested(changed, contestRandom);
   return { ...changed, ...drawCapacity(changed, new Random([seed, CAPACITY_STREAM])) };
 }
 
@@ -118,6 +124,35 @@ function withChanges(run: SimulationOptions, random: Random): SimulationOptions 
     leaves: isOn(0.15) ? 1 : 0,
     linkCuts: isOn(0.2) ? 1 + random.below(2) : 0,
     faults: { ...run.faults, crashes },
+    faultPeriodMs: periodMs,
+  };
+}
+
+/** A small group with little load and many view changes, each of which takes several ballots. */
+function contested(run: SimulationOptions, random: Random): SimulationOptions {
+  const patienceMs = thousandth(random.between(150, 500));
+  const periodMs = thousandth(patienceMs * random.between(10, 30));
+  const messages = 3 + random.below(8);
+  const delayMeanMs = Math.min(run.faults.delayMeanMs, thousandth(patienceMs / 10));
+  return {
+    ...run,
+    processes: random.chance(0.5) ? 3 : 4 + random.below(2),
+    messages,
+    intervalMaxMs: slowly(messages, periodMs),
+    payloadBytes: Math.min(run.payloadBytes, 64),
+    patienceMs,
+    interruptRate: thousandth(random.between(0.2, 0.8)),
+    staleRate: random.chance(0.75) ? thousandth(random.between(0.3, 1)) : 0,
+    faults: {
+      ...run.faults,
+      delayMinMs: Math.min(run.faults.delayMinMs, delayMeanMs),
+      delayMeanMs,
+      // These start the view changes.
+      partitions: 3 + random.below(4),
+      partitionMaxMs: thousandth(4 * patienceMs),
+      pauseMaxMs: thousandth(4 * patienceMs),
+      clogMaxMs: thousandth(4 * patienceMs),
+    },
     faultPeriodMs: periodMs,
   };
 }

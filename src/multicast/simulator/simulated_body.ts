@@ -42,23 +42,24 @@ export interface Happening {
   readonly fault: Fault | null;
 }
 
-/** What distinguishes an event that isn't about a datagram. */
+/** What distinguishes an event, unless the network makes it. */
 export interface Occasion {
   readonly kind: HappeningKind;
   readonly process?: ProcessId;
   readonly from?: ProcessId;
+  readonly bytes?: Uint8Array;
   readonly fault?: Fault;
 }
 
 /** Makes such an event. */
-export function happening({ kind, process = -1, from = -1, fault }: Occasion): Happening {
+export function happening({ kind, process = -1, from = -1, bytes, fault }: Occasion): Happening {
   return {
     kind,
     process,
     from,
     sequence: 0,
     isDuplicate: false,
-    bytes: null,
+    bytes: bytes ?? null,
     fault: fault ?? null,
   };
 }

@@ -10,6 +10,7 @@ import { assert } from "../../core/protocol/assert.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
 import type { TraceHash } from "../../simulation/simulator/trace_hash.ts";
+import { type BallotEvent, type BallotMessage, isBallotMessage } from "../history/ballot_log.ts";
 import { type Frame, FrameKind, type FrameOutbox } from "../protocol/frame.ts";
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import {
@@ -48,6 +49,8 @@ export interface ProcessWatcher {
   connected(process: ProcessId, members: readonly Member[]): void;
   /** A process has begun a view, or is outside. */
   moved(process: ProcessId, news: GroupNews): void;
+  /** A process sends a Paxos message to this address. Returns whether the network gets it. */
+  votes(place: number, message: BallotMessage, bytes: Uint8Array): boolean;
 }
 
 /** The parts of a process. */
@@ -73,6 +76,8 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly datagrams: SharedDatagrams;
   readonly transmit: Transmit;
   readonly watcher: ProcessWatcher;
+  /** The log of all processes' Paxos messages. */
+  readonly ballots: BallotEvent[];
 }
 
 /** A process and its journal. */
@@ -175,10 +180,17 @@ export class SimulatedProcess implements LastingOutbox {
   receive(bytes: Uint8Array, now: Millis): void {
     this.#enter(now);
     const isFine = isViewDatagram(bytes)
-      ? this.#group.receive(this.#options.datagrams.views.decode(bytes), now)
+      ? this.#receiveMessage(bytes, now)
       : this.#receiveFrame(bytes, now);
     if (!isFine) this.malformed++;
     this.#inside = false;
+  }
+
+  #receiveMessage(bytes: Uint8Array, now: Millis): boolean {
+    const { datagrams, ballots } = this.#options;
+    const message = datagrams.views.decode(bytes);
+    if (isBallotMessage(message)) ballots.push({ kind: "received", process: this.#self, message });
+    return this.#group.receive(message, now);
   }
 
   /** Frames of other views are ignored. */
@@ -270,8 +282,13 @@ export class SimulatedProcess implements LastingOutbox {
   /** @ignore */
   tell(to: Member, message: ViewMessage): void {
     const isTarget = message.news.type === "decided" && this.#options.aims.includes("decisions");
-    const { transmit, datagrams } = this.#options;
-    transmit(placeOf(to), datagrams.views.encode(message), isTarget);
+    const { transmit, datagrams, ballots, watcher } = this.#options;
+    const bytes = datagrams.views.encode(message);
+    if (isBallotMessage(message)) {
+      ballots.push({ kind: "sent", message });
+      if (!watcher.votes(placeOf(to), message, bytes)) return;
+    }
+    transmit(placeOf(to), bytes, isTarget);
   }
 
   /** @ignore */
@@ -309,6 +326,10 @@ export class SimulatedProcess implements LastingOutbox {
   /** @ignore */
   news(news: GroupNews): void {
     this.#options.watcher.moved(this.#self, news);
+    if (news.type === "outside") {
+      const { self } = this.#group;
+      this.#options.ballots.push({ kind: "ended", member: { ...self, life: self.life - 1 } });
+    }
     if (news.type !== "view" || this.#options.patienceMs === Infinity) return;
     this.journal.view({
       after: this.journal.length,

@@ -15,6 +15,7 @@ import {
   makeDefiantGroup,
   makeOutdatedGroup,
   makeRestlessGroup,
+  makeStaleAnswerSuccession,
   negligentProcesses,
   PatchyGroup,
   PresentSuccession,
@@ -59,6 +60,32 @@ export const VIEW_BUGS: readonly Bug[] = [
       "own choice, so there may be two next views",
     caughtBy: "views",
     makeGroup: withViewParts({ makeSuccession: (...part) => new BlendingSuccession(...part) }),
+  },
+  {
+    // right:  on frozen b:  count it if b is the current ballot
+    // here:   on frozen b:  count it
+    name: "stale-promise",
+    order: "lamport",
+    explanation:
+      "a coordinator counts promises for its earlier ballots, so it may overlook a proposal " +
+      "that has been accepted since",
+    caughtBy: "paxos",
+    makeGroup: withViewParts({
+      makeSuccession: (...part) => makeStaleAnswerSuccession("frozen", ...part),
+    }),
+  },
+  {
+    // right:  on accept b:  count it if b is the current ballot
+    // here:   on accept b:  count it
+    name: "stale-accept",
+    order: "lamport",
+    explanation:
+      "a coordinator counts accepts for its earlier ballots, so it may decide a view that no " +
+      "majority has accepted",
+    caughtBy: "paxos",
+    makeGroup: withViewParts({
+      makeSuccession: (...part) => makeStaleAnswerSuccession("accept", ...part),
+    }),
   },
   {
     // right:  more than half of the view decide

@@ -99,6 +99,8 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--restart-max DURATION",
     "--restarts N",
     "--silent-crashes PERCENT",
+    "--interrupt-ballots PERCENT",
+    "--stale-ballots PERCENT",
     "--aim AIM,...",
     "--gaps N",
     "--positions N",

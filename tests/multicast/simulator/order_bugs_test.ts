@@ -115,7 +115,10 @@ Deno.test("there is a witness for each mistake", () => {
 Deno.test("every mistake is explained in one sentence and breaks something promised", () => {
   for (const { name, order, explanation, caughtBy } of ORDER_BUGS.values()) {
     assert.match(explanation, /^[a-z][^.]{40,220}[^.\s]$/, name);
-    assert.ok([...promised(order), "clock", "liveness", "defect"].includes(caughtBy), name);
+    assert.ok(
+      [...promised(order), "clock", "liveness", "paxos", "defect"].includes(caughtBy),
+      name,
+    );
   }
   const explanations = new Set([...ORDER_BUGS.values()].map(({ explanation }) => explanation));
   assert.equal(explanations.size, ORDER_BUGS.size);

@@ -32,6 +32,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
   clock: "Each event has a later logical time than everything that could have caused it",
   liveness: "After the network heals, every process finishes in time",
   pace: "Messages are delivered as soon as their network allows",
+  paxos: "View changes keep the invariants of Paxos",
   defect: "An error inside a process that its log doesn't show",
 };
 

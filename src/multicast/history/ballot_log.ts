@@ -1,0 +1,33 @@
+/**
+ * The Paxos messages of a run's view changes, as an observer outside the processes sees them.
+ *
+ * @module
+ */
+
+import type { ProcessId } from "../../core/protocol/process.ts";
+import type { Member } from "../protocol/views/view.ts";
+import type { ViewMessage, ViewNews } from "../protocol/views/view_messages.ts";
+
+export type { Member, Successor } from "../protocol/views/view.ts";
+export type { Accepted } from "../protocol/views/view_messages.ts";
+
+const BALLOT_TYPES = ["freeze", "frozen", "propose", "accept", "outbid", "decided"] as const;
+
+/** The body of a Paxos message. */
+export type BallotNews = Extract<ViewNews, { readonly type: typeof BALLOT_TYPES[number] }>;
+
+/** A Paxos message. */
+export type BallotMessage = ViewMessage & { readonly news: BallotNews };
+
+/** Whether a message about views belongs to Paxos. */
+export function isBallotMessage(message: ViewMessage): message is BallotMessage {
+  return (BALLOT_TYPES as readonly string[]).includes(message.news.type);
+}
+
+/** One step of a run. Processes are named by `id`. */
+export type BallotEvent =
+  | { readonly kind: "founded"; readonly members: readonly Member[] }
+  | { readonly kind: "sent"; readonly message: BallotMessage }
+  | { readonly kind: "received"; readonly process: ProcessId; readonly message: BallotMessage }
+  /** This incarnation will never vote again: it has crashed, left, or learned of its exclusion. */
+  | { readonly kind: "ended"; readonly member: Member };

@@ -1,0 +1,133 @@
+/**
+ * Faults aimed at the Paxos of view changes. Random faults rarely fall between its phases, so nearly
+ * every view would be decided in its first ballot.
+ *
+ * - **Interruptions** hit a ballot as one of its phases begins, so that coordinators compete.
+ * - **Stale messages** are held until their receiver has moved on to a later ballot.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import type { Random } from "../../core/protocol/random.ts";
+import { chooseSome, type Fault, type Link } from "../../simulation/simulator/fault_schedule.ts";
+import type { Micros } from "../../simulation/simulator/virtual_time.ts";
+import type { BallotMessage } from "../history/ballot_log.ts";
+import type { TroubledWorld } from "./order_troubles.ts";
+import type { Body } from "./simulated_body.ts";
+
+/** An interruption lasts at most this many failure timeouts, and so does withholding a message. */
+const LONGEST_TIMEOUTS = 4;
+
+/** The share of interruptions that hit the coordinator; the others hit any process. */
+const COORDINATOR_SHARE = 0.7;
+
+/** The shares of interruptions that are crashes and pauses; the others cut links. */
+const CRASH_SHARE = 0.03;
+const PAUSE_SHARE = 0.15;
+
+/** The share of stale messages that is released at each phase of a later ballot. */
+const RELEASE_SHARE = 0.6;
+
+/** A message that waits for a later ballot. */
+interface Stale extends Link {
+  readonly view: number;
+  readonly ballot: number;
+  readonly bytes: Uint8Array;
+}
+
+/** Sees each Paxos message before the network does. */
+export class BallotFaults {
+  readonly #world: TroubledWorld;
+  readonly #random: Random;
+  readonly #healsAt: Micros;
+  /** The phases that processes have begun. */
+  readonly #phases = new Set<string>();
+  /** Until when each message and its retransmissions are withheld; 0 if they aren't. */
+  readonly #withheldUntil = new Map<string, Micros>();
+  #stale: Stale[] = [];
+
+  constructor(world: TroubledWorld, random: Random) {
+    this.#world = world;
+    this.#random = random;
+    this.#healsAt = Math.round(world.options.faultPeriodMs * 1000);
+  }
+
+  /** A process sends a message to the address `to`. Returns whether the network gets it. */
+  pass(sender: Body, to: number, { view, news }: BallotMessage, bytes: Uint8Array): boolean {
+    const { changes: { interruptRate, staleRate }, counts, watch } = this.#world;
+    const now = this.#world.now();
+    if (now >= this.#healsAt || interruptRate + staleRate === 0) return true;
+    if (news.type === "decided") return true; // It has no ballot; `--aim decisions` covers it.
+    const { type, ballot } = news;
+    const phase = `${sender.number} ${view} ${type} ${ballot}`;
+    if (!this.#phases.has(phase)) {
+      this.#phases.add(phase);
+      this.#release(sender.place, view, ballot);
+      const isRequest = type === "freeze" || type === "propose";
+      if (isRequest && this.#random.chance(interruptRate)) this.#interrupt(sender);
+    }
+    const until = this.#withheldUntil.getOrInsertComputed(`${phase} ${to}`, () => {
+      if (!this.#random.chance(staleRate)) return 0;
+      this.#stale.push({ from: sender.place, to, view, ballot, bytes });
+      // Otherwise the stale message is a duplicate.
+      return this.#random.chance(0.3) ? this.#drawEnd() : 0;
+    });
+    if (now >= until) return true;
+    counts.lost++;
+    watch.disturb(now);
+    return false;
+  }
+
+  /** Delivers some of the stale messages for a process that has begun a phase of `ballot`. */
+  #release(place: number, view: number, ballot: number): void {
+    const { counts, enter } = this.#world;
+    this.#stale = this.#stale.filter((stale) => {
+      const isEarlier = stale.view < view || (stale.view === view && stale.ballot < ballot);
+      if (stale.to !== place || !isEarlier || !this.#random.chance(RELEASE_SHARE)) return true;
+      counts.stale++;
+      const { from, bytes } = stale;
+      enter(this.#world.now() + 1, { kind: "arrive", process: place, from, bytes });
+      return false;
+    });
+  }
+
+  #interrupt(coordinator: Body): void {
+    const { bodies, counts, enter } = this.#world;
+    const living = bodies.filter(({ gone }) => !gone);
+    const victim = this.#random.chance(COORDINATOR_SHARE)
+      ? coordinator
+      : living[this.#random.below(living.length)]!;
+    const fault = this.#drawFault(victim.place, living.map(({ place }) => place));
+    counts.interrupted++;
+    enter(fault.at, { kind: "fault", fault });
+    if (fault.end !== Infinity) enter(fault.end, { kind: "recover", fault });
+  }
+
+  #drawFault(process: number, living: readonly number[]): Fault {
+    const random = this.#random;
+    const at = this.#world.now();
+    // After a crash in a smaller group, the next fault would stop it for good.
+    if (living.length > 3 && random.chance(CRASH_SHARE)) {
+      return { kind: "crash", process, at, end: Infinity };
+    }
+    const end = this.#drawEnd();
+    if (random.chance(PAUSE_SHARE)) return { kind: "pause", process, at, end };
+    const others = living.filter((place) => place !== process);
+    const count = random.chance(0.5) ? others.length : random.below(others.length + 1);
+    const cutOff = chooseSome(others.length, count, random).map((i) => others[i]!);
+    const outgoing = cutOff.map((to) => ({ from: process, to }));
+    const incoming = cutOff.map((from) => ({ from, to: process }));
+    if (random.chance(0.5)) {
+      return { kind: "partition", mode: "symmetric", links: [...outgoing, ...incoming], at, end };
+    }
+    const links = random.chance(0.5) ? outgoing : incoming;
+    return { kind: "partition", mode: "one-way", links, at, end };
+  }
+
+  #drawEnd(): Micros {
+    const longestMs: Millis = LONGEST_TIMEOUTS * this.#world.changes.patienceMs!;
+    const end = this.#world.now() + 1 + Math.floor(this.#random.between(0, longestMs * 1000));
+    return Math.min(this.#healsAt, end);
+  }
+}
