@@ -34,6 +34,9 @@ const TOLD = {
 /** Why a server doesn't let this process in. */
 export class NotLetIn extends Error {}
 
+/** The server closed the connection without a reason, as a proxy does while its server is down. */
+export class ClosedInHandshake extends NotLetIn {}
+
 /** A refusal of which both sides are told. */
 export type ToldRefusal = keyof typeof TOLD;
 

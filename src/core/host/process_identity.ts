@@ -52,6 +52,17 @@ export function processState(identity: ProcessIdentity): "running" | "exited" | 
   return stat.isZombie || stat.startTicks !== identity.startTicks ? "exited" : "running";
 }
 
+/** This boot's ID, which is the first word of a scope; null if the system doesn't provide one. */
+export function ownBoot(): string | null {
+  return ownIdentity()?.scope.split(" ")[0] ?? null;
+}
+
+/** Whether the process started on another machine, or on this one before it rebooted. */
+export function isFromOtherBoot({ scope }: ProcessIdentity): boolean {
+  const boot = ownBoot();
+  return boot !== null && scope.split(" ")[0] !== boot;
+}
+
 function linuxIdentity(): ProcessIdentity {
   const boot = Deno.readTextFileSync("/proc/sys/kernel/random/boot_id").trim();
   if (boot === "") throw new Error("The boot ID is hidden");

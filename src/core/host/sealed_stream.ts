@@ -19,7 +19,7 @@ import { FrameReader } from "../wire/framing.ts";
 import { SEALED_PROLOGUE } from "../wire/sealing/envelope.ts";
 import { decodeValue } from "../wire/msgpack.ts";
 import { text } from "../wire/validation.ts";
-import { NotLetIn, reasonThere, type Refusal, type Seal } from "./door.ts";
+import { ClosedInHandshake, NotLetIn, reasonThere, type Refusal, type Seal } from "./door.ts";
 import type { ByteStream } from "./tcp_connection.ts";
 
 /** Each side begins with this, and mixes it into the handshake. */
@@ -52,7 +52,7 @@ async function connect(
   const initiator = new Initiator(key, { prologue: PROLOGUE });
   await writeAll(stream, joined(PROLOGUE, initiator.question));
   const answer = await readGreeting(stream);
-  if (answer === null) throw new NotLetIn("it may have no secret, or be about to end");
+  if (answer === null) throw new ClosedInHandshake("it may have no secret, or be about to end");
   if (!beginsSealed(answer)) throw new NotLetIn(refusalIn(answer));
   if (answer.length < GREETING_BYTES) throw new Error("it closed the connection too early");
   const keys = initiator.finish(answer.subarray(PROLOGUE.length, GREETING_BYTES));

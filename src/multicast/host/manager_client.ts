@@ -12,9 +12,12 @@ import {
   type ManagerRequest,
   type Member,
   type Registrant,
+  type Report,
 } from "../wire/manager_messages.ts";
+import type { ReportedView } from "../protocol/group_record.ts";
+import type { ForgetOutcome, ForgetRequest } from "../protocol/registry.ts";
 import { findable, hiddenAdvice, isBeside, outwardHostOf } from "./whereabouts.ts";
-import type { Door } from "../../core/host/door.ts";
+import { ClosedInHandshake, type Door, NotLetIn } from "../../core/host/door.ts";
 import { isOwnHost } from "../../core/host/own_addresses.ts";
 import { pause } from "../../core/host/pause.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
@@ -31,8 +34,11 @@ export interface RequestOptions {
    * @default {5000} */
   readonly timeoutMs?: number;
   /** Gives up when aborted. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
+
+/** The manager can't be reached or doesn't answer, which may change by itself. */
+class ManagerUnavailable extends Error {}
 
 /**
  * Asks a manager one thing.
@@ -52,6 +58,11 @@ export async function askManager(
     isServer: true,
     door,
     ...(signal && { signal }),
+  }).catch((error: Error) => {
+    const { message, cause } = error;
+    throw cause instanceof NotLetIn && !(cause instanceof ClosedInHandshake)
+      ? error
+      : new ManagerUnavailable(message, { cause });
   });
   const where = `The manager at ${formatAddress(manager)}`;
   const giveUp = () => connection.close();
@@ -59,7 +70,9 @@ export async function askManager(
   try {
     void connection.send(request);
     const answer = await connection.receive();
-    if (answer === undefined) throw new Error(`${where} didn't answer (${connection.ending})`);
+    if (answer === undefined) {
+      throw new ManagerUnavailable(`${where} didn't answer (${connection.ending})`);
+    }
     const reply = typed(answer, manager);
     if (reply.type === "error") throw new Error(`${where} refused: ${reply.reason}`);
     return reply;
@@ -68,6 +81,36 @@ export async function askManager(
   } finally {
     signal?.removeEventListener("abort", giveUp);
     connection.close();
+  }
+}
+
+/** How to wait for a manager that is down, or whose name doesn't resolve yet. */
+export interface Retry {
+  /** Ends the wait; its reason is thrown. */
+  readonly signal: AbortSignal;
+  /** Called with a line about the first failure. */
+  readonly onTrouble: (reason: string) => void;
+}
+
+/**
+ * Repeats `attempt` while the manager is unavailable. Without `retry` there is only one attempt.
+ *
+ * @throws {Error} that retrying can't fix, such as a wrong secret or another program on the port.
+ */
+export async function retryWhileUnavailable<Result>(
+  attempt: () => Promise<Result>,
+  retry: Retry | undefined,
+): Promise<Result> {
+  for (let failures = 1;; failures++) {
+    retry?.signal.throwIfAborted();
+    try {
+      return await attempt();
+    } catch (error) {
+      retry?.signal.throwIfAborted();
+      if (retry === undefined || !(error instanceof ManagerUnavailable)) throw error;
+      if (failures === 1) retry.onTrouble(`${error.message}; trying again`);
+      await pause(backoffMs(failures), retry.signal);
+    }
   }
 }
 
@@ -80,21 +123,74 @@ export interface MemberList {
   readonly knowsAll: boolean;
   /** Those who can't reach it any more. They may still be there. */
   readonly lost: readonly LostMember[];
+  /** Whether a group was asked for, and the manager keeps track of groups. Older ones list everybody,
+   * and can't forget a process. */
+  readonly isForGroup: boolean;
+  /** If so, the host from which the request came, as the manager saw it. */
+  readonly seenAt: string | undefined;
 }
 
 /**
- * Reads who is in the group.
+ * Reads who is registered; with `group`, who may be in that group of programs.
  *
  * @throws {Error} as {@linkcode askManager} does.
  */
 export async function readList(
   manager: Address,
-  options: RequestOptions = {},
+  options: RequestOptions & { readonly group?: string | undefined } = {},
 ): Promise<MemberList> {
-  const reply = await askManager(manager, { type: "list" }, options);
+  const { group } = options;
+  const reply = await askManager(manager, { type: "list", ...(group && { group }) }, options);
   if (reply.type !== "members") throw unexpected(manager, reply);
-  const { members, upMs = Infinity, lost = [] } = reply;
-  return { members, knowsAll: upMs >= KNOWS_ALL_AFTER_MS, lost };
+  const { members, upMs = Infinity, lost = [], isTruncated = false, seenAt } = reply;
+  const knowsAll = upMs >= KNOWS_ALL_AFTER_MS && !isTruncated;
+  return { members, knowsAll, lost, isForGroup: reply.group !== undefined, seenAt };
+}
+
+/**
+ * Declares members of a group of programs dead. Only for a manager whose list `isForGroup`.
+ *
+ * @throws {Error} as {@linkcode askManager} does.
+ */
+export async function askToForget(
+  manager: Address,
+  request: ForgetRequest,
+  options: RequestOptions = {},
+): Promise<ForgetOutcome> {
+  const reply = await askManager(manager, { type: "forget", ...request }, options);
+  const { type } = reply;
+  if (type === "forgotten" || type === "heard" || type === "unknown") return type;
+  throw unexpected(manager, reply);
+}
+
+/** How often to ask whether a process is still heard. */
+const HEARD_POLL_MS = 250;
+
+/**
+ * Makes the manager forget the lost and silent processes called `name` in a group of programs, on an
+ * operator's word. If one holds a lease, this waits until it renews or is late: a few seconds.
+ *
+ * @returns `heard` if nothing was forgotten and the process renews its lease; `unknown` if the manager
+ * lists no such process; `unsupported` if the manager is too old.
+ * @throws {Error} as {@linkcode askManager} does.
+ */
+export async function forgetMember(
+  manager: Address,
+  group: string,
+  name: string,
+  options: RequestOptions = {},
+): Promise<ForgetOutcome | "unsupported"> {
+  const listed = `${group}/${name}`;
+  const since = performance.now();
+  for (;;) {
+    const waitedMs = performance.now() - since;
+    const { members, isForGroup } = await readList(manager, { ...options, group });
+    if (!isForGroup) return "unsupported";
+    const outcome = await askToForget(manager, { by: "operator", name: listed }, options);
+    const silentMs = members.find((member) => member.name === listed)?.silentMs ?? Infinity;
+    if (outcome !== "heard" || silentMs < waitedMs) return outcome;
+    await pause(HEARD_POLL_MS, options.signal);
+  }
 }
 
 /**
@@ -113,14 +209,19 @@ export async function listMembers(
  * Where a process receives unless told otherwise: any port of 127.0.0.1 if the manager is on this
  * machine's loopback address, or else of the address from which the manager is reached, so that the
  * group's other machines reach it too. If they also reach the manager of a closed group on this machine, it
- * is all addresses.
+ * is all addresses. With `retry`, it first waits until the manager answers.
  *
  * @throws {Error} in one line that names the manager, if it can't be reached.
  */
 export async function usualAddress(
   manager: Address,
-  { timeoutMs = 5000, door }: Pick<RequestOptions, "timeoutMs" | "door"> = {},
+  options: Pick<RequestOptions, "timeoutMs" | "door"> & { readonly retry?: Retry | undefined } = {},
 ): Promise<Address> {
+  const { timeoutMs = 5000, door, retry } = options;
+  if (retry !== undefined) {
+    const ask = () => listMembers(manager, { timeoutMs, door, signal: retry.signal });
+    await retryWhileUnavailable(ask, retry);
+  }
   const isForOthers = door?.seal && await outwardHostOf(manager, 4) !== null;
   const here = { host: isForOthers ? "0.0.0.0" : "127.0.0.1", port: 0 };
   if (isLoopback(manager.host)) return here;
@@ -134,7 +235,8 @@ export async function usualAddress(
  *
  * - `registered`: it is in the list.
  * - `unreachable`: the manager is absent or refuses; retries go on. It may still be in the list.
- * - `replaced`: the process `by` has taken its name or one of its addresses; no more retries. */
+ * - `replaced`: the process `by` has taken its name or one of its addresses. It doesn't register
+ *   again by itself, but still reports its view. */
 export type RegistrationState =
   | { readonly type: "registered" }
   | { readonly type: "unreachable"; readonly reason: string }
@@ -149,6 +251,10 @@ const MAX_RETRY_MS = 3000;
 
 /** So long after its start, a manager knows all who can reach it. */
 const KNOWS_ALL_AFTER_MS = MAX_RETRY_MS + 500;
+
+function backoffMs(failures: number): number {
+  return Math.min(RETRY_MS * 2 ** (failures - 1), MAX_RETRY_MS) * (0.5 + Math.random() / 2);
+}
 
 /** How to stay registered. */
 export interface RegistrationOptions extends Pick<RequestOptions, "door"> {
@@ -182,7 +288,15 @@ export class Registration {
   /** Whether it reaches the manager through loopback. */
   readonly #isBeside: boolean;
   #isHiddenTold = false;
-  readonly #closing = new AbortController();
+  #hasExisted: boolean | undefined;
+  /** The view to report. One that the process has left is kept until it has been reported once. */
+  #view: ReportedView | null = null;
+  #isInView = false;
+  /** Whether to take the name back from a process that replaced this one. */
+  #isReclaiming = false;
+  #isClosing = false;
+  /** Ends the pause before the next request. */
+  #wake = new AbortController();
   #keeping: Promise<void> = Promise.resolve();
   #closed: Promise<void> | undefined;
 
@@ -221,6 +335,25 @@ export class Registration {
     return this.#state;
   }
 
+  /** Whether its group of programs had had a view before the first registration. */
+  get hasExisted(): boolean {
+    return this.#hasExisted ?? false;
+  }
+
+  /** Sends the view now and with every renewal; null if the process is in none any more. */
+  report(view: ReportedView | null): void {
+    this.#isInView = view !== null;
+    if (view === null) return;
+    this.#view = view;
+    this.#wake.abort();
+  }
+
+  /** Registers again after being replaced. */
+  reclaim(): void {
+    this.#isReclaiming = true;
+    this.#wake.abort();
+  }
+
   /** Whoever reaches the manager has renewed within this time, unless a request takes long. */
   get renewedWithinMs(): number {
     return this.#lease!.leaseMs / 3;
@@ -235,11 +368,13 @@ export class Registration {
   async #close(): Promise<void> {
     const { closeMs = 1000 } = this.#options;
     const timer = setTimeout(() => this.#abort.abort(new Error("closed here")), closeMs);
-    this.#closing.abort();
+    this.#isClosing = true;
+    this.#wake.abort();
     // A pending request may still bring a lease, which must then be given back.
     await this.#keeping;
-    if (this.#lease !== undefined && this.#state.type !== "replaced") {
-      const { name } = this.#registrant;
+    const { name, id } = this.#registrant;
+    // A member of a group of programs is still listed after it was replaced.
+    if (this.#lease !== undefined && (this.#state.type !== "replaced" || id !== undefined)) {
       try {
         await this.#ask({ type: "deregister", name, lease: this.#lease.id });
       } catch {
@@ -250,27 +385,33 @@ export class Registration {
   }
 
   async #keep(): Promise<void> {
-    const { signal } = this.#closing;
-    while (!signal.aborted && this.#state.type !== "replaced") {
-      await pause(this.#pauseMs(), signal);
-      if (!signal.aborted) await this.#refresh();
+    while (!this.#isClosing) {
+      const pauseMs = this.#failures === 0 ? this.renewedWithinMs : backoffMs(this.#failures);
+      await pause(pauseMs, this.#wake.signal);
+      this.#wake = new AbortController();
+      if (!this.#isClosing) await this.#refresh();
     }
-  }
-
-  #pauseMs(): number {
-    if (this.#failures === 0) return this.renewedWithinMs;
-    const pauseMs = Math.min(RETRY_MS * 2 ** (this.#failures - 1), MAX_RETRY_MS);
-    return pauseMs * (0.5 + Math.random() / 2);
   }
 
   async #refresh(): Promise<void> {
     try {
-      await this.#renew(this.#lease!.id);
+      if (this.#state.type === "replaced") await this.#refreshReplaced(this.#lease!.id);
+      else await this.#renew(this.#lease!.id);
       this.#failures = 0;
     } catch (error) {
       this.#failures++;
+      if (this.#state.type === "replaced") return; // It must not register when the manager is back.
       this.#enter({ type: "unreachable", reason: (error as Error).message });
     }
+  }
+
+  async #refreshReplaced(lease: string): Promise<void> {
+    if (this.#isReclaiming) {
+      this.#isReclaiming = false;
+      return await this.#register();
+    }
+    // The lease is invalid, but the report keeps this process and its group listed.
+    if (this.#view !== null) await this.#ask({ type: "renew", name: this.#registrant.name, lease });
   }
 
   async #renew(lease: string): Promise<void> {
@@ -291,6 +432,8 @@ export class Registration {
     const reply = await this.#ask({ type: "register", ...this.#found });
     if (reply.type !== "registered") throw unexpected(this.#manager, reply);
     this.#lease = { id: reply.lease, leaseMs: reply.leaseMs };
+    this.#hasExisted ??= reply.hasExisted ?? false;
+    this.#isReclaiming = false;
     this.#state = { type: "registered" };
     this.#options.onState?.(this.#state);
     this.#tellIfHidden(reply);
@@ -311,9 +454,16 @@ export class Registration {
     this.#options.onState?.(state);
   }
 
-  #ask(request: ManagerRequest) {
+  /** Asks, and adds the report. */
+  async #ask(request: Exclude<ManagerRequest, { type: "list" | "forget" }>) {
     const { timeoutMs = 5000, door } = this.#options;
-    return askManager(this.#manager, request, { timeoutMs, door, signal: this.#abort.signal });
+    const { id } = this.#registrant;
+    const view = this.#view;
+    const report: Report = { ...(id === undefined ? {} : { id }), ...(view && { view }) };
+    const options = { timeoutMs, door, signal: this.#abort.signal };
+    const reply = await askManager(this.#manager, { ...request, ...report }, options);
+    if (!this.#isInView && this.#view === view) this.#view = null;
+    return reply;
   }
 }
 

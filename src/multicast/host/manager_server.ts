@@ -5,22 +5,26 @@
  */
 
 import type { Door } from "../../core/host/door.ts";
+import { groupNameOf, type StoredGroup } from "../protocol/group_record.ts";
 import { type LeaseState, Registry } from "../protocol/registry.ts";
 import { type Address, isLoopback, isUnspecified } from "../../core/protocol/address.ts";
 import {
   decodeManagerRequest,
+  lostMember,
   type ManagerReply,
   type ManagerRequest,
+  MAX_GROUP_LISTED,
   MAX_MEMBERS,
   type Member,
   type Registrant,
+  type Report,
   type Visited,
 } from "../wire/manager_messages.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { type ServerCounters, TcpServer } from "../../core/host/tcp_server.ts";
 
-/** A member that came or went: `left` deregistered, `expired` was silent for a lease, `replaced`
- * lost its name or an address to a later one. */
+/** A member that came or went: `left` deregistered, `expired` was silent for a lease or
+ * was declared dead, `replaced` lost its name or an address to a later one. */
 export interface MembershipChange {
   readonly type: "joined" | "left" | "expired" | "replaced";
   readonly member: Registrant;
@@ -32,6 +36,20 @@ export interface ManagerFigures extends ServerCounters {
   readonly members: number;
   /** How often members have come and gone, by how. */
   readonly changes: Readonly<Record<MembershipChange["type"], number>>;
+  /** How many members of groups of programs aren't heard, but may be alive. */
+  readonly lost: number;
+  /** Whether the latest attempt to store the groups has failed. */
+  readonly isUnsaved: boolean;
+}
+
+/** Where a manager keeps what it knows of groups of programs. */
+export interface GroupStore {
+  /** Called once, when the manager has its port.
+   *
+   * @throws {Error} in one line, if the manager must not start. */
+  load(): readonly StoredGroup[];
+  /** Makes the groups durable before it returns true. It reports a failure itself. */
+  save(groups: readonly StoredGroup[]): boolean;
 }
 
 /** Further connections are closed at once. A member connects briefly every third of a lease. */
@@ -57,9 +75,20 @@ export interface ManagerOptions {
   readonly now?: () => number;
   /** Lets in who may take part; everybody by default. */
   readonly door?: Door | undefined;
+  /** Without one, a restarted manager knows nothing. */
+  readonly store?: GroupStore | undefined;
   /** Called on every change once it is noticed. */
   readonly onChange?: (change: MembershipChange) => void;
 }
+
+/** Where a request came from. */
+interface Source {
+  readonly host: string;
+  /** Whether that is another machine. */
+  readonly isRemote: boolean;
+}
+
+type Request<Type> = Extract<ManagerRequest, { readonly type: Type }>;
 
 /** A listening group manager. */
 export class ManagerServer {
@@ -68,7 +97,9 @@ export class ManagerServer {
   readonly #since: number;
   readonly #onChange: (change: MembershipChange) => void;
   readonly #changes = { joined: 0, left: 0, expired: 0, replaced: 0 };
-  readonly #registry: Registry<Registrant>;
+  readonly #store: GroupStore | undefined;
+  #isUnsaved = false;
+  #registry!: Registry<Registrant>;
   #server!: TcpServer;
   #visited: Visited = {};
   #expiryTimer: ReturnType<typeof setTimeout> | undefined;
@@ -76,7 +107,7 @@ export class ManagerServer {
   /**
    * Listens on `address`, port 0 for any.
    *
-   * @throws {Error} in one line that names the address, if that fails.
+   * @throws {Error} in one line that names the address, if that fails; or what the store throws.
    */
   static async listen(address: Address, options: ManagerOptions = {}): Promise<ManagerServer> {
     const manager = new ManagerServer(options);
@@ -85,6 +116,17 @@ export class ManagerServer {
       deadlineMs: REQUEST_DEADLINE_MS,
       door: options.door,
     });
+    try {
+      // Only the port's owner may use the store. No request is served before this turn ends.
+      manager.#registry = new Registry({
+        leaseMs: manager.#leaseMs,
+        maxMembers: Math.min(options.maxMembers ?? MAX_MEMBERS, MAX_MEMBERS),
+        stored: options.store?.load(),
+      });
+    } catch (error) {
+      await manager.close();
+      throw error;
+    }
     return manager;
   }
 
@@ -96,10 +138,7 @@ export class ManagerServer {
       this.#changes[change.type]++;
       options.onChange?.(change);
     };
-    this.#registry = new Registry({
-      leaseMs: this.#leaseMs,
-      maxMembers: Math.min(options.maxMembers ?? MAX_MEMBERS, MAX_MEMBERS),
-    });
+    this.#store = options.store;
   }
 
   /** Where it listens, with the actual port. */
@@ -114,7 +153,13 @@ export class ManagerServer {
 
   /** What it has seen so far. */
   get figures(): ManagerFigures {
-    return { ...this.counters, members: this.members().length, changes: this.#changes };
+    return {
+      ...this.counters,
+      members: this.members().length,
+      changes: this.#changes,
+      lost: this.#registry.lostInGroups,
+      isUnsaved: this.#isUnsaved,
+    };
   }
 
   /** The current group, in order of registration. */
@@ -145,67 +190,115 @@ export class ManagerServer {
         return await connection.reject(reason);
       }
       const { remote, local } = connection;
-      if (remote.host !== local.host && !isLoopback(remote.host)) {
-        this.#visited = { reachedAt: local.host };
-      }
-      await connection.send(this.#answer(request, remote.host));
+      const isRemote = remote.host !== local.host && !isLoopback(remote.host);
+      if (isRemote) this.#visited = { reachedAt: local.host };
+      await connection.send(this.#answerDurably(request, { host: remote.host, isRemote }));
       this.#awaitExpiry();
     }
   }
 
-  #answer(request: ManagerRequest, observedHost: string): ManagerReply {
+  /** Stores what the request has changed before the answer leaves. */
+  #answerDurably(request: ManagerRequest, source: Source): ManagerReply {
+    if (this.#store === undefined || request.type === "list") return this.#answer(request, source);
+    // Renewals are frequent, and rarely change anything: compare only the member's own group.
+    const group = groupNameOf(request.name);
+    const ownPart = () => JSON.stringify(group === null ? null : this.#registry.storedOf(group));
+    const before = ownPart();
+    const reply = this.#answer(request, source);
+    if (request.type === "register" || this.#isUnsaved || ownPart() !== before) {
+      this.#isUnsaved = !this.#store.save(this.#registry.stored);
+    }
+    return reply;
+  }
+
+  #answer(request: ManagerRequest, source: Source): ManagerReply {
     const now = this.#now();
     this.#expire(now);
     switch (request.type) {
       case "register":
-        return this.#register(
-          {
-            name: request.name,
-            udp: reachable(request.udp, observedHost),
-            control: reachable(request.control, observedHost),
-            region: request.region,
-            lasting: request.lasting ?? false,
-          },
-          observedHost,
-          now,
-        );
+        return this.#register(request, source, now);
       case "renew": {
         const state = this.#registry.renew(request.name, request.lease, now);
+        this.#report(request, now);
         if (state.type !== "valid") return lost(state);
         return { type: "renewed", leaseMs: this.#leaseMs, ...this.#visited };
       }
       case "deregister":
-        return this.#deregister(request.name, request.lease, now);
+        return this.#deregister(request, now);
       case "list":
-        return this.#list(now);
+        if (request.group === undefined) return this.#list(now);
+        return this.#listGroup(request.group, source, now);
+      case "forget":
+        return this.#forget(request, now);
     }
   }
 
+  #report({ name, id, view }: Report & { readonly name: string }, now: number): void {
+    if (view !== undefined) this.#registry.report({ name, id }, view, now);
+  }
+
   #list(now: number): ManagerReply {
-    const members = this.members();
+    const members = this.members().map(withoutDetails);
     // Both together fit a frame.
     const lost = this.#registry.lost.slice(0, MAX_MEMBERS - members.length)
       .map(({ name, udp }) => ({ name, udp }));
+    const upMs = Math.round(now - this.#since);
+    return { type: "members", members, upMs, ...(lost.length === 0 ? {} : { lost }) };
+  }
+
+  #listGroup(group: string, source: Source, now: number): ManagerReply {
+    const heard = this.members().filter(({ name }) => groupNameOf(name) === group);
+    const lost = this.#registry.lostIn(group, now).map((process) => lostMember(process, "lost"));
+    const members = heard.slice(0, MAX_GROUP_LISTED);
     return {
-      ...{ type: "members", members, upMs: Math.round(now - this.#since) },
-      ...(lost.length === 0 ? {} : { lost }),
+      type: "members",
+      members,
+      upMs: Math.round(now - this.#since),
+      lost: lost.slice(0, MAX_GROUP_LISTED - members.length),
+      group,
+      seenAt: source.host,
+      isTruncated: heard.length + lost.length > MAX_GROUP_LISTED,
     };
   }
 
-  #register(registrant: Registrant, seenAt: string, now: number): ManagerReply {
+  #register(request: Request<"register">, source: Source, now: number): ManagerReply {
+    const registrant = registrantOf(request, source);
     const lease = crypto.randomUUID();
+    const group = groupNameOf(registrant.name);
+    const history = group === null ? {} : { hasExisted: this.#registry.hasExisted(group) };
     const replaced = this.#registry.register(registrant, lease, now);
     if (replaced === "full") return { type: "error", reason: "The group is full" };
+    this.#report(request, now);
     for (const member of replaced) this.#onChange({ type: "replaced", member });
     this.#onChange({ type: "joined", member: registrant });
-    return { type: "registered", lease, leaseMs: this.#leaseMs, ...this.#visited, seenAt };
+    const leaseMs = this.#leaseMs;
+    return {
+      type: "registered",
+      lease,
+      leaseMs,
+      ...this.#visited,
+      seenAt: source.host,
+      ...history,
+    };
   }
 
-  #deregister(name: string, lease: string, now: number): ManagerReply {
-    const outcome = this.#registry.deregister(name, lease, now);
+  #deregister(request: Request<"deregister">, now: number): ManagerReply {
+    this.#report(request, now);
+    const outcome = this.#registry.deregister(request.name, request.lease, now, request.id);
     if (outcome.type !== "valid") return lost(outcome);
     this.#onChange({ type: "left", member: outcome.registrant });
     return { type: "deregistered" };
+  }
+
+  #forget({ name, by, udp, id }: Request<"forget">, now: number): ManagerReply {
+    const request = by === "proof" ? udp && { by, name, udp, id } : { by, name };
+    if (request === undefined) return { type: "error", reason: "A proof needs the field udp" };
+    const holder = () =>
+      this.#registry.members(now).find(({ registrant }) => registrant.name === name)?.registrant;
+    const member = holder();
+    const type = this.#registry.forget(request, now);
+    if (member !== undefined && holder() === undefined) this.#onChange({ type: "expired", member });
+    return { type };
   }
 
   #expire(now: number): void {
@@ -227,6 +320,24 @@ export class ManagerServer {
 /** What to tell the owner of a lost lease. */
 function lost(state: Exclude<LeaseState<Registrant>, { type: "valid" }>): ManagerReply {
   return state.type === "replaced" ? { type: "replaced", by: state.by } : { type: "unknown" };
+}
+
+function registrantOf(request: Request<"register">, source: Source): Registrant {
+  const { type: _type, view: _view, udp, control, lasting = false, ...rest } = request;
+  // Another machine's loopback address isn't the one that this machine's processes bind.
+  const isElsewhere = source.isRemote && isLoopback(udp.host);
+  return {
+    ...rest,
+    udp: reachable(udp, source.host),
+    control: reachable(control, source.host),
+    lasting,
+    ...(isElsewhere ? { isAddressForwarded: true } : {}),
+  };
+}
+
+function withoutDetails(member: Member): Member {
+  const { id: _id, isAddressForwarded: _isForwarded, identity: _identity, ...rest } = member;
+  return rest;
 }
 
 /** The address, with the request's source host if it names none. */

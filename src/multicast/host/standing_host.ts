@@ -292,7 +292,9 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     const { name, title, door, onTrouble } = this.#options;
     const registration = await StandingRegistration.open({
       ...{ manager: source.manager, door, name, title, onTrouble },
+      id,
       udp: advertised(source.advertise, this.address),
+      isAddressForwarded: source.advertise !== undefined,
       controlHost: this.address.host,
     });
     this.#registration = registration;

@@ -10,13 +10,28 @@
  * @module
  */
 
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
+import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
 import {
   type ControlReply,
   type ControlRequest,
   decodeControlReply,
 } from "../wire/control_messages.ts";
-import { listMembers, readList, Registration, type RegistrationState } from "./manager_client.ts";
+import type { LostMember, ProcessDetails } from "../wire/manager_messages.ts";
+import { isProvenDead } from "./death_proof.ts";
+import {
+  askToForget,
+  listMembers,
+  type MemberList,
+  readList,
+  Registration,
+  type RegistrationState,
+  retryWhileUnavailable,
+} from "./manager_client.ts";
+import { isOwnHost } from "../../core/host/own_addresses.ts";
+import { ownIdentity } from "../../core/host/process_identity.ts";
+import { resolveHost } from "../../core/host/resolve.ts";
+import { isSameAddress } from "../protocol/group_record.ts";
+import type { View } from "../protocol/views/view.ts";
 import type { Door } from "../../core/host/door.ts";
 import { pause } from "../../core/host/pause.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
@@ -26,6 +41,16 @@ import type { Contact } from "../protocol/standing/standing_news.ts";
 
 /** How often to read the list while it matters. */
 const READ_EVERY_MS = 500;
+
+/** How often the first member of a view reads the list, to find another group of the same name. */
+const LOOK_AROUND_MS = 2000;
+
+/** A death is repeated in each list while reads are at most this far apart. After a longer gap, a new
+ * process may have used the name and address unnoticed. */
+const DEATHS_KEPT_MS = 5000;
+
+/** How many deaths are repeated: the latest. */
+const MAX_DEATHS = 200;
 
 /** Whoever is registered under the same name has answered by then, unless it has ended or is stopped. */
 const ANSWERED_WITHIN_MS = 1000;
@@ -41,6 +66,11 @@ export interface GroupList {
   readonly contacts: readonly Contact[];
   /** Whether nobody else can be: a manager that was restarted doesn't know all members yet. */
   readonly isComplete: boolean;
+  /** Whether a group of programs with this name had had a view before this process registered. */
+  readonly hasExisted: boolean;
+  /** The processes that this machine proves dead. They aren't among the contacts. Later lists repeat
+   * them, because the manager forgets them at once. */
+  readonly dead: readonly Contact[];
 }
 
 /** A member's registration. */
@@ -49,8 +79,17 @@ export interface StandingRegistrationOptions {
   readonly door: Door | undefined;
   readonly name: string;
   readonly title: string | undefined;
+  /** This process's ID in views. */
+  readonly id: number;
   /** Where others send to. */
   readonly udp: Address;
+  /** Whether that isn't an address that this process has bound itself: NAT, a proxy.
+   *
+   * @default {false} */
+  readonly isAddressForwarded?: boolean | undefined;
+  /** With a signal, a member of a group of programs waits for a manager that is unavailable, until the
+   * signal aborts. */
+  readonly signal?: AbortSignal | undefined;
   /** The host to listen on for comparison servers. */
   readonly controlHost: string;
   /** Called with a line about each problem. */
@@ -66,23 +105,27 @@ export class StandingRegistration {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #reading: Promise<void> = Promise.resolve();
   #isNamesakeTold = false;
+  #reportedView: Pick<View, "group" | "number"> | null = null;
+  #dead: readonly Contact[] = [];
+  #readAt = -Infinity;
 
   /**
    * Registers.
    *
    * @throws {Error} in one line that names the address, if that fails; or that says that somebody else
-   *   in the group has this name.
+   *   in the group has this name; or the signal's reason.
    */
   static async open(options: StandingRegistrationOptions): Promise<StandingRegistration> {
+    const { title, signal, onTrouble } = options;
     const registration = new StandingRegistration(options);
-    await registration.#findNamesake();
     registration.#server = await TcpServer.listen(
       { host: options.controlHost, port: 0 },
       (connection) => registration.#refuse(connection),
       { deadlineMs: 10_000, door: options.door },
     );
+    const retry = title === undefined ? undefined : signal && { signal, onTrouble };
     try {
-      await registration.#register();
+      await retryWhileUnavailable(() => registration.#register(), retry);
     } catch (error) {
       await registration.#server.close();
       throw error;
@@ -94,21 +137,54 @@ export class StandingRegistration {
     this.#options = options;
   }
 
-  /** The registered members, in order of registration.
+  /** Who may be in the group: the registered members in order of registration, then the lost ones.
    *
    * @throws {Error} in one line that names the manager, if it doesn't answer. */
   async read(): Promise<GroupList> {
-    const { signal } = this.#abort;
+    const list = await this.#list(this.#abort.signal);
+    if (performance.now() - this.#readAt > DEATHS_KEPT_MS) this.#dead = [];
+    this.#readAt = performance.now();
+    const { hasExisted } = this.#registration;
+    const isComplete = list.knowsAll;
+    if (this.#options.title === undefined) {
+      // A chat may begin without its lost members.
+      const contacts = list.members.map((member) => this.#contactOf(member));
+      return { contacts, isComplete, hasExisted, dead: [] };
+    }
+    const entries = [...list.members, ...list.lost];
+    const dead = await this.#findDead(entries);
+    if (list.isForGroup) await this.#forgetDead(dead);
+    const contacts = entries.filter((entry) => !dead.includes(entry))
+      .map((entry) => this.#contactOf(entry));
+    return { contacts, isComplete, hasExisted, dead: this.#noteDeaths(dead, contacts) };
+  }
+
+  /** Tells the manager which view this member is in; null if it is in none. Repeating a view costs
+   * nothing. */
+  report(view: Pick<View, "group" | "number" | "members"> | null): void {
+    if (this.#options.title === undefined) return; // Chats merge, so the manager needn't know.
+    const last = this.#reportedView;
+    if (view?.group === last?.group && view?.number === last?.number) return;
+    this.#reportedView = view;
+    if (view === null) return this.#registration.report(null);
+    const members = view.members.map(({ name, host, port, id }) => ({
+      name: this.#listed(name),
+      udp: { host, port },
+      id,
+    }));
+    this.#registration.report({ group: view.group, number: view.number, members });
+  }
+
+  /** Makes the manager forget the superseded processes of this name. Returns whether it listed any.
+   *
+   * @throws {Error} as `read` does. */
+  async forget(name: string): Promise<boolean> {
     const { manager, door } = this.#options;
-    const { members, knowsAll, lost } = await readList(manager, { signal, door });
-    const before = this.#listed("");
-    const isOurs = (name: string) =>
-      before === "" ? !name.includes(SEPARATOR) : name.startsWith(before);
-    // A chat may begin without them.
-    const all = before === "" ? members : [...members, ...lost];
-    const contacts = all.filter(({ name }) => isOurs(name))
-      .map(({ name, udp: { host, port } }) => ({ name: name.slice(before.length), host, port }));
-    return { contacts, isComplete: knowsAll };
+    const { signal } = this.#abort;
+    // Older managers list no superseded processes.
+    if (!(await this.#list(signal)).isForGroup) return false;
+    const request = { by: "replacement", name: this.#listed(name) } as const;
+    return await askToForget(manager, request, { signal, door }) === "forgotten";
   }
 
   /** Whether the manager doesn't hear this member any more either. It takes until a living one would have
@@ -131,10 +207,19 @@ export class StandingRegistration {
     }
   }
 
-  /** Rereads the list regularly while `isWanted` says so. */
-  watch(isWanted: () => boolean, onList: (list: GroupList) => void): void {
+  /** Rereads the list often while `isWanted` says so, and otherwise less often while `isFirst` says that
+   * this is the first member of its view. */
+  watch(
+    isWanted: () => boolean,
+    onList: (list: GroupList) => void,
+    isFirst: () => boolean = () => false,
+  ): void {
+    const isDue = () =>
+      isWanted() || (isFirst() && performance.now() - this.#readAt >= LOOK_AROUND_MS);
     this.#timer = setTimeout(() => {
-      this.#reading = this.#readOnce(isWanted, onList);
+      this.#reading = this.#poll(isDue, onList).then(() => {
+        if (!this.#abort.signal.aborted) this.watch(isWanted, onList, isFirst);
+      });
     }, READ_EVERY_MS);
   }
 
@@ -147,11 +232,60 @@ export class StandingRegistration {
     await this.#server.close();
   }
 
+  /** This group's part of the manager's list. */
+  async #list(signal: AbortSignal | undefined): Promise<MemberList> {
+    const { manager, door, title } = this.#options;
+    const list = await readList(manager, { signal, door, group: title });
+    const isOurs = ({ name }: LostMember) =>
+      title === undefined ? !name.includes(SEPARATOR) : name.startsWith(this.#listed(""));
+    return { ...list, members: list.members.filter(isOurs), lost: list.lost.filter(isOurs) };
+  }
+
+  #contactOf(entry: LostMember): Contact {
+    const { host, port } = entry.udp;
+    const contact = { name: entry.name.slice(this.#listed("").length), host, port };
+    return entry.isSuperseded && !this.#isOwn(entry) ? { ...contact, isSuperseded: true } : contact;
+  }
+
+  #isOwn({ name, id }: LostMember): boolean {
+    return name === this.#listed(this.#options.name) && id === this.#options.id;
+  }
+
+  async #findDead(entries: readonly LostMember[]): Promise<LostMember[]> {
+    const { host } = this.#options.manager;
+    const isManagerLocal = isOwnHost(await resolveHost(host).catch(() => host));
+    return entries.filter((entry) => !this.#isOwn(entry) && isProvenDead(entry, isManagerLocal));
+  }
+
+  async #forgetDead(dead: readonly LostMember[]): Promise<void> {
+    const { manager, door } = this.#options;
+    const { signal } = this.#abort;
+    try {
+      for (const { name, udp, id } of dead) {
+        await askToForget(manager, { by: "proof", name, udp, id }, { signal, door });
+      }
+    } catch {
+      // The proofs hold anyway, and the next read sends them again.
+    }
+  }
+
+  /** Adds to the known deaths, and returns them. A contact with the same name and address is a later
+   * process, which must not be mistaken for the dead one. */
+  #noteDeaths(dead: readonly LostMember[], contacts: readonly Contact[]): readonly Contact[] {
+    const added = dead.map((entry) => this.#contactOf({ name: entry.name, udp: entry.udp }));
+    const all = [...this.#dead, ...added];
+    const isSame = (a: Contact, b: Contact) => a.name === b.name && isSameAddress(a, b);
+    this.#dead = all.filter((one, i) =>
+      all.findIndex((other) => isSame(one, other)) === i &&
+      !contacts.some((other) => isSame(one, other))
+    ).slice(-MAX_DEATHS);
+    return this.#dead;
+  }
+
   /** Throws if somebody else in the group has this name: to register would put it off the list. */
-  async #findNamesake(): Promise<void> {
-    const { manager, name, udp, door } = this.#options;
-    const listed = this.#listed(name);
-    const other = (await listMembers(manager, { door })).find((member) => member.name === listed);
+  async #findNamesake({ members }: MemberList): Promise<void> {
+    const { name, udp, door } = this.#options;
+    const other = members.find((member) => member.name === this.#listed(name));
     if (other === undefined || formatAddress(other.udp) === formatAddress(udp)) return;
     if (await isInGroup(other.control, door)) {
       throw new Error(`${name} is already in the ${this.#noun}; choose another name`);
@@ -183,41 +317,51 @@ export class StandingRegistration {
   }
 
   async #register(): Promise<void> {
-    const { manager, door, name, udp, onTrouble } = this.#options;
-    const control = { host: udp.host, port: this.#server.address.port };
+    const { manager, door, name, title, udp, signal, onTrouble } = this.#options;
+    const list = await this.#list(signal);
+    await this.#findNamesake(list);
     const registrant = {
-      ...{ name: this.#listed(name), udp, control },
-      ...{ region: null, lasting: true },
+      name: this.#listed(name),
+      udp,
+      control: { host: udp.host, port: this.#server.address.port },
+      region: null,
+      lasting: true,
+      ...(title === undefined ? {} : this.#details(list)),
     };
     this.#registration = await Registration.open(manager, registrant, {
       door,
-      onState: (state) => this.#report(state),
+      onState: (state) => this.#warn(state),
       onHidden: onTrouble,
     });
   }
 
-  async #readOnce(
-    isWanted: () => boolean,
-    onList: (list: GroupList) => void,
-  ): Promise<void> {
-    const { name } = this.#options;
-    const { state } = this.#registration;
-    const isReplaced = state.type === "replaced" && state.by === this.#listed(name);
+  #details({ seenAt }: MemberList): ProcessDetails {
+    const { id, udp, isAddressForwarded = false } = this.#options;
+    // The manager fills in the host that it sees, which may be a NAT router's.
+    const isBehindNat = isUnspecified(udp.host) && seenAt !== undefined && !isOwnHost(seenAt);
+    const identity = ownIdentity() ?? undefined;
+    return { id, isAddressForwarded: isAddressForwarded || isBehindNat, identity };
+  }
+
+  async #poll(isDue: () => boolean, onList: (list: GroupList) => void): Promise<void> {
     try {
-      const isAsked = isWanted();
-      if (!isAsked && !isReplaced) return;
-      const list = await this.read();
-      // Whoever took the name was refused, and has gone.
-      if (isReplaced && list.contacts.every((other) => other.name !== name)) await this.#register();
-      if (isAsked) onList(list);
+      await this.#reclaimName();
+      if (isDue()) onList(await this.read());
     } catch {
       // The registration notices too, and reports it.
-    } finally {
-      if (!this.#abort.signal.aborted) this.watch(isWanted, onList);
     }
   }
 
-  #report(state: RegistrationState): void {
+  /** Registers again if the process that took this one's name has gone. */
+  async #reclaimName(): Promise<void> {
+    const listed = this.#listed(this.#options.name);
+    const { state } = this.#registration;
+    if (state.type !== "replaced" || state.by !== listed) return;
+    const { members } = await this.#list(this.#abort.signal);
+    if (members.every(({ name }) => name !== listed)) this.#registration.reclaim();
+  }
+
+  #warn(state: RegistrationState): void {
     const { name, onTrouble } = this.#options;
     if (state.type === "unreachable") onTrouble(`${state.reason}; trying again`);
     if (state.type === "replaced") {

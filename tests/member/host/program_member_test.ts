@@ -201,7 +201,12 @@ ioTest(
     await withManager(async (group) => {
       const udp = { host: "127.0.0.1", port: freePort() };
       const hidden = await Registration.open(group.manager, {
-        ...{ name: "test/hidden", udp, control: { ...udp, port: 1 }, region: null, lasting: true },
+        name: "test/hidden",
+        udp,
+        control: { ...udp, port: 1 },
+        region: null,
+        lasting: true,
+        isAddressForwarded: true,
       });
       await using a = await TestProgram.start({ name: "a", group });
       await a.until(() => a.of("warning").length > 0 && a.of("waiting").length > 0);

@@ -358,7 +358,7 @@ ioTest("whose lease has expired is said to be lost, until somebody takes its pla
   assert.deepEqual((await readList(address)).lost, []);
   clock.ms += 1001;
   assert.deepEqual((await readList(address)).lost, [{ name: ada.name, udp: ada.udp }]);
-  await askManager(address, { ...register, name: "g/ben" });
+  await askManager(address, { ...register, name: "g/ben", isAddressForwarded: false });
   assert.deepEqual((await readList(address)).lost, []);
   await manager.close();
 });

@@ -21,6 +21,8 @@ export interface Contact {
   readonly name: string;
   readonly host: string;
   readonly port: number;
+  /** Whether another process has registered under its name since. It may still be alive. */
+  readonly isSuperseded?: boolean | undefined;
 }
 
 /** Somebody who isn't in the group any more. */

@@ -1,0 +1,44 @@
+/**
+ * Proof from this machine's kernel that a process in the manager's list has exited. A refused
+ * connection is no proof: a firewall, NAT or proxy can produce it.
+ *
+ * @module
+ */
+
+import { isOwnHost } from "../../core/host/own_addresses.ts";
+import { isFromOtherBoot, processState } from "../../core/host/process_identity.ts";
+import { isIP } from "../../core/host/resolve.ts";
+import { type Address, isLoopback } from "../../core/protocol/address.ts";
+import type { LostMember } from "../wire/manager_messages.ts";
+
+/**
+ * Whether the process has certainly exited.
+ *
+ * @param isManagerLocal Whether the manager runs on this machine. Otherwise a loopback address in its
+ *   list may be another machine's.
+ */
+export function isProvenDead(entry: LostMember, isManagerLocal: boolean): boolean {
+  const { udp, control, identity, isAddressForwarded } = entry;
+  const state = identity === undefined ? "unknown" : processState(identity);
+  if (state !== "unknown") return state === "exited";
+  if (isAddressForwarded || isIP(udp.host) === 0) return false;
+  if (identity !== undefined && isFromOtherBoot(identity)) {
+    // It had bound an address that is this machine's, so the machine has rebooted since.
+    return isAddressForwarded === false && !isLoopback(udp.host) && isOwnHost(udp.host);
+  }
+  if (!isLoopback(udp.host) || !isManagerLocal) return false;
+  // An older member may have advertised a proxy's UDP port, but the control port is always its own.
+  return canBind(udp, "udp") && (control === undefined || canBind(control, "tcp"));
+}
+
+function canBind({ host: hostname, port }: Address, transport: "udp" | "tcp"): boolean {
+  try {
+    const socket = transport === "udp"
+      ? Deno.listenDatagram({ hostname, port, transport })
+      : Deno.listen({ hostname, port });
+    socket.close();
+    return true;
+  } catch {
+    return false; // In use, or not allowed: no proof either way.
+  }
+}
