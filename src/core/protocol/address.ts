@@ -39,6 +39,13 @@ export function isUnspecified(host: string): boolean {
   return /^[0:.]+$/.test(host);
 }
 
+/** Where others reach a socket that listens at `listening`: the meaning of `--advertise` in every
+ * command. Port 0 stands for the socket's port. */
+export function advertisedAddress(listening: Address, advertise: Address | undefined): Address {
+  if (advertise === undefined) return listening;
+  return { host: advertise.host, port: advertise.port || listening.port };
+}
+
 /** The host that means "any address of this machine", as a server for `host`'s family needs it. */
 export function anyHostLike(host: string): string {
   return host.includes(":") ? "::" : "0.0.0.0";

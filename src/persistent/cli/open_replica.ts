@@ -12,6 +12,7 @@ import { outwardHosts } from "../../core/host/own_addresses.ts";
 import { pause } from "../../core/host/pause.ts";
 import {
   type Address,
+  advertisedAddress,
   formatAddress,
   isLoopback,
   isUnspecified,
@@ -138,7 +139,7 @@ function usualMonitors({ servers }: NatsPlace): Address[] {
  *
  * @param seen This machine's address, as a server sees it. */
 function advertised(listening: Address, given: Address | undefined, seen = ""): Address {
-  if (given !== undefined) return { host: given.host, port: given.port || listening.port };
+  if (given !== undefined) return advertisedAddress(listening, given);
   if (!isUnspecified(listening.host)) return listening;
   const host = seen !== "" && !isLoopback(seen) ? seen : outwardHosts()[0] ?? "127.0.0.1";
   return { host, port: listening.port };

@@ -154,6 +154,23 @@ export const PERSISTENT_FAULT_KNOBS = {
     "both",
   ],
   "--cut-max": ["cutMaxMs", spell, "Longest time that nothing gets through"],
+  "--firewalls": [
+    "firewalls",
+    times,
+    "How often a firewall in front of a participant or a coordinator blocks connections, in one " +
+    "direction or both",
+  ],
+  "--firewall-max": ["firewallMaxMs", spell, "Longest time that a firewall blocks"],
+  "--address-changes": [
+    "addressChanges",
+    times,
+    "How often the machine of a participant or a coordinator gets a new address",
+  ],
+  "--rejects": [
+    "rejectRate",
+    share,
+    "Share of firewalls and old addresses that reject connections instead of dropping them",
+  ],
   "--repeats": [
     "repeatRate",
     share,

@@ -146,6 +146,7 @@ export class ActingCoordinator<Core extends CoordinatorCore>
       },
       members: this.core.members(now),
       refused: door?.refused,
+      acceptsMove: true,
       ...this.#options.describe(),
     };
   }
@@ -192,7 +193,9 @@ export class ActingCoordinator<Core extends CoordinatorCore>
   }
 
   granted(request: Request): void {
-    if (request.type !== "msend") this.#options.onEvent({ type: request.type, id: request.id });
+    // A move is reported when the member is connected again.
+    if (request.type === "msend" || request.type === "move") return;
+    this.#options.onEvent({ type: request.type, id: request.id });
   }
 
   // --- DeliveryHandler

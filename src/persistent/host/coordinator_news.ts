@@ -15,7 +15,7 @@ export type { Acknowledgement, CoordinatorStatus };
 /** What happens to members and to the store. */
 export type CoordinatorEvent =
   /** A request was granted. */
-  | { readonly type: Exclude<Request["type"], "msend">; readonly id: MemberId }
+  | { readonly type: Exclude<Request["type"], "msend" | "move">; readonly id: MemberId }
   /** Messages go to it from now on. */
   | { readonly type: "connected"; readonly id: MemberId }
   /** It gets no messages until it is reached again. */

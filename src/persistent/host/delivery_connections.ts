@@ -5,7 +5,7 @@
  */
 
 import type { Address } from "../../core/protocol/address.ts";
-import type { LinkEnd, MemberId, Message } from "../protocol/messages.ts";
+import { type LinkEnd, MAX_MEMBERS, type MemberId, type Message } from "../protocol/messages.ts";
 import { DeliverFrames } from "../wire/deliver_frames.ts";
 import {
   decodeDeliveryReply,
@@ -13,6 +13,7 @@ import {
   type Open,
 } from "../wire/persistent_messages.ts";
 import type { Door } from "../../core/host/door.ts";
+import { hasExited, type ProcessIdentity } from "../../core/host/process_identity.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 
@@ -28,14 +29,11 @@ const SIGN_OF_LIFE_MS = 1000;
 /** Whom a connection is for, and above which number messages will come. */
 type Opening = Pick<Open, "id" | "session" | "after">;
 
-/** The participant that had the session is gone. */
-class Gone extends Error {}
-
 /** Hears what becomes of the connections. */
 export interface DeliveryHandler {
   /** A participant answered as expected. `at`: when its message `logged` was sent, if it says so. */
   linkOpened(link: number, id: MemberId, session: string, logged: number, at?: number): void;
-  /** An attempt failed. `isGone`: the participant's process has ended. */
+  /** An attempt failed. `isGone`: the local kernel says that the participant's process has exited. */
   linkFailed(id: MemberId, session: string, reason: string, isGone: boolean): void;
   /** A participant has everything up to `seq`. */
   acknowledged(link: number, seq: number): void;
@@ -51,6 +49,11 @@ export class DeliveryConnections {
   readonly #links = new Map<
     number,
     { readonly id: MemberId; readonly connection: TcpConnection }
+  >();
+  /** The process that last answered for each member, the most recent last. */
+  readonly #processes = new Map<
+    MemberId,
+    { readonly session: string; readonly identity: ProcessIdentity }
   >();
   readonly #frames = new DeliverFrames();
   /** All members at the same position get the same array, encoded only once. */
@@ -122,7 +125,8 @@ export class DeliveryConnections {
         maxQueuedBytes: MAX_QUEUED_BYTES,
         door: this.#door,
       });
-      const { logged, at } = await this.#open(connection, open);
+      const { logged, at, process } = await this.#open(connection, open);
+      if (process !== undefined) this.#remember(open, process);
       this.#giveUp.signal.throwIfAborted();
       link = ++this.#linksMade;
       this.#links.set(link, { id, connection });
@@ -130,9 +134,7 @@ export class DeliveryConnections {
     } catch (error) {
       connection?.close();
       if (!this.#giveUp.signal.aborted) {
-        const { message, cause } = error as Error;
-        const isGone = error instanceof Gone || cause instanceof Deno.errors.ConnectionRefused;
-        this.#handler.linkFailed(id, session, message, isGone);
+        this.#handler.linkFailed(id, session, (error as Error).message, this.#hasExited(open));
       }
       return;
     }
@@ -140,6 +142,21 @@ export class DeliveryConnections {
     this.#watched.delete(connection);
     connection.close();
     if (this.#links.delete(link)) this.#handler.linkClosed(link, id, reason);
+  }
+
+  #remember({ id, session }: Opening, identity: ProcessIdentity): void {
+    this.#processes.delete(id);
+    this.#processes.set(id, { session, identity });
+    if (this.#processes.size > MAX_MEMBERS) {
+      this.#processes.delete(this.#processes.keys().next().value!);
+    }
+  }
+
+  /** Nothing that comes over the network proves this. A firewall or proxy may refuse the connection,
+   * and another process may have the address of one that has moved. */
+  #hasExited({ id, session }: Opening): boolean {
+    const process = this.#processes.get(id);
+    return process?.session === session && hasExited(process.identity);
   }
 
   /** Returns how the participant answers. */
@@ -156,7 +173,7 @@ export class DeliveryConnections {
       throw new Error(`No answer from participant ${open.id} (${connection.ending})`);
     }
     const reply = decodeDeliveryReply(message);
-    if (reply.type === "error") throw new Gone(reply.reason);
+    if (reply.type === "error") throw new Error(reply.reason);
     if (reply.type !== "opened" || reply.id !== open.id || reply.session !== open.session) {
       throw new Error(`Not participant ${open.id} in its latest session`);
     }

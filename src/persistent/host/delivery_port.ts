@@ -18,6 +18,7 @@ import { readDeliver } from "../wire/deliver_frames.ts";
 import type { ParticipantLog } from "./participant_log.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import type { Door } from "../../core/host/door.ts";
+import { ownIdentity } from "../../core/host/process_identity.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 
@@ -102,12 +103,30 @@ export class DeliveryPort {
    * @throws {Error} in one line that names the address, if that isn't possible. */
   async listen(address: Address): Promise<Address> {
     await this.#closing; // The port may be the same.
-    this.#server = await TcpServer.listen(address, (connection) => this.#serve(connection), {
+    this.#server = await this.#openServer(address);
+    return this.#server.address;
+  }
+
+  /** Listens at another address instead. Returns false if the port has been closed or the coordinator
+   * has connected meanwhile.
+   *
+   * @throws {Error} in one line that names the address, if that isn't possible. */
+  async moveTo(address: Address): Promise<boolean> {
+    const old = this.#server;
+    if (old === null) return false;
+    const server = await this.#openServer(address);
+    const isWanted = this.#server === old && !this.isConnected;
+    if (isWanted) this.#server = server;
+    await (isWanted ? old : server).close();
+    return isWanted && this.#server === server;
+  }
+
+  #openServer(address: Address): Promise<TcpServer> {
+    return TcpServer.listen(address, (connection) => this.#serve(connection), {
       maxConnections: MAX_CONNECTIONS,
       firstDeadlineMs: OPEN_MS,
       door: this.#door,
     });
-    return this.#server.address;
   }
 
   /** Closes the port and all connections. */
@@ -178,8 +197,13 @@ export class DeliveryPort {
     }
     if (replaces !== null) this.#links.get(replaces)?.close();
     const { logged: last, at } = this.#log.state;
+    const process = ownIdentity();
     const opened: DeliveryReply = {
-      ...{ type: "opened", id, session, logged },
+      type: "opened",
+      id,
+      session,
+      logged,
+      ...(process === null ? {} : { process }),
       ...(last === logged && at !== undefined ? { at } : {}),
       ...(alive ? { watches: true } : {}),
     };

@@ -12,7 +12,12 @@ import type { LinkEnd, MemberId, Message, Reply } from "../protocol/messages.ts"
 import { type Command, Participant } from "../protocol/participant.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
+import {
+  type Address,
+  advertisedAddress,
+  formatAddress,
+  isUnspecified,
+} from "../../core/protocol/address.ts";
 import type { CoordinatorStatus } from "../wire/persistent_messages.ts";
 import { newRequestId } from "./coordinator_client.ts";
 import { DeliveryPort } from "./delivery_port.ts";
@@ -26,6 +31,8 @@ import {
   type ParticipantStatus,
 } from "./participant_news.ts";
 import { ParticipantLog } from "./participant_log.ts";
+import { isOwnHost } from "../../core/host/own_addresses.ts";
+import { isIP, resolveAll } from "../../core/host/resolve.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { ParticipantHostOptions } from "./participant_options.ts";
 import { ParticipantRequests } from "./participant_requests.ts";
@@ -46,7 +53,7 @@ export type {
 };
 
 /** The coordinator tries to connect at least every two seconds. If it hasn't for this long, ask
- * whether it still knows this member. */
+ * whether it still knows this member, and at the right address. */
 const UNCONNECTED_MS: Millis = 5000;
 
 /** The coordinator needs up to this long to notice that another process with this ID has died.
@@ -72,14 +79,15 @@ export class ParticipantHost {
   #isCommanded = false;
   /** Whether the user knows that the current command can't reach the coordinator. */
   #isTroubleTold = false;
-  /** Whether the coordinator has never connected, and nobody has been told yet. */
-  #mayBeBlocked = true;
+  /** How many more inquiries must find the coordinator answering but not connecting before the user is
+   * warned. After a connection that is two, because a coordinator that restarts answers first. */
+  #inquiriesUntilWarning = 1;
   /** Runs while it is online but unconnected. */
   #inquiry: ReturnType<typeof setTimeout> | undefined;
   #isClosing = false;
   #state: ParticipantState;
-  /** Where the coordinator was last told to connect. */
-  #address: Address | null = null;
+  /** The port that the latest session was asked to listen at; 0 for any. */
+  #wantedPort = 0;
   #closed: Promise<void> | null = null;
 
   /** The files from which a line was cut off that a crash had torn. */
@@ -118,7 +126,7 @@ export class ParticipantHost {
     this.#state = this.#participant.state;
     this.#port = new DeliveryPort(this.#participant, log, {
       onConnected: () => {
-        this.#mayBeBlocked = false;
+        this.#inquiriesUntilWarning = 2;
         this.#watch();
         options.onEvent({ type: "connected" });
       },
@@ -231,9 +239,7 @@ export class ParticipantHost {
     const coordinator = await this.#requests.status();
     if (coordinator !== null) {
       const member = coordinator.members.find(({ id }) => id === this.#options.id);
-      const isElsewhere = member?.state === "online" && this.#address !== null &&
-        !isAt(this.#address, member.address);
-      this.#participant.told(isElsewhere ? "replaced" : member?.state ?? "unknown", changes);
+      this.#participant.told(this.#participant.standingOf(member), changes);
       await this.#settle(null);
     }
     return {
@@ -276,7 +282,6 @@ export class ParticipantHost {
       } catch (error) {
         return { ok: false, reason: (error as Error).message };
       }
-      this.#address = address;
       const start = { type, address, takeOver };
       return type === "join" ? await this.#join(start) : await this.#ask(start);
     });
@@ -353,11 +358,10 @@ export class ParticipantHost {
   async #listen(port: number | undefined): Promise<Address> {
     const { listen, advertise } = this.#options;
     const { host, port: usual } = listen ?? { host: await this.#requests.localHost(), port: 0 };
-    const address = await this.#port.listen({ host, port: port ?? usual });
+    this.#wantedPort = port ?? usual;
+    const address = await this.#port.listen({ host, port: this.#wantedPort });
     this.#options.onEvent({ type: "listening", address });
-    return advertise === undefined
-      ? address
-      : { host: advertise.host, port: advertise.port || address.port };
+    return advertisedAddress(address, advertise);
   }
 
   async #ask(
@@ -438,17 +442,57 @@ export class ParticipantHost {
   }
 
   async #inquire(): Promise<void> {
-    const { connected, coordinator } = await this.status();
-    if (coordinator !== null && !connected && this.state === "online") this.#tellBlocked();
+    const { changes } = this.#participant;
+    const isStillWaiting = () =>
+      this.#participant.changes === changes && !this.#port.isConnected && !this.#isClosing;
+    const { coordinator } = await this.status();
+    const known = coordinator?.members.find(({ id }) => id === this.#options.id)?.address;
+    if (known !== undefined && isStillWaiting()) {
+      const isMovable = coordinator!.acceptsMove === true;
+      const hasMoved = isMovable && await this.#rebind(isStillWaiting);
+      if (isMovable && isStillWaiting()) await this.#tellAddress(known);
+      if (!hasMoved && isStillWaiting() && --this.#inquiriesUntilWarning === 0) {
+        this.#tellBlocked(known);
+      }
+    }
     this.#inquiry = undefined;
     this.#watch();
   }
 
+  /** Listens at this machine's new address, if that has changed. Returns whether it has. */
+  async #rebind(isStillWaiting: () => boolean): Promise<boolean> {
+    const { listen, onEvent } = this.#options;
+    if (listen !== undefined && isIP(listen.host) !== 0) return false;
+    const host = listen?.host ?? await this.#requests.localHostOnce();
+    if (host === null) return false;
+    try {
+      const hosts = await resolveAll(host);
+      if (!isStillWaiting() || hosts.includes(this.#port.address!.host)) return false;
+      if (!await this.#port.moveTo({ host, port: this.#wantedPort })) return false;
+    } catch (error) {
+      onEvent({ type: "warning", reason: `${(error as Error).message}; trying again` });
+      return false;
+    }
+    onEvent({ type: "listening", address: this.#port.address! });
+    return true;
+  }
+
+  /** Tells the coordinator where to connect, unless that is the address that it knows. */
+  async #tellAddress(known: Address): Promise<void> {
+    const { changes } = this.#participant;
+    const own = advertisedAddress(this.#port.address!, this.#options.advertise);
+    // For an unspecified host, the coordinator takes the one that the request comes from.
+    const address = isUnspecified(own.host) && isOwnHost(known.host) ? known : own;
+    const request = this.#participant.move(address, known, newRequestId());
+    const reply = request === null ? null : await this.#requests.sendOnce(request);
+    if (reply?.type !== "error" || reply.standing === undefined) return;
+    this.#participant.told(reply.standing, changes);
+    await this.#settle(null);
+  }
+
   /** Says that the coordinator answers, but doesn't get through to this side. */
-  #tellBlocked(): void {
-    if (!this.#mayBeBlocked || this.#address === null) return;
-    this.#mayBeBlocked = false;
-    const reason = `the coordinator can't connect to ${formatAddress(this.#address)}, so no ` +
+  #tellBlocked(address: Address): void {
+    const reason = `the coordinator can't connect to ${formatAddress(address)}, so no ` +
       "messages come: open a TCP port to this machine, and name it with --listen, or behind NAT " +
       "with --advertise too";
     this.#options.onEvent({ type: "warning", reason });
@@ -467,9 +511,4 @@ export class ParticipantHost {
     await this.#queue.close();
     await this.#log.close();
   }
-}
-
-/** Whether the coordinator connects to where it was told to. It fills in the host if that is unspecified. */
-function isAt(told: Address, { host, port }: Address): boolean {
-  return port === told.port && (host === told.host || isUnspecified(told.host));
 }

@@ -9,11 +9,11 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import type { CoordinatorStatus } from "../wire/persistent_messages.ts";
 import { CoordinatorChoice } from "./coordinator_choice.ts";
-import { CoordinatorClient } from "./coordinator_client.ts";
+import { type AskOptions, CoordinatorClient } from "./coordinator_client.ts";
 import type { ParticipantHostOptions } from "./participant_options.ts";
 import { RequestStream } from "./request_stream.ts";
 
-/** How long `status` waits for each coordinator. */
+/** How long a request that isn't repeated waits for each coordinator. */
 const STATUS_MS: Millis = 2000;
 
 /** Sends a participant's requests. */
@@ -56,8 +56,17 @@ export class ParticipantRequests {
 
   /** The coordinator's status; null if none gives it soon. */
   status(): Promise<CoordinatorStatus | null> {
-    const patienceMs = STATUS_MS * this.#choice.addresses.length;
-    return this.#client.status({ patienceMs, isOnce: true, signal: this.signal }).catch(() => null);
+    return this.#client.status(this.#once()).catch(() => null);
+  }
+
+  /** Sends a request to each coordinator at most once; null if none answers soon. */
+  sendOnce(request: Request): Promise<Reply | null> {
+    return this.#client.ask(request, this.#once()).catch(() => null);
+  }
+
+  /** Like {@linkcode localHost}; null if no coordinator is reached soon. */
+  localHostOnce(): Promise<string | null> {
+    return this.#client.localHost(this.#once()).catch(() => null);
   }
 
   /** See {@linkcode CoordinatorClient.localHost}. */
@@ -77,6 +86,11 @@ export class ParticipantRequests {
     const stream = this.#stream;
     this.#stream = null;
     await stream?.close();
+  }
+
+  #once(): AskOptions {
+    const patienceMs = STATUS_MS * this.#choice.addresses.length;
+    return { patienceMs, isOnce: true, signal: this.signal };
   }
 
   #patience(patienceMs = this.#options.patienceMs) {

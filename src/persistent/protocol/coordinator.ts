@@ -268,7 +268,8 @@ export class Coordinator {
 
   /** An attempt to connect failed.
    *
-   * @param isGone Nobody listens there: the process has ended, and won't be back by itself. */
+   * @param isGone There is proof that the process has exited, so its messages are kept only for td. A
+   * refused connection is no proof: a firewall, NAT or proxy can refuse for a living process. */
   linkFailed(id: MemberId, session: string, now: Millis, isGone = false): void {
     this.#links.failed(id, session, now, isGone);
   }

@@ -18,6 +18,7 @@ export const PERSISTENT_LANDMARKS = {
   // Members.
   returnedInTime: new Landmark("a member came back within td"),
   returnedLate: new Landmark("a member came back after td, and missed messages"),
+  moved: new Landmark("a member went on at a new address"),
   seemedDead: new Landmark("a member gave no sign of life for too long"),
   gaveUp: new Landmark("an online member was given up"),
   pruned: new Landmark("messages were pruned"),

@@ -71,14 +71,13 @@ export class MembershipRules {
       PERSISTENT_LANDMARKS.replacedRefused.pass();
       return { reason: `Another process has taken over ${id}`, standing: "replaced" };
     }
-    if (type !== "msend" && request.session === undefined && this.#presence.isAlive(member, now)) {
+    const isLeaving = type === "disconnect" || type === "deregister";
+    if (isLeaving && request.session === undefined && this.#presence.isAlive(member, now)) {
       PERSISTENT_LANDMARKS.strangerRefused.pass();
       return refuseStranger(member, type);
     }
     if (type === "deregister" || record.state === "online") return null;
-    const reason = type === "msend"
-      ? `${id} is offline: reconnect first`
-      : `${id} is already offline`;
+    const reason = isLeaving ? `${id} is already offline` : `${id} is offline: reconnect first`;
     return { reason, standing: "offline" };
   }
 
@@ -112,6 +111,11 @@ export class MembershipRules {
         return this.#begin(request, this.#log.lastSeq, now);
       case "reconnect":
         return this.#return(request, this.#roster.get(request.id)!, now);
+      case "move":
+        // The next attempt to connect goes there.
+        PERSISTENT_LANDMARKS.moved.pass();
+        this.#roster.save(this.#roster.get(request.id)!, { address: request.address });
+        return this.#log.lastSeq;
       case "disconnect": {
         const member = this.#roster.get(request.id)!;
         this.#roster.save(member, { state: "offline", offlineSince: now });

@@ -73,10 +73,19 @@ export interface MsendRequest extends RequestInSession {
   readonly queued?: boolean;
 }
 
+/** The session goes on at another address. Unlike after `reconnect`, the td rule doesn't apply: the
+ * process has been online all along. */
+export interface MoveRequest extends RequestHead {
+  readonly type: "move";
+  readonly session: string;
+  readonly address: Address;
+}
+
 /** What a participant may ask of the coordinator. */
 export type Request =
   | RegisterRequest
   | ReconnectRequest
+  | MoveRequest
   /** Go offline, stay a member. */
   | ({ readonly type: "disconnect" } & RequestInSession)
   /** End the membership. */

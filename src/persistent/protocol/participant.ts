@@ -8,7 +8,7 @@
  *
  * - Getters: `state`, `isListening`, `queues`, `deadline`.
  * - User commands: `command`, and its outcome: `answered` or `unanswered`.
- * - Status: `changes` when asking for it, `told` when it is answered.
+ * - Status: `changes` when asking for it; `standingOf`, `told` and `move` when it is answered.
  * - Delivery connections: `open`, `deliver`, `linkClosed`.
  * - Log and clock: `logged`, `acknowledgement`.
  *
@@ -17,9 +17,17 @@
 
 import { assert } from "../../core/protocol/assert.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import type { Address } from "../../core/protocol/address.ts";
+import { type Address, isUnspecified } from "../../core/protocol/address.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
-import type { LinkEnd, MemberId, Message, Reply, Request, Standing } from "./messages.ts";
+import type {
+  LinkEnd,
+  MemberId,
+  Message,
+  MoveRequest,
+  Reply,
+  Request,
+  Standing,
+} from "./messages.ts";
 import {
   COMMAND_TABLE,
   type CommandName,
@@ -96,6 +104,8 @@ export class Participant {
   #session: string | null = null;
   /** The session before, which a refusal restores. */
   #sessionBefore: string | null = null;
+  /** The addresses that it has given for the latest session. The coordinator may have any of them. */
+  #addresses: Address[] = [];
   #store: string | null;
   /** The host was given everything up to here. Never below `#logged`. */
   #received: number;
@@ -169,7 +179,7 @@ export class Participant {
    * @param request The new request's ID.
    * @throws {BrokenInvariant} If it would be refused.
    */
-  command(command: Command, request: string): Request {
+  command(command: Command, request: string): Exclude<Request, MoveRequest> {
     const row = COMMAND_TABLE[this.#state][command.type];
     assert("waits" in row && !row.queues, "a command is only given where it isn't refused");
     const head = { request, id: this.#id };
@@ -186,6 +196,7 @@ export class Participant {
     this.#sessionBefore = this.#session;
     this.#session = request;
     const { type, address, takeOver } = command;
+    this.#addresses = [address];
     const where = { ...head, address, takeOver };
     if (type === "register") return { type, ...where, unlessWaiting: true };
     return { type: "reconnect", ...where };
@@ -213,6 +224,30 @@ export class Participant {
   /** A different number after each change of state. */
   get changes(): number {
     return this.#changes;
+  }
+
+  /** How it stands, given its entry in the coordinator's status. */
+  standingOf(
+    member: { readonly state: "online" | "offline"; readonly address: Address } | undefined,
+  ): Standing {
+    if (member?.state !== "online") return member?.state ?? "unknown";
+    const isElsewhere = this.#addresses.length > 0 &&
+      !this.#addresses.some((address) => isAt(address, member.address));
+    return isElsewhere ? "replaced" : "online";
+  }
+
+  /**
+   * The request that tells a coordinator which doesn't connect where this process listens now; null if
+   * it knows that. The standing in a refusal goes to `told`.
+   *
+   * @param known The address in the coordinator's status.
+   * @param request The new request's ID.
+   */
+  move(address: Address, known: Address, request: string): MoveRequest | null {
+    const isSame = ({ host, port }: Address) => host === address.host && port === address.port;
+    if (this.#state !== "online" || isSame(known)) return null;
+    if (!this.#addresses.some(isSame)) this.#addresses.push(address);
+    return { type: "move", request, id: this.#id, session: this.#session!, address };
   }
 
   /** The coordinator's status says how it sees this member. Ignored if there were `changes` since
@@ -313,6 +348,11 @@ export class Participant {
     if (isOver && this.#state === "online") this.#enter("offline");
     this.#isReplaced ||= why === "replaced" && this.#state === "offline";
   }
+}
+
+/** Whether the coordinator connects to where it was told to. It fills in the host if that is unspecified. */
+function isAt(told: Address, { host, port }: Address): boolean {
+  return port === told.port && (host === told.host || isUnspecified(told.host));
 }
 
 function refuse(reason: string): OpenAnswer {

@@ -14,13 +14,19 @@ import {
   SimulatedConnection,
 } from "./simulated_connection.ts";
 
+/** Why a connection is refused. The coordinator's machine sees the same in both cases.
+ *
+ * - `absent`: the process with that session is gone.
+ * - `blocked`: a firewall rejects the connection, or another machine has the address now. */
+export type Refusal = "absent" | "blocked";
+
 /** Makes a delivery connection. Whether anybody listens shows when the first words arrive. */
 export function callParticipant(
   world: PersistentSimulation,
   coordinator: number,
   address: Address,
   end: ConnectionEnd<DeliveryAnswer>,
-  onRefused: () => void,
+  onRefused: (refusal: Refusal) => void,
 ): DeliveryConnection {
   let callee: ConnectionEnd<Delivery> | null = null;
   const machine = world.machineAt(address);
@@ -29,12 +35,15 @@ export function callParticipant(
     coordinator,
     isFromCoordinator: true,
     onBreak: (isSilent: boolean) => world.watch.broken(machine.number, isSilent),
+    onRejected: () => onRefused("blocked"),
   };
   const connection: DeliveryConnection = new SimulatedConnection(world.net, way, end, {
     receive: (message) => {
-      if (message.type === "open") callee = machine.accept(address.port, connection);
+      const block = callee === null ? machine.blockAt(address.host) : null;
+      if (block === "drop") return;
+      if (message.type === "open" && block === null) callee = machine.accept(address, connection);
       if (callee === null) {
-        onRefused();
+        onRefused(block === null ? "absent" : "blocked");
         connection.end();
       } else callee.receive(message);
     },

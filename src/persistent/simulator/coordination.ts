@@ -5,6 +5,7 @@
  * @module
  */
 
+import type { Millis } from "../../core/protocol/process.ts";
 import type { TermRecord } from "../history/persistent_history.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
 import type { Request } from "../protocol/messages.ts";
@@ -34,6 +35,12 @@ export interface Coordination {
   sleep(): void;
   /** The store takes nothing for a while. */
   failStore(): void;
+  /** Chooses a coordinator for a fault of the network. */
+  pick(): number;
+  /** A firewall in front of a coordinator rejects connections until then, perhaps also to its store. */
+  rejected?(coordinator: number, until: Millis): void;
+  /** A coordinator's machine has a new address. Participants know it by a name, other coordinators don't. */
+  moved?(coordinator: number): void;
   /** Faults are over. */
   heal(): void;
 }

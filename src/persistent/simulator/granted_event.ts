@@ -20,12 +20,13 @@ interface Grant {
   readonly at: Millis;
 }
 
-/** The event of a granted request. */
+/** The event of a granted request. Null for a move, which changes nothing that a member is owed. */
 export function grantedEvent(
   world: PersistentSimulation,
   request: Request,
   { message, lastSeq, at }: Grant,
-): PersistentEvent {
+): PersistentEvent | null {
+  if (request.type === "move") return null;
   const member = world.numberOf(request.id);
   const { request: name } = request;
   if (request.type === "msend") {

@@ -83,6 +83,10 @@ export class LoneCoordination implements Coordination {
     });
   }
 
+  pick(): number {
+    return 0;
+  }
+
   heal(): void {
     this.#coordinator.heal();
     this.#wake();

@@ -195,6 +195,26 @@ const BUGS: readonly PersistentBug[] = [
       makeCoordinator: (...coordinator) => new PatientCoordinator(...coordinator),
     },
   },
+  {
+    // right:  only the local kernel proves that a process has exited
+    // here:   a refused connection does
+    name: "refusal-taken-for-exit",
+    explanation:
+      "the coordinator takes a refused connection as proof that a participant has exited, so one " +
+      "behind a rejecting firewall loses messages while it is online",
+    caughtBy: "promised",
+    makers: { ...REAL_PROTOCOLS, isProofOfExit: () => true },
+  },
+  {
+    // right:  a participant that the coordinator doesn't reach tells it its current address
+    // here:   it waits
+    name: "new-address-untold",
+    explanation:
+      "a participant whose machine gets a new address doesn't tell the coordinator, so it stays " +
+      "online and gets nothing more",
+    caughtBy: "promised",
+    makers: { ...REAL_PROTOCOLS, makeParticipant: (...words) => new UnmovingParticipant(...words) },
+  },
 ];
 
 /** The mistakes in persistent multicast, by name. */
@@ -298,6 +318,12 @@ class HastyParticipant extends Participant {
     const fresh = super.deliver(link, messages);
     if (fresh !== null) this.logged(messages.at(-1)!.seq);
     return fresh;
+  }
+}
+
+class UnmovingParticipant extends Participant {
+  override move(): null {
+    return null;
   }
 }
 

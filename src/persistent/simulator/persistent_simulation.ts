@@ -13,7 +13,7 @@ import type { Address } from "../../core/protocol/address.ts";
 import { BrokenInvariant } from "../../core/protocol/assert.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
 import { SILENT_SIGNS } from "../protocol/limits.ts";
-import type { MemberId, Standing } from "../protocol/messages.ts";
+import type { MemberId } from "../protocol/messages.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
   noPersistentFaultCounts,
@@ -25,6 +25,7 @@ import { MemberWatch } from "./member_watch.ts";
 import { USUAL_GIVE_UP_MS, USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import { SimulatedInternet } from "./simulated_connection.ts";
 import type { Coordination } from "./coordination.ts";
+import type { Block, Site } from "./firewalls.ts";
 import { LoneCoordination } from "./lone_coordination.ts";
 import { ReplicatedCoordination } from "./replication/replicated_coordination.ts";
 import { SimulatedParticipant } from "./simulated_participant.ts";
@@ -38,6 +39,12 @@ const STREAM = { network: 1, workload: 3, coordinator: 4, participant: 5 } as co
 
 /** A participant crashes within this many steps. */
 const PARTICIPANT_CRASH_STEPS = 6;
+
+/** The share of firewalls and address changes that hit a coordinator. */
+const COORDINATOR_SHARE = 0.3;
+
+/** The longest time until a coordinator's name has its new address. */
+const NAME_UPDATE_MAX_MS: Millis = 2000;
 
 /** How often to check, after healing, whether all is done. */
 const CHECK_MS: Millis = 100;
@@ -156,19 +163,16 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     return this.#byHost.get(host)!;
   }
 
-  /** A participant that listens on this port asks the coordinator how it stands. */
+  /** A participant asks the coordinator for its entry in the status. */
   inquire(
-    { number, coordinator, id, hostName: host }: SimulatedParticipant,
-    port: number,
-    onAnswer: (standing: Standing) => void,
+    { number, coordinator, id }: SimulatedParticipant,
+    onAnswer: (member: MemberView | undefined) => void,
   ): void {
-    const ends = { machine: number, coordinator };
+    const ends = { machine: number, coordinator, isFromCoordinator: false };
+    if (this.net.firewalls.blockOf(ends) !== null) return;
     const answer = (members: readonly MemberView[]) => {
       const member = members.find((member) => member.id === id);
-      const { address, state = "unknown" } = member ?? {};
-      const isElsewhere = state === "online" && (address?.host !== host || address.port !== port);
-      const standing = isElsewhere ? "replaced" : state;
-      this.time.at(this.net.arrivalMs(ends, false), () => onAnswer(standing));
+      this.time.at(this.net.arrivalMs(ends, false), () => onAnswer(member));
     };
     const ask = () => this.coordination.status(coordinator, answer);
     this.time.at(this.net.arrivalMs(ends, true), ask);
@@ -246,6 +250,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.schedule(faults.diskFailures, () => this.#failSomeDisk());
     this.schedule(faults.twins, () => this.#startTwin());
     this.schedule(faults.storeFailures, () => this.coordination.failStore());
+    this.schedule(faults.firewalls, () => this.#addFirewall());
+    this.schedule(faults.addressChanges, () => this.#changeAddress());
   }
 
   /** When something ends that can last so long: no later than everything heals. */
@@ -265,8 +271,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     return this.#participants[this.random.below(this.#participants.length)]!;
   }
 
-  /** Holds a participant up until then. */
-  #holdUntil(number: number, end: Millis, kind: "clog" | "store"): void {
+  /** Holds a participant up until then, or all if `number` is null. */
+  #holdUntil(number: number | null, end: Millis, kind: "clog" | "store"): void {
     this.watch.hold(number);
     this.spans.begin(kind, number);
     this.time.at(end, () => {
@@ -285,6 +291,62 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       fromCoordinator: isBothWays || !isOutward,
     }, end);
     this.#holdUntil(number, end, "clog");
+  }
+
+  #someSite(): Site {
+    return this.random.chance(COORDINATOR_SHARE)
+      ? { coordinator: this.coordination.pick() }
+      : { machine: this.#some().number };
+  }
+
+  #someBlock(): Block {
+    return this.random.chance(this.options.faults.rejectRate) ? "reject" : "drop";
+  }
+
+  #addFirewall(): void {
+    const site = this.#someSite();
+    const block = this.#someBlock();
+    const isBothWays = this.random.chance(0.4);
+    const isFromCoordinator = this.random.chance(0.6);
+    const until = this.endOf(this.options.faults.firewallMaxMs);
+    this.counts.firewalls++;
+    if (block === "reject") this.counts.rejectingFirewalls++;
+    if (!isBothWays) this.counts.oneWayFirewalls++;
+    this.net.firewalls.add({
+      site,
+      blocksFromCoordinator: isBothWays || isFromCoordinator,
+      blocksToCoordinator: isBothWays || !isFromCoordinator,
+      block,
+      until,
+    });
+    this.#holdUntil("machine" in site ? site.machine : null, until, "clog");
+    if ("coordinator" in site && block === "reject") {
+      this.coordination.rejected?.(site.coordinator, until);
+    }
+  }
+
+  #changeAddress(): void {
+    const site = this.#someSite();
+    const block = this.#someBlock();
+    this.counts.addressChanges++;
+    this.net.firewalls.move(site);
+    if ("machine" in site) {
+      const participant = this.#participants[site.machine]!;
+      participant.move(block);
+      this.#byHost.set(participant.hostName, participant);
+      return;
+    }
+    // Until its name is updated, participants call the old address.
+    const until = this.endOf(NAME_UPDATE_MAX_MS);
+    this.net.firewalls.add({
+      site,
+      blocksFromCoordinator: false,
+      blocksToCoordinator: true,
+      block,
+      until,
+    });
+    this.#holdUntil(null, until, "clog");
+    this.coordination.moved?.(site.coordinator);
   }
 
   #failSomeDisk(): void {

@@ -10,6 +10,7 @@ import { COORDINATOR_LIMITS, type CoordinatorLimits } from "../protocol/limits.t
 import type { CoordinatorOutbox } from "../protocol/message_log.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import { type LogState, Participant } from "../protocol/participant.ts";
+import type { Refusal } from "./call_participant.ts";
 import {
   NO_REPLICATION_FAULTS,
   noReplicationFaultCounts,
@@ -27,6 +28,8 @@ export interface PersistentMakers extends ReplicationMakers {
     now: Millis,
   ): Coordinator;
   makeParticipant(id: MemberId, log: LogState, signOfLifeMs?: Millis): Participant;
+  /** What the coordinator's host concludes from a refused connection. */
+  readonly isProofOfExit?: (refusal: Refusal) => boolean;
 }
 
 /** The real ones. */
@@ -90,6 +93,15 @@ export interface PersistentFaults extends ReplicationFaults {
   readonly cuts: number;
   /** The longest of these. */
   readonly cutMaxMs: Millis;
+  /** How often a firewall in front of a participant or a coordinator blocks connections, in one direction
+   * or both. */
+  readonly firewalls: number;
+  /** The longest of these. */
+  readonly firewallMaxMs: Millis;
+  /** How often the machine of a participant or a coordinator gets a new address while its process runs. */
+  readonly addressChanges: number;
+  /** The share of firewalls and old addresses that reject connections. The others drop them. */
+  readonly rejectRate: number;
   /** Probability that a request is repeated on another connection, though nothing was lost. */
   readonly repeatRate: number;
   /** How often the coordinator crashes: at once, or at one of its next steps. */
@@ -132,6 +144,10 @@ export const NO_PERSISTENT_FAULTS: PersistentFaults = Object.freeze({
   silentBreakRate: 0,
   cuts: 0,
   cutMaxMs: 2000,
+  firewalls: 0,
+  firewallMaxMs: 20_000,
+  addressChanges: 0,
+  rejectRate: 0.5,
   repeatRate: 0,
   coordinatorCrashes: 0,
   participantCrashes: 0,
@@ -158,6 +174,12 @@ export interface PersistentFaultCounts extends ReplicationFaultCounts {
   halfOpen: number;
   /** Times when nothing got through between the coordinator and a participant. */
   cuts: number;
+  /** Firewalls; those that rejected connections; and those that blocked only one direction. */
+  firewalls: number;
+  rejectingFirewalls: number;
+  oneWayFirewalls: number;
+  /** Machines that got a new address. */
+  addressChanges: number;
   /** Requests that were repeated after being granted. */
   repeated: number;
   /** Crashes of the coordinator. */
@@ -186,6 +208,10 @@ export function noPersistentFaultCounts(): PersistentFaultCounts {
     broken: 0,
     halfOpen: 0,
     cuts: 0,
+    firewalls: 0,
+    rejectingFirewalls: 0,
+    oneWayFirewalls: 0,
+    addressChanges: 0,
     repeated: 0,
     coordinatorCrashes: 0,
     coordinatorSleeps: 0,

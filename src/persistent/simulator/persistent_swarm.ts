@@ -15,7 +15,7 @@ import { NO_REPLICATION_FAULTS } from "./replication/replication_options.ts";
 import { REQUEST_SIGNS } from "./simulated_participant.ts";
 
 /** Separate from the streams that the run itself uses. */
-const STREAM = 6;
+const STREAM = { run: 6, firewalls: 9 } as const;
 
 /** Hardly any message takes longer than the mean this many times. */
 export const DELAY_MEANS = 20;
@@ -26,14 +26,17 @@ export const PERSISTENT_LIVENESS_MS = 60_000;
 /** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
  * command line can express them exactly. */
 export function drawPersistentRun(seed: number): PersistentSimulationOptions {
-  const random = new Random([seed, STREAM]);
+  const random = new Random([seed, STREAM.run]);
   const isOn = (probability = 0.6) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   // Without a tail and on a grid of whole milliseconds, many times coincide exactly.
   const isExact = isOn(0.4);
   // Most runs are short. In the others, somebody may be away for long.
   const isLong = isOn(0.08);
-  const faults = drawFaults(random, { isExact, isLong });
+  const faults = {
+    ...drawFaults(random, { isExact, isLong }),
+    ...drawFirewalls(new Random([seed, STREAM.firewalls])),
+  };
   return {
     seed,
     participants: isOn(0.99) ? 2 + random.below(3) : 1,
@@ -55,10 +58,25 @@ export function drawPersistentRun(seed: number): PersistentSimulationOptions {
   };
 }
 
+type FirewallFaults = Pick<
+  PersistentFaults,
+  "firewalls" | "firewallMaxMs" | "addressChanges" | "rejectRate"
+>;
+
+/** Half of the runs with firewalls have long ones, most of which last until everything heals. */
+function drawFirewalls(random: Random): FirewallFaults {
+  return {
+    firewalls: random.chance(0.3) ? 1 + random.below(3) : 0,
+    firewallMaxMs: random.chance(0.5) ? 20_000 : 1 + random.below(3000),
+    addressChanges: random.chance(0.2) ? 1 + random.below(3) : 0,
+    rejectRate: random.below(3) / 2,
+  };
+}
+
 function drawFaults(
   random: Random,
   { isExact, isLong }: { readonly isExact: boolean; readonly isLong: boolean },
-): PersistentFaults {
+): Omit<PersistentFaults, keyof FirewallFaults> {
   const isOn = (probability = 0.6) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const some = (max: number, probability?: number) => isOn(probability) ? 1 + random.below(max) : 0;

@@ -11,6 +11,7 @@ import type { LinkEnd, Message, Reply, Request } from "../protocol/messages.ts";
 import type { OpenWords } from "../protocol/participant.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
+import { Firewalls } from "./firewalls.ts";
 import type { PersistentFaultCounts, PersistentFaults } from "./persistent_simulation_options.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 
@@ -56,6 +57,7 @@ export interface Cut {
 export class SimulatedInternet {
   readonly time: VirtualTime;
   readonly counts: PersistentFaultCounts;
+  readonly firewalls: Firewalls;
   /** The longest that a message has taken, not counting cuts. */
   longestMs: Millis = 0;
   /** Until when each way is cut, by the machine at its end. */
@@ -73,6 +75,7 @@ export class SimulatedInternet {
     counts: PersistentFaultCounts,
   ) {
     this.time = time;
+    this.firewalls = new Firewalls(time);
     this.#random = random;
     this.#faults = faults;
     this.counts = counts;
@@ -148,6 +151,8 @@ export interface Way extends Ends {
   readonly isFromCoordinator: boolean;
   /** It breaks; `isSilent` if neither side is told. */
   readonly onBreak?: (isSilent: boolean) => void;
+  /** A firewall rejects it. */
+  readonly onRejected?: () => void;
 }
 
 /** A connection between a caller and a callee. */
@@ -156,6 +161,7 @@ export class SimulatedConnection<ToCaller, ToCallee> {
   readonly #caller: Side<ToCaller>;
   readonly #callee: Side<ToCallee>;
   readonly #way: Way;
+  readonly #epoch: number;
   #isBroken = false;
 
   constructor(
@@ -166,6 +172,7 @@ export class SimulatedConnection<ToCaller, ToCallee> {
   ) {
     this.#net = net;
     this.#way = way;
+    this.#epoch = net.firewalls.epoch;
     const { isFromCoordinator } = way;
     this.#caller = { end: caller, isCoordinator: isFromCoordinator, nextMs: 0, isOver: false };
     this.#callee = { end: callee, isCoordinator: !isFromCoordinator, nextMs: 0, isOver: false };
@@ -203,9 +210,11 @@ export class SimulatedConnection<ToCaller, ToCallee> {
 
   /** Loses what is in flight. */
   break(): void {
-    if (this.#isBroken) return;
+    if (!this.#isBroken) this.#break(this.#net.isSilentBreak());
+  }
+
+  #break(isSilent: boolean): void {
     this.#isBroken = true;
-    const isSilent = this.#net.isSilentBreak();
     this.#way.onBreak?.(isSilent);
     if (isSilent) {
       this.#net.counts.halfOpen++;
@@ -233,7 +242,10 @@ export class SimulatedConnection<ToCaller, ToCallee> {
   }
 
   #arrive(to: Side<unknown>, what: () => void): void {
-    const { time } = this.#net;
+    const { time, firewalls } = this.#net;
+    const block = this.#isBroken ? null : firewalls.blockOf(this.#way, this.#epoch);
+    if (block === "reject") this.#way.onRejected?.();
+    if (block !== null) return this.#break(block === "drop");
     const arrivalMs = this.#net.arrivalMs(this.#way, to.isCoordinator);
     to.nextMs = Math.max(to.nextMs, arrivalMs);
     time.at(to.nextMs, () => {

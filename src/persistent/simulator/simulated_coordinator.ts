@@ -360,7 +360,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       lastSeq,
       at: this.clockMs,
     });
-    this.#observe(event);
+    if (event !== null) this.#observe(event);
   }
 
   /** Notes what counts once the open batch is durable. */

@@ -7,7 +7,7 @@
 import type { Address } from "../../core/protocol/address.ts";
 import type { LinkEnd, MemberId, Message } from "../protocol/messages.ts";
 import type { OpenWords } from "../protocol/participant.ts";
-import { callParticipant } from "./call_participant.ts";
+import { callParticipant, type Refusal } from "./call_participant.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import type { PersistentSimulation } from "./persistent_simulation.ts";
 import type { ConnectionEnd, DeliveryAnswer, DeliveryConnection } from "./simulated_connection.ts";
@@ -30,7 +30,7 @@ export interface LinksHost {
   awake(action: () => void): void;
   /** The participant has answered, or acknowledges. */
   heard(served: ServedLink, answer: Exclude<DeliveryAnswer, { type: "refused" }>): void;
-  /** The connection couldn't be made; `isGone` if nobody listens there. */
+  /** The connection couldn't be made; `isGone` if its process is known to have exited. */
   failed(served: ServedLink, isGone: boolean): void;
   /** It has ended. */
   closed(served: ServedLink): void;
@@ -82,7 +82,9 @@ export class SimulatedLinks {
           else fail();
         }),
     };
-    const onRefused = () => isGone = true;
+    // A real host asks the kernel, which is never wrong.
+    const { isProofOfExit = (refusal) => refusal === "absent" } = this.#world.options.makers!;
+    const onRefused = (refusal: Refusal) => isGone = isProofOfExit(refusal);
     const connection = callParticipant(this.#world, host.coordinator, address, end, onRefused);
     const served = { link, id: words.id, session: words.session, connection, isOpened: false };
     this.#links.set(link, served);

@@ -12,6 +12,7 @@ import type { Command, Participant } from "../protocol/participant.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
+import type { Block } from "./firewalls.ts";
 import { ParticipantDisk } from "./participant_disk.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import type { PersistentSimulation } from "./persistent_simulation.ts";
@@ -55,7 +56,7 @@ interface Asked {
 interface Incarnation {
   readonly core: Participant;
   /** Where it listens, if it does. */
-  port: number;
+  address: Address;
   readonly links: Map<number, DeliveryConnection>;
   asked: Asked | null;
   /** Whether a timer runs for it, or for one before. */
@@ -95,6 +96,10 @@ export class SimulatedParticipant implements Machine {
   #links = 0;
   /** The usual time between two signs of life. */
   readonly #signMs: Millis;
+  /** What a connection to each of its earlier addresses meets. */
+  readonly #oldHosts = new Map<string, Block>();
+  /** Whether it has moved, and no coordinator has reached it since. */
+  #isUnreached = false;
   /** It takes the place of any other process. */
   #isInsistent = false;
   /** What it suffers next while its disk fails. */
@@ -129,7 +134,22 @@ export class SimulatedParticipant implements Machine {
 
   /** Its host, as an address may have it. */
   get hostName(): string {
-    return this.host.replace("/", "-");
+    const name = this.host.replace("/", "-");
+    return this.#oldHosts.size === 0 ? name : `${name}.${this.#oldHosts.size}`;
+  }
+
+  /** Its machine gets a new address. Connections to the old one meet this block. */
+  move(block: Block): void {
+    this.#oldHosts.set(this.hostName, block);
+    if (this.#isUnreached) return;
+    this.#isUnreached = true;
+    this.#world.watch.hold(this.number);
+    this.#world.spans.begin("clog", this.number);
+  }
+
+  /** What a connection to one of its hosts meets; null if that is the current one. */
+  blockAt(host: string): Block | null {
+    return this.#oldHosts.get(host) ?? null;
   }
 
   /** Whether its process is paused. */
@@ -172,7 +192,7 @@ export class SimulatedParticipant implements Machine {
     const { signOfLifeMs } = this.#world.options;
     this.#process = {
       core: makers.makeParticipant(this.id, this.#disk.log, signOfLifeMs),
-      port: 0,
+      address: { host: this.hostName, port: 0 },
       links: new Map(),
       asked: null,
       isAwaiting: false,
@@ -248,9 +268,9 @@ export class SimulatedParticipant implements Machine {
     if (name === "msend") return { type: name, payload };
     if (name === "disconnect" || name === "deregister") return { type: name };
     // Often the same port again.
-    incarnation.port = this.number * PORTS + 1 +
+    const port = this.number * PORTS + 1 +
       this.#random.below(this.#random.chance(0.5) ? 1 : PORTS);
-    const address: Address = { host: this.hostName, port: incarnation.port };
+    const address = incarnation.address = { host: this.hostName, port };
     return { type: name, address, takeOver: this.#isInsistent || this.#random.chance(0.5) };
   }
 
@@ -366,22 +386,50 @@ export class SimulatedParticipant implements Machine {
   }
 
   #inquire(incarnation: Incarnation): void {
-    const { core, links, port } = incarnation;
+    const { core, links } = incarnation;
     if (core.state !== "online" || links.values().some((link) => !link.isBroken)) return;
     const { changes } = core;
-    this.#world.inquire(this, port, (standing) =>
+    this.#world.inquire(this, (member) =>
       this.#as(incarnation, () => {
-        core.told(standing, changes);
+        core.told(core.standingOf(member), changes);
         if (core.state !== "online") this.onFallen();
+        else if (core.changes === changes) this.#tellAddress(incarnation, member!.address);
       }));
+  }
+
+  /** Listens at its machine's address, and tells the coordinator if that knows another. The next inquiry
+   * repeats it. */
+  #tellAddress(incarnation: Incarnation, known: Address): void {
+    const { core } = incarnation;
+    const { changes } = core;
+    incarnation.address = { host: this.hostName, port: incarnation.address.port };
+    const request = core.move(incarnation.address, known, `${this.host}-${this.#requests + 1}`);
+    if (request === null) return;
+    this.#requests++;
+    const connection = this.#call(request, {
+      receive: (reply) =>
+        this.#as(incarnation, () => {
+          connection.leave();
+          if (reply.type === "ok" || reply.standing === undefined) return;
+          core.told(reply.standing, changes);
+          if (core.state !== "online") this.onFallen();
+        }),
+      closed: () => {}, // Nobody waits for the answer.
+    });
   }
 
   // --- deliveries
 
-  /** The coordinator calls; null if nobody listens on this port. */
-  accept(port: number, connection: DeliveryConnection): ConnectionEnd<Delivery> | null {
+  /** The coordinator calls; null if nobody listens there. */
+  accept({ host, port }: Address, connection: DeliveryConnection): ConnectionEnd<Delivery> | null {
     const incarnation = this.#process;
-    if (!incarnation?.core.isListening || incarnation.port !== port) return null;
+    if (!incarnation?.core.isListening) return null;
+    if (incarnation.address.host !== host || incarnation.address.port !== port) return null;
+    if (this.#isUnreached) {
+      this.#isUnreached = false;
+      this.#world.watch.release(this.number);
+      this.#world.spans.end("clog", this.number);
+    }
     const link = ++this.#links;
     incarnation.links.set(link, connection);
     return {

@@ -18,6 +18,7 @@
  * @module
  */
 
+import { type ProcessIdentity, processIdentity } from "../../core/wire/process_identity.ts";
 import { type Refusals, refusals } from "../../core/wire/refusals.ts";
 import {
   ACKNOWLEDGEMENTS,
@@ -104,6 +105,8 @@ export interface CoordinatorStatus {
   readonly acknowledgement?: Acknowledgement | undefined;
   /** With a replicated store: `HOST:PORT` of the coordinator that leads, whose status this is. */
   readonly leader?: string | undefined;
+  /** Whether it understands `move`. Earlier versions don't. */
+  readonly acceptsMove?: boolean | undefined;
 }
 
 /** Every reply of a coordinator. An error's `request` is empty if the request itself could not be
@@ -154,6 +157,8 @@ export type DeliveryReply =
     readonly at?: number;
     /** Whether it understands `alive`, and takes silence to mean that the coordinator is gone. */
     readonly watches?: boolean;
+    /** Lets a coordinator on the same machine ask the kernel whether this process has exited. */
+    readonly process?: ProcessIdentity | undefined;
   }
   /** All messages up to `seq` are in its log. Repeated every second as a sign of life. */
   | { readonly type: "logged"; readonly seq: number }
@@ -189,6 +194,7 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
     unlessWaiting: optional(boolean),
   },
   reconnect: { request, id: memberId, address, takeOver: flag },
+  move: { request, id: memberId, session, address },
   disconnect: { request, id: memberId, session: optional(session) },
   deregister: { request, id: memberId, session: optional(session) },
   msend: {
@@ -246,6 +252,7 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
       why: optional(text(0, 10_000)),
     })),
     leader: optional(text(1, 300)),
+    acceptsMove: optional(boolean),
   },
 });
 
@@ -253,7 +260,14 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
  *
  * @throws {TypeError} naming the field that is wrong. */
 export const decodeDeliveryReply: (value: unknown) => DeliveryReply = messages<DeliveryReply>({
-  opened: { id: memberId, session, logged: seq, at: optional(seq), watches: optional(boolean) },
+  opened: {
+    id: memberId,
+    session,
+    logged: seq,
+    at: optional(seq),
+    watches: optional(boolean),
+    process: optional(processIdentity),
+  },
   logged: { seq },
   error: { reason },
 });

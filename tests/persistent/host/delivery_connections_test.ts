@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { ownIdentity } from "../../../src/core/host/process_identity.ts";
 import { TcpServer } from "../../../src/core/host/tcp_server.ts";
 import { DeliveryConnections } from "../../../src/persistent/host/delivery_connections.ts";
 import type { Open } from "../../../src/persistent/wire/persistent_messages.ts";
@@ -28,3 +29,49 @@ ioTest(
     await participant.close();
   },
 );
+
+/** Connects to a participant with this identity, and again after `then`. Returns whether the second
+ * attempt's failure counts as proof that the participant has exited. */
+async function isGoneAfter(
+  process: unknown,
+  then: "close" | "answer as another",
+): Promise<boolean> {
+  const closed = Promise.withResolvers<void>();
+  const failed = Promise.withResolvers<boolean>();
+  const connections = new DeliveryConnections({
+    linkOpened() {},
+    acknowledged() {},
+    linkClosed: () => closed.resolve(),
+    linkFailed: (_id, _session, _reason, isGone) => failed.resolve(isGone),
+  }, () => "store");
+  const answers = [
+    { type: "opened", id: "ann", session: "s", logged: 0, process },
+    { type: "error", reason: "This is ben, not ann" },
+  ];
+  const server = await TcpServer.listen({ host: "127.0.0.1", port: 0 }, async (connection) => {
+    await connection.receive();
+    await connection.send(answers.shift());
+  });
+  const opening = { id: "ann", session: "s", after: 0 };
+  connections.connect(server.address, opening);
+  await closed.promise;
+  if (then === "close") await server.close();
+  connections.connect(server.address, opening);
+  const isGone = await failed.promise;
+  await Promise.all([connections.close(), server.close()]);
+  return isGone;
+}
+
+ioTest("a refusal doesn't prove that a participant has exited", async () => {
+  const elsewhere = { scope: "another machine", pid: 1, startTicks: 1 };
+  for (const process of [undefined, elsewhere, ownIdentity() ?? undefined]) {
+    assert.equal(await isGoneAfter(process, "close"), false);
+    assert.equal(await isGoneAfter(process, "answer as another"), false);
+  }
+});
+
+ioTest("the local kernel does", { ignore: ownIdentity() === null }, async () => {
+  const child = new Deno.Command("true").spawn();
+  await child.status;
+  assert.equal(await isGoneAfter({ ...ownIdentity(), pid: child.pid }, "close"), true);
+});

@@ -4,6 +4,7 @@ import {
   ParticipantHost,
   type ParticipantHostOptions,
 } from "../../../src/persistent/host/participant_host.ts";
+import { ownIdentity } from "../../../src/core/host/process_identity.ts";
 import type { Address } from "../../../src/core/protocol/address.ts";
 import { freePort } from "../../free_ports.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -96,7 +97,8 @@ ioTest("the port is open before the coordinator is asked", async () => {
   });
   assert.deepEqual(await stage.host.register(), { ok: true, seq: 0 });
   const { session } = stage.session;
-  assert.deepEqual(heard, { type: "opened", id: "a", session, logged: 0 });
+  const process = ownIdentity() ?? undefined;
+  assert.deepEqual(heard, { type: "opened", id: "a", session, logged: 0, process });
 });
 
 ioTest("what is acknowledged is in the log, and what comes again is dropped", async () => {
@@ -195,7 +197,7 @@ ioTest("a coordinator that refuses leaves all as it was", async () => {
 });
 
 /** What a coordinator says that has no members, or only a. */
-function status(state?: "online" | "offline", port = 1, host = "127.0.0.1"): unknown {
+function status(state?: "online" | "offline", port = 1, host = "127.0.0.1"): object {
   const address = { host, port };
   const numbers = { backlog: 0, inFlight: 0, lastAckAgeMs: null };
   return {
@@ -272,6 +274,25 @@ ioTest("who is online and not connected asks by itself, until it is connected", 
     "this machine, and name it with --listen, or behind NAT with --advertise too",
   ]);
 });
+
+for (const acceptsMove of [true, undefined]) {
+  const what = acceptsMove ? "tells a coordinator" : "doesn't tell a released coordinator";
+  ioTest(`an unconnected participant ${what} that knows it at a foreign address`, async () => {
+    const askedTwice = Promise.withResolvers<void>();
+    let asked = 0;
+    await using stage = await Stage.open((request) => {
+      if (request.type !== "status") return ok(request);
+      if (++asked === 2) askedTwice.resolve();
+      return { ...status("online", stage.session.address.port, "203.0.113.1"), acceptsMove };
+    }, { unconnectedMs: 20, listen: { host: "0.0.0.0", port: 0 } });
+    await stage.host.register();
+    const { address, session } = stage.session;
+    await askedTwice.promise;
+    const move = stage.coordinator.requests.find((request) => request.type === "move");
+    assert.deepEqual(move && [move.session, move.address], acceptsMove && [session, address]);
+    assert.equal(stage.host.state, "online");
+  });
+}
 
 ioTest("who is put offline can come back at once, with the same port", async () => {
   const back = Promise.withResolvers<unknown>();

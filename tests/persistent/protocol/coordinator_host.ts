@@ -89,6 +89,8 @@ export class CoordinatorHost implements CoordinatorOutbox {
     const payload = new TextEncoder().encode(text);
     const asked: Request = type === "register" || type === "reconnect"
       ? { type, request: name, id, address, takeOver }
+      : type === "move"
+      ? { type, request: name, id, session: session!, address }
       : type === "msend"
       ? { type, ...head, payload }
       : { type, ...head };

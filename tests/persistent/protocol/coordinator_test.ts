@@ -834,3 +834,27 @@ Deno.test("a queued message is stored once, however much later it is repeated", 
   assert.deepEqual(send("q1"), first);
   assert.equal(host.log.lastSeq, 1);
 });
+
+// --- a member that moves
+
+Deno.test("a member that moves is called at its new address, and loses nothing however late", () => {
+  const { host, link } = withA({ tdMs: 100 });
+  host.join("B", "register", 2);
+  host.drop(link);
+  host.send("B", "old");
+  host.wait(1000);
+  host.send("B", "new");
+  host.grant({ type: "move", id: "A", port: 9 });
+  host.restart();
+  assert.equal(host.attempts.findLast(({ id }) => id === "A")!.address.port, 9);
+  assert.deepEqual(host.texts(host.open("A")), ["old", "new"]);
+});
+
+Deno.test("only the process of the current session can move a member, and only an online one", () => {
+  const { host } = withA();
+  const replaced = host.do({ type: "move", id: "A", port: 9, session: "earlier" });
+  assert.match(reasonOf(replaced), /Another process has taken over A/);
+  host.grant({ type: "disconnect", id: "A" });
+  assert.match(reasonOf(host.do({ type: "move", id: "A", port: 9 })), /A is offline/);
+  assert.equal(host.coordinator.members(host.now)[0]!.address.port, 1);
+});

@@ -373,3 +373,20 @@ Deno.test("with a new log it isn't said that the coordinator has no such member"
   forgotten.told("unknown", forgotten.changes);
   assert.equal(forgotten.refusal("reconnect"), "A is not registered: join first");
 });
+
+Deno.test("after a move, the coordinator may have either address, but no third one", () => {
+  const participant = new Participant("A", MEMBER);
+  const old = { host: "h", port: 1 };
+  const moved = { host: "moved", port: 1 };
+  assert.equal(participant.move(moved, old, "m"), null, "it is offline");
+  const session = give(participant, "reconnect");
+  ok(participant, session);
+  assert.equal(participant.move(old, old, "m"), null, "the coordinator knows the address");
+  assert.deepEqual(
+    participant.move(moved, old, "m"),
+    { type: "move", request: "m", id: "A", session, address: moved },
+  );
+  const standings = [old, moved, { host: "third", port: 1 }]
+    .map((address) => participant.standingOf({ state: "online", address }));
+  assert.deepEqual(standings, ["online", "online", "replaced"]);
+});

@@ -104,6 +104,8 @@ PERSISTENT.testMistakes(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ ma
   },
   "answers-pruned-with-messages": { witness: /^message \d+ of . is also stored as message \d+$/ },
   "window-freed-by-page": { witness: /^. is online and never got message \d+$/ },
+  "refusal-taken-for-exit": { witness: /^. is online and never got message \d+$/ },
+  "new-address-untold": { witness: /^. is online and never got message \d+$/ },
   "silent-connection-kept": { witness: /^. is online and never got message \d+$/ },
 });
 

@@ -75,5 +75,6 @@ REPLICATED.testMistakes(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ m
   "deposed-leader-refuses": { witness: /^coordinator \d answered a request that arrived \d+ ms/ },
   "deposed-leader-tells-status": { witness: /^coordinator \d answered a request for the status/ },
   "lagging-taken-for-deleted": { witness: /^. is online and never got message \d+$/, from: 200 },
+  "leader-keeps-old-address": { witness: /coordinator \d relays to .*, which the leader has left/ },
   "own-clock": { witness: /^the group's time jumped (ahead|back) by \d+ ms when coordinator \d/ },
 });

@@ -7,6 +7,7 @@
  */
 
 import type { Door } from "../../../core/host/door.ts";
+import { isOwnHost } from "../../../core/host/own_addresses.ts";
 import { pause } from "../../../core/host/pause.ts";
 import type { TcpConnection } from "../../../core/host/tcp_connection.ts";
 import type { TcpServer } from "../../../core/host/tcp_server.ts";
@@ -64,6 +65,8 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   readonly #closing = new AbortController();
   #acknowledgement: Acknowledgement;
   #server!: TcpServer;
+  /** Where other coordinators reach this one. */
+  #advertised!: Address;
   #replica: Replica | null = null;
   /** Null while it doesn't lead. */
   #acting: ActingCoordinator<Term> | null = null;
@@ -104,7 +107,8 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     const { tdMs, jetStream, advertise } = this.#options;
     const name = crypto.randomUUID();
     const seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
-    const options = { ...PUSHING, tdMs, name, seed, address: advertise(this.address) };
+    this.#advertised = advertise(this.address);
+    const options = { ...PUSHING, tdMs, name, seed, address: this.#advertised };
     jetStream.answerPings(name, () => replica.pinged(this.#clock.now()));
     const replica = this.#replica = new Replica(options, this, this.#clock.now());
     this.#clock.follow(null, ({ at }, aheadMs) => replica.clockSetAhead(aheadMs, at));
@@ -153,10 +157,10 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   }
 
   lead(begin: (outbox: CoordinatorOutbox) => Term): void {
-    const { tdMs, door, onEvent, advertise } = this.#options;
+    const { tdMs, door, onEvent } = this.#options;
     this.#changeRole(null);
     onEvent({ type: "leading" });
-    const leader = formatAddress(advertise(this.address));
+    const leader = formatAddress(this.#advertised);
     this.#acting = new ActingCoordinator({
       ...{ tdMs, door, begin, onEvent, onError: this.#failed.reject },
       now: () => this.#clock.now(),
@@ -240,6 +244,15 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     return reason;
   }
 
+  /** Follows a change of this machine's address. */
+  #checkAddress(): void {
+    const address = this.#options.advertise(this.address);
+    const { host } = this.#advertised;
+    if (address.host === host || isOwnHost(host)) return;
+    this.#advertised = address;
+    this.#replica!.moved(address);
+  }
+
   async #watchServers(): Promise<void> {
     const { signal } = this.#closing;
     const { jetStream, monitors, onEvent } = this.#options;
@@ -247,6 +260,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     for (await pause(LOOK_MS, signal); !signal.aborted; await pause(LOOK_MS, signal)) {
       try {
         const acknowledgement = await findAcknowledgement(jetStream, monitors);
+        this.#checkAddress();
         // A server that has just ended is still counted for some seconds.
         doubts = isUncertain(acknowledgement) ? doubts + 1 : 0;
         const isNews = acknowledgement.means !== this.#acknowledgement.means;

@@ -11,12 +11,12 @@
  * asked for other things there. Passing such a `register` on would undo those. So unless it still leads,
  * it knows no leader for a while, and its host closes these connections.
  *
- * - Input: `answered`, `pinged`, `clockSetAhead`.
+ * - Input: `answered`, `pinged`, `moved`, `clockSetAhead`.
  *
  * @module
  */
 
-import type { Address } from "../../../core/protocol/address.ts";
+import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { Coordinator, type CoordinatorOptions } from "../coordinator.ts";
 import { REPLICATION_LANDMARKS } from "../landmarks.ts";
@@ -35,7 +35,7 @@ import { Term, type TermWorld } from "./term.ts";
 export interface ReplicaOptions extends Omit<CoordinatorOptions, "log"> {
   /** Identifies this process: no other ever has this name. At most 40 characters of ASCII. */
   readonly name: string;
-  /** Where other coordinators reach this one. */
+  /** Where other coordinators reach this one, until it has `moved`. */
   readonly address: Address;
   /** Any 32 bits. */
   readonly seed: number;
@@ -86,6 +86,7 @@ export class Replica {
   readonly #world: StreamWorld;
   readonly #tasks: Tasks;
   readonly #clock: GroupClock;
+  #address: Address;
   /** Null until it is read, and whenever it must be read anew. */
   #copy: Copy | null = null;
   /** Its term, from when it asks for it; null while it follows. */
@@ -108,6 +109,7 @@ export class Replica {
     parts: ReplicaParts = REPLICA_PARTS,
   ) {
     this.#options = options;
+    this.#address = options.address;
     this.#outbox = outbox;
     this.#parts = parts;
     this.#now = now;
@@ -133,6 +135,11 @@ export class Replica {
   /** Another coordinator asks whether this one leads. */
   pinged(now: Millis): Pong {
     return { term: this.#term, index: this.#copy?.ledger.mark.index ?? 0, time: this.#time(now) };
+  }
+
+  /** Other coordinators reach this one at another address from now on. */
+  moved(address: Address): void {
+    this.#address = address;
   }
 
   /** Somebody has set the machine's clock ahead by `ms`. */
@@ -229,7 +236,7 @@ export class Replica {
   }
 
   *#takeOver({ ledger, stream }: Copy): Task<void> {
-    const { name, address, tdMs } = this.#options;
+    const { name, tdMs } = this.#options;
     // After a power cut, the stream may have other entries than those that were read.
     const last = ledger.mark.index === 0 ? null : yield* stream.get(ledger.mark.index);
     if (last !== null && last.term !== ledger.term) throw this.#forget();
@@ -239,7 +246,7 @@ export class Replica {
     this.#clock.begin(Math.max(time, latest), this.#now);
     const entry = {
       ...emptyEntry(ledger.mark, this.#term, Math.floor(this.#time())),
-      leader: { name, address, tdMs },
+      leader: { name, address: this.#address, tdMs },
     };
     if (yield* stream.append(entry)) return ledger.apply(stream.note(entry));
     REPLICATION_LANDMARKS.raceLost.pass();
@@ -301,10 +308,12 @@ export class Replica {
   #lead(): void {
     const { ledger, stream } = this.#copy!;
     const log = this.#parts.makeLog(ledger, stream, this.#world.limits.entryBytes);
+    const address = formatAddress(ledger.leader!.address);
     const world: TermWorld = {
       ...{ ...this.#world, tdMs: this.#options.tdMs, ledger, stream, log },
       time: (now) => this.#time(now),
       isTroubled: () => this.#trouble !== null,
+      hasMoved: () => formatAddress(this.#address) !== address,
       run: (task) => this.#tasks.run(task),
       end: () => {
         this.#term = null;

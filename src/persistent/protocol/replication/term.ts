@@ -28,6 +28,8 @@ export interface TermWorld extends StreamWorld {
   time(now?: Millis): Millis;
   /** Whether the host was told that the store can't be used. */
   isTroubled(): boolean;
+  /** Whether this coordinator's address has changed since the term began. */
+  hasMoved(): boolean;
   /** Runs a task beside the others. */
   run(task: Task<void>): void;
   /** The term is over. */
@@ -164,6 +166,8 @@ export class Term implements CoordinatorCore {
       this.#world.trouble(failure);
       this.#isOver = true;
     }
+    // Followers relay requests to the address in the term's first entry, so a new one needs a new term.
+    this.#isOver ||= this.#world.hasMoved();
     if (this.#isOver) this.#world.end();
   }
 

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Random } from "../../../core/protocol/random.ts";
 import type { TermRecord } from "../../history/persistent_history.ts";
@@ -33,6 +34,8 @@ export class ReplicatedCoordination implements Coordination {
   /** By machine: how far its clock is ahead, and its process, unless that is down. */
   readonly #aheadMs: Millis[];
   readonly #processes: (SimulatedReplica | undefined)[] = [];
+  /** By machine: how often its address has changed. */
+  readonly #moves: number[] = [];
   #starts = 0;
 
   /** @param faults Decides on faults.
@@ -68,6 +71,11 @@ export class ReplicatedCoordination implements Coordination {
       if (process === leader) continue;
       if (process.leader?.address.port !== leader.coordinator + 1) {
         return `${name} doesn't follow the leader`;
+      }
+      if (this.#processAt(process.leader.address) !== leader) {
+        return `${name} relays to ${
+          formatAddress(process.leader.address)
+        }, which the leader has left`;
       }
     }
     const troubled = this.#processes.find((process) => process!.trouble !== null);
@@ -132,14 +140,41 @@ export class ReplicatedCoordination implements Coordination {
     const name = `c${coordinator + 1}.${++this.#starts}`;
     const process = new SimulatedReplica(this.#cluster, this.#watch, {
       ...{ coordinator, name, aheadMs: this.#aheadMs[coordinator]! },
-      processAt: (other) => this.#processes[other],
+      address: () => this.#addressOf(coordinator),
+      processAt: (address) => this.#processAt(address),
       onCrash: (isClean) => this.#crashed(coordinator, name, isClean),
     });
     this.#processes[coordinator] = process;
     this.#cluster.clients.set(name, process.connection);
   }
 
+  #addressOf(coordinator: number): Address {
+    const moves = this.#moves[coordinator];
+    const host = moves === undefined ? "coordinators" : `coordinators.${moves}`;
+    return { host, port: coordinator + 1 };
+  }
+
+  #processAt({ host, port }: Address): SimulatedReplica | undefined {
+    const coordinator = port - 1;
+    const isReachable = host === this.#addressOf(coordinator).host &&
+      this.#world.net.firewalls.isOpen(coordinator);
+    return isReachable ? this.#processes[coordinator] : undefined;
+  }
+
   // --- faults
+
+  pick(): number {
+    return this.#some()?.coordinator ?? 0;
+  }
+
+  rejected(coordinator: number, until: Millis): void {
+    if (this.#random.chance(0.5)) this.#processes[coordinator]?.connection.reject(until);
+  }
+
+  moved(coordinator: number): void {
+    this.#moves[coordinator] = (this.#moves[coordinator] ?? 0) + 1;
+    this.#processes[coordinator]?.moved();
+  }
 
   crash(): void {
     this.#some()?.crashAfter(this.#random.below(CRASH_STEPS));

@@ -80,6 +80,16 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     caughtBy: "time",
     ...onServers({ replicaParts: { makeClock: () => new DeafClock() } }),
   },
+  {
+    // right:  a leader whose machine has a new address begins a new term with it
+    // here:   the address is determined once, at the start
+    name: "leader-keeps-old-address",
+    explanation:
+      "a leader whose machine gets a new address keeps advertising the old one, so the other " +
+      "coordinators can't relay requests to it any more",
+    caughtBy: "liveness",
+    ...onServers({ moved: () => {} }),
+  },
 ];
 
 function onServers(

@@ -4,9 +4,10 @@
  * @module
  */
 
+import type { Address } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { ReplicationLimits } from "../../protocol/replication/limits.ts";
-import type { ReplicaParts } from "../../protocol/replication/replica.ts";
+import type { Replica, ReplicaParts } from "../../protocol/replication/replica.ts";
 import type { Call } from "../../protocol/replication/tasks.ts";
 import type { Term } from "../../protocol/replication/term.ts";
 
@@ -38,6 +39,8 @@ export interface ReplicationMakers {
   readonly between?: (send: SendCall) => SendCall;
   /** What a host does before it tells the status. */
   readonly confirm?: (term: Term, onConfirmed: () => void) => void;
+  /** What a host does when its machine has a new address. */
+  readonly moved?: (replica: Replica, address: Address) => void;
 }
 
 /** The knobs. */

@@ -43,6 +43,8 @@ export interface ServerClient {
 export class ServerConnection {
   /** Nothing gets through before this. */
   cutUntil: Millis = 0;
+  /** A firewall resets the connection, and rejects new ones, before this. */
+  #rejectedUntil: Millis = 0;
   readonly #cluster: Cluster;
   readonly #client: ServerClient;
   #server: Server;
@@ -122,12 +124,19 @@ export class ServerConnection {
     });
   }
 
+  /** A firewall rejects it until then. To the servers, the process seems to have exited. */
+  reject(until: Millis): void {
+    this.#rejectedUntil = Math.max(this.#rejectedUntil, until);
+    this.check();
+  }
+
   /** Its server may have crashed. */
   check(): void {
     if (!this.#isUp) this.#reconnect();
   }
 
   get #isUp(): boolean {
+    if (this.#cluster.world.time.nowMs < this.#rejectedUntil) return false;
     return this.#server.crashes === this.#crashes && this.#server.outage !== "crashed";
   }
 

@@ -7,6 +7,7 @@
  * @module
  */
 
+import type { Address } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Leader, Pong } from "../../protocol/replication/entries.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
@@ -35,8 +36,10 @@ export interface ReplicaMachine {
   readonly name: string;
   /** How far the machine's clock is ahead. */
   readonly aheadMs: Millis;
-  /** The process that runs on a coordinator's machine, if any. */
-  processAt(coordinator: number): SimulatedReplica | undefined;
+  /** Where the machine is now. */
+  address(): Address;
+  /** The process that a connection to an address reaches, if any. */
+  processAt(address: Address): SimulatedReplica | undefined;
   /** It has crashed. Unless that `isClean`, nobody is told. */
   onCrash(isClean: boolean): void;
 }
@@ -85,7 +88,8 @@ export class SimulatedReplica implements TermProcess {
     const { tdMs, windowMessages, pushPauseMs } = options;
     this.#replica = new Replica(
       {
-        ...{ name, address: { host: "coordinators", port: coordinator + 1 } },
+        name,
+        address: machine.address(),
         ...{ tdMs, windowMessages, pushPauseMs, seed: cluster.random.uint32() },
         ...{ limits: limitsOf(options), replication: replicationLimitsOf(options) },
       },
@@ -145,6 +149,13 @@ export class SimulatedReplica implements TermProcess {
     this.#cluster.world.time.after(steps === 0 ? 0 : FUSE_MS, () => {
       if (!this.#isDead && this.#stepsLeft !== Infinity) this.#crash();
     });
+  }
+
+  /** Its machine has a new address. */
+  moved(): void {
+    const { moved = (replica, address) => replica.moved(address) } = this.#cluster.world.options
+      .makers!;
+    this.awake(() => moved(this.#replica, this.#machine.address()));
   }
 
   /** Stops it. Returns false if it is stopped already. */
@@ -234,7 +245,7 @@ export class SimulatedReplica implements TermProcess {
     this.#passedOn.add(asker);
     time.after(servers.delayMs(), () => {
       if (!this.#passedOn.has(asker)) return; // Closed while it was connecting.
-      const leader = this.#machine.processAt(address.port - 1);
+      const leader = this.#machine.processAt(address);
       if (leader === undefined) return answer(null);
       leader.awake(() => leader.term === null ? answer(null) : leader.ask({ ...asker, answer }));
     });

@@ -157,6 +157,7 @@ export class WatchedCoordinator {
     const { message, key } = this.#added;
     this.#added = null;
     const event = grantedEvent(world, request, { message, lastSeq, at });
+    if (event === null) return;
     watch.grant(term, event, ({ answers }) => answers.some(({ request }) => request === key));
   }
 
