@@ -78,6 +78,9 @@ class Conversation implements Application {
   /** What is told once it is clear who is there. */
   #missed: readonly ChatNews[] = [];
 
+  /** Lines are repeated in whichever chat a member ends up, and nobody relies on a transcript. */
+  readonly hasHistory = false;
+
   constructor(self: number, codec: ChatCodec, outbox: Pick<ChatOutbox, "news">) {
     this.#self = self;
     this.#codec = codec;

@@ -18,6 +18,7 @@ import type {
 import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
 import type { GroupFigures } from "../../multicast/protocol/views/group_figures.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
+import { describeDivergence } from "./divergence.ts";
 import { HEAD_BYTES, kindOf, MessageKind, ownOf, seqOf, writeMessage } from "./program_message.ts";
 import { ReplicaLog, type ReplicaState, type Snapshot } from "./replica_log.ts";
 
@@ -131,6 +132,17 @@ export class ProgramGroup extends StandingGroup {
     return this.#replica.lacksSnapshot;
   }
 
+  /** How many messages the group's sequence has, as far as this member has delivered it. */
+  get position(): number {
+    return this.#replica.position;
+  }
+
+  override get undelivered(): number {
+    // `underWay` includes flow control messages, and the program's numbers include refused ones.
+    const taken = Math.min(this.underWay, this.#own - this.#replica.ownDelivered);
+    return Math.max(0, taken) + this.#queue.length - this.#next;
+  }
+
   override get figures(): GroupFigures {
     const figures = super.figures;
     return { ...figures, waiting: figures.waiting + this.#queue.length - this.#next };
@@ -205,8 +217,8 @@ export class ProgramGroup extends StandingGroup {
 
   /** Whether the group may take something that the program has said. */
   get #mayTake(): boolean {
-    const { behind, lacksSnapshot } = this.#replica;
-    return this.#next < this.#queue.length && !lacksSnapshot &&
+    const { behind, lacksSnapshot, hasConflict } = this.#replica;
+    return this.#next < this.#queue.length && !lacksSnapshot && !hasConflict &&
       (behind.size === 0 || this.behind.length === 0);
   }
 
@@ -220,7 +232,7 @@ export class ProgramGroup extends StandingGroup {
 
   #tell(kind: number): void {
     const isSayingGoodbye = this.#isLeaving && this.#queue.length === 0;
-    if (!isSayingGoodbye) this.#multicast(kind, NOTHING);
+    if (!isSayingGoodbye && !this.#replica.hasConflict) this.#multicast(kind, NOTHING);
   }
 
   #multicast(kind: number, content: Uint8Array): void {
@@ -249,6 +261,8 @@ class Replica implements Application {
   isBehind = false;
   isInNewView = false;
   mayExpectSnapshot = true;
+  /** Whether the program has read something that the group lacks. It is told nothing more. */
+  hasConflict = false;
 
   constructor(
     { self, codec, order, keepsLog, logBytes = LOG_BYTES }: ProgramGroupOptions,
@@ -260,6 +274,19 @@ class Replica implements Application {
     this.#program = program;
     this.#log = new ReplicaLog(order === "lamport" || order === "sequencer", keepsLog);
     this.#spread = 1 + self.id % 100 / 100;
+  }
+
+  get hasHistory(): boolean {
+    return this.#log.hasHistory;
+  }
+
+  get position(): number {
+    return this.#log.position;
+  }
+
+  /** The number of the program's latest message that was delivered. */
+  get ownDelivered(): number {
+    return this.#log.ownOf(this.#self);
   }
 
   get lacksSnapshot(): boolean {
@@ -300,11 +327,17 @@ class Replica implements Application {
     return this.#codec.encode(this.#log.state);
   }
 
-  restore(bytes: Uint8Array): Restored | null {
+  restore(bytes: Uint8Array, isMerge: boolean): Restored | null {
     const state = this.#codec.decode(bytes);
     if (state === null) return null;
+    const divergence = this.#log.divergence(state, isMerge);
     const { isReset, snapshot, own, missed, seq, lacking } = this.#log.restore(state, this.#self);
     this.#wanted = this.#wanted.map(() => null);
+    this.hasConflict ||= divergence !== null;
+    if (divergence !== null) {
+      return { own: seq, again: [], conflict: describeDivergence(divergence) };
+    }
+    if (this.hasConflict) return { own: seq, again: [] };
     if (isReset) {
       this.behind.clear();
       this.#program.restore(snapshot, own);
@@ -321,7 +354,7 @@ class Replica implements Application {
 
   /** Asks for a snapshot if the log is long. */
   #shorten(): void {
-    if (this.#wanted.length > 0 || this.#isPatient) return;
+    if (this.#wanted.length > 0 || this.#isPatient || this.hasConflict) return;
     if (this.#log.lengthBytes < this.#wantedBytes) return;
     this.#wanted.push(this.#log.mark());
     this.#program.wantSnapshot();
@@ -331,7 +364,7 @@ class Replica implements Application {
     const kind = kindOf(message);
     if (kind === MessageKind.behind) this.behind.add(id);
     else if (kind === MessageKind.ready) this.behind.delete(id);
-    else {
+    else if (!this.hasConflict) {
       const isText = kind === MessageKind.text;
       const content = message.subarray(HEAD_BYTES);
       this.#program.deliver(name, ownOf(message), isText, content, id === this.#self);

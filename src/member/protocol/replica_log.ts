@@ -8,6 +8,7 @@
  */
 
 import type { Member } from "../../multicast/protocol/views/view.ts";
+import type { Divergence } from "./divergence.ts";
 import { kindOf, ownOf, seqOf } from "./program_message.ts";
 
 /** What has been delivered of one process. */
@@ -105,6 +106,42 @@ export class ReplicaLog {
   /** The size of the snapshot, in bytes. */
   get snapshotBytes(): number {
     return this.#snapshot?.content.length ?? 0;
+  }
+
+  /** How many messages the sequence has. */
+  get position(): number {
+    return this.#position;
+  }
+
+  /** Whether it keeps messages for joiners, and a program has sent any. */
+  get hasHistory(): boolean {
+    return this.#isKept && this.#senders.values().some(({ own }) => own > 0);
+  }
+
+  /** The number of the latest message of this process's program. */
+  ownOf(id: number): number {
+    return this.#senders.get(id)?.own ?? 0;
+  }
+
+  /**
+   * What this process has delivered that a group's state contradicts; null if it is only behind.
+   *
+   * Without a total order, a member delivers messages before the others have them, so that only counts
+   * when it comes from another group.
+   */
+  divergence({ from, log }: ReplicaState, isMerge: boolean): Divergence | null {
+    if (this.#position === 0 || (!this.#isTotal && !isMerge)) return null;
+    const records = recordsOf(log ?? NOTHING);
+    const theirs = new Map(from.senders.map(({ id, own }) => [id, own]));
+    for (const { id, message } of records) theirs.set(id, ownOf(message));
+    const missing = [...this.#senders.values()]
+      .map(({ id, name, own }) => ({ name, first: (theirs.get(id) ?? 0) + 1, last: own }))
+      .filter(({ first, last }) => first <= last);
+    if (missing.length > 0) return { missing };
+    // A snapshot hides the order of the messages that it covers.
+    const isComparable = this.#isTotal && this.hasHistory && this.#position >= from.position &&
+      this.#position <= from.position + records.length;
+    return isComparable && !this.#isBehind(from, records, new Map()) ? { missing } : null;
   }
 
   /** Takes in a message. Returns whether it is new: a group may have ended before it could tell its sender

@@ -109,8 +109,8 @@ export const VIEW_BUGS: readonly Bug[] = [
     caughtBy: "views",
     makeGroup: withViewParts({
       makeSuccession: (view, self, context, absences) => {
-        const hasEnded = (p: number) => absences.isUnheard(p);
-        return new Succession(view, self, context, withOverrides(absences, { hasEnded }));
+        const isDead = (p: number) => absences.isUnheard(p);
+        return new Succession(view, self, context, withOverrides(absences, { isDead }));
       },
     }),
   },

@@ -36,6 +36,7 @@ export const ViewKind = {
   leave: 58,
   want: 59,
   ask: 60,
+  terms: 61,
 } as const satisfies Readonly<Record<ViewNews["type"], number>>;
 
 const KINDS: ReadonlySet<unknown> = new Set(Object.values(ViewKind));
@@ -115,6 +116,7 @@ const news = new MessageTuples<ViewNews>(ViewKind, {
   leave: {},
   want: { run: integer(1, 2 ** 48 - 1), held: positions },
   ask: {},
+  terms: { terms: integer(0, 2 ** 32 - 1), members },
 });
 
 /** The fields follow the format's number and the kind. */

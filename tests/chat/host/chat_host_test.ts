@@ -108,7 +108,11 @@ ioTest(
     const group = staticGroup("ada", "ben", "cyd");
     await using ada = await TestMember.open({ name: "ada", group });
     await ada.until(() => ada.events.some(({ type }) => type === "waiting"));
-    assert.deepEqual(ada.events[1], { type: "waiting", names: ["ben", "cyd"] });
+    assert.deepEqual(ada.events[1], {
+      type: "waiting",
+      names: ["ben", "cyd"],
+      reason: "unreachable",
+    });
     await using ben = await TestMember.open({ name: "ben", group });
     await using cyd = await TestMember.open({ name: "cyd", group });
     await Promise.all([ada, ben, cyd].map((each) => each.until(() => each.members.length === 3)));
@@ -282,7 +286,7 @@ ioTest("a host whose name nobody knows keeps the others waiting, and nobody cras
     group: { kind: "static", members: [ada!, ben] },
   });
   await member.until(() => member.events.length >= 2);
-  assert.deepEqual(member.events[1], { type: "waiting", names: ["ben"] });
+  assert.deepEqual(member.events[1], { type: "waiting", names: ["ben"], reason: "unreachable" });
   await member.host.leave();
 });
 

@@ -209,9 +209,8 @@ ioTest(
         isAddressForwarded: true,
       });
       await using a = await TestProgram.start({ name: "a", group });
-      await a.until(() => a.of("warning").length > 0 && a.of("waiting").length > 0);
+      await a.until(() => a.of("waiting").length > 0);
       assert.deepEqual(a.of("waiting")[0]!.for, ["hidden"]);
-      assert.match(String(a.of("warning")[0]!.reason), /hidden .* refuses connections/);
       assert.deepEqual(a.of("view"), []);
       await hidden.close();
       await a.untilTogether("a");

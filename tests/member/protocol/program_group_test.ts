@@ -5,22 +5,8 @@
  */
 
 import assert from "node:assert/strict";
-import { type VirtualProgram, VirtualPrograms } from "./virtual_programs.ts";
-
-/** Starts these, and waits until they are a group. */
-function begin<Names extends readonly string[]>(
-  world: VirtualPrograms,
-  ...names: Names
-): { [Name in keyof Names]: VirtualProgram } {
-  const programs = names.map((name) => world.start(name));
-  assert.ok(world.runUntil(() => areTogether(...programs)), "they come together");
-  return programs as { [Name in keyof Names]: VirtualProgram };
-}
-
-function areTogether(...programs: readonly VirtualProgram[]): boolean {
-  const wanted = programs.map(({ name }) => name).toSorted().join();
-  return programs.every(({ members }) => members.toSorted().join() === wanted);
-}
+import { areTogether, begin } from "./scenes.ts";
+import { VirtualPrograms } from "./virtual_programs.ts";
 
 Deno.test("nobody waits for a slow program that has crashed and come back", () => {
   const world = new VirtualPrograms({ names: ["a", "b", "c"] });
@@ -48,7 +34,7 @@ Deno.test("a program that leaves while it is behind says everything first", () =
   assert.deepEqual(a.list, ["the last word"]);
 });
 
-Deno.test("two who were left out begin again if all others have died", () => {
+Deno.test("two who were excluded wait for an operator if all others have died", () => {
   let cutPorts: readonly number[] = [];
   const isCut = (from: number, to: number) => cutPorts.includes(from) !== cutPorts.includes(to);
   const world = new VirtualPrograms({
@@ -64,6 +50,10 @@ Deno.test("two who were left out begin again if all others have died", () => {
   assert.ok(world.runUntil(() => d.group.view === null && e.group.view === null));
   for (const each of [a, b, c]) world.kill(each);
   const here = [d, e, ...["a", "b", "c"].map((name) => world.start(name))];
+  assert.ok(!world.runUntil(() => here.some(({ group }) => group.view !== null), 20_000));
+  const { waitingFor, reason } = d.group.status(world.now);
+  assert.deepEqual([waitingFor, reason], [["a", "b", "c"], "outdated"]);
+  for (const name of waitingFor) world.remove(name);
   assert.ok(world.runUntil(() => areTogether(...here)));
   for (const { list } of here) assert.deepEqual(list, ["before"]);
 });
@@ -99,7 +89,12 @@ Deno.test("whoever can't get in, or back, because of one broken path is told whi
     world.setFate((sender, receiver) => sender === from && receiver === to ? [] : [1]);
     const waiting = () => c.told.findLast((event) => event.type === "waiting");
     assert.ok(world.runUntil(() => a.members.length === 2 && waiting()?.names.join() === "a"));
-    assert.deepEqual(waiting(), { type: "waiting", names: ["a"], answered: ["b"] });
+    assert.deepEqual(waiting(), {
+      type: "waiting",
+      names: ["a"],
+      answered: ["b"],
+      reason: "unreachable",
+    });
     world.setFate(() => [1]);
     assert.ok(world.runUntil(() => areTogether(a, b, c) && waiting()!.names.length === 0));
   }

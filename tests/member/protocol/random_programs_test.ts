@@ -96,7 +96,15 @@ function runRandom(kind: "static" | "open", seed: number): void {
   const startAgain = () => {
     for (const [name, program] of latest) if (isGone(program)) latest.set(name, world.start(name));
   };
+  // An operator gives up the dead that may have delivered more than the survivors.
+  const removeDead = () => {
+    for (const { group, isActive } of latest.values()) {
+      const { reason, waitingFor } = group.status(world.now);
+      if (isActive && reason === "outdated") waitingFor.forEach((name) => world.remove(name));
+    }
+  };
   for (let i = 0; i < 100 && isAnyLeaving(); i++) {
+    removeDead();
     startAgain(); // Without connections, only that proves that the former ones have ended.
     pass(1000);
   }
@@ -104,7 +112,10 @@ function runRandom(kind: "static" | "open", seed: number): void {
   const here = [...latest.values()];
   const haveAll = () =>
     areTogether(here, names) && here.every(({ operations }) => operations.every(hasEnded));
-  for (let i = 0; i < 900 && !haveAll(); i++) pass(100);
+  for (let i = 0; i < 900 && !haveAll(); i++) {
+    pass(100);
+    if (i % 100 === 99) removeDead();
+  }
   assert.ok(haveAll(), `${where}: they come together, and everything that they said takes effect`);
   pass(2000);
   // On a bad network, what all others have may take longer to the last one.

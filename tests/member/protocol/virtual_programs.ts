@@ -32,6 +32,9 @@ export interface Operation {
 export interface ProgramSettings {
   logBytes?: number;
   keepsLog?: boolean;
+  list?: number;
+  terms?: number;
+  isAddressForwarded?: boolean;
 }
 
 /** A program and its member. */
@@ -112,7 +115,14 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
 
 /** Programs and the network between them. */
 export class VirtualPrograms extends VirtualStanding<VirtualProgram> {
+  /** What the programs are like that start from now on. */
+  settings: ProgramSettings;
+
   constructor(options: VirtualStandingOptions = {}, settings: ProgramSettings = {}) {
-    super(options, (world, self) => new VirtualProgram(world as VirtualPrograms, self, settings));
+    super(options, (world, self) => {
+      const programs = world as VirtualPrograms;
+      return new VirtualProgram(programs, self, programs.settings);
+    });
+    this.settings = settings;
   }
 }

@@ -13,17 +13,24 @@ export interface Restored {
   readonly own: number;
   /** The latest of its messages that its former group had, and this one doesn't. */
   readonly again: readonly Uint8Array[];
+  /** Set if this process has delivered something that the state contradicts: says what, in one line. The
+   * process then leaves the group. */
+  readonly conflict?: string | undefined;
 }
 
 /** What a group is for. Nothing here calls it back. */
 export interface Application {
+  /** Whether it has delivered something that would be lost with its state. */
+  readonly hasHistory: boolean;
   /** Takes in a message, and returns its number among those of its sender; 0 if it isn't from our code,
    * which must depend on the bytes alone. It may read `payload` but not keep it. */
   deliver(sender: Member, payload: Uint8Array): number;
   /** The state now, for somebody who has none. */
   save(): Uint8Array;
-  /** Replaces the state; null if it isn't from our code. */
-  restore(state: Uint8Array): Restored | null;
+  /** Replaces the state; null if it isn't from our code.
+   *
+   * @param isMerge Whether this process comes from another group of the same name. */
+  restore(state: Uint8Array, isMerge: boolean): Restored | null;
   /** Tells the user. */
   news(news: StandingNews): void;
 }

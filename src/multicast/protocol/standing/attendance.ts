@@ -18,7 +18,7 @@ interface Changes {
 export class Attendance {
   /** Why others have gone, by name. */
   readonly #departed = new Map<string, Leaver["why"]>();
-  /** The `id` of processes that have ended for certain. */
+  /** The `id` of processes that have crashed, or seem to. */
   readonly #ended = new Set<number>();
   /** Who has been reported as silent, by name. */
   #silent: ReadonlySet<string> = new Set();
@@ -33,7 +33,7 @@ export class Attendance {
     return this.members.length > 0;
   }
 
-  /** This member's process has ended for certain. */
+  /** This member's process has crashed, or seems to. */
   end({ id }: Member): void {
     this.#ended.add(id);
   }

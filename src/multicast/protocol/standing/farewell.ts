@@ -1,5 +1,5 @@
 /**
- * When somebody who leaves a group may go.
+ * When a member that leaves a group may go, and what is lost if it goes too early.
  *
  * @module
  */
@@ -9,15 +9,17 @@ import type { Millis } from "../../../core/protocol/process.ts";
 /** How long to wait for others who may be gone. */
 const LEAVE_ANYWAY_MS: Millis = 5000;
 
-/** What matters for a farewell. */
+/** What matters for a graceful leave. */
 export interface Readiness {
-  /** Whether all that was said has got through. */
+  /** Whether all its messages have got through. */
   readonly isDone: boolean;
   /** Whether nobody can hear a goodbye. */
   readonly isAlone: boolean;
+  /** Whether a joiner is receiving the state from it, however long that takes. */
+  readonly isProviding: boolean;
 }
 
-/** One process's farewell. */
+/** One process's graceful leave. */
 export class Farewell {
   #hasBegun = false;
   /** Whether it has said goodbye. */
@@ -34,12 +36,46 @@ export class Farewell {
     this.#hasBegun = true;
   }
 
-  /** Whether nothing is lost if it goes: then it says goodbye. If that doesn't get through, or its
-   * lines don't, it goes without that after a while. */
-  decide({ isDone, isAlone }: Readiness, now: Millis): "wait" | "say goodbye" | "go" {
+  /** Says goodbye once nothing is lost by that. If the goodbye or its messages don't get through, it goes
+   * without them after a while. */
+  decide(
+    { isDone, isAlone, isProviding }: Readiness,
+    now: Millis,
+  ): "wait" | "say goodbye" | "go" {
     this.#isDone ||= isDone;
-    this.#stuckSince = this.#isDone || isAlone ? Math.min(this.#stuckSince, now) : Infinity;
+    const isStuck = (this.#isDone || isAlone) && !isProviding;
+    this.#stuckSince = isStuck ? Math.min(this.#stuckSince, now) : Infinity;
     if (now - this.#stuckSince >= LEAVE_ANYWAY_MS) return "go";
     return this.#isDone ? "say goodbye" : "wait";
   }
+}
+
+/** What a process takes with it when it goes. */
+export interface Losses {
+  /** How many of its messages haven't been delivered. */
+  readonly undelivered: number;
+  /** Whether it has delivered messages of its own that the others may lack. */
+  readonly hasUnconfirmed: boolean;
+  /** The joiners that wanted the state, of which it has the only copy. */
+  readonly joiners: readonly string[];
+  /** The members that would have had to confirm that they keep the state. */
+  readonly unreachable: readonly string[];
+}
+
+/** Says in one line why a leave has failed; null if nothing was lost. */
+export function describeLosses(losses: Losses): string | null {
+  const { undelivered, hasUnconfirmed, joiners, unreachable } = losses;
+  const parts: string[] = [];
+  if (undelivered > 0) {
+    const messages = undelivered === 1 ? "message was" : `${undelivered} messages were`;
+    parts.push(`its last ${messages} not delivered, and may be lost`);
+  } else if (hasUnconfirmed) parts.push("the other members may lack its last messages");
+  if (joiners.length > 0) {
+    parts.push(
+      `the group's state is lost, because ${joiners.join(", ")} didn't receive it in time`,
+    );
+  } else if (unreachable.length > 0) {
+    parts.push(`it may have the only copy of the state: ${unreachable.join(", ")} didn't answer`);
+  }
+  return parts.length === 0 ? null : `this member couldn't leave cleanly: ${parts.join("; ")}`;
 }

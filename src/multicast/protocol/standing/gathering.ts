@@ -6,11 +6,14 @@
  * wherever somebody has been in a group before, and begins it again: whoever was in its latest view
  * knows most, and the others get that.
  *
+ * A group of programs begins only if no contact can be in another one: each asks to join, is proven
+ * dead, or was removed by an operator.
+ *
  * @module
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import type { Member } from "../views/view.ts";
+import { hasSameAddress, type Member } from "../views/view.ts";
 import type { Awaited, Contact } from "./standing_news.ts";
 
 /** Somebody in a group has answered by then, unless there is no group. */
@@ -21,9 +24,6 @@ const LET_IN_WITHIN_MS: Millis = 2000;
 
 /** Whoever knows what was said has begun the group again by then. */
 const BEGUN_AGAIN_WITHIN_MS: Millis = 2000;
-
-/** For so long it counts that nobody was at a contact's address. It is tried again in time. */
-const VACANT_MS: Millis = 2000;
 
 /** Of so many processes it is remembered which view they were in; those who wait outside say so again and
  * again. */
@@ -42,14 +42,14 @@ export class Gathering {
   /** Since when all of the list have been there. */
   #completeSince: Millis = Infinity;
   /** Who is in a group, by the latest news, and when that came. */
-  #insiders: readonly string[] = [];
+  #insiders: readonly Member[] = [];
   #answeredAt: Millis = -Infinity;
   /** When they answered this process, by their names. */
   readonly #answers = new Map<string, Millis>();
   /** The last view that processes were in, by their `id`; 0 for none. The latest to say so are last. */
   readonly #views = new Map<number, number>();
-  /** When nobody was at a contact's address, by its name. */
-  readonly #vacantAt = new Map<string, Millis>();
+  /** The contacts that are known to be dead, until this process is in a view again. */
+  #dead: readonly Contact[] = [];
 
   /** `isStatic`: the contacts are all members there will ever be. `isCareful`: nobody begins a group
    * while one of them may be in another. */
@@ -66,8 +66,13 @@ export class Gathering {
 
   /** Those who may be in the group besides these. Only their addresses are known. */
   others(known: readonly Member[]): Member[] {
-    const others = this.#contacts.filter(({ name }) => !known.some((each) => each.name === name));
-    return others.map((contact, i) => ({ ...contact, id: -1 - i, life: 0 }));
+    // In an open group, a process of the same name at another address may be in a second group.
+    const isKnown = (contact: Contact) =>
+      known.some((each) =>
+        each.name === contact.name && (this.#isStatic || hasSameAddress(each, contact))
+      );
+    return this.#contacts.filter((contact) => !isKnown(contact))
+      .map(({ name, host, port }, i) => ({ name, host, port, id: -1 - i, life: 0 }));
   }
 
   /** Sets who may be in the group. Returns whether that is news. */
@@ -88,44 +93,47 @@ export class Gathering {
    *
    * @param isAnswer Whether this process has asked. */
   hear({ name: from }: Member, members: readonly Member[], isAnswer: boolean, now: Millis): void {
-    this.#insiders = members.map(({ name }) => name);
+    this.#insiders = members;
     this.#answeredAt = now;
     if (isAnswer) this.#answers.set(from, now);
     for (const name of this.#answers.keys()) {
-      if (!this.#insiders.includes(name)) this.#answers.delete(name);
+      if (!members.some((member) => member.name === name)) this.#answers.delete(name);
     }
   }
 
   /** This process is outside, and the last view that it was in had this number; 0 for none. */
-  note({ id }: Member, view: number): void {
+  note({ id, name }: Member, view: number): void {
+    this.#dead = this.#dead.filter((dead) => dead.isSuperseded || dead.name !== name);
     this.#views.delete(id);
     this.#views.set(id, view);
     if (this.#views.size > MAX_NOTED) this.#views.delete(this.#views.keys().next().value!);
   }
 
-  /** Nobody is at this contact's address. */
-  vacate({ name }: Contact, now: Millis): void {
-    this.#vacantAt.set(name, now);
+  /** Whether a group has answered lately. */
+  isAnswered(now: Millis): boolean {
+    return now - this.#answeredAt < LET_IN_WITHIN_MS;
   }
 
-  /** Who may be in a group, for all that these know who are here.
-   *
-   * @param withinMs How long it counts that nobody was at an address. */
-  absent(here: readonly Member[], now: Millis, withinMs = VACANT_MS): readonly Contact[] {
-    return this.#contacts.filter(({ name }) =>
-      !here.some((other) => other.name === name) &&
-      now - (this.#vacantAt.get(name) ?? -Infinity) > withinMs
+  /** These contacts are dead. */
+  markDead(contacts: readonly Contact[]): void {
+    this.#dead = [...this.#dead, ...contacts].slice(-MAX_NOTED);
+  }
+
+  /** This process is in a new view. The dead may be restarted, and join it. */
+  forgetDead(): void {
+    this.#dead = [];
+  }
+
+  /** The contacts that may be in a group, given the processes that are here and those proven dead. */
+  absent(here: readonly Member[], dead: readonly Member[] = []): readonly Contact[] {
+    return this.#contacts.filter((contact) =>
+      !this.#isHere(contact, here) && !this.#isDead(contact, dead)
     );
   }
 
-  /** At whose addresses to look whether anybody is there. */
-  doubted(self: Member, now: Millis): readonly Contact[] {
-    return this.absent([self], now, VACANT_MS / 2);
-  }
-
   /** Whether nobody but these can be in a group. */
-  areAll(here: readonly Member[], now: Millis): boolean {
-    return !this.#isCareful || (this.#areAll && this.absent(here, now).length === 0);
+  areAll(here: readonly Member[], dead: readonly Member[] = []): boolean {
+    return !this.#isCareful || (this.#areAll && this.absent(here, dead).length === 0);
   }
 
   /** Whether one of these was in a later view than the one with this number. */
@@ -145,7 +153,7 @@ export class Gathering {
   ): readonly Member[] | null {
     if (now - this.#answeredAt < ANSWERED_WITHIN_MS) return null;
     if (this.#isStatic && isFirst) return this.#everybody(self, asking, now);
-    if (!this.areAll([self, ...asking], now)) return null;
+    if (!this.areAll([self, ...asking])) return null;
     const isAlone = isFirst && this.#contacts.every(({ name }) => name === self.name);
     if (!isAlone && now - this.#since < ANSWERED_WITHIN_MS) return null;
     return asking.some((other) => this.#isBefore(other, self)) ? null : [self];
@@ -153,35 +161,69 @@ export class Gathering {
 
   /** For whom a process waits that isn't in the group, and who of the group answers it. */
   awaited(self: Member, asking: readonly Member[], now: Millis): Awaited {
-    if (now - this.#answeredAt < LET_IN_WITHIN_MS) {
-      if (now - this.#since < LET_IN_WITHIN_MS) return NOBODY;
-      const answered = this.#insiders.filter((name) =>
-        now - (this.#answers.get(name) ?? -Infinity) < LET_IN_WITHIN_MS
-      );
-      const silent = this.#insiders.filter((name) => !answered.includes(name));
-      return { names: silent.length > 0 ? silent : this.#insiders, answered };
+    if (this.isAnswered(now)) {
+      return now - this.#since < LET_IN_WITHIN_MS ? NOBODY : this.#awaitedInsiders(self, now);
     }
     if (!this.#isStatic && !this.#isCareful) return NOBODY;
-    const here = [self, ...asking];
-    const names = this.#isStatic
-      ? this.#contacts.map(({ name }) => name)
-        .filter((name) => !here.some((other) => other.name === name))
-      : this.absent(here, now).map(({ name }) => name);
-    return { names };
+    const names = [...new Set(this.absent([self, ...asking]).map(({ name }) => name))];
+    if (names.length > 0) {
+      return { names, reason: names.includes(self.name) ? "namesake" : "unreachable" };
+    }
+    // A former member has to begin the group, and may itself be waiting.
+    const former = asking.filter((other) =>
+      this.#hasBeenInside(other) && this.#isBefore(other, self)
+    );
+    if (!this.#isCareful || former.length === 0 || now - this.#since < LET_IN_WITHIN_MS) {
+      return NOBODY;
+    }
+    const formerNames = former.map(({ name }) => name);
+    return { names: formerNames, answered: formerNames, reason: "admission" };
+  }
+
+  #awaitedInsiders(self: Member, now: Millis): Awaited {
+    const insiders = this.#insiders.map(({ name }) => name);
+    const answered = insiders.filter((name) =>
+      now - (this.#answers.get(name) ?? -Infinity) < LET_IN_WITHIN_MS
+    );
+    if (this.#insiders.some(({ id, name }) => name === self.name && id !== self.id)) {
+      return { names: [self.name], answered, reason: "namesake" };
+    }
+    const silent = insiders.filter((name) => !answered.includes(name));
+    if (silent.length > 0) return { names: silent, answered, reason: "unreachable" };
+    return { names: insiders, answered, reason: "admission" };
   }
 
   /** All of the list, if they are there and `self` has the first name. The list may be in another
    * order elsewhere. */
   #everybody(self: Member, asking: readonly Member[], now: Millis): readonly Member[] | null {
-    const members = this.#contacts.flatMap(({ name }) =>
+    const living = this.#contacts.filter((contact) => !this.#isDead(contact, []));
+    const members = living.flatMap(({ name }) =>
       name === self.name ? [self] : asking.findLast((other) => other.name === name) ?? []
     );
-    const isComplete = members.length === this.#contacts.length;
+    const isComplete = members.length === living.length;
     this.#completeSince = isComplete ? Math.min(this.#completeSince, now) : Infinity;
     const isUpToOthers = members.some((member) => this.#hasBeenInside(member)) &&
       (this.#isCareful || now - this.#completeSince < BEGUN_AGAIN_WITHIN_MS);
     if (!isComplete || isUpToOthers) return null;
     return members.every(({ name }) => self.name <= name) ? members : null;
+  }
+
+  #isHere(contact: Contact, here: readonly Member[]): boolean {
+    const member = here.find(({ name }) => name === contact.name);
+    if (member === undefined || !contact.isSuperseded) return member !== undefined;
+    // Only the address tells it from its successor, and a forwarded one may be the same.
+    const isShared = this.#contacts.some((other) =>
+      !other.isSuperseded && hasSameAddress(other, contact)
+    );
+    return !isShared &&
+      here.some((each) => each.name === contact.name && hasSameAddress(each, contact));
+  }
+
+  #isDead(contact: Contact, dead: readonly Member[]): boolean {
+    // A file has one entry for a name, but may write its address differently.
+    const isMeant = (other: Contact) =>
+      other.name === contact.name && (this.#isStatic || hasSameAddress(other, contact));
+    return this.#dead.some(isMeant) || dead.some(isMeant);
   }
 
   #isBefore(one: Member, other: Member): boolean {

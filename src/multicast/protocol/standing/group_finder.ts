@@ -15,18 +15,34 @@ import {
 } from "../views/group_figures.ts";
 import { type GroupNews, LastingGroup, type LastingOutbox } from "../views/lasting_group.ts";
 import { PATIENCE_MS } from "../views/member_watch.ts";
-import { isSame, type Member, positionOf } from "../views/view.ts";
-import type { ViewMessage, ViewNews } from "../views/view_messages.ts";
+import {
+  hasSameAddress,
+  hasTakenPort,
+  isSame,
+  type Member,
+  positionOf,
+  type View,
+} from "../views/view.ts";
+import { isForwarded, type ViewMessage, type ViewNews } from "../views/view_messages.ts";
 import type { Attendance } from "./attendance.ts";
 import { Gathering } from "./gathering.ts";
 import { GroupNumbers } from "./group_numbers.ts";
-import { isNamesake, Namesakes } from "./namesakes.ts";
-import type { Contact } from "./standing_news.ts";
+import type { Removal } from "./group_status.ts";
+import { Recovery } from "./recovery.ts";
+import { giveWayAfterMs, isSmaller, type Side } from "./split_brain.ts";
+import type { Awaited, Contact } from "./standing_news.ts";
 import type { StandingGroupOptions, StandingOutbox } from "./standing_options.ts";
 import type { StandingTeller } from "./standing_teller.ts";
+import { Streaks } from "./streaks.ts";
 
 /** How often the first member of a group looks for another one. */
 const LOOK_AROUND_MS: Millis = 1000;
+
+/** A name is taken if its member is still there after another process has asked for it for this long. */
+const NAME_TAKEN_MS: Millis = 3000;
+
+/** A process with another members file has adopted this one's list by then, if their terms agree. */
+const ADOPTED_WITHIN_MS: Millis = 1000;
 
 /** What a finder needs from the rest of its process. */
 export interface GroupFinderParts {
@@ -39,6 +55,8 @@ export interface GroupFinderParts {
   forgotten(): void;
   /** Whether the process wants to leave, and has nothing more to say. */
   isDone(): boolean;
+  /** Whether the process has delivered something that would be lost with its state. */
+  hasHistory(): boolean;
 }
 
 /** Finds a group for one process, as often as that is needed. */
@@ -49,6 +67,7 @@ export class GroupFinder {
   readonly #attendance: Attendance;
   readonly #lasting: LastingOutbox;
   readonly #gathering: Gathering;
+  readonly #recovery: Recovery;
   readonly #numbers: GroupNumbers;
   readonly #lookAround = new Repeat(LOOK_AROUND_MS, LOOK_AROUND_MS);
   #group: LastingGroup;
@@ -67,12 +86,21 @@ export class GroupFinder {
   /** Whether nobody can be in the group that this process looks for, unless they say so. */
   #mayFound = true;
   /** Those who ask for a member's name; this process may be one of them. */
-  readonly #namesakes = new Namesakes();
+  readonly #nameConflicts = new Streaks();
+  /** The processes that mean another group by the same name. */
+  readonly #mismatches = new Streaks();
+  /** The other groups of this name, by their numbers. */
+  readonly #rivals = new Streaks();
   /** When it was last outside, or in a view whose state it has, or got some of that. */
   #settledAt: Millis = -Infinity;
   #statePartCount = 0;
   #isRefused = false;
   #now: Millis;
+
+  /** Whether it comes from another group of the same name, and hasn't been in a view since. */
+  isMerging = false;
+  /** Whether the others may lack messages of this process from a group that it was excluded from. */
+  hasUnconfirmed = false;
 
   constructor(options: StandingGroupOptions, parts: GroupFinderParts, now: Millis) {
     const { self, kind, isCareful } = options;
@@ -83,6 +111,7 @@ export class GroupFinder {
     this.#attendance = parts.attendance;
     this.#now = now;
     this.#gathering = new Gathering({ isStatic: kind === "static", isCareful }, now);
+    this.#recovery = new Recovery(this.#gathering);
     this.#numbers = new GroupNumbers(options.list);
     this.#lasting = {
       ...parts.inside,
@@ -132,15 +161,45 @@ export class GroupFinder {
     return this.#gathering.contacts;
   }
 
-  /** Those of whom it matters whether anybody is at their addresses. */
-  doubted(now: Millis): readonly Contact[] {
-    const isStuck = this.#isOutside || this.#attendance.cutOff.length > 0;
-    return isStuck && this.#options.isCareful ? this.#gathering.doubted(this.#group.self, now) : [];
+  /** For whom the process waits, while it is outside or cut off. */
+  awaited(now: Millis): Awaited {
+    const { self, minority } = this.#group;
+    const asking = this.#group.asking(now);
+    if (minority === null) {
+      const awaited = this.#gathering.awaited(self, asking, now);
+      if (awaited.names.length > 0 || this.#gathering.isAnswered(now)) return awaited;
+      return this.#recovery.awaitedOutside(asking);
+    }
+    const { cutOff } = this.#attendance;
+    if (this.#options.isCareful) return this.#recovery.awaitedInside(minority, cutOff, asking);
+    return { names: cutOff.map(({ name }) => name), reason: "unreachable" };
   }
 
-  /** Nobody is at this contact's address. */
-  vacate(contact: Contact, now: Millis): void {
-    this.#gathering.vacate(contact, now);
+  /** An operator declares the unreachable process of this name dead, and gives up what only it has
+   * delivered. */
+  remove(name: string, now: Millis): Removal {
+    const { self, missed, minority, isOutside } = this.#group;
+    const asking = this.#group.asking(now);
+    const here = [self, ...minority?.survivors ?? [], ...asking];
+    const members = missed.filter((member) => member.name === name);
+    const contacts = this.#gathering.absent(here).filter((contact) => contact.name === name);
+    for (const member of members) this.#group.end(member);
+    this.#gathering.markDead(contacts);
+    const wasAwaited = this.#recovery.remove(name, members, asking);
+    if (members.length === 0 && contacts.length === 0 && !wasAwaited) {
+      return here.some((member) => member.name === name) ? "reachable" : "unknown";
+    }
+    if (isOutside) this.#mayFound = true;
+    return "removed";
+  }
+
+  /** The process with this name and address is proven dead. */
+  confirmDead(contact: Contact): void {
+    const isMeant = (other: Contact) =>
+      other.name === contact.name && hasSameAddress(other, contact);
+    // The proof may be late, and about an earlier process at the address of a living member.
+    for (const member of this.#group.missed.filter(isMeant)) this.#group.end(member);
+    this.#gathering.markDead(this.contacts.filter(isMeant));
   }
 
   /** Sets who may be in the group. */
@@ -154,15 +213,10 @@ export class GroupFinder {
   receive(message: ViewMessage, now: Millis): boolean {
     const { group, from, news } = message;
     if (from.id === this.#group.self.id) return true;
-    if (!this.#numbers.includes(group)) {
-      if (this.#gathering.contacts.some(({ name }) => name === from.name)) {
-        this.#teller.warn(`${from.name} ${this.#difference}`);
-      }
-      // So that it is told the same.
-      if (news.type === "join" && this.#options.isCareful) this.#tellInside([from]);
-      return true;
-    }
-    if (news.type === "join") return this.#receiveJoin(message, now);
+    if (news.type === "terms") this.#receiveTerms(message, news, now);
+    else if (!this.#numbers.includes(group)) this.#receiveForeign(message, now);
+    if (news.type === "terms" || !this.#numbers.includes(group)) return true;
+    if (news.type === "join") return this.#receiveJoin(message, isForwarded(from, news.heard), now);
     if (news.type === "inside" && !this.#isForGroup(message, news.members, now)) return true;
     return this.#group.receive(message, now);
   }
@@ -178,7 +232,7 @@ export class GroupFinder {
     this.#group.tick(now);
     this.#former = this.#group.view?.group ?? this.#former;
     if (this.#options.isCareful) this.#lastView = this.#group.view?.number ?? this.#lastView;
-    if (this.#isForsaken(now)) this.#change([], now);
+    if (this.#isForsaken(now)) this.#change(this.#laterMembers(now), now);
     if (this.#isLeftOut) this.#startOver();
     if (this.#isOutside) this.#gather(now);
     else if (this.isFirst && this.#lookAround.due(now)) this.#lookElsewhere();
@@ -189,10 +243,15 @@ export class GroupFinder {
   }
 
   #hear(news: GroupNews): void {
-    if (news.type === "view") this.#mayFound = false;
+    if (news.type === "view") {
+      this.#mayFound = this.isMerging = this.hasUnconfirmed = false;
+      this.#recovery.reset();
+      this.#gathering.forgetDead();
+    }
     if (news.type === "outside") {
       this.#isOutside = true;
       this.#isLeftOut = this.#options.isCareful;
+      this.#noteSuccessors(this.#group.successors);
     }
     this.#parts.inside.news(news);
     if (news.type !== "view") return;
@@ -202,18 +261,23 @@ export class GroupFinder {
   }
 
   #makeGroup(self: Member): LastingGroup {
-    const { order, fragmentBytes, patienceMs = PATIENCE_MS, paths } = this.#options;
-    const mayGoOn = (survivors: readonly Member[]) => this.#mayGoOn(survivors);
-    const options = { order, fragmentBytes, patienceMs, mayGoOn, ...paths };
-    return new LastingGroup(self, options, this.#lasting);
+    const { order, fragmentBytes, patienceMs = PATIENCE_MS, paths, isAddressForwarded, isCareful } =
+      this.#options;
+    return new LastingGroup(self, {
+      order,
+      fragmentBytes,
+      patienceMs,
+      isAddressForwarded,
+      mayGoOn: (minority) =>
+        isCareful &&
+        this.#recovery.mayGoOn(minority, this.#lastView, this.#group.asking(this.#now)),
+      ...paths,
+    }, this.#lasting);
   }
 
-  /** Whether these may go on when most members have died at once. The others may have gone on without them
-   * before, and live on in those who came later. */
-  #mayGoOn(survivors: readonly Member[]): boolean {
-    const asking = this.#group.asking(this.#now);
-    return this.#options.isCareful && !this.#gathering.isOutdated(this.#lastView, asking) &&
-      this.#gathering.areAll([...survivors, ...asking], this.#now);
+  /** These are in a later view than this process, whose own state is outdated, if it has any. */
+  #noteSuccessors(members: readonly Member[]): void {
+    if (this.#lastView > 0) this.#recovery.supersede(this.#group.self, members);
   }
 
   /** Has nothing more to do with the group that it was in. */
@@ -221,6 +285,8 @@ export class GroupFinder {
     for (const run of this.#runs) this.#lasting.close(run);
     this.#isOutside = true;
     this.#former = 0;
+    this.#attendance.cutOff = [];
+    this.hasUnconfirmed ||= !this.#group.isSettled;
     this.#parts.forgotten();
     this.#before = figuresOf(this.#group, this.#before);
     this.#group = this.#makeGroup(self);
@@ -246,6 +312,13 @@ export class GroupFinder {
       this.#gathering.isOutdated(this.#lastView, this.#group.asking(now));
   }
 
+  /** The processes that ask to join, and were in a later view than this one. */
+  #laterMembers(now: Millis): Member[] {
+    return this.#group.asking(now).filter((other) =>
+      this.#gathering.isOutdated(this.#lastView, [other])
+    );
+  }
+
   /** Forgets how far its former group had got. If most had died there, it may have delivered something that
    * today's group doesn't have. */
   #startOver(): void {
@@ -256,6 +329,7 @@ export class GroupFinder {
 
   /** Gives up its group, and looks for another one. */
   #change(members: readonly Member[], now: Millis): void {
+    if (members.length > 0) this.#noteSuccessors(members);
     this.#forget({ ...this.#group.self, life: this.#group.self.life + 1 });
     this.#mayFound = true;
     this.#gathering.begin(now);
@@ -277,7 +351,9 @@ export class GroupFinder {
     const isFirst = !this.#attendance.hasBegun;
     const asking = this.#group.asking(now);
     const isGivingUp = isFirst && this.#parts.isDone();
-    const mayFound = !isGivingUp && (this.#mayFound || asking.length > 0);
+    const mayFound = !isGivingUp && (this.#mayFound || asking.length > 0) &&
+      this.#recovery.awaitedOutside(asking).names.length === 0;
+    if (this.#lastView === 0 && !this.#gathering.isAnswered(now)) this.#numbers.reset();
     this.#gathering.note(self, this.#lastView);
     const founders = mayFound ? this.#gathering.founders(self, asking, isFirst, now) : null;
     if (founders !== null) {
@@ -285,12 +361,13 @@ export class GroupFinder {
       this.#tellInside(asking);
       if (isFirst) this.#tellUnanswered([self, ...founders, ...asking]);
     } else if (isFirst || this.#options.isCareful) {
-      this.#teller.waiting(this.#gathering.awaited(self, asking, now));
+      this.#teller.waiting(this.awaited(now));
     }
   }
 
   #found(number: number, members: readonly Member[], now: Millis): void {
     if (this.#former !== 0) this.#forget(this.#group.self);
+    if (this.#options.isCareful && this.#lastView === 0) this.#teller.tell({ type: "bootstrap" });
     this.#group.found(number, members, now, this.#lastView + 1);
   }
 
@@ -301,7 +378,7 @@ export class GroupFinder {
   }
 
   /** Somebody asks to be let in. */
-  #receiveJoin(message: ViewMessage, now: Millis): boolean {
+  #receiveJoin(message: ViewMessage, isForwarded: boolean, now: Millis): boolean {
     const { from, group: wanted } = message;
     const group = this.#group;
     this.#gathering.note(from, message.view);
@@ -311,52 +388,140 @@ export class GroupFinder {
       this.#tellInside([from]); // Perhaps there is no other group any more.
       return true;
     }
-    const namesake = this.#members.find((member) => isNamesake(member, from));
-    // A member that can't be heard is taken for dead if somebody comes in its name.
-    if (namesake !== undefined && this.#attendance.cutOff.includes(namesake)) group.end(namesake);
-    else if (namesake !== undefined) return this.#refuse(from, now);
+    const holder = this.#members.find((member) => this.#isNameConflict(from, isForwarded, member));
+    if (holder !== undefined && !this.#releaseName(holder)) return this.#refuse(from, holder, now);
     group.receive({ ...message, group: isAny ? 0 : wanted }, now);
     if (isNew) this.#say(from, 0, { type: "join", heard: [] });
     return true;
   }
 
+  /** Whether a joiner has the name of another process, which may still be alive. */
+  #isNameConflict(joiner: Member, isForwarded: boolean, other: Member): boolean {
+    if (joiner.name !== other.name || joiner.id === other.id) return false;
+    if (!this.#options.isCareful) return !hasSameAddress(joiner, other);
+    return !hasTakenPort(joiner, isForwarded, other);
+  }
+
+  /** Returns whether a joiner may have this member's name. A chat gives up a member that it is cut off
+   * from, since two chats can merge. A group of programs needs a proof. */
+  #releaseName(holder: Member): boolean {
+    if (this.#options.isCareful) return this.#group.minority!.dead.includes(holder);
+    const isCutOff = this.#attendance.cutOff.includes(holder);
+    if (isCutOff) this.#group.suspect(holder);
+    return isCutOff;
+  }
+
   /** Shows a process that its name is taken. */
-  #refuse(from: Member, now: Millis): boolean {
+  #refuse(from: Member, holder: Member, now: Millis): boolean {
     this.#tellInside([{ ...from, name: "" }]); // A list has the other one's address for this name.
-    if (this.#namesakes.ask(from.id, now)) {
+    const isTaken = this.#nameConflicts.observe(from.id, now) >= NAME_TAKEN_MS;
+    if (isTaken && this.#vouches(this.#group.self, holder)) {
       this.#teller.warn(`somebody else called ${from.name} tried to join, and was refused`);
     }
     return true;
   }
 
+  /** Whether a member's word shows that the holder of a name is alive. In a group of programs only the
+   * holder's own does, because a dead member stays in a view that has no quorum. */
+  #vouches(member: Member, holder: Member): boolean {
+    return !this.#options.isCareful || member.id === holder.id;
+  }
+
+  /** Takes in a message from a process with another list. */
+  #receiveForeign({ from, view, news }: ViewMessage, now: Millis): void {
+    const { isCareful } = this.#options;
+    const isMismatch = !isCareful || this.#mismatches.observe(from.id, now) >= ADOPTED_WITHIN_MS;
+    if (isMismatch && this.contacts.some(({ name }) => name === from.name)) {
+      this.#teller.warn(`${from.name} ${this.#difference}`);
+    }
+    if (!isCareful) return;
+    if (news.type === "join") this.#tellInside([from]); // So that it warns too.
+    if (news.type === "join" || (news.type === "inside" && view === 0)) this.#tellTerms([from], 0);
+  }
+
+  /** Takes in who is in a group with another members file. If all else agrees, it is this process's
+   * group. */
+  #receiveTerms(message: ViewMessage, news: ViewNews & { type: "terms" }, now: Millis): void {
+    const { group, view, from } = message;
+    const { terms, members } = news;
+    if (terms !== this.#options.terms || this.#numbers.includes(group)) return;
+    this.#mismatches.end(from.id);
+    const current = this.#group.view;
+    if (current !== null) {
+      if (view === 0) this.#tellTerms(members, current.number);
+      this.#confront(current, { group, members }, now);
+    } else if (this.#isOutside && !this.#gathering.isAnswered(now)) {
+      this.isMerging ||= this.#lastView > 0;
+      this.#numbers.adopt(group);
+      this.#gathering.hear(from, members, false, now);
+      this.#noteSuccessors(members);
+      this.#forget(this.#group.self);
+      this.#ask(members);
+    }
+  }
+
   /** Takes in who is in a group. Returns whether it is for the group too. */
-  #isForGroup({ group: number, view, from }: ViewMessage, members: readonly Member[], now: Millis) {
-    const { self } = this.#group;
-    if (this.#isOutside) {
-      this.#gathering.hear(from, members, view > 0, now);
-      if (members.some((member) => isNamesake(member, self))) {
-        if (this.#namesakes.ask(self.id, now)) this.#tellTaken();
-        return false;
-      }
-      this.#namesakes.forget(self.id);
-      if (positionOf(self, members) !== -1) {
-        // It is in the group already. How its view began is told by others, unless it is the first one.
-        if (view === 1) this.#found(number, members, now);
-        return false;
-      }
-      if (this.#former !== 0 && number !== this.#former) {
-        this.#forget(self);
-        this.#ask(members);
-      }
+  #isForGroup(message: ViewMessage, members: readonly Member[], now: Millis): boolean {
+    if (this.#isOutside) return this.#hearGroup(message, members, now);
+    const { group, view, from } = message;
+    const current = this.#group.view;
+    if (current === null) return true;
+    const isSameGroup = group === current.group;
+    const isDisjoint = !members.some(({ id }) => current.members.some((each) => each.id === id));
+    if (isSameGroup && !isDisjoint) return true;
+    // Only an announcement is answered, or two groups would answer each other for ever.
+    if (view === 0) this.#tellInside(this.#options.isCareful ? members : [from]);
+    // A group has two branches if an operator has removed living members. Usually the lower view number
+    // only means that a member hasn't heard of the later views; either way, that side gives way.
+    if (isSameGroup && view !== current.number) {
+      this.isMerging ||= view > current.number && this.#attendance.cutOff.length === 0;
       return true;
     }
-    const current = this.#group.view;
-    if (current === null || number === current.group) return true;
-    // Two groups have begun, and one is enough: the larger one, or the one with the lower number.
-    const difference = members.length - current.members.length || current.group - number;
-    if (difference > 0) this.#change(members, now);
-    else this.#tellInside([from]);
+    this.#confront(current, { group, members }, now);
     return false;
+  }
+
+  /** The same while this process is outside. */
+  #hearGroup({ group, view, from }: ViewMessage, members: readonly Member[], now: Millis): boolean {
+    const { self } = this.#group;
+    const { isCareful, isAddressForwarded = false } = this.#options;
+    this.#gathering.hear(from, members, view > 0, now);
+    if (view >= this.#lastView) this.#noteSuccessors(members);
+    const holder = members.find((member) => this.#isNameConflict(self, isAddressForwarded, member));
+    if (holder === undefined) this.#nameConflicts.end(self.id);
+    else {
+      const isTaken = this.#vouches(from, holder) &&
+        this.#nameConflicts.observe(self.id, now) >= NAME_TAKEN_MS;
+      if (isTaken) this.#tellTaken();
+      if (!isCareful) return false;
+    }
+    if (positionOf(self, members) !== -1) {
+      // It is in the group already. How its view began is told by others, unless it is the first one.
+      if (view === 1) this.#found(group, members, now);
+      return false;
+    }
+    if (this.#former !== 0 && group !== this.#former) {
+      this.#forget(self);
+      this.#ask(members);
+    }
+    return true;
+  }
+
+  /** There is another group of this name, and one is enough. */
+  #confront(own: View, other: Side, now: Millis): void {
+    if (!this.#options.isCareful) {
+      if (isSmaller(own, other)) this.#change(other.members, now);
+      return;
+    }
+    const names = other.members.map(({ name }) => name).join(", ");
+    this.#teller.warn(`${names} formed a second group of this name; one of the two will give way`);
+    const hasHistory = this.#parts.hasHistory();
+    if (this.#rivals.observe(other.group, now) < giveWayAfterMs(own, other, hasHistory)) return;
+    if (!hasHistory) this.#lastView = 0;
+    this.isMerging = true;
+    this.#numbers.adopt(other.group);
+    this.#change(other.members, now);
+    this.#gathering.hear(other.members[0]!, other.members, false, now);
   }
 
   /** What keeps out those who mean another group by the same name. */
@@ -370,10 +535,18 @@ export class GroupFinder {
   #tellTaken(): void {
     this.#isRefused = true;
     const { noun } = this.#options;
-    this.#teller.warn(
-      `${this.#group.self.name} is already in the ${noun}; choose another name`,
-      true,
-    );
+    const advice = this.#parts.hasHistory()
+      ? "this process was replaced while it was cut off, and the group may lack what it delivered since"
+      : "choose another name";
+    this.#teller.warn(`${this.#group.self.name} is already in the ${noun}; ${advice}`, true);
+  }
+
+  /** Tells processes with another members file who is in this group. They answer unless `view` is set. */
+  #tellTerms(to: readonly Member[], view: number): void {
+    const { terms, kind } = this.#options;
+    const members = this.#members;
+    if (terms === undefined || kind !== "static" || members.length === 0) return;
+    for (const other of to) this.#say(other, view, { type: "terms", terms, members });
   }
 
   #tellInside(to: readonly Member[]): void {

@@ -6,8 +6,8 @@
  *
  * Methods by role:
  *
- * - input: `receive`, `receiveFrame`, and `end` for news of a death;
- * - commands: `meet`, `multicast`, `leave` and `abandon`;
+ * - input: `receive`, `receiveFrame`, and `suspect`, `end` and `confirmDead` for crashes;
+ * - commands: `meet`, `multicast`, `remove`, `leave` and `abandon`;
  * - time: `tick` does what is due, `deadline` says when to call it next;
  * - getters: `left`, `who`, `view`, `underWay`, `unseen`, `figures`, `isSeeking`.
  *
@@ -24,8 +24,9 @@ import type { Member, View } from "../views/view.ts";
 import type { ViewMessage } from "../views/view_messages.ts";
 import type { Application } from "./application.ts";
 import { Attendance } from "./attendance.ts";
-import { Farewell } from "./farewell.ts";
+import { describeLosses, Farewell } from "./farewell.ts";
 import { GroupFinder } from "./group_finder.ts";
+import type { GroupStatus, Removal } from "./group_status.ts";
 import { OutgoingMessages } from "./outgoing_messages.ts";
 import type { Contact, Presence } from "./standing_news.ts";
 import type { StandingGroupOptions, StandingOutbox } from "./standing_options.ts";
@@ -47,8 +48,13 @@ export class StandingGroup {
   readonly #attendance = new Attendance();
   #pulseAt: Millis = -Infinity;
   readonly #startedAt: Millis;
+  #tickedAt: Millis = -Infinity;
   readonly #farewell = new Farewell();
   #isAbandoned = false;
+  /** What this process has delivered that its group lacks; it leaves then. */
+  #conflict: string | null = null;
+  /** The members that have joined since this process began to leave, and may not have the state yet. */
+  #receivers: readonly string[] = [];
 
   constructor(
     options: StandingGroupOptions,
@@ -73,12 +79,34 @@ export class StandingGroup {
       },
       forgotten: () => this.#own.startOver(),
       isDone: () => this.#farewell.hasBegun && this.underWay === 0,
+      hasHistory: () => application.hasHistory,
     }, now);
   }
 
   /** Whether it has left; then it has no more to do. */
   get left(): boolean {
     return this.#isAbandoned || this.#group.left;
+  }
+
+  /** Whether it is leaving, but has to stay until a joiner has the state. */
+  get isHandingOver(): boolean {
+    return this.#farewell.hasBegun && !this.left && this.#group.isProviding;
+  }
+
+  /** What was lost when it left, in one line; null if nothing was, or if it hasn't left. */
+  get leaveFailure(): string | null {
+    if (!this.left || this.#conflict !== null) return null;
+    const { self, view, left } = this.#group;
+    const isHolder = view !== null && this.#application.hasHistory;
+    const others = this.members.filter(({ id }) => id !== self.id).map(({ name }) => name);
+    const asking = this.#group.asking(this.#tickedAt).map(({ name }) => name);
+    const isLast = others.every((name) => this.#receivers.includes(name));
+    return describeLosses({
+      undelivered: this.undelivered,
+      hasUnconfirmed: !this.#group.isSettled || this.#finder.hasUnconfirmed,
+      joiners: isHolder && isLast ? [...new Set([...this.#receivers, ...asking])] : [],
+      unreachable: isHolder && !left ? others : [],
+    });
   }
 
   /** This process, in its present life. */
@@ -111,6 +139,11 @@ export class StandingGroup {
     return this.#own.underWay;
   }
 
+  /** How many of the application's own messages haven't been delivered. */
+  get undelivered(): number {
+    return this.underWay;
+  }
+
   /** How many of the latest ones nobody else has seen, as far as known. */
   get unseen(): number {
     return this.#own.unseen;
@@ -129,16 +162,15 @@ export class StandingGroup {
     return this.members.length <= 1 || this.#attendance.cutOff.length > 0;
   }
 
-  /** Those of whom it matters whether anybody is at their addresses: then they may be in a group that this
-   * process can't find. */
-  doubted(now: Millis): readonly Contact[] {
-    return this.#finder.doubted(now);
+  /** Unused: a refused connection proves nothing. */
+  doubted(_now: Millis): readonly Contact[] {
+    return [];
   }
 
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
   get deadline(): Millis {
     if (this.left) return Infinity;
-    if (this.#own.waiting > 0 && this.#group.writable) return -Infinity;
+    if (this.#own.waiting > 0 && this.#group.writable && this.#conflict === null) return -Infinity;
     const isWatchful = this.isSeeking || this.#finder.isFirst || this.#farewell.hasBegun ||
       this.#teller.isWatchful;
     return Math.min(this.#group.deadline, isWatchful ? this.#pulseAt : Infinity);
@@ -152,9 +184,33 @@ export class StandingGroup {
     return this.#attendance.presences(this.self, contacts, this.#group.asking(now), paths);
   }
 
-  /** Nobody is at this contact's address. */
-  vacate(contact: Contact, now: Millis): void {
-    this.#finder.vacate(contact, now);
+  /** Unused: a refused connection proves nothing. */
+  vacate(_contact: Contact, _now: Millis): void {}
+
+  /** Its state in the group, for an operator. */
+  status(now: Millis): GroupStatus {
+    const { view } = this.#group;
+    const isWaiting = !this.left && (this.#finder.isOutside || this.#attendance.cutOff.length > 0);
+    const { names = [], reason = null } = isWaiting ? this.#finder.awaited(now) : {};
+    return {
+      state: this.#state,
+      view: view && { group: view.group, number: view.number, members: view.members },
+      waitingFor: names,
+      reason: names.length > 0 ? reason : null,
+      joiners: this.#group.asking(now).map(({ name }) => name),
+    };
+  }
+
+  /** An operator declares the unreachable process of this name dead, and gives up what only it has
+   * delivered. A newer process of that name that asks to join isn't meant. */
+  remove(name: string, now: Millis): Removal {
+    this.#pulseAt = -Infinity;
+    return this.#finder.remove(name, now);
+  }
+
+  /** A process on its machine has proof that the process with this name and address is dead. */
+  confirmDead(contact: Contact): void {
+    this.#finder.confirmDead(contact);
   }
 
   /** Sets who may be in the group: in a static group the same list for all, including this process; in
@@ -187,7 +243,14 @@ export class StandingGroup {
     this.#isAbandoned = true;
   }
 
-  /** The process of this member has ended for certain. */
+  /** The process of this member seems to have crashed: its connection has closed, and its port refuses
+   * another. A firewall or a proxy can produce that, so it only speeds up a majority. */
+  suspect(member: Member): void {
+    this.#attendance.end(member);
+    this.#group.suspect(member);
+  }
+
+  /** The process of this member is proven dead. */
   end(member: Member): void {
     this.#attendance.end(member);
     this.#group.end(member);
@@ -206,12 +269,20 @@ export class StandingGroup {
   /** Delivers what can be delivered and sends what is due. */
   tick(now: Millis): void {
     if (this.left) return;
+    this.#tickedAt = now;
     this.#finder.advance(now);
-    this.#own.multicast(this.#group, now);
+    if (this.#conflict === null) this.#own.multicast(this.#group, now);
     this.#finder.tick(now);
+    // The reason can change while the same members are missing.
+    if (this.#attendance.cutOff.length > 0 && !this.#finder.isOutside) {
+      this.#teller.blocked(this.#finder.awaited(now));
+    }
     this.#teller.tick(now, this.#finder.isOutside);
     if (this.members.length > 1) this.#own.share();
     if (this.#farewell.hasBegun) this.#takeLeave(now);
+    if (this.left && this.#conflict !== null) {
+      this.#application.news({ type: "failed", reason: this.#conflict });
+    }
     if (now >= this.#pulseAt) this.#pulseAt = now + PULSE_MS;
   }
 
@@ -219,15 +290,41 @@ export class StandingGroup {
     return this.#finder.group;
   }
 
+  get #state(): GroupStatus["state"] {
+    if (this.left) return "left";
+    if (this.#farewell.hasBegun) return "leaving";
+    if (this.#finder.isOutside) return "joining";
+    if (this.view === null) return "receiving-state";
+    return this.#attendance.cutOff.length > 0 ? "cut-off" : "member";
+  }
+
   #takeLeave(now: Millis): void {
-    const isAlone = this.#attendance.cutOff.length > 0 || this.#finder.isOutside;
+    const { isProviding } = this.#group;
+    this.#noteReceivers();
+    // The last member admits a joiner that is already asking, so that the state survives.
+    const isWanted = this.members.length === 1 && this.#application.hasHistory &&
+      this.#group.asking(now).length > 0;
+    const isAlone = this.#attendance.cutOff.length > 0 || this.#finder.isOutside || isWanted;
     const mayBeHeard = this.unseen > 0 && (this.view === null || this.#mayBeFound(now));
-    const isDone = this.#finder.isRefused || this.underWay === 0 && !mayBeHeard;
-    const decision = this.#farewell.decide({ isDone, isAlone }, now);
+    const isDone = this.#finder.isRefused || this.#conflict !== null ||
+      this.underWay === 0 && !mayBeHeard && !isWanted && !this.#mayBeLacking;
+    const decision = this.#farewell.decide({ isDone, isAlone, isProviding }, now);
     if (decision === "go") this.abandon();
     if (decision !== "say goodbye") return;
     this.#group.leave();
     this.#group.tick(now);
+  }
+
+  /** Keeps track of the joiners until one of them has the state. */
+  #noteReceivers(): void {
+    const { view, isProviding, hasProvided } = this.#group;
+    if (isProviding) this.#receivers = view!.newcomers.map((p) => view!.members[p]!.name);
+    else if (hasProvided) this.#receivers = [];
+  }
+
+  /** Whether it has to rejoin before it knows that the others have its messages. */
+  get #mayBeLacking(): boolean {
+    return this.#options.isCareful && this.#finder.hasUnconfirmed;
   }
 
   /** Whether this process is alone only because the others haven't been found yet. */
@@ -246,8 +343,13 @@ export class StandingGroup {
 
   /** Learns what the others have without this process. */
   #restore(bytes: Uint8Array): void {
-    const restored = this.#application.restore(bytes);
+    const restored = this.#application.restore(bytes, this.#finder.isMerging);
     if (restored === null) return;
+    if (restored.conflict !== undefined) {
+      this.#conflict = restored.conflict;
+      this.#teller.isMuted = true;
+      return this.#farewell.begin();
+    }
     // Two groups may have become one. Everybody says there what the others lack.
     this.#own.repeat(restored.again);
     this.#own.settle(restored.own);
@@ -261,13 +363,21 @@ export class StandingGroup {
         this.#attendance.cutOff = news.from;
         // Whether they are back shows with the next view.
         if (news.from.length > 0) this.#teller.tell(...this.#attendance.takeNews());
-        return this.#teller.blocked(news.from.map(({ name }) => name));
+        else this.#teller.blocked({ names: [] });
+        return;
       case "outside":
         this.#teller.tell(news);
     }
   }
 
   #follow({ number, members, left }: GroupNews & { type: "view" }): void {
+    const lost = left.filter(({ why }) => why !== "left").map(({ member }) => member.name);
+    if (this.#options.isCareful && 2 * lost.length > this.#attendance.members.length) {
+      const reason = `the group goes on without a majority: if ${lost.join(", ")} delivered ` +
+        "messages while out of contact, those are lost";
+      this.#teller.tell({ type: "warning", reason, isMinority: true });
+    }
+    this.#attendance.cutOff = [];
     const changes = this.#attendance.follow(members, left);
     const names = members.map(({ name }) => name);
     this.#teller.waiting({ names: [] });

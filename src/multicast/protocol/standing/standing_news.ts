@@ -6,6 +6,7 @@
 
 import type { PathState } from "../../../core/protocol/path_state.ts";
 import type { Departure } from "../../../core/protocol/view_record.ts";
+import type { WaitReason } from "./group_status.ts";
 
 /** Why a process isn't in the group. */
 export interface Awaited {
@@ -13,11 +14,13 @@ export interface Awaited {
   readonly names: readonly string[];
   /** Who is in the group and answers; undefined if nobody is known to be in one. */
   readonly answered?: readonly string[];
+  /** Undefined if it waits for nobody. */
+  readonly reason?: WaitReason;
 }
 
 /** Somebody who may be in the group. The host is a name or an IP literal. */
 export interface Contact {
-  /** Unique in the group. */
+  /** Unique among the contacts that aren't superseded. */
   readonly name: string;
   readonly host: string;
   readonly port: number;
@@ -37,6 +40,8 @@ export type StandingNews =
   | { readonly type: "waiting" } & Awaited
   /** These are expected, but don't answer. So it has begun a group without them. */
   | { readonly type: "unanswered"; readonly names: readonly string[] }
+  /** The view that follows is the first of a group of programs, which starts without a state. */
+  | { readonly type: "bootstrap" }
   /** From here on these are the members. `joined` and `departed` are the changes since the last view;
    * a process's first has none. */
   | {
@@ -50,11 +55,19 @@ export type StandingNews =
   | { readonly type: "silent"; readonly name: string }
   | { readonly type: "heard"; readonly name: string }
   /** It is cut off from these, with too few others to go on; empty when that is over. */
-  | { readonly type: "blocked"; readonly names: readonly string[] }
+  | { readonly type: "blocked"; readonly names: readonly string[]; readonly reason?: WaitReason }
   /** The others have gone on without this process, which asks to be let in again. */
   | { readonly type: "outside" }
-  /** `isTaken`: somebody else has this process's name, so it can't join. */
-  | { readonly type: "warning"; readonly reason: string; readonly isTaken?: boolean };
+  /** It has left, because it had delivered something that the group lacks. */
+  | { readonly type: "failed"; readonly reason: string }
+  | {
+    readonly type: "warning";
+    readonly reason: string;
+    /** Another process has this one's name, so it can't join. */
+    readonly isTaken?: boolean;
+    /** The view that follows lacks a majority of the one before. */
+    readonly isMinority?: boolean;
+  };
 
 /** Somebody in the group, or expected. */
 export interface Presence {

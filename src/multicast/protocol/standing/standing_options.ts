@@ -17,12 +17,16 @@ export type PathKnowledge = Pick<
 >;
 
 /** How a process takes part. */
-export interface StandingGroupOptions extends Pick<ViewOptions, "order" | "fragmentBytes"> {
+export interface StandingGroupOptions
+  extends Pick<ViewOptions, "order" | "fragmentBytes" | "isAddressForwarded"> {
   readonly self: Member;
   /** What people call the group. */
   readonly noun: "chat" | "group";
   /** The same for all who may share a group: 1 to 2^24 - 1. */
   readonly list: number;
+  /** A 32-bit hash of what `list` covers besides the members' names. A joiner with the same terms is
+   * admitted although its members file differs. Without terms it isn't. */
+  readonly terms?: number | undefined;
   /** `static`: a group begins when all contacts are there. `open`: it begins with whoever is. */
   readonly kind: "static" | "open";
   /** Whether to wait rather than begin a second group, as long as somebody may be in the first one. */

@@ -19,10 +19,14 @@ export class StandingTeller {
   readonly #application: Pick<Application, "news">;
   readonly #warned = new Set<string>();
   #waiting = "";
+  #blocked = "";
   #isCutOff = false;
   /** Whether it has heard the others again, without telling; and since when. */
   #isHealing = false;
   #healedAt: Millis = Infinity;
+
+  /** Whether it reports nothing any more: the process is only in the group to leave it. */
+  isMuted = false;
 
   constructor(application: Pick<Application, "news">) {
     this.#application = application;
@@ -35,6 +39,7 @@ export class StandingTeller {
 
   /** Tells all of it. */
   tell(...news: readonly StandingNews[]): void {
+    if (this.isMuted) return;
     for (const each of news) this.#application.news(each);
   }
 
@@ -47,16 +52,20 @@ export class StandingTeller {
   }
 
   /** It is cut off from these. If that is nobody any more, time will tell whether it is in the group. */
-  blocked(names: readonly string[]): void {
+  blocked({ names, reason = "unreachable" }: Awaited): void {
+    const text = names.length === 0 ? "" : JSON.stringify([names, reason]);
+    if (text === this.#blocked) return;
+    this.#blocked = text;
     this.#isHealing = names.length === 0;
     this.#healedAt = Infinity;
     if (this.#isHealing) return;
     this.#isCutOff = true;
-    this.tell({ type: "blocked", names });
+    this.tell({ type: "blocked", names, reason });
   }
 
   /** It is in a view, and can go on. */
   unblocked(): void {
+    this.#blocked = "";
     this.#isHealing = false;
     if (this.#isCutOff) this.tell({ type: "blocked", names: [] });
     this.#isCutOff = false;

@@ -19,8 +19,15 @@ export class Admission {
   readonly #heard = new Set<number>();
   readonly #asking = new Repeat(FIRST_ASK_MS, MAX_ASK_MS);
 
+  /** What each request lists besides the members that have answered. */
+  readonly #flags: readonly number[];
+
   /** Whom it asks. */
   contacts: readonly Member[] = [];
+
+  constructor({ id }: Member, isAddressForwarded: boolean) {
+    this.#flags = isAddressForwarded ? [id] : [];
+  }
 
   /** When to call `ask` next. */
   get deadline(): Millis {
@@ -48,7 +55,7 @@ export class Admission {
   /** Asks, if it is time. */
   ask(now: Millis, tell: (to: Member, news: ViewNews) => void): void {
     if (this.contacts.length === 0 || !this.#asking.due(now)) return;
-    const news: ViewNews = { type: "join", heard: [...this.#heard] };
+    const news: ViewNews = { type: "join", heard: [...this.#flags, ...this.#heard] };
     for (const member of this.contacts) tell(member, news);
   }
 

@@ -8,7 +8,7 @@
  *
  * Methods by role:
  *
- * - input: `receive` takes messages about views, `receiveFrame` frames, and `end` news of a death;
+ * - input: `receive` takes messages about views, `receiveFrame` frames, and `suspect` and `end` report crashes;
  * - commands: `found` or `join`, then `multicast`, `stop` and `leave`;
  * - time: `tick` does what is due, and `deadline` says when to call it next;
  * - getters: as those of a `GroupProcess`, but members are named by `id`.
@@ -38,7 +38,7 @@ import {
 } from "./view.ts";
 import type { ViewMessage, ViewNews } from "./view_messages.ts";
 import { type ViewOutbox, ViewProcess } from "./view_process.ts";
-import { VIEW_PARTS, type ViewOptions } from "./view_parts.ts";
+import { type Minority, VIEW_PARTS, type ViewOptions } from "./view_parts.ts";
 
 export type { GroupNews, LastingOutbox } from "./lasting_outbox.ts";
 
@@ -54,7 +54,7 @@ export class LastingGroup {
   readonly #messages: LastingMessages;
   #isLeaving = false;
 
-  readonly #admission = new Admission();
+  readonly #admission: Admission;
   /** The group that it was in, or wants to be in; 0 for any. */
   #group = 0;
   #outsideSince: Millis = -Infinity;
@@ -64,11 +64,14 @@ export class LastingGroup {
 
   /** Whether this process has left for good. */
   left = false;
+  /** The members of the view that went on without this process, when it was last excluded. */
+  successors: readonly Member[] = [];
 
   constructor(self: Member, options: ViewOptions, outbox: LastingOutbox, parts = VIEW_PARTS) {
     this.#self = self;
     this.#options = options;
     this.#outbox = outbox;
+    this.#admission = new Admission(self, options.isAddressForwarded ?? false);
     this.#messages = new LastingMessages(outbox);
     this.#teller = new GroupTeller(outbox);
     this.#parts = parts;
@@ -104,6 +107,34 @@ export class LastingGroup {
     const current = this.#current;
     return current !== null && current.isHalted(this.#now) &&
       current.unheard.every((p) => current.hasEnded(p));
+  }
+
+  /** The members of its view that it or another member can't reach. */
+  get missed(): readonly Member[] {
+    return this.#current?.missed ?? [];
+  }
+
+  /** What is left of its view; null while it is outside. */
+  get minority(): Minority | null {
+    return this.#current?.minority ?? null;
+  }
+
+  /** Whether a joiner is receiving the state from this process. */
+  get isProviding(): boolean {
+    return this.view !== null && !this.#current!.isProvided;
+  }
+
+  /** Whether another member is known to have the state: it was in the view before, or has received it. */
+  get hasProvided(): boolean {
+    const { view } = this;
+    if (view === null) return false;
+    const isTransferred = this.#current!.isOpen && this.#current!.isProvided;
+    return view.members.length - (isTransferred ? 0 : view.newcomers.length) > 1;
+  }
+
+  /** Whether the others have, or will have, all messages of this process. */
+  get isSettled(): boolean {
+    return this.#messages.areSettled;
   }
 
   /** Who else asks to be let in. */
@@ -240,7 +271,12 @@ export class LastingGroup {
     this.#current?.process.measure(now);
   }
 
-  /** The process of this member has ended for certain. */
+  /** The process of this member seems to have crashed. A majority needn't wait for its timeout. */
+  suspect(member: Member): void {
+    this.#newcomers.suspect(member, this.#current);
+  }
+
+  /** The process of this member is proven dead, by evidence that no network device can produce. */
   end(member: Member): void {
     this.#newcomers.end(member, this.#current);
   }
@@ -264,7 +300,7 @@ export class LastingGroup {
       const isOut = number > current.view.number && positionOf(this.#self, news.members) === -1;
       if (!isOut) return true;
       this.#close(current);
-      this.#goOutside(news.members);
+      this.#goOutside(news.members, []);
       return true;
     }
     if (number !== current.view.number) {
@@ -353,7 +389,7 @@ export class LastingGroup {
     }
     this.#close(current);
     const departures = departuresOf(view, successor, current, this.asking(now));
-    if (self === -1) return this.#goOutside([...successor.members, ...view.members]);
+    if (self === -1) return this.#goOutside(successor.members, view.members);
     const next = nextView(view, successor);
     const isProvider = self === 0 && successor.newcomers.length > 0;
     const state = isNew ? null : this.#messages.state(isProvider);
@@ -398,7 +434,8 @@ export class LastingGroup {
     return members.filter(({ id }) => id !== this.#self.id);
   }
 
-  #goOutside(contacts: readonly Member[]): void {
+  #goOutside(successors: readonly Member[], former: readonly Member[]): void {
+    this.successors = successors;
     this.#current = null;
     this.#endedViews.complete();
     this.left = this.#mayLeave;
@@ -406,7 +443,7 @@ export class LastingGroup {
     this.#messages.counts.leave();
     this.#self = { ...this.#self, life: this.#self.life + 1 };
     this.#outsideSince = this.#now;
-    this.join(contacts);
+    this.join([...successors, ...former]);
     this.#outbox.news({ type: "outside" });
   }
 

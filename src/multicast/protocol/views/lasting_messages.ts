@@ -25,6 +25,7 @@ export class LastingMessages {
   /** This process's logical clock in earlier views, which may have been ahead of the others'. */
   #time = 0;
   #roundTripMs: Millis = 0;
+  #contactAt: Millis = -Infinity;
 
   /** What earlier views came to. */
   readonly counts = new MessageCounts();
@@ -111,6 +112,7 @@ export class LastingMessages {
       state,
       received: this.counts.receivedOf(view),
       roundTripMs: this.#roundTripMs,
+      contactAt: this.#contactAt,
     };
   }
 
@@ -127,5 +129,6 @@ export class LastingMessages {
     this.counts.add(ended);
     this.#time = Math.max(this.#time, ended.process.time);
     this.#roundTripMs = ended.roundTripMs || this.#roundTripMs;
+    this.#contactAt = ended.contactAt;
   }
 }

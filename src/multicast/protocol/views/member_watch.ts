@@ -6,6 +6,9 @@
  * it, asks whether it is there: the path between them may be the only one that is broken. Whoever
  * misses somebody tells everybody.
  *
+ * Silence and a refused connection are only suspicions: a firewall or a proxy can produce both. They
+ * let a majority exclude a member. Only a proof of death counts towards a smaller quorum.
+ *
  * @module
  */
 
@@ -39,6 +42,11 @@ const REPORTED = 0.2;
 /** A call that comes this much too late means that this process stood still. */
 const LATE_MS: Millis = 20;
 
+/** A crash is recent for this share of the failure timeout, so the others can't have timed this member
+ * out before it; and for at most `RECENT_MS` after the heartbeat that was due. */
+const RECENT_SHARE = 0.8;
+const RECENT_MS: Millis = 1000;
+
 /** What one member knows of the others' presence. */
 export class MemberWatch {
   readonly #self: ProcessId;
@@ -52,6 +60,12 @@ export class MemberWatch {
   /** When there is something to say or to notice, at the earliest. */
   #checkAt: Millis;
   #isTold = true;
+  /** After a pause, old heartbeats are still queued. Until this time they don't show contact. */
+  #staleUntil: Millis = -Infinity;
+
+  /** When all watched members had last been heard while nobody was missed, in this view or an earlier
+   * one. */
+  contactAt: Millis = -Infinity;
 
   /** For member `self` of a view that begins.
    *
@@ -104,9 +118,20 @@ export class MemberWatch {
     return this.#signs[p]!.isUnheard;
   }
 
-  /** Whether p has ended for certain. */
+  /** Whether p seems to have crashed, or is proven dead. */
   hasEnded(p: ProcessId): boolean {
     return this.#signs[p]!.hasEnded;
+  }
+
+  /** Whether p is proven dead. */
+  isDead(p: ProcessId): boolean {
+    return this.#signs[p]!.isDead;
+  }
+
+  /** The members whose death was proven only long after this one had lost contact. They may have gone on
+   * without it in between. */
+  get deadAfterGap(): ProcessId[] {
+    return this.#select(({ isDead, diedInContact }) => isDead && !diedInContact);
   }
 
   /** Something came from p. */
@@ -114,27 +139,46 @@ export class MemberWatch {
     this.#signs[p]!.hear(this.#patienceMs, now);
   }
 
-  /** p's process has ended. */
-  end(p: ProcessId): void {
+  /** p seems to have crashed: its connection has closed, and its port refuses another. */
+  suspect(p: ProcessId, now: Millis): void {
     const sign = this.#signs[p]!;
     if (sign.hasEnded || p === this.#self) return;
-    sign.hasEnded = true;
+    sign.suspectedAt = now;
     this.#isTold = false;
   }
 
-  /** Takes in whom another member misses. If it hears nobody, it might as well be gone. */
+  /** p has shown that it is alive, though not in this view. */
+  refute(p: ProcessId, now: Millis): void {
+    this.#signs[p]!.refute(this.#patienceMs, now);
+  }
+
+  /** p is proven dead. */
+  end(p: ProcessId): void {
+    const sign = this.#signs[p]!;
+    if (sign.isDead || p === this.#self) return;
+    sign.isDead = true;
+    this.#isTold = false;
+  }
+
+  /** Takes in whom another member misses. If it hears nobody, it might as well be gone. A member in both
+   * lists is suspected to have crashed; one that is only in `ended` is proven dead. */
   learn(
     from: ProcessId,
     silent: readonly ProcessId[],
     ended: readonly ProcessId[],
     now: Millis,
   ): void {
-    const isDeaf = silent.length > 0 &&
+    const isDeaf = silent.some((p) => !ended.includes(p)) &&
       this.#signs.every((_, p) => p === from || silent.includes(p) || ended.includes(p));
     if (isDeaf) this.#signs[from]!.deafUntil = now + DEAF_SIGNS * this.signMs;
     this.#signs[from]!.isDeaf = isDeaf;
     for (const p of silent) if (p !== this.#self) this.#signs[p]!.isReported = true;
-    for (const p of ended) if (p !== this.#self) this.#signs[p]!.hasEnded = true;
+    for (const p of ended) {
+      if (p === this.#self) continue;
+      const sign = this.#signs[p]!;
+      if (silent.includes(p)) sign.suspectedAt = Math.min(sign.suspectedAt, now);
+      else sign.isDead = true;
+    }
   }
 
   /** Expects an answer from all, not only from those that it watches. Those that others already miss
@@ -172,6 +216,7 @@ export class MemberWatch {
     const lateMs = now - this.#checkAt;
     // Whoever stood still has heard nobody meanwhile; what they said may be waiting to be read.
     if (lateMs > LATE_MS) { for (const sign of this.#signs) sign.excuse(lateMs, now); }
+    if (lateMs > this.#recentMs / 2) this.#staleUntil = now + this.#recentMs / 2;
     const isTime = now >= this.#signAt;
     if (isTime) {
       this.#signAt = now + this.signMs;
@@ -194,6 +239,22 @@ export class MemberWatch {
     return isTime;
   }
 
+  /** Notes which deaths were proven while this member was in contact with its group. Call it after `tick`.
+   *
+   * @param isOpen Whether no view change is under way. */
+  trackContact(isOpen: boolean, now: Millis): void {
+    if (isOpen && now >= this.#staleUntil && !this.isSomebodyMissed) {
+      const heardAt = Math.min(now, ...this.#wards.map((p) => this.#signs[p]!.receivedAt));
+      this.contactAt = Math.max(this.contactAt, heardAt);
+    }
+    if (now - this.contactAt >= this.#recentMs) return;
+    for (const sign of this.#signs) sign.diedInContact = sign.isDead;
+  }
+
+  get #recentMs(): Millis {
+    return Math.min(RECENT_SHARE * this.#patienceMs, this.signMs + RECENT_MS);
+  }
+
   /** Whether this member hears nobody, though some may live. */
   get #isDeaf(): boolean {
     return this.#signs.some(({ isSilent }) => isSilent) &&
@@ -204,7 +265,7 @@ export class MemberWatch {
     this.#isTold = true;
     const news: ViewNews = {
       type: "missed",
-      silent: this.#select(({ isSilent }) => isSilent),
+      silent: this.#select(({ isSilent, hasEnded, isDead }) => (isSilent || hasEnded) && !isDead),
       ended: this.#select(({ hasEnded }) => hasEnded),
     };
     for (const [p, { hasEnded }] of this.#signs.entries()) {
@@ -243,7 +304,13 @@ class Sign {
   isSilent = false;
   /** Missed by another one. */
   isReported = false;
-  hasEnded = false;
+  /** Since when it seems to have crashed; Infinity if it doesn't. */
+  suspectedAt: Millis = Infinity;
+  isDead = false;
+  /** Whether it was proven dead before this member had lost contact with the group. */
+  diedInContact = false;
+  /** When its last datagram arrived. */
+  receivedAt: Millis = -Infinity;
   /** Whether it hears nobody itself, as far as is known. */
   isDeaf = false;
   deafUntil: Millis = Infinity;
@@ -254,6 +321,10 @@ class Sign {
 
   constructor(firstAt: Millis) {
     this.#heardAt = firstAt;
+  }
+
+  get hasEnded(): boolean {
+    return this.isDead || this.suspectedAt < Infinity;
   }
 
   get isUnheard(): boolean {
@@ -273,6 +344,13 @@ class Sign {
     this.#usualMs += (ms - this.#usualMs) / 8;
     this.#heardAt = Math.max(now, this.#heardAt);
     this.isSilent = this.isReported = this.isAsked = false;
+    this.receivedAt = now;
+    this.refute(patienceMs, now);
+  }
+
+  refute(patienceMs: Millis, now: Millis): void {
+    // A crashed process's last datagrams may arrive after the suspicion, but not this late.
+    if (now - this.suspectedAt >= patienceMs) this.suspectedAt = Infinity;
   }
 
   /** Expects an answer from now on if it has been silent for this long. */

@@ -5,8 +5,8 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import { isSame, type Member, positionOf } from "./view.ts";
-import type { ViewNews } from "./view_messages.ts";
+import { hasSameAddress, hasTakenPort, isSame, type Member, positionOf } from "./view.ts";
+import { isForwarded, type ViewNews } from "./view_messages.ts";
 import type { ViewProcess } from "./view_process.ts";
 
 /** Whoever hasn't asked for this long has given up, or can't be reached. They ask twice a second. */
@@ -24,8 +24,10 @@ interface Newcomer {
 /** The processes that come and go, as one member knows them. */
 export class Newcomers {
   readonly #asking = new Map<number, Newcomer>();
-  /** Those that have ended for certain, and haven't asked since. */
+  /** Those that are proven dead, and haven't asked since. */
   readonly #ended = new Set<number>();
+  /** Those that seemed to crash since the current view began. */
+  readonly #suspected = new Set<number>();
 
   /** A process asks to be let in, and says which members have answered it. Returns the answer;
    * null if there is none. */
@@ -39,15 +41,17 @@ export class Newcomers {
     // What an earlier life asked for may come late.
     if (members.some(({ id, life }) => id === from.id && life > from.life)) return null;
     this.#ended.delete(from.id);
+    this.#suspected.delete(from.id);
     // A member that asks hasn't heard yet that it has been let in. Should it leave soon, nobody must
     // think that it wants to come back.
     if (positionOf(from, members) === -1) this.#note(from, heard, now);
     if (current === null) return null;
     for (const [p, member] of members.entries()) {
-      // One port belongs to one process, and one process has one life at a time.
-      const isFormer = !isSame(member, from) &&
-        (member.id === from.id || (member.host === from.host && member.port === from.port));
-      if (isFormer) current.end(p);
+      if (isSame(member, from)) continue;
+      // A process has one incarnation at a time.
+      if (member.id === from.id || hasTakenPort(from, isForwarded(from, heard), member)) {
+        current.end(p);
+      } else if (member.name === from.name && hasSameAddress(member, from)) current.suspect(p);
     }
     current.look();
     return { type: "inside", members };
@@ -57,14 +61,22 @@ export class Newcomers {
     const before = this.#asking.get(member.id);
     if (before === undefined && this.#asking.size >= MAX_ASKING) return;
     if (before !== undefined && before.member.life > member.life) return;
-    for (const { member: { id, host, port } } of this.#asking.values()) {
-      const isFormer = id !== member.id && host === member.host && port === member.port;
-      if (isFormer) this.#asking.delete(id); // One port belongs to one process.
+    for (const { member: other } of this.#asking.values()) {
+      const isFormer = other.id !== member.id && hasSameAddress(other, member) &&
+        (other.name === member.name || !isForwarded(member, heard));
+      if (isFormer) this.#asking.delete(other.id); // Answers no longer reach it.
     }
     this.#asking.set(member.id, { member, heard: new Set(heard), askedAt: now });
   }
 
-  /** The process of this member has ended for certain. */
+  /** The process of this member seems to have crashed. */
+  suspect({ id }: Member, current: ViewProcess | null): void {
+    this.#suspected.add(id);
+    const p = current?.view.members.findIndex((member) => member.id === id) ?? -1;
+    if (p !== -1) current!.suspect(p);
+  }
+
+  /** The process of this member is proven dead. */
   end({ id }: Member, current: ViewProcess | null): void {
     this.#ended.add(id);
     if (current !== null) this.#tellEnded(current);
@@ -75,6 +87,10 @@ export class Newcomers {
     for (const { id } of current.view.members) this.#asking.delete(id);
     // It may have been decided before it was known that some have ended.
     this.#tellEnded(current);
+    for (const [p, { id }] of current.view.members.entries()) {
+      if (this.#suspected.has(id)) current.suspect(p);
+    }
+    this.#suspected.clear(); // A false suspicion must not end every later view.
   }
 
   #tellEnded(current: ViewProcess): void {

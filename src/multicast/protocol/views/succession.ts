@@ -45,8 +45,10 @@ export interface SuccessionContext {
 
 /** What a coordinator knows of members that haven't answered. */
 export interface Absences {
-  /** Whether p has ended for certain. */
+  /** Whether p seems to have crashed, or is proven dead. */
   hasEnded(p: ProcessId): boolean;
+  /** Whether p is proven dead. */
+  isDead(p: ProcessId): boolean;
   /** Whether it has ended, or been silent for too long. */
   isUnheard(p: ProcessId): boolean;
   /** The time between two signs of life. */
@@ -284,10 +286,10 @@ export class Succession {
   /** Whether those of them who still live may decide. Otherwise a few could go on without the others
    * who live, and nobody would have what only the dead had. */
   protected hasQuorum(present: { has(p: ProcessId): boolean }): boolean {
-    const ended = this.#members().filter((p) => this.#absences.hasEnded(p));
-    const living = this.#members().filter((p) => present.has(p) && !ended.includes(p));
+    const dead = this.#members().filter((p) => this.#absences.isDead(p));
+    const living = this.#members().filter((p) => present.has(p) && !this.#absences.hasEnded(p));
     const { length: size } = this.#view.members;
-    return isQuorum(size, living.length, ended.length, () => this.#context.mayGoOn(living));
+    return isQuorum(size, living.length, dead.length, () => this.#context.mayGoOn(living));
   }
 
   #members(): ProcessId[] {

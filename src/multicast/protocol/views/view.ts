@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { Address } from "../../../core/protocol/address.ts";
 import type { PathState } from "../../../core/protocol/path_state.ts";
 import type { ProcessId } from "../../../core/protocol/process.ts";
 
@@ -87,6 +88,20 @@ export function isSame(a: Member, b: Member): boolean {
   return a.id === b.id && a.life === b.life;
 }
 
+/** Whether both are reached at the same host and port. */
+export function hasSameAddress(a: Address, b: Address): boolean {
+  return a.host === b.host && a.port === b.port;
+}
+
+/**
+ * Whether a joiner's address proves that an earlier process is dead: only one process can bind an IP
+ * address and port. A host name or a forwarded port can point to a new process while the old one runs.
+ */
+export function hasTakenPort(joiner: Member, isForwarded: boolean, earlier: Member): boolean {
+  const isIpAddress = /^[\d.]+$|:/.test(joiner.host);
+  return isIpAddress && !isForwarded && hasSameAddress(joiner, earlier);
+}
+
 /** Its position among the members; -1 if it isn't one. */
 export function positionOf(member: Member, members: readonly Member[]): ProcessId {
   return members.findIndex((each) => isSame(each, member));
@@ -94,18 +109,18 @@ export function positionOf(member: Member, members: readonly Member[]): ProcessI
 
 /**
  * Whether these may decide for a view of `size` members: more than half, so that two such groups share
- * a member. One of two may go on alone if the other's process is known to have ended: nobody is left
- * who could decide otherwise.
+ * a member. One of two may go on alone if the other is proven dead: nobody is left who could decide
+ * otherwise.
  *
- * @param mayGoOn Whether the same holds for any size. It does if none of the dead had decided anything, or
- *   nobody is left who knows what came of it.
+ * @param dead How many are proven dead. A refused connection is no proof.
+ * @param mayGoOn Whether the same holds for any size. It does if the dead had decided nothing.
  */
 export function isQuorum(
   size: number,
   present: number,
-  ended: number,
+  dead: number,
   mayGoOn: () => boolean = () => false,
 ): boolean {
-  const areAll = present > 0 && present + ended === size;
+  const areAll = present > 0 && present + dead === size;
   return 2 * present > size || (areAll && (size === 2 || mayGoOn()));
 }

@@ -36,7 +36,7 @@ export type ViewNews =
   | { readonly type: "alive" }
   /** Are you there, too? */
   | { readonly type: "ask" }
-  /** I can't hear these; and these have ended for certain. */
+  /** I can't hear these; and these have crashed. That is only a suspicion for those in both lists. */
   | {
     readonly type: "missed";
     readonly silent: readonly ProcessId[];
@@ -55,12 +55,20 @@ export type ViewNews =
   | { readonly type: "outbid"; readonly ballot: number }
   /** This follows the view. */
   | { readonly type: "decided"; readonly successor: Successor }
-  /** Let me in. These, by `id`, have answered me. */
+  /** Let me in. These, by `id`, have answered me; my own `id` says that my address is forwarded. */
   | { readonly type: "join"; readonly heard: readonly number[] }
   /** I'm in this view; or in one that isn't named, if nobody has asked. */
   | { readonly type: "inside"; readonly members: readonly Member[] }
+  /** I'm in this view of a group with another members file. Everything else that its members must agree
+   * on has this hash. */
+  | { readonly type: "terms"; readonly terms: number; readonly members: readonly Member[] }
   /** Let me go: all my messages are delivered. */
   | { readonly type: "leave" };
+
+/** Whether the sender of a `join` says that NAT or a proxy forwards its address to it. */
+export function isForwarded({ id }: Member, heard: readonly number[]): boolean {
+  return heard.includes(id);
+}
 
 /** A message about a view. */
 export interface ViewMessage {

@@ -24,9 +24,20 @@ export interface ViewOptions extends Omit<PathOptions, "fragmentBytes"> {
   readonly datagramBytes?: number;
   /** How long somebody may be silent; Infinity if the members never change. */
   readonly patienceMs: Millis;
-  /** Whether these may go on when all others have died at once, and were more; see `isQuorum`. Nobody may
-   * by default. */
-  readonly mayGoOn?: (survivors: readonly Member[]) => boolean;
+  /** Whether these may go on without a majority when all others are proven dead; see `isQuorum`. Nobody
+   * may by default. */
+  readonly mayGoOn?: (minority: Minority) => boolean;
+  /** Whether this process's address is forwarded to it by NAT or a proxy. */
+  readonly isAddressForwarded?: boolean | undefined;
+}
+
+/** What is left of a view that has lost its majority. */
+export interface Minority {
+  readonly survivors: readonly Member[];
+  /** The members that are proven dead. */
+  readonly dead: readonly Member[];
+  /** Those of the dead that may have gone on without the survivors before they died. */
+  readonly deadAfterGap: readonly Member[];
 }
 
 /** The parts of a view. The simulator's deliberate mistakes replace single parts with variations. */

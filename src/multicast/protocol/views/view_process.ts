@@ -17,7 +17,7 @@ import { Turn } from "./turn.ts";
 import { countsOf, type GroupState } from "./transfer_parts.ts";
 import { isQuorum, type Member, positionOf, runOf, type Successor, type View } from "./view.ts";
 import type { ViewNews } from "./view_messages.ts";
-import type { ViewOptions, ViewParts } from "./view_parts.ts";
+import type { Minority, ViewOptions, ViewParts } from "./view_parts.ts";
 
 /** A stop that lasts this long is reported. */
 const HALTED_MS: Millis = 1000;
@@ -35,6 +35,8 @@ export interface ViewStart {
   readonly received: readonly number[];
   /** The longest round trip, as far as it is known from the view before. */
   readonly roundTripMs: Millis;
+  /** When this process was last in contact with its group. */
+  readonly contactAt: Millis;
 }
 
 /** What a view needs from outside. Nothing here calls it back. */
@@ -78,7 +80,9 @@ export class ViewProcess implements GroupOutbox {
   #early: Early[] = [];
   /** The largest fragment in a group of two. */
   readonly #pairBytes: number;
-  readonly #mayGoOn: (survivors: readonly Member[]) => boolean;
+  readonly #mayGoOn: (minority: Minority) => boolean;
+  /** The members that have seemed to crash since the last tick. */
+  readonly #suspects: ProcessId[] = [];
   /** What is left of the view, once it ends. */
   #remainder: Remainder | null = null;
   readonly #transfers: StateTransfers;
@@ -106,7 +110,7 @@ export class ViewProcess implements GroupOutbox {
     view: View,
     self: ProcessId,
     options: ViewOptions,
-    { time, state, received, roundTripMs }: ViewStart,
+    { time, state, received, roundTripMs, contactAt }: ViewStart,
     newcomers: Newcomers,
     outbox: ViewOutbox,
     parts: ViewParts,
@@ -126,6 +130,7 @@ export class ViewProcess implements GroupOutbox {
       view.number === 1 || state === null || view.newcomers.includes(p);
     const firstMs = view.members.map((_, p) => isNew(p) ? FIRST_SIGN_MS : roundTripMs);
     this.#watch = new MemberWatch(self, firstMs, patienceMs, tell, now);
+    this.#watch.contactAt = contactAt;
     this.#turn = new Turn(self, this.#watch);
     this.#succession = parts.makeSuccession(view, self, {
       tell,
@@ -147,7 +152,7 @@ export class ViewProcess implements GroupOutbox {
         const isAsked = order !== "lamport" || this.#staying(successor).includes(self);
         return !isAsked || this.#obtain(successor, sources, at);
       },
-      mayGoOn: (survivors) => mayGoOn(survivors.map((p) => view.members[p]!)),
+      mayGoOn: (survivors) => mayGoOn(this.#minority(survivors)),
     }, this.#watch);
     this.#delivered = view.members.map(() => 0);
     this.#received = view.members.map(() => 0);
@@ -216,19 +221,33 @@ export class ViewProcess implements GroupOutbox {
     return this.#watch.unheard;
   }
 
-  /** Whether p's process has ended for certain. */
+  /** Whether p seems to have crashed, or is proven dead. */
   hasEnded(p: ProcessId): boolean {
     return this.#watch.hasEnded(p);
+  }
+
+  /** The members that this one or another can't reach. */
+  get missed(): Member[] {
+    return this.view.members.filter((_, p) => this.#watch.isMissed(p));
+  }
+
+  /** The members that can be reached, and those that are proven dead. */
+  get minority(): Minority {
+    return this.#minority([...this.view.members.keys()].filter((p) => !this.#watch.isMissed(p)));
+  }
+
+  /** When this process was last in contact with its group. */
+  get contactAt(): Millis {
+    return this.#watch.contactAt;
   }
 
   /** Whether the members that can be heard are too few to go on, and have been for a while. */
   isHalted(now: Millis): boolean {
     if (now - this.frozenAt < HALTED_MS || this.#succession.decided !== null) return false;
     const { length: size } = this.view.members;
-    const { unheard } = this;
-    const ended = unheard.filter((p) => this.hasEnded(p));
-    const present = this.view.members.filter((_, p) => !unheard.includes(p));
-    return !isQuorum(size, present.length, ended.length, () => this.#mayGoOn(present));
+    const present = [...this.view.members.keys()].filter((p) => !this.#watch.isUnheard(p));
+    const minority = this.#minority(present);
+    return !isQuorum(size, present.length, minority.dead.length, () => this.#mayGoOn(minority));
   }
 
   /** The members that this one waits for. */
@@ -281,7 +300,10 @@ export class ViewProcess implements GroupOutbox {
     this.#succession.follow(successor);
     const p = positionOf(from, this.view.members);
     if (p === -1 || positionOf(from, successor.members) !== -1) this.#isHandedOver = true;
-    if (p !== -1) this.#informants = [p, ...this.#informants.filter((q) => q !== p)];
+    if (p !== -1) {
+      this.#informants = [p, ...this.#informants.filter((q) => q !== p)];
+      this.#watch.refute(p, this.#now);
+    }
     this.#dueAt = -Infinity;
   }
 
@@ -307,7 +329,13 @@ export class ViewProcess implements GroupOutbox {
     return this.#transfers.receive(run, frame, now) ?? this.#remainder?.receive(run, frame, now);
   }
 
-  /** A member's process has ended for certain. */
+  /** A member's process seems to have crashed. */
+  suspect(p: ProcessId): void {
+    this.#suspects.push(p);
+    this.#dueAt = -Infinity;
+  }
+
+  /** A member's process is proven dead. */
   end(p: ProcessId): void {
     this.#watch.end(p);
     this.#dueAt = -Infinity;
@@ -368,10 +396,12 @@ export class ViewProcess implements GroupOutbox {
 
   /** Sees to members, ballots and transfers. */
   #attend(now: Millis): void {
+    for (const p of this.#suspects.splice(0)) this.#watch.suspect(p, now);
     if (this.#watch.tick(now)) {
       this.process.settle();
       if (this.frozenAt === Infinity) this.#watch.ask(this.process.needed, now);
     }
+    this.#watch.trackContact(this.frozenAt === Infinity, now);
     this.#beginIfWanted(now);
     this.#remainder?.tick(now);
     this.#succession.tick(now);
@@ -404,6 +434,15 @@ export class ViewProcess implements GroupOutbox {
   /** Whether everything is here that belongs to this view. If not, asks for it. */
   #obtain({ cut }: Successor, sources: readonly ProcessId[], now: Millis): boolean {
     return this.#remainder === null || this.#remainder.obtain(cut, sources, this.roundTripMs, now);
+  }
+
+  #minority(survivors: readonly ProcessId[]): Minority {
+    const { members } = this.view;
+    return {
+      survivors: survivors.map((p) => members[p]!),
+      dead: members.filter((_, p) => this.#watch.isDead(p)),
+      deadAfterGap: this.#watch.deadAfterGap.map((p) => members[p]!),
+    };
   }
 
   /** The members of this view that are in the next one too. */

@@ -17,15 +17,3 @@ Deno.test("whoever asks without end isn't remembered without end, unlike those w
   assert.ok(gathering.isOutdated(4, [here]));
   assert.ok(!gathering.isOutdated(4, [gone]));
 });
-
-Deno.test("whoever has ended is looked for again before that stops to count", () => {
-  const gathering = new Gathering({ isStatic: false, isCareful: true }, 0);
-  const [self, gone] = [stranger(1), stranger(2)];
-  gathering.meet([self, gone], true);
-  assert.deepEqual(gathering.awaited(self, [], 0).names, ["p2"]);
-  for (let now = 0; now < 10_000; now += 100) {
-    if (gathering.doubted(self, now).length > 0) gathering.vacate(gone, now);
-    assert.deepEqual(gathering.awaited(self, [], now).names, []);
-    assert.deepEqual(gathering.awaited(self, [], now + 900).names, [], "the look took a while");
-  }
-});

@@ -8,6 +8,7 @@ import { DueQueue } from "../../../../src/core/protocol/due_queue.ts";
 import type { Millis, Order } from "../../../../src/core/protocol/process.ts";
 import { Random } from "../../../../src/core/protocol/random.ts";
 import { GroupNetwork } from "../../../../src/multicast/host/group_network.ts";
+import type { Removal } from "../../../../src/multicast/protocol/standing/group_status.ts";
 import type { StandingGroup } from "../../../../src/multicast/protocol/standing/standing_group.ts";
 import type {
   StandingGroupOptions,
@@ -39,6 +40,8 @@ export class VirtualProcess<Group extends StandingGroup> {
   isDead = false;
   /** Stopped: the same, until it goes on. */
   isStopped = false;
+  /** Its own list, if that isn't the world's. */
+  contacts: readonly Contact[] | null = null;
   readonly #network: GroupNetwork;
 
   constructor(
@@ -175,6 +178,13 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
     this.#showDeaths();
   }
 
+  /** Does what `member remove` does at each process that can be reached, and returns their answers. */
+  remove(name: string, reached: readonly Process[] = this.processes): Removal[] {
+    return reached.filter(({ isActive }) => isActive).map(({ group }) =>
+      group.remove(name, this.now)
+    );
+  }
+
   /** Another network from now on. */
   setFate(fate: Fate): void {
     this.#fate = fate;
@@ -191,9 +201,9 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
   runUntil(condition: () => boolean, limitMs: Millis = 60_000): boolean {
     const end = this.now + limitMs;
     // The test may have called anything: its turn ends here. Who was stopped reads the list again.
-    for (const { group, isActive } of this.processes) {
+    for (const { group, isActive, contacts } of this.processes) {
       if (!isActive) continue;
-      group.meet(this.#contacts);
+      group.meet(contacts ?? this.#contacts);
       group.tick(this.now);
     }
     for (;;) {
@@ -219,8 +229,8 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
     this.runUntil(() => false, ms);
   }
 
-  /** Whoever reaches the address of a dead process learns that nobody is there. Processes that have left
-   * end too. */
+  /** Gives the proof of a death to the members that reach its address. Processes that have left end
+   * too. */
   #showDeaths(): void {
     const isGone = ({ isDead, group: { left } }: Process) => isDead || left;
     for (const { self, group, isActive } of this.processes) {
@@ -234,9 +244,6 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
         if (member === undefined || this.#shown.has(news) || !isVacant(dead.self.port)) continue;
         this.#shown.add(news);
         group.end(member);
-      }
-      for (const contact of group.doubted(this.now)) {
-        if (isVacant(contact.port)) group.vacate(contact, this.now);
       }
     }
   }

@@ -48,7 +48,7 @@ export class Peer implements LastingOutbox {
 
   constructor(world: World, readonly id: number, readonly port: number, order: Order) {
     this.#world = world;
-    const self = { id, life: 0, name: `p${id}`, host: "peer", port };
+    const self = { id, life: 0, name: `p${id}`, host: "10.0.0.1", port };
     const { patienceMs, survivorsGoOn } = world;
     const mayGoOn = () => survivorsGoOn;
     const options = { order, fragmentBytes: () => 100, patienceMs, mayGoOn };

@@ -49,7 +49,7 @@ function agree(random: Random): number[] {
       mayGoOn: () => false,
     };
     const isUnheard = (p: ProcessId) => unheard[self]!.includes(p);
-    const absences = { hasEnded: () => false, isUnheard, signMs: 0 };
+    const absences = { hasEnded: () => false, isDead: () => false, isUnheard, signMs: 0 };
     return new Succession(view, self, context, absences);
   });
   const [changeRate, lossRate] = [random.between(0.05, 0.5), random.between(0, 0.3)];

@@ -1,0 +1,33 @@
+/**
+ * Measures how long a condition that is observed again and again has held.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../../core/protocol/process.ts";
+
+/** A streak ends when it isn't observed for this long. The messages behind it repeat at least once a
+ * second, so a few may be lost. */
+const MAX_GAP_MS: Millis = 5000;
+
+/** The most streaks to remember. */
+const MAX_STREAKS = 1000;
+
+/** Streaks by the number of the process or group that they are about. */
+export class Streaks {
+  readonly #streaks = new Map<number, { readonly since: Millis; readonly lastAt: Millis }>();
+
+  /** Records an observation, and returns how long the streak has lasted. */
+  observe(key: number, now: Millis): Millis {
+    if (this.#streaks.size > MAX_STREAKS) this.#streaks.clear();
+    const streak = this.#streaks.get(key);
+    const since = streak !== undefined && now - streak.lastAt <= MAX_GAP_MS ? streak.since : now;
+    this.#streaks.set(key, { since, lastAt: now });
+    return now - since;
+  }
+
+  /** The condition no longer holds. */
+  end(key: number): void {
+    this.#streaks.delete(key);
+  }
+}

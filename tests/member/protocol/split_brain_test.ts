@@ -1,0 +1,197 @@
+/**
+ * A group of programs doesn't split, and doesn't undo what it has delivered without an error.
+ *
+ * @module
+ */
+
+import assert from "node:assert/strict";
+import type { Order } from "../../../src/core/protocol/process.ts";
+import { areTogether, begin, Partition } from "./scenes.ts";
+import { type VirtualProgram, VirtualPrograms } from "./virtual_programs.ts";
+
+function partitioned(names: string[], kind: "static" | "open" = "static", order?: Order) {
+  const partition = new Partition();
+  const listed = kind === "static" ? names : [];
+  const world = new VirtualPrograms({
+    kind,
+    names: listed,
+    order: order ?? "lamport",
+    ...partition.network,
+  });
+  return { world, partition, programs: begin(world, ...names) };
+}
+
+/** Each side's connections to the other are closed and refused, as by a firewall or a dead proxy. */
+function reject(these: readonly VirtualProgram[], those: readonly VirtualProgram[]): void {
+  for (const one of these) {
+    for (const other of those) {
+      one.group.suspect(other.self);
+      other.group.suspect(one.self);
+    }
+  }
+}
+
+function waiting({ group }: VirtualProgram, world: VirtualPrograms) {
+  const { waitingFor, reason } = group.status(world.now);
+  return [reason, ...waitingFor];
+}
+
+function failureOf({ told }: VirtualProgram): string | undefined {
+  return told.find((news) => news.type === "failed")?.reason;
+}
+
+Deno.test("refused connections speed up the majority, and don't let the minority go on", () => {
+  const { world, partition, programs } = partitioned(["a", "b", "c", "d", "e"]);
+  const [majority, minority] = [programs.slice(0, 3), programs.slice(3)];
+  partition.isolate(...minority);
+  reject(majority, minority);
+  assert.ok(world.runUntil(() => areTogether(...majority), 100));
+  majority[0]!.say("lock for a");
+  minority[0]!.say("lock for d");
+  world.run(30_000);
+  assert.deepEqual(minority[0]!.list, []);
+  assert.deepEqual(waiting(minority[0]!, world), ["unreachable", "a", "b", "c"]);
+  partition.heal();
+  assert.ok(world.runUntil(() => programs.every(({ list }) => list.length === 2)));
+  for (const { list } of programs) assert.deepEqual(list, ["lock for a", "lock for d"]);
+});
+
+for (const names of [["a", "b"], ["a", "b", "c"], ["a", "b", "c", "d", "e", "f"]]) {
+  Deno.test(`${names.length} members that all suspect each other wait, and then go on together`, () => {
+    const { world, partition, programs } = partitioned(names);
+    partition.isolateEach();
+    for (const [i, program] of programs.entries()) reject([program], programs.slice(i + 1));
+    for (const program of programs) program.say(program.name);
+    world.run(10_000);
+    for (const { list } of programs) assert.deepEqual(list, []);
+    partition.heal();
+    assert.ok(world.runUntil(() => programs.every(({ list }) => list.length === names.length)));
+  });
+}
+
+Deno.test("a replacement waits for its unreachable predecessor until an operator removes that", () => {
+  const { world, partition, programs } = partitioned(["a", "b", "c"], "open");
+  const [a, b, c] = programs as [VirtualProgram, VirtualProgram, VirtualProgram];
+  partition.isolate(b, c);
+  world.run(5000);
+  const replacements = [b, c].map(({ self }, i) => world.add({ ...self, id: 1 + i, port: 11 + i }));
+  a.say("lock for a");
+  world.run(30_000);
+  assert.deepEqual(a.list, []);
+  assert.deepEqual(waiting(replacements[0]!, world), ["namesake", "b"]);
+  assert.ok(replacements.every(({ told }) => !told.some(({ type }) => type === "warning")));
+  for (const each of [b, c]) world.kill(each);
+  assert.deepEqual(world.remove("b", [a]), ["removed"]);
+  world.run(5000);
+  assert.deepEqual(waiting(a, world), ["unreachable", "c"]);
+  world.remove("c", [a]);
+  assert.ok(world.runUntil(() => areTogether(a, ...replacements) && a.list.length === 1));
+});
+
+Deno.test("an operator can't remove a member that is being heard, or one that doesn't exist", () => {
+  const { world, programs } = partitioned(["a", "b"]);
+  assert.deepEqual(world.remove("b"), ["reachable", "reachable"]);
+  assert.deepEqual(world.remove("x"), ["unknown", "unknown"]);
+  world.run(5000);
+  assert.ok(areTogether(...programs));
+});
+
+for (const isAddressForwarded of [false, true]) {
+  const title = isAddressForwarded ? "a forwarded address proves nothing" : "its own port is proof";
+  Deno.test(`a member that is restarted at the same address: ${title}`, () => {
+    const world = new VirtualPrograms({ names: ["a", "b"], hasLifelines: false }, {
+      isAddressForwarded,
+    });
+    const [a, b] = begin(world, "a", "b");
+    world.kill(b);
+    const again = world.start("b");
+    assert.equal(world.runUntil(() => areTogether(a, again), 20_000), !isAddressForwarded);
+  });
+}
+
+Deno.test("a survivor that was in contact up to the others' crash goes on, with a warning", () => {
+  const { world, programs: [a, b, c] } = partitioned(["a", "b", "c"]);
+  world.run(1000);
+  for (const each of [a!, b!]) world.kill(each);
+  assert.ok(world.runUntil(() => areTogether(c!), 200));
+  assert.ok(c!.told.some((news) => news.type === "warning" && news.isMinority));
+});
+
+for (const absence of ["cut off", "paused"]) {
+  Deno.test(`a survivor that was ${absence} doesn't undo what the others delivered meanwhile`, () => {
+    const { world, partition, programs } = partitioned(["a", "b", "c"]);
+    const [a, b, c] = programs as [VirtualProgram, VirtualProgram, VirtualProgram];
+    world.run(1000);
+    if (absence === "paused") c.isStopped = true;
+    else partition.isolate(c);
+    a.say("two");
+    assert.ok(world.runUntil(() => b.list.length === 1));
+    for (const each of [a, b]) world.kill(each);
+    const here = [world.start("a"), world.start("b"), c];
+    partition.heal();
+    c.isStopped = false;
+    c.say("three");
+    world.run(30_000);
+    assert.deepEqual(c.list, []);
+    assert.deepEqual(waiting(c, world), ["outdated", "a", "b"]);
+    for (const name of ["a", "b"]) world.remove(name);
+    assert.ok(world.runUntil(() => here.every(({ list }) => list.join() === "three")));
+  });
+}
+
+/** Two groups that the manager knows separately, until their partition heals. */
+function twoGroups(first: string[], second: string[], order?: Order) {
+  const { world, partition, programs: old } = partitioned(first, "open", order);
+  partition.isolate(...old);
+  world.forget();
+  const fresh = begin(world, ...second);
+  const heal = () => {
+    partition.heal();
+    world.register(...old);
+  };
+  return { world, old, fresh, heal };
+}
+
+for (const [first, second] of [[["a"], ["c", "d"]], [["a", "b"], ["c"]]]) {
+  Deno.test(`a second group of ${second!.length} that has delivered nothing joins the first`, () => {
+    const { world, old, fresh, heal } = twoGroups(first!, second!);
+    old[0]!.say("kept");
+    world.run(100);
+    heal();
+    assert.ok(world.runUntil(() => areTogether(...old, ...fresh), 5000));
+    for (const { list } of [...old, ...fresh]) assert.deepEqual(list, ["kept"]);
+  });
+}
+
+for (const order of ["lamport", "fifo"] as const) {
+  Deno.test(`of two groups that have both delivered, the smaller stops and says what is lost: ${order}`, () => {
+    const { world, old, fresh, heal } = twoGroups(["a", "b", "c"], ["d", "e"], order);
+    old[0]!.say("from a");
+    for (const text of ["one", "two"]) fresh[0]!.say(text);
+    world.run(100);
+    heal();
+    assert.ok(world.runUntil(() => fresh.every(({ group }) => group.left), 8000));
+    for (const program of fresh) {
+      assert.match(failureOf(program)!, /delivered only here: messages 1 to 2 of d\./);
+      assert.deepEqual(program.list, ["one", "two"]);
+    }
+    old[0]!.say("later");
+    assert.ok(world.runUntil(() => areTogether(...old) && old[1]!.list.length === 2));
+    assert.deepEqual(old[1]!.list, ["from a", "later"]);
+  });
+}
+
+Deno.test("after an operator has removed living members, one branch stops once they can talk", () => {
+  const { world, partition, programs } = partitioned(["a", "b", "c"]);
+  const [a, b, c] = programs as [VirtualProgram, VirtualProgram, VirtualProgram];
+  partition.isolate(a);
+  world.run(5000);
+  for (const name of ["b", "c"]) world.remove(name, [a]);
+  a.say("lock for a");
+  b.say("lock for b");
+  assert.ok(world.runUntil(() => a.list.length === 1 && c.list.length === 1));
+  partition.heal();
+  assert.ok(world.runUntil(() => a.group.left, 8000));
+  assert.match(failureOf(a)!, /delivered only here: message 1 of a\./);
+  assert.deepEqual(c.list, ["lock for b"]);
+});
