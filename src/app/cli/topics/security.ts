@@ -64,7 +64,7 @@ export const blocks = [
     [
       "the network",
       "Whoever controls it can lose, misdirect and drown messages, hold them back for any time, and " +
-      "make it look as if a process had ended: of two members, one then goes on alone.",
+      "make a majority exclude a healthy member. It can't make a minority go on.",
     ],
     [
       "snapshots",

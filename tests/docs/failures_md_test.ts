@@ -1,0 +1,46 @@
+/**
+ * Every row of the table in docs/failures.md has a test.
+ *
+ * @module
+ */
+
+import assert from "node:assert/strict";
+import { ioTest } from "../permissions.ts";
+
+const SPLIT = "member/protocol/split_brain_test.ts";
+const RESTART = "member/protocol/rolling_restart_test.ts";
+
+/** For each row, by its first two cells: the file of its test, and a part of the test's name. */
+const TESTS: Record<string, readonly [file: string, name: string]> = {
+  "a group: a member crashes": ["member/cli/store_test.ts", "goes on without a killed replica"],
+  "a group: a firewall drops or rejects, or a proxy dies": [SPLIT, "speed up the majority"],
+  "a group: one of two members crashes": [SPLIT, "restarted at the same address"],
+  "a group: most members crash at once on the survivors' machine": [SPLIT, "was in contact up to"],
+  "a group: most members are unreachable": [SPLIT, "all suspect each other wait"],
+  "a group: most members die while the others are out of contact": [SPLIT, "doesn't undo what"],
+  "a group: a member starts under the name of an unreachable one": [SPLIT, "a replacement waits"],
+  "a group: all members stop": [RESTART, "told of its bootstrap"],
+  "a group: a member leaves during a state transfer": [RESTART, "stays until the joiner has"],
+  "a group: a member leaves while it is cut off": [RESTART, "fails if the member is cut off"],
+  "a group: the members file changes": [RESTART, "a rolling restart from the members file"],
+  "a group: two groups of one name exist, and one has delivered nothing": [
+    SPLIT,
+    "joins the first",
+  ],
+  "a group: two groups of one name have both delivered": [SPLIT, "the smaller stops"],
+};
+
+function read(path: string): Promise<string> {
+  return Deno.readTextFile(new URL(path, import.meta.url));
+}
+
+ioTest("each failure in the table of what survives what has a test", async () => {
+  const [table] = (await read("../../docs/failures.md")).match(/(^\|.*\n)+/m)!;
+  const rows = table.trim().split("\n").slice(2).map((line) =>
+    line.split("|").slice(1, 3).map((cell) => cell.trim()).join(": ")
+  );
+  assert.deepEqual(rows, Object.keys(TESTS));
+  for (const [file, name] of Object.values(TESTS)) {
+    assert.ok((await read(`../${file}`)).includes(name), `${file} has no test "${name}"`);
+  }
+});
