@@ -26,7 +26,7 @@ replica() {
 
 # Ports that are rarely in use; if one is taken after all, once more with others.
 port=$((10000 + $$ % 1000 * 10))
-mpcomm manager --listen "127.0.0.1:$port" --json --quiet </dev/null >"$dir/manager" 2>&1 &
+mpcomm manager --listen "127.0.0.1:$port" --state "$dir/manager.json" --json --quiet </dev/null >"$dir/manager" 2>&1 &
 manager=$!
 until_says 'listening|in use' "$dir/manager"
 replica ada 1

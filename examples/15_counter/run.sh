@@ -40,7 +40,7 @@ tell() {
 
 # Ports that are rarely in use: one for the manager, and the next ones for the replicas.
 port=$((10000 + $$ % 1000 * 10))
-mpcomm manager --listen "127.0.0.1:$port" --json --quiet >"$dir/manager.out" 2>&1 &
+mpcomm manager --listen "127.0.0.1:$port" --state "$dir/manager.json" --json --quiet >"$dir/manager.out" 2>&1 &
 programs=$!
 until_done grep listening "$dir/manager.out"
 for replica in 1 2 3; do start_replica $replica; done

@@ -30,6 +30,8 @@ import { parsePayload, readLogTail } from "../../src/persistent/host/participant
 import { UsageError } from "../../src/core/cli/exit_codes.ts";
 import { parseCosts } from "../../src/simulation/cli/earlier_costs.ts";
 import { formatRun, parseRun } from "../../src/simulation/host/trace_file.ts";
+import { parseStateFile } from "../../src/multicast/host/manager_state_file.ts";
+import { STATE_FORMAT_1 } from "../multicast/host/manager_state_fixture.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
 import type { Parser } from "./parser.ts";
 
@@ -355,6 +357,19 @@ export const FILE_PARSERS: readonly Parser[] = [
       }
     },
     write: (vote: ReturnType<typeof parseVoteFile>) => bytesOf(JSON.stringify(vote)),
+    isText: true,
+  },
+  {
+    what: "a manager's state",
+    samples: [bytesOf(STATE_FORMAT_1)],
+    read(input) {
+      try {
+        return parseStateFile(input);
+      } catch {
+        return null; // Its user is told no more than that it is damaged.
+      }
+    },
+    write: (state: ReturnType<typeof parseStateFile>) => bytesOf(JSON.stringify(state)),
     isText: true,
   },
   {

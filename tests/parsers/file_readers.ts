@@ -30,6 +30,8 @@ import { type LogEntry, LogLines, UnreadableLog } from "../../src/persistent/hos
 import { readLogTail } from "../../src/persistent/host/participant_log_line.ts";
 import { parseCosts } from "../../src/simulation/cli/earlier_costs.ts";
 import { parseRun } from "../../src/simulation/host/trace_file.ts";
+import { parseStateFile } from "../../src/multicast/host/manager_state_file.ts";
+import { STATE_FORMAT_1 } from "../multicast/host/manager_state_fixture.ts";
 import { parseVoteFile } from "../../src/token_ring/host/ring_vote_file.ts";
 import { parseClass } from "../../src/trial/cli/class_file.ts";
 import { command as testCommand } from "../../src/trial/cli/test_command.ts";
@@ -271,6 +273,18 @@ export const FILE_READERS: readonly FileReader[] = [
     read(bytes) {
       try {
         return parseVoteFile(bytes);
+      } catch {
+        refuse("damaged"); // As its caller does with any error.
+      }
+    },
+  },
+  {
+    what: "a manager's state",
+    sources: ["multicast/host/manager_state_file.ts"],
+    samples: [["json", `${STATE_FORMAT_1}\n`]],
+    read(bytes) {
+      try {
+        return parseStateFile(bytes);
       } catch {
         refuse("damaged"); // As its caller does with any error.
       }

@@ -70,7 +70,8 @@ export const VARIABLES: readonly Item[] = [
   ],
   [
     "XDG_STATE_HOME",
-    "Where a node of a token ring keeps its vote (default: ~/.local/state).",
+    "Where a node of a token ring keeps its vote, and a manager its groups of programs (default: " +
+    "~/.local/state).",
   ],
   [
     "XDG_CACHE_HOME",

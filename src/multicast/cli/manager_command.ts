@@ -7,10 +7,11 @@
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
-import { maybe, outputOptions } from "../../core/cli/options.ts";
+import { maybe, outputOptions, toggle } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
 import { serviceOptions } from "../../core/cli/service.ts";
 import { listenAddress } from "../../core/cli/values/address.ts";
+import { file } from "../../core/cli/values/path.ts";
 
 const parser = merge(
   object("Options", {
@@ -19,6 +20,17 @@ const parser = merge(
       listenAddress(),
       "Where to listen (TCP); port 0 means any free port, which is printed (default: " +
         "127.0.0.1:5678, or 0.0.0.0:5678 with a secret)",
+    ),
+    state: maybe(
+      "--state",
+      file(),
+      "The file that stores who may be in each group of programs (default: below $XDG_STATE_HOME " +
+        "or ~/.local/state; none with port 0)",
+    ),
+    fresh: toggle(
+      ["--fresh"],
+      "Forget the stored groups of programs. If one still runs and can't reach the manager, a " +
+        "second one of its name may start",
     ),
   }),
   secretOptions,
@@ -34,6 +46,8 @@ export const command: Command<ManagerOptions> = {
   description: [
     "Runs the group manager, where peers register over TCP, and where anybody can ask for the " +
     "list of peers. A peer that dies disappears from the list a little later.",
+    "A member of a group of programs stays listed while it may be alive, also after the manager's " +
+    "restart, so that no second group of its name starts.",
   ],
   parser,
   examples: {

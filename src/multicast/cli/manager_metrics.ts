@@ -18,4 +18,12 @@ export const MANAGER_METRICS: Metrics<ManagerFigures> = {
     "Processes that joined, left, expired because they were silent, or were replaced",
     ({ changes }) => Object.entries(changes),
   ),
+  mpcomm_manager_lost: gauge(
+    "Members of groups of programs that aren't heard, but may be alive",
+    ({ lost }) => lost,
+  ),
+  mpcomm_manager_state_unsaved: gauge(
+    "1 while the state file can't be written",
+    ({ isUnsaved }) => Number(isUnsaved),
+  ),
 };

@@ -4,18 +4,21 @@
  * @module
  */
 
+import { inputError } from "../../core/cli/exit_codes.ts";
 import { openDoor } from "../../core/cli/secret_option.ts";
 import { serve } from "../../core/cli/service.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import { stopAtEndOfInput } from "../../core/cli/terminal/standard_input.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { resolveHost } from "../../core/host/resolve.ts";
 import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
 import { formatTable } from "../../report/table.ts";
-import { listMembers } from "../host/manager_client.ts";
+import { listLostInGroups, listMembers } from "../host/manager_client.ts";
 import {
   type ManagerOptions as ManagerServerOptions,
   ManagerServer,
 } from "../host/manager_server.ts";
+import { defaultStatePath, ManagerStateFile, StateFileError } from "../host/manager_state_file.ts";
 import type { ManagerOptions } from "./manager_command.ts";
 import { MANAGER_METRICS } from "./manager_metrics.ts";
 import type { ManagerListOptions } from "./manager_list_command.ts";
@@ -29,8 +32,10 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
   using signals = catchSignals({ terminal });
   const door = await openDoor(options, terminal);
   const host = door.seal === null ? "127.0.0.1" : "0.0.0.0";
-  const manager = await listen(options.listen ?? { host, port: PORT }, {
+  const wanted = options.listen ?? { host, port: PORT };
+  const manager = await listen(wanted, {
     door,
+    store: await stateFile(wanted, options, terminal),
     onChange: ({ type, member: { name, udp } }) => {
       terminal.event({ event: "member", change: type, name, address: formatAddress(udp) });
       terminal.say(`${name} (${formatAddress(udp)}) ${CHANGES[type]}`);
@@ -40,6 +45,13 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
     const address = formatAddress(manager.address);
     terminal.event({ event: "listening", address });
     terminal.say(`Group manager at ${address}; Ctrl-C stops it`);
+    const { lost } = manager.figures;
+    if (lost > 0) {
+      terminal.say(
+        `Members of groups of programs that may still be alive: ${lost}; mpcomm manager list ` +
+          "shows them",
+      );
+    }
     tellReach(manager.address, terminal);
     warnIfExposed(manager.address.host, door, terminal);
     serve(terminal, door, MANAGER_METRICS, () => manager.figures);
@@ -51,11 +63,29 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
   return signals.exitCode(0);
 }
 
+/** Nobody finds a manager with port 0 again after its restart, so by default it stores nothing. */
+async function stateFile(
+  { host, port }: Address,
+  { state, fresh }: ManagerOptions,
+  terminal: Terminal,
+): Promise<ManagerStateFile | undefined> {
+  if (state === undefined && port === 0) return undefined;
+  // If the host doesn't resolve, listening fails and says so.
+  const path = state ?? defaultStatePath({ host: await resolveHost(host).catch(() => host), port });
+  return new ManagerStateFile({
+    path,
+    isChosen: state !== undefined,
+    isFresh: fresh,
+    onTrouble: (reason) => terminal.warn(reason),
+  });
+}
+
 /** Opens the manager. If another one has the port, the error says so: peers can use that one. */
 async function listen(address: Address, options: ManagerServerOptions): Promise<ManagerServer> {
   try {
     return await ManagerServer.listen(address, options);
   } catch (error) {
+    if (error instanceof StateFileError) throw inputError(error);
     if (!((error as Error).cause instanceof Deno.errors.AddrInUse)) throw error;
     const { host, port } = address;
     const there = { host: isUnspecified(host) ? "127.0.0.1" : host, port };
@@ -108,6 +138,10 @@ export async function runManagerList(
       ]),
       { styleHeader: (text) => terminal.bold(text) },
     ));
+  }
+  // On stderr: programs count the lines of the list.
+  for (const { name, udp } of await listLostInGroups(options.manager, { door })) {
+    terminal.warn(`${name} (${formatAddress(udp)}) isn't heard, but may still be alive`);
   }
   return 0;
 }

@@ -22,13 +22,15 @@ export function isProvenDead(entry: LostMember, isManagerLocal: boolean): boolea
   const state = identity === undefined ? "unknown" : processState(identity);
   if (state !== "unknown") return state === "exited";
   if (isAddressForwarded || isIP(udp.host) === 0) return false;
-  if (identity !== undefined && isFromOtherBoot(identity)) {
-    // It had bound an address that is this machine's, so the machine has rebooted since.
-    return isAddressForwarded === false && !isLoopback(udp.host) && isOwnHost(udp.host);
+  if (!isLoopback(udp.host)) {
+    // If it had bound an address of this machine under another boot ID, the machine has rebooted.
+    const isOtherBoot = identity !== undefined && isFromOtherBoot(identity);
+    return isOtherBoot && isAddressForwarded === false && isOwnHost(udp.host) &&
+      canBind(udp, "udp");
   }
-  if (!isLoopback(udp.host) || !isManagerLocal) return false;
   // An older member may have advertised a proxy's UDP port, but the control port is always its own.
-  return canBind(udp, "udp") && (control === undefined || canBind(control, "tcp"));
+  return isManagerLocal && canBind(udp, "udp") &&
+    (control === undefined || canBind(control, "tcp"));
 }
 
 function canBind({ host: hostname, port }: Address, transport: "udp" | "tcp"): boolean {

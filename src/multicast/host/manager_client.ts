@@ -14,7 +14,7 @@ import {
   type Registrant,
   type Report,
 } from "../wire/manager_messages.ts";
-import type { ReportedView } from "../protocol/group_record.ts";
+import { groupNameOf, type ReportedView } from "../protocol/group_record.ts";
 import type { ForgetOutcome, ForgetRequest } from "../protocol/registry.ts";
 import { findable, hiddenAdvice, isBeside, outwardHostOf } from "./whereabouts.ts";
 import { ClosedInHandshake, type Door, NotLetIn } from "../../core/host/door.ts";
@@ -145,6 +145,26 @@ export async function readList(
   const { members, upMs = Infinity, lost = [], isTruncated = false, seenAt } = reply;
   const knowsAll = upMs >= KNOWS_ALL_AFTER_MS && !isTruncated;
   return { members, knowsAll, lost, isForGroup: reply.group !== undefined, seenAt };
+}
+
+/**
+ * The lost members of the groups of programs that appear in the manager's list.
+ *
+ * @throws {Error} as {@linkcode askManager} does.
+ */
+export async function listLostInGroups(
+  manager: Address,
+  options: RequestOptions = {},
+): Promise<readonly LostMember[]> {
+  const all = await readList(manager, options);
+  const groups = [...all.members, ...all.lost].flatMap(({ name }) => groupNameOf(name) ?? []);
+  const found: LostMember[] = [];
+  for (const group of new Set(groups)) {
+    // Only a group's own list has its superseded members.
+    const { lost } = await readList(manager, { ...options, group });
+    found.push(...lost.filter(({ name }) => groupNameOf(name) === group));
+  }
+  return found;
 }
 
 /**

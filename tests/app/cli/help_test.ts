@@ -51,6 +51,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "coordinator remove": ["--coordinator HOST:PORT"],
   "coordinator status": ["--watch", "--interval DURATION"],
   "lab": ["--check", "--wait SECONDS", "--warm-up RUNS", ...FAULTS],
+  "manager": ["--state FILE", "--fresh"],
   "compare": ["--warm-up RUNS", ...FAULTS],
   "member": [
     "--advertise HOST:PORT",

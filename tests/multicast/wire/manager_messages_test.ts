@@ -4,6 +4,7 @@ import {
   decodeManagerReply,
   decodeManagerRequest,
   type ManagerRequest,
+  MAX_GROUP_LISTED,
   MAX_MEMBERS,
   type Member,
 } from "../../../src/multicast/wire/manager_messages.ts";
@@ -59,6 +60,11 @@ Deno.test("the longest possible list fits into a frame", () => {
   const reply = { type: "members", members: Array.from({ length: MAX_MEMBERS }, () => longest) };
   assert.ok(encodeFrame(reply).length <= MAX_FRAME_BYTES);
   assert.deepEqual(decodeManagerReply(travel(reply)), reply);
+
+  const identity = { scope: "東".repeat(128), pid: 2 ** 31 - 1, startTicks: longest.ageMs };
+  const details = { id: longest.ageMs, isAddressForwarded: true, identity, lasting: true };
+  const members = Array.from({ length: MAX_GROUP_LISTED }, () => ({ ...longest, ...details }));
+  assert.ok(encodeFrame({ type: "members", members }).length <= MAX_FRAME_BYTES - 1000);
 });
 
 // The examples of docs/PROTOCOL.md; change them there too.

@@ -1,0 +1,218 @@
+/**
+ * The file in which a manager keeps its groups of programs, so that it doesn't let a second group
+ * start after its own restart. It is replaced as a whole, and only when its contents change.
+ *
+ * @module
+ */
+
+import { dirname, join } from "node:path";
+import { fileReason } from "../../core/host/files.ts";
+import { outwardHosts } from "../../core/host/own_addresses.ts";
+import { ownBoot } from "../../core/host/process_identity.ts";
+import { replaceDurably, stateFolder } from "../../core/host/state_file.ts";
+import { type Address, isLoopback, isUnspecified } from "../../core/protocol/address.ts";
+import { array, type Check, nullable, oneOf, record, text } from "../../core/wire/validation.ts";
+import {
+  type GroupProcess,
+  isSameProcess,
+  MAX_VIEWS,
+  type StoredGroup,
+} from "../protocol/group_record.ts";
+import { lostMember, MAX_MEMBERS, processName, reportedView } from "../wire/manager_messages.ts";
+import type { GroupStore } from "./manager_server.ts";
+
+/** The first thing in the file. */
+const FORMAT = "mpcomm manager 1";
+
+/** The longest file that is read, in bytes. */
+const MAX_FILE_BYTES = 256 * 1024 * 1024;
+
+/** More than a group's record holds: its members, those of its views, and some lost ones. */
+const MAX_PROCESSES = 10 * MAX_MEMBERS;
+
+/** What is wrong with a manager's file, in one line that names it. */
+export class StateFileError extends Error {
+  override name = "StateFileError";
+}
+
+/** The contents of the file. */
+export interface Contents {
+  readonly format: typeof FORMAT;
+  /** The machine's boot ID when the file was written; null if unknown. */
+  readonly boot: string | null;
+  readonly groups: readonly StoredGroup[];
+}
+
+const CONTENTS: Check<Contents> = record<Contents>({
+  format: oneOf([FORMAT]),
+  boot: nullable(text(1, 128)),
+  groups: array(
+    record<StoredGroup>({
+      name: processName,
+      processes: array(lostMember, MAX_PROCESSES),
+      views: array(reportedView, MAX_VIEWS),
+      departed: array(lostMember, MAX_PROCESSES),
+    }),
+    MAX_MEMBERS,
+  ),
+});
+
+/** Which file, and how to use it. */
+export interface StateFileOptions {
+  /** Null if there is no folder for the default file. */
+  readonly path: string | null;
+  /** Whether the user chose the file. Then it is written at the start, and a failure is an error. The
+   * default file is only written once there is a group of programs. */
+  readonly isChosen: boolean;
+  /** Whether to discard what is in the file. */
+  readonly isFresh: boolean;
+  /** Called with a line when writing begins to fail, and when it works again. */
+  readonly onTrouble: (reason: string) => void;
+}
+
+/** A manager's file, while its process runs. */
+export class ManagerStateFile implements GroupStore {
+  readonly #options: StateFileOptions;
+  #path: string | null;
+  /** The groups that are on disk, as JSON. */
+  #saved = "[]";
+  #isFailing = false;
+
+  constructor(options: StateFileOptions) {
+    this.#options = options;
+    this.#path = options.path;
+  }
+
+  /** @throws {StateFileError} The file is damaged, or can't be read, discarded or, if chosen, written. */
+  load(): readonly StoredGroup[] {
+    const { isChosen, isFresh } = this.#options;
+    if (this.#path === null) return [];
+    const exists = isFile(this.#path);
+    // Renaming would replace a symbolic link.
+    if (exists) this.#path = Deno.realPathSync(this.#path);
+    const groups = exists && !isFresh ? groupsOfThisBoot(read(this.#path)) : [];
+    if (isChosen || (exists && isFresh)) this.#write(groups);
+    this.#saved = JSON.stringify(groups);
+    return groups;
+  }
+
+  save(groups: readonly StoredGroup[]): boolean {
+    const { onTrouble } = this.#options;
+    const json = JSON.stringify(groups);
+    try {
+      if (json !== this.#saved) this.#write(groups);
+    } catch (error) {
+      if (!this.#isFailing) {
+        onTrouble(
+          `${(error as Error).message}; if this manager is restarted, a second group of programs ` +
+            "may start beside the first. Fix that, or choose a file with --state",
+        );
+      }
+      this.#isFailing = true;
+      return false;
+    }
+    if (this.#isFailing && json !== this.#saved) onTrouble(`${this.#path} is up to date again`);
+    this.#isFailing = false;
+    this.#saved = json;
+    return true;
+  }
+
+  #write(groups: readonly StoredGroup[]): void {
+    const path = this.#path;
+    if (path === null) throw new StateFileError("HOME isn't set, so the groups can't be stored");
+    const contents: Contents = { format: FORMAT, boot: ownBoot(), groups };
+    try {
+      Deno.mkdirSync(dirname(path), { recursive: true });
+      replaceDurably(path, `${JSON.stringify(contents)}\n`);
+    } catch (error) {
+      throw new StateFileError(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
+    }
+  }
+}
+
+/**
+ * Reads the bytes of a file.
+ *
+ * @throws {SyntaxError | TypeError} if they are damaged, or something else.
+ */
+export function parseStateFile(bytes: Uint8Array): Contents {
+  const json = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+  return CONTENTS(JSON.parse(json), "contents");
+}
+
+/**
+ * The default file of a manager that listens at this IP address; null if there is no folder for it.
+ *
+ * Managers in different network namespaces may have the same address and the same home, so the name
+ * also has the interface's hardware address, or the namespace's number if there is none.
+ */
+export function defaultStatePath({ host, port }: Address): string | null {
+  const folder = stateFolder();
+  if (folder === null) return null;
+  const network = hardwareAddressOf(host) ?? networkNamespace();
+  const name = `${host}-${port}-${network}`.replaceAll(/[^\w.-]/g, "_");
+  return join(folder, "manager", `${name}.json`);
+}
+
+function hardwareAddressOf(host: string): string | null {
+  const own = isUnspecified(host) ? outwardHosts()[0] : host;
+  try {
+    const mac = Deno.networkInterfaces().find(({ address }) => address === own)?.mac ?? "";
+    return /[1-9a-f]/i.test(mac) ? mac.replaceAll(":", "") : null;
+  } catch {
+    return null; // On some phones.
+  }
+}
+
+function networkNamespace(): string {
+  try {
+    return Deno.readLinkSync("/proc/self/ns/net").replaceAll(/\W/g, "");
+  } catch {
+    return "net"; // Only Linux has them.
+  }
+}
+
+/** False if nothing can be found there; writing then says why. */
+function isFile(path: string): boolean {
+  let info: Deno.FileInfo;
+  try {
+    info = Deno.statSync(path);
+  } catch {
+    return false;
+  }
+  if (!info.isFile) throw new StateFileError(`${path}: not a regular file`);
+  return true;
+}
+
+function read(path: string): Contents {
+  let bytes: Uint8Array;
+  try {
+    bytes = Deno.statSync(path).size > MAX_FILE_BYTES ? new Uint8Array() : Deno.readFileSync(path);
+  } catch (error) {
+    throw new StateFileError(`${path}: ${fileReason(error)}`, { cause: error });
+  }
+  try {
+    return parseStateFile(bytes);
+  } catch (error) {
+    throw new StateFileError(
+      `${path}: damaged, or not a state file of this version of the manager; --fresh overwrites ` +
+        "it, which is safe once every group of programs has stopped or can reach the manager",
+      { cause: error },
+    );
+  }
+}
+
+/** After a reboot, no process that had bound a loopback address is alive. */
+function groupsOfThisBoot({ boot, groups }: Contents): readonly StoredGroup[] {
+  const own = ownBoot();
+  if (boot === null || own === null || boot === own) return groups;
+  return groups.map((group) => {
+    const processes = group.processes
+      .filter(({ udp, isAddressForwarded }) => !isLoopback(udp.host) || isAddressForwarded);
+    const mayBeAlive = (member: GroupProcess) =>
+      processes.some((process) => isSameProcess(process, member));
+    const views = group.views
+      .map((view) => ({ ...view, members: view.members.filter(mayBeAlive) }));
+    return { ...group, processes, views };
+  });
+}
