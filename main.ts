@@ -95,6 +95,10 @@ export const COMMANDS: CommandTable = {
     brief: "Simulate how a group uses a path",
     load: () => import("./src/multicast/cli/simulate_path_command.ts"),
   },
+  "simulate member": {
+    brief: "Simulate a group of programs",
+    load: () => import("./src/member/cli/simulate_member_command.ts"),
+  },
   "simulate persistent": {
     brief: "Simulate persistent multicast",
     load: () => import("./src/persistent/cli/simulate_persistent_command.ts"),

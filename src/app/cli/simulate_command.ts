@@ -14,6 +14,7 @@ export const command: Command<OutputOptions> = {
   usage: [
     "simulate order [OPTIONS]",
     "simulate path [OPTIONS]",
+    "simulate member [OPTIONS]",
     "simulate persistent [OPTIONS]",
     "simulate tokenring [OPTIONS]",
     "simulate gossip [OPTIONS]",
@@ -30,6 +31,7 @@ export const command: Command<OutputOptions> = {
   run(_options) {
     throw new UsageError(
       "no protocol: begin with 'mpcomm simulate order', 'mpcomm simulate path', " +
+        "'mpcomm simulate member', " +
         "'mpcomm simulate persistent', 'mpcomm simulate tokenring' or 'mpcomm simulate gossip'",
     );
   },

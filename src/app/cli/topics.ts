@@ -50,6 +50,7 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
         "simulate persistent",
       ],
       ...["simulate tokenring", "simulate gossip", "simulate path"],
+      "simulate member",
     ],
     load: () => import("./topics/faults.ts"),
   },

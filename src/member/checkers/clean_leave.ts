@@ -1,0 +1,60 @@
+/**
+ * A leave that reports no error loses nothing: the member's own messages were delivered, and it didn't
+ * take the last copy of the state away from a joiner.
+ *
+ * @module
+ */
+
+import {
+  type Ended,
+  formatTime,
+  type MemberEvent,
+  type MessageNumber,
+  type ProcessNumber,
+} from "../history/member_history.ts";
+import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.ts";
+
+/** Finds leaves that should have waited or failed. */
+export class CleanLeave implements Checker {
+  readonly property = "clean-leave";
+  /** The sender of each message that nobody has delivered. */
+  readonly #undelivered = new Map<MessageNumber, ProcessNumber>();
+  /** Joiners whose last source has left, with the witness unless the state is already on its way. */
+  readonly #abandoned = new Map<ProcessNumber, { group: number; witness: string }>();
+
+  check(event: MemberEvent, group: ObservedGroup): string | null {
+    if (event.event === "sent") this.#undelivered.set(event.message, event.process);
+    if (event.event === "delivered") this.#undelivered.delete(event.message);
+    if (event.event === "view" && this.#abandoned.get(event.process)?.group === event.group) {
+      this.#abandoned.delete(event.process);
+    }
+    if (event.event === "ended" && event.how === "crashed") this.#abandoned.delete(event.process);
+    if (event.event === "ended" && event.how === "left") this.#noteJoiners(event, group);
+    return null;
+  }
+
+  finish(group: ObservedGroup): string | null {
+    for (const [message, sender] of this.#undelivered) {
+      const { ending, label } = group.processes[sender]!;
+      if (ending !== "left") continue;
+      return `${label} left without an error, but nobody delivered its message m${message}`;
+    }
+    return [...this.#abandoned.values()][0]?.witness ?? null;
+  }
+
+  #noteJoiners({ process, at }: Ended & MemberEvent, group: ObservedGroup): void {
+    const { view, label, sequence } = group.processes[process]!;
+    if (view === null || sequence.length === 0) return;
+    const hasState = (member: ObservedProcess) =>
+      !view.joiners.includes(member.number) ||
+      (member.view?.group === view.group && member.view.number >= view.number);
+    const members = view.members.map((number) => group.processes[number]!);
+    // The leaver may have relied on a member that has crashed meanwhile, or reported the loss.
+    if (members.some((member) => hasState(member) && member.ending !== "left")) return;
+    const joiner = members.find(({ ending, isLeaving }) => ending === null && !isLeaving);
+    if (joiner === undefined) return;
+    const witness = `at ${formatTime(at)}, ${label} left without an error and took the last copy ` +
+      `of the state with it, while ${joiner.label} was receiving it`;
+    this.#abandoned.set(joiner.number, { group: view.group, witness });
+  }
+}

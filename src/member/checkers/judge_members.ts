@@ -1,0 +1,79 @@
+/**
+ * Judges the history of a group of programs by everything that the group promises.
+ *
+ * @module
+ */
+
+import { formatTime, type MemberEvent, type MemberHistory } from "../history/member_history.ts";
+import { CleanLeave } from "./clean_leave.ts";
+import { Durability } from "./durability.ts";
+import { type Checker, ObservedGroup } from "./observed_group.ts";
+import { OneSequence, SplitDetection } from "./one_sequence.ts";
+
+/** A property that a history violates. */
+export interface MemberViolation {
+  readonly property: string;
+  /** A sentence without a full stop. */
+  readonly witness: string;
+}
+
+/** Returns the first violation of each property. */
+export function judgeMembers(history: MemberHistory): MemberViolation[] {
+  const checkers: readonly Checker[] = [
+    new OneSequence(),
+    new SplitDetection(),
+    new Durability(),
+    new CleanLeave(),
+    new ExactlyOnce(),
+    new SelfRecovery(),
+  ];
+  const witnesses = new Map<string, string>();
+  const group = new ObservedGroup();
+  const note = ({ property }: Checker, witness: string | null) => {
+    if (witness !== null && !witnesses.has(property)) witnesses.set(property, witness);
+  };
+  for (const event of history) {
+    const fork = group.apply(event);
+    for (const checker of checkers) note(checker, checker.check(event, group, fork));
+  }
+  for (const checker of checkers) note(checker, checker.finish?.(group) ?? null);
+  return Array.from(witnesses, ([property, witness]) => ({ property, witness }));
+}
+
+/** No sequence has a message twice. */
+class ExactlyOnce implements Checker {
+  readonly property = "integrity";
+
+  check(event: MemberEvent, group: ObservedGroup): string | null {
+    if (event.event !== "delivered") return null;
+    const { sequence, label } = group.processes[event.process]!;
+    for (let prefix = sequence.parent; prefix !== null; prefix = prefix.parent) {
+      if (prefix.message !== event.message) continue;
+      return `${label} delivered m${event.message} at positions ${prefix.length} and ` +
+        sequence.length;
+    }
+    return null;
+  }
+}
+
+/** A healed group needs no operator while a majority of its latest view is running. */
+class SelfRecovery implements Checker {
+  readonly property = "self-recovery";
+
+  check(event: MemberEvent, group: ObservedGroup): string | null {
+    if (event.event !== "operator-needed") return null;
+    for (const view of group.latestViews.values()) {
+      const alive = view.members.filter((number) => event.reachable.includes(number))
+        .map((number) => group.processes[number]!);
+      const hasState = alive.some((member) =>
+        member.view?.group === view.group && member.view.number === view.number
+      );
+      if (!hasState || 2 * alive.length <= view.members.length) continue;
+      return `the healed group was still stuck at ${
+        formatTime(event.at)
+      }, although a majority of ` +
+        `view ${view.number} was running: ${alive.map(({ label }) => label).join(", ")}`;
+    }
+    return null;
+  }
+}

@@ -1,0 +1,161 @@
+/**
+ * The state of all processes at one point of a history, as the checkers need it.
+ *
+ * All sequences that were ever delivered form a tree, whose root is the empty sequence. A correct group
+ * makes a single path. Each fork is a split or a loss, which the checkers have to explain.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import type {
+  Ending,
+  MemberEvent,
+  MessageNumber,
+  ProcessNumber,
+  ViewInstalled,
+} from "../history/member_history.ts";
+
+/** A sequence of delivered messages: a node of the tree. */
+export class Sequence {
+  /** The sequence without its last message; null for the empty one. */
+  readonly parent: Sequence | null;
+  /** Its last message; 0 for the empty sequence. */
+  readonly message: MessageNumber;
+  readonly length: number;
+  /** The process that delivered it first. */
+  readonly deliveredBy: ProcessNumber;
+  /** The sequences with one more message, oldest first. */
+  readonly children: Sequence[] = [];
+
+  constructor(parent: Sequence | null, message: MessageNumber, deliveredBy: ProcessNumber) {
+    this.parent = parent;
+    this.message = message;
+    this.length = parent === null ? 0 : parent.length + 1;
+    this.deliveredBy = deliveredBy;
+  }
+
+  /** This sequence followed by `message`, which `process` delivers. */
+  append(message: MessageNumber, process: ProcessNumber): Sequence {
+    const known = this.children.find((child) => child.message === message);
+    if (known !== undefined) return known;
+    const child = new Sequence(this, message, process);
+    this.children.push(child);
+    return child;
+  }
+
+  /** Whether `prefix` is this sequence or a prefix of it. */
+  startsWith(prefix: Sequence): boolean {
+    return this.length > prefix.length ? this.parent!.startsWith(prefix) : this === prefix;
+  }
+
+  /** Whether neither sequence is a prefix of the other. */
+  divergesFrom(other: Sequence): boolean {
+    return !this.startsWith(other) && !other.startsWith(this);
+  }
+
+  /** Its messages, in order. */
+  get messages(): MessageNumber[] {
+    if (this.parent === null) return [];
+    const messages = this.parent.messages;
+    messages.push(this.message);
+    return messages;
+  }
+}
+
+/** What is known of one process. */
+export interface ObservedProcess {
+  readonly number: ProcessNumber;
+  readonly name: string;
+  /** For witnesses, such as `b#4`. */
+  readonly label: string;
+  readonly startedAt: Millis;
+  /** Its program's state. */
+  sequence: Sequence;
+  /** Its latest view; null until it has the group's state. */
+  view: ViewInstalled | null;
+  isLeaving: boolean;
+  /** Null while it runs. */
+  ending: Ending | null;
+}
+
+/** Follows a history event by event. */
+export class ObservedGroup {
+  readonly #empty = new Sequence(null, 0, -1);
+  /** By their numbers. */
+  readonly processes: ObservedProcess[] = [];
+  /** The view with the highest number that anybody has installed, by group. */
+  readonly latestViews = new Map<number, ViewInstalled>();
+
+  /** The processes that haven't ended. */
+  get running(): ObservedProcess[] {
+    return this.processes.filter(({ ending }) => ending === null);
+  }
+
+  /** Whether its group has installed a later view without this process. */
+  isExcluded({ number, view }: ObservedProcess): boolean {
+    if (view === null) return false;
+    const latest = this.latestViews.get(view.group)!;
+    return latest.number > view.number && !latest.members.includes(number);
+  }
+
+  /** Takes in the next event. Returns the sequence that it made, if that forks the tree. */
+  apply(event: MemberEvent): Sequence | null {
+    switch (event.event) {
+      case "started":
+        this.processes.push({
+          number: event.process,
+          name: event.name,
+          label: `${event.name}#${event.process}`,
+          startedAt: event.at,
+          sequence: this.#empty,
+          view: null,
+          isLeaving: false,
+          ending: null,
+        });
+        return null;
+      case "delivered":
+        return this.#append(event.process, [event.message]);
+      case "restored":
+        this.processes[event.process]!.sequence = this.#empty;
+        return this.#append(event.process, event.sequence);
+      case "view":
+        this.processes[event.process]!.view = event;
+        if (event.number > (this.latestViews.get(event.group)?.number ?? 0)) {
+          this.latestViews.set(event.group, event);
+        }
+        return null;
+      case "leaving":
+        this.processes[event.process]!.isLeaving = true;
+        return null;
+      case "ended":
+        this.processes[event.process]!.ending = event.how;
+        return null;
+      default:
+        return null; // The other events change no process.
+    }
+  }
+
+  #append(number: ProcessNumber, messages: readonly MessageNumber[]): Sequence | null {
+    const process = this.processes[number]!;
+    let fork: Sequence | null = null;
+    for (const message of messages) {
+      const { children } = process.sequence;
+      const branches = children.length;
+      process.sequence = process.sequence.append(message, number);
+      if (branches > 0 && children.length > branches) fork = process.sequence;
+    }
+    return fork;
+  }
+}
+
+/** Judges one property while a history is followed. */
+export interface Checker {
+  readonly property: string;
+  /** Sees an event after `group` has taken it in. Returns a witness if it violates the property.
+   *
+   * @param fork The sequence that the event made, if that forks the tree. */
+  check(event: MemberEvent, group: ObservedGroup, fork: Sequence | null): string | null;
+  /** Returns a witness for a violation that only the end of the history shows. */
+  finish?(group: ObservedGroup): string | null;
+}

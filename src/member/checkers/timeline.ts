@@ -1,0 +1,71 @@
+/**
+ * A history as lines for people.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import { type MemberEvent, type MemberHistory, processLabels } from "../history/member_history.ts";
+
+/** One line of a timeline. */
+export interface TimelineEntry {
+  readonly at: Millis;
+  readonly text: string;
+}
+
+const ENDINGS = {
+  "crashed": "crashes",
+  "left": "has left",
+  "leave-failed": "has left with an error",
+  "failed": "stops with an error",
+} as const;
+
+/** Describes the events of a history, except for the simulator's own inspections. */
+export function timelineOf(history: MemberHistory): TimelineEntry[] {
+  const labels = processLabels(history);
+  return history.filter(({ event }) => event !== "inspected").map((event) => {
+    const subject = "process" in event && event.process !== null ? `${labels[event.process]} ` : "";
+    return { at: event.at, text: subject + describe(event, labels) };
+  });
+}
+
+function describe(event: MemberEvent, labels: readonly string[]): string {
+  switch (event.event) {
+    case "started":
+      return `starts at ${event.address}`;
+    case "sent":
+      return `sends m${event.message}`;
+    case "delivered":
+      return `delivers m${event.message}`;
+    case "restored":
+      return `restores a snapshot of ${event.sequence.length} messages`;
+    case "view": {
+      const members = event.members.map((process) =>
+        labels[process] + (event.joiners.includes(process) ? " (joins)" : "")
+      );
+      return `installs view ${event.number} of group ${event.group}: ${members.join(", ")}`;
+    }
+    case "bootstrap":
+      return "announces a start with empty state";
+    case "removed":
+      return `accepts the ${event.isWrong ? "wrong " : ""}removal of ${event.name}`;
+    case "ended":
+      return ENDINGS[event.how] + (event.reason === null ? "" : `: ${event.reason}`);
+    case "leaving":
+      return "is asked to leave";
+    case "registered":
+      return "registers with the manager";
+    case "minority":
+      return "warns that it continues without a majority";
+    case "manager-reset":
+      return "the manager restarts without its stored state";
+    case "healed":
+      return "the faults are over";
+    case "inspected":
+      return "the group is inspected";
+    case "operator-needed":
+      return "the group is stuck, and an operator steps in";
+    case "note":
+      return event.text;
+  }
+}

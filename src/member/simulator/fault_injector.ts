@@ -1,0 +1,258 @@
+/**
+ * The faults of a simulated group, each as one method.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import type { Random } from "../../core/protocol/random.ts";
+import type { PartitionMode } from "../../simulation/simulator/faults.ts";
+import type { View } from "../../multicast/protocol/views/view.ts";
+import type { Deployment } from "./deployment.ts";
+import type { Machine } from "./machine_network.ts";
+import type { MemberFaults } from "./member_options.ts";
+import type { MemberWorld } from "./member_world.ts";
+import type { SimulatedMember } from "./simulated_member.ts";
+import { awaitedBy, removeAwaited } from "./simulated_operator.ts";
+
+/** How often an operator who is on duty looks for a stuck member. */
+const OPERATOR_LOOKS_MS: Millis = 1000;
+
+/** The group doesn't grow beyond this many members. */
+const MAX_MEMBERS = 7;
+
+/** Makes things go wrong during the fault period. */
+export class FaultInjector {
+  readonly #world: MemberWorld;
+  readonly #deployment: Deployment;
+  readonly #random: Random;
+  readonly #faults: MemberFaults;
+  /** How many of the next state transfers are to be hit. */
+  #aimedAtTransfers = 0;
+
+  constructor(world: MemberWorld, deployment: Deployment, random: Random) {
+    this.#world = world;
+    this.#deployment = deployment;
+    this.#random = random;
+    this.#faults = world.options.faults;
+    deployment.onView = (process, view) => this.#watchTransfer(process, view);
+  }
+
+  /** Each fault with how often it strikes. */
+  get plan(): readonly (readonly [count: number, strike: () => void])[] {
+    const faults = this.#faults;
+    return [
+      [faults.partitions, () => this.#partition()],
+      [faults.linkCuts, () => this.#cutLink()],
+      [faults.proxyFailures, () => this.#failProxy()],
+      [faults.addressChanges, () => this.#changeAddress()],
+      [faults.pauses, () => this.#pause()],
+      [faults.crashes, () => this.#crash(this.#some(1))],
+      [faults.massCrashes, () => this.#crashMost()],
+      [faults.leaves, () => this.#some(1)[0]?.leave()],
+      [faults.shutdowns, () => this.#shutDown()],
+      [faults.replacements, () => this.#replace()],
+      [faults.resizes, () => this.#resize()],
+      [faults.transferFaults, () => this.#provokeTransfer()],
+      [faults.managerRestarts, () => this.#restartManager()],
+      [faults.removals, () => this.#callOperator(this.#random.chance(faults.wrongRemovalRate))],
+    ];
+  }
+
+  #partition(): void {
+    const { partitionModes, sideCrashRate } = this.#faults;
+    const mode = partitionModes[this.#random.below(partitionModes.length)]!;
+    const side = this.#some(mode === "isolate" ? 1 : this.#anyCount());
+    const durationMs = this.#cutOff(side, mode, this.#random.chance(0.3));
+    if (!this.#random.chance(sideCrashRate)) return;
+    const machines = side.map(({ machine }) => machine);
+    const isInside = this.#random.chance(0.5);
+    this.#later(durationMs * this.#random.float(), () => {
+      const { running } = this.#deployment;
+      this.#crash(running.filter(({ machine }) => machines.includes(machine) === isInside));
+    });
+  }
+
+  /** Puts a firewall between the machines of these processes and all others, including machines that
+   * come later. Returns how long it stays. */
+  #cutOff(side: readonly SimulatedMember[], mode: PartitionMode, hasManager: boolean): Millis {
+    const { network, counts, manager } = this.#world;
+    const inside = new Set(side.map(({ machine }) => machine));
+    if (hasManager && manager !== null) inside.add(manager.machine);
+    const durationMs = this.#duration(this.#faults.partitionMaxMs);
+    const isOneWay = mode === "one-way";
+    const isOutbound = this.#random.chance(0.5);
+    network.block((from, to) => {
+      const isAcross = inside.has(from) !== inside.has(to);
+      return isAcross && (!isOneWay || inside.has(from) === isOutbound);
+    }, durationMs);
+    const isRejecting = this.#random.chance(this.#faults.rejectRate);
+    counts.partitions++;
+    if (isOneWay) counts.oneWay++;
+    if (isRejecting) this.#reject(inside);
+    const what = !isOneWay ? "to and from" : isOutbound ? "from" : "to";
+    this.#world.note(
+      `a firewall ${isRejecting ? "rejects" : "drops"} everything ${what} ${listOf(inside)} ` +
+        `for ${Math.round(durationMs)} ms`,
+    );
+    return durationMs;
+  }
+
+  #reject(inside: ReadonlySet<Machine>): void {
+    const { running } = this.#deployment;
+    this.#world.counts.rejecting++;
+    for (const process of running) {
+      const isInside = inside.has(process.machine);
+      process.closeConnections(running.filter(({ machine }) => inside.has(machine) !== isInside));
+    }
+  }
+
+  #cutLink(): void {
+    const [one, other] = this.#some(2).map(({ machine }) => machine);
+    if (one === undefined || other === undefined || one === other) return;
+    const durationMs = this.#duration(this.#faults.partitionMaxMs);
+    this.#world.counts.oneWay++;
+    this.#world.network.block((from, to) => from === one && to === other, durationMs);
+    this.#world.note(
+      `machine ${one.number} can't send to machine ${other.number} for ${
+        Math.round(durationMs)
+      } ms`,
+    );
+  }
+
+  #failProxy(): void {
+    for (const process of this.#some(this.#anyCount())) {
+      this.#world.counts.proxyFailures++;
+      this.#world.note("loses the proxy that carried its connections", process);
+      process.closeConnections(this.#deployment.running);
+    }
+  }
+
+  #changeAddress(): void {
+    const [process] = this.#some(1);
+    if (process === undefined || this.#world.options.addressing !== "name") return;
+    process.machine.addressChanges++;
+    this.#world.counts.addressChanges++;
+    this.#world.note(`machine ${process.machine.number} gets another IP address`);
+  }
+
+  #pause(): void {
+    const [process] = this.#some(1);
+    if (process === undefined || process.isPaused) return;
+    const durationMs = this.#duration(this.#faults.pauseMaxMs);
+    this.#world.counts.paused++;
+    this.#world.note(`is paused for ${Math.round(durationMs)} ms`, process);
+    process.pause();
+    this.#world.time.after(durationMs, () => process.resume());
+  }
+
+  #crash(victims: readonly SimulatedMember[]): void {
+    const isSilent = this.#random.chance(this.#faults.silentCrashRate);
+    const machines = victims.map(({ machine }) => machine);
+    for (const process of this.#deployment.running) {
+      if (!(isSilent ? machines.includes(process.machine) : victims.includes(process))) continue;
+      if (isSilent) this.#world.counts.silentCrashes++;
+      process.end("crashed", isSilent ? "its machine loses power" : null, isSilent);
+    }
+  }
+
+  #crashMost(): void {
+    const { length } = this.#deployment.running;
+    const survivors = this.#random.below(Math.floor(length / 2) + 1);
+    this.#crash(this.#some(length - survivors));
+  }
+
+  #shutDown(): void {
+    const spreadMs = this.#random.chance(0.5) ? 0 : 500;
+    for (const process of this.#deployment.running) {
+      this.#later(this.#random.between(0, spreadMs), () => process.leave());
+    }
+  }
+
+  /** A scheduler that can't reach some members starts them again elsewhere. */
+  #replace(): void {
+    const side = this.#some(this.#anyCount());
+    const durationMs = this.#cutOff(side, "symmetric", false);
+    const delayMs = this.#random.between(0, durationMs / 2);
+    for (const process of side) {
+      this.#later(delayMs + this.#random.between(0, 200), () => this.#deployment.replace(process));
+    }
+  }
+
+  #resize(): void {
+    const { current } = this.#deployment;
+    const isGrowing = current.length <= 2 || this.#random.chance(0.5);
+    if (isGrowing && current.length < MAX_MEMBERS) this.#deployment.grow();
+    else this.#deployment.shrink(current[this.#random.below(current.length)]!);
+  }
+
+  #provokeTransfer(): void {
+    this.#aimedAtTransfers++;
+    this.#some(1)[0]?.leave();
+  }
+
+  /** Strikes during the transfer that begins with this view, if one is aimed at and `donor` sends it. */
+  #watchTransfer(donor: SimulatedMember, { members, newcomers }: View): void {
+    const holders = members.filter((_, position) => !newcomers.includes(position));
+    if (this.#aimedAtTransfers === 0 || newcomers.length === 0) return;
+    if (holders[0]!.id !== donor.id) return;
+    this.#aimedAtTransfers--;
+    const spanMs = 2 * this.#world.network.roundTripMs + 5 * this.#faults.transferDelayMs;
+    this.#later(this.#random.between(0, spanMs), () => {
+      const { running } = this.#deployment;
+      const isHolder = ({ id }: SimulatedMember) => holders.some((holder) => holder.id === id);
+      const joiners = running.filter((process) => !isHolder(process));
+      const choices = [[donor], running.filter(isHolder), running.filter(isHolder), joiners];
+      const victims = choices[this.#random.below(choices.length)]!;
+      const how = this.#random.float();
+      if (how < 0.6) { for (const process of victims) process.leave(); }
+      else if (how < 0.8) this.#crash(victims);
+      else this.#cutOff(victims, "symmetric", false);
+    });
+  }
+
+  #restartManager(): void {
+    const { manager, options: { faultPeriodMs }, time } = this.#world;
+    const { downMaxMs, managerResetRate } = this.#faults;
+    const downMs = Math.min(this.#random.between(0, downMaxMs), faultPeriodMs - time.nowMs);
+    manager?.restart(downMs, this.#random.chance(managerResetRate));
+  }
+
+  /** The operator looks again and again, until a removal has been accepted. */
+  #callOperator(isCareless: boolean): void {
+    const stuck = this.#some(Infinity).find((process) => awaitedBy(process).length > 0);
+    const judgement = isCareless ? "careless" : "careful";
+    if (stuck !== undefined && removeAwaited(this.#world, stuck, judgement)) return;
+    this.#later(OPERATOR_LOOKS_MS, () => this.#callOperator(isCareless));
+  }
+
+  /** Strikes after a delay, unless the faults are over by then. */
+  #later(delayMs: Millis, strike: () => void): void {
+    const { time, options: { faultPeriodMs } } = this.#world;
+    if (time.nowMs + delayMs < faultPeriodMs) time.after(delayMs, strike);
+  }
+
+  /** Most faults last long enough to be noticed, and some are short. */
+  #duration(maxMs: Millis): Millis {
+    return this.#random.between(this.#random.chance(0.7) ? maxMs / 2 : 0, maxMs);
+  }
+
+  /** From one to all of the running processes. */
+  #anyCount(): number {
+    return 1 + this.#random.below(Math.max(1, this.#deployment.running.length));
+  }
+
+  /** Draws up to `count` running processes. */
+  #some(count: number): SimulatedMember[] {
+    const { running } = this.#deployment;
+    return Array.from(
+      { length: Math.min(count, running.length) },
+      () => running.splice(this.#random.below(running.length), 1)[0]!,
+    );
+  }
+}
+
+function listOf(machines: ReadonlySet<Machine>): string {
+  const numbers = Array.from(machines, ({ number }) => number).toSorted((a, b) => a - b);
+  return `machine${numbers.length === 1 ? "" : "s"} ${numbers.join(", ")}`;
+}

@@ -1,0 +1,202 @@
+/**
+ * The machines of a simulated group, their addresses, and the firewalls between them.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import type { Random } from "../../core/protocol/random.ts";
+import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
+import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import type { MemberCounts, MemberFaults } from "./member_options.ts";
+
+/** Only a state transfer fills datagrams beyond this: the programs' messages are small. */
+const BULK_BYTES = 1000;
+
+/** A full datagram that would wait longer than this for its sender's link is dropped. */
+const QUEUE_MS: Millis = 300;
+
+/** A peer is silent after this time, and its name is then resolved this often: see `AddressBook`. */
+const SILENCE_MS: Millis = 1000;
+const LOOK_UP_AGAIN_MS: Millis = 2000;
+
+/** Arrival order is tracked for this many machines. Later ones share their counters. */
+const TRACKED_MACHINES = 16;
+
+/** A machine. */
+export class Machine {
+  /** Counts machines from 1. */
+  readonly number: number;
+  /** How often its IP address has changed. */
+  addressChanges = 0;
+  /** When its link has sent all full datagrams. */
+  bulkSentAt: Millis = 0;
+  /** Who receives at each bound port. */
+  readonly ports = new Map<number, (datagram: Datagram, from: Socket) => void>();
+
+  constructor(number: number) {
+    this.number = number;
+  }
+
+  /** Its first IP address. */
+  get ip(): string {
+    return `10.0.${this.number >> 8}.${this.number & 255}`;
+  }
+}
+
+/** A port of a machine. */
+export interface Socket {
+  readonly machine: Machine;
+  readonly port: number;
+}
+
+/** Bytes, or a message that skips the codec. */
+export type Datagram = Uint8Array | object;
+
+/** Whether a firewall blocks the way from one machine to another. */
+export type Firewall = (from: Machine, to: Machine) => boolean;
+
+/** Connects the machines. */
+export class MachineNetwork {
+  readonly #time: VirtualTime;
+  readonly #faults: MemberFaults;
+  readonly #counts: MemberCounts;
+  readonly #links: SimulatedNetwork;
+  readonly #order = new ArrivalOrder(TRACKED_MACHINES);
+  /** Where each IP address and host name leads now. */
+  readonly #hosts = new Map<string, Machine>();
+  readonly #firewalls = new Set<Firewall>();
+  #machines = 0;
+  #isHealed = false;
+
+  constructor(time: VirtualTime, faults: MemberFaults, counts: MemberCounts, random: Random) {
+    this.#time = time;
+    this.#faults = faults;
+    this.#counts = counts;
+    // All links are alike, so a single one draws their delays and losses.
+    this.#links = new SimulatedNetwork({ size: 1, faults, links: null, random, counts });
+  }
+
+  /** How many datagrams have been sent. */
+  get sentCount(): number {
+    return this.#order.sentCount;
+  }
+
+  /** The usual time of a request and its reply. */
+  get roundTripMs(): Millis {
+    return 2 * this.#faults.delayMeanMs;
+  }
+
+  addMachine(): Machine {
+    const machine = new Machine(++this.#machines);
+    this.#hosts.set(machine.ip, machine);
+    return machine;
+  }
+
+  /** Makes a host name or a proxy's address lead to this machine. */
+  point(host: string, machine: Machine): void {
+    this.#hosts.set(host, machine);
+  }
+
+  /** The machine that a host leads to now. */
+  lookUp(host: string): Machine | undefined {
+    return this.#hosts.get(host);
+  }
+
+  /** Raises a firewall for a while, or until the network heals. */
+  block(firewall: Firewall, durationMs: Millis): void {
+    this.#firewalls.add(firewall);
+    this.#time.after(durationMs, () => this.#firewalls.delete(firewall));
+  }
+
+  /** Whether TCP works between two machines, which takes both directions. */
+  canConnect(one: Machine, other: Machine): boolean {
+    return !this.#isBlocked(one, other) && !this.#isBlocked(other, one);
+  }
+
+  /** Sends a datagram, which may be lost, delayed or duplicated. */
+  transmit(source: Socket, to: Machine, port: number, datagram: Datagram): void {
+    const from = source.machine;
+    const number = this.#order.sent();
+    if (this.#isBlocked(from, to)) return void this.#counts.cut++;
+    const queuedMs = this.#queue(from, datagram);
+    if (queuedMs === null) return void this.#counts.overflowed++;
+    const arrive = () => {
+      const [p, q] = [from.number % TRACKED_MACHINES, to.number % TRACKED_MACHINES];
+      if (this.#order.isOvertaken(number, p, q)) this.#counts.reordered++;
+      to.ports.get(port)?.(datagram, source);
+    };
+    this.#links.transmit(0, 0, 0, (micros) => this.#time.after(queuedMs + micros / 1000, arrive));
+  }
+
+  /** From now on nothing is blocked, lost or held back. */
+  heal(): void {
+    this.#isHealed = true;
+    this.#firewalls.clear();
+    this.#links.heal();
+  }
+
+  #isBlocked(from: Machine, to: Machine): boolean {
+    if (from === to) return false;
+    for (const blocks of this.#firewalls) if (blocks(from, to)) return true;
+    return false;
+  }
+
+  /** How long a datagram waits for its sender's link; null if it is dropped there. */
+  #queue(from: Machine, datagram: Datagram): Millis | null {
+    const isBulk = datagram instanceof Uint8Array && datagram.length > BULK_BYTES;
+    if (!isBulk || this.#isHealed) return 0;
+    const { nowMs } = this.#time;
+    if (from.bulkSentAt - nowMs > QUEUE_MS) return null;
+    from.bulkSentAt = Math.max(nowMs, from.bulkSentAt) + this.#faults.transferDelayMs;
+    return from.bulkSentAt - nowMs;
+  }
+}
+
+/** What a process has cached of a host name. */
+interface CachedName {
+  readonly machine: Machine;
+  /** Which of the machine's addresses it is. */
+  readonly addressChanges: number;
+  readonly resolvedAt: Millis;
+}
+
+/** One process's cache of host names. It keeps an address for as long as that answers. */
+export class NameCache {
+  readonly #network: MachineNetwork;
+  readonly #entries = new Map<string, CachedName>();
+  /** When each socket was last heard, by `keyOf`. */
+  readonly #heardAt = new Map<number, Millis>();
+
+  constructor(network: MachineNetwork) {
+    this.#network = network;
+  }
+
+  /** A datagram has come from this socket. */
+  hear({ machine, port }: Socket, now: Millis): void {
+    this.#heardAt.set(keyOf(machine, port), now);
+  }
+
+  /** The machine that datagrams for a host name reach; undefined if nobody has the cached address. */
+  resolve(host: string, port: number, now: Millis): Machine | undefined {
+    const name = `${host}:${port}`;
+    let entry = this.#entries.get(name);
+    if (entry === undefined || this.#isDue(entry, port, now)) {
+      const machine = this.#network.lookUp(host);
+      if (machine === undefined) return undefined;
+      entry = { machine, addressChanges: machine.addressChanges, resolvedAt: now };
+      this.#entries.set(name, entry);
+    }
+    return entry.addressChanges === entry.machine.addressChanges ? entry.machine : undefined;
+  }
+
+  #isDue({ machine, addressChanges, resolvedAt }: CachedName, port: number, now: Millis): boolean {
+    if (now - resolvedAt < LOOK_UP_AGAIN_MS) return false;
+    const heardAt = this.#heardAt.get(keyOf(machine, port)) ?? -Infinity;
+    return addressChanges !== machine.addressChanges || now - heardAt >= SILENCE_MS;
+  }
+}
+
+function keyOf(machine: Machine, port: number): number {
+  return machine.number * 2 ** 16 + port;
+}

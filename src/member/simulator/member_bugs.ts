@@ -1,0 +1,206 @@
+/**
+ * Deliberate bugs in a group of programs. Each takes one safeguard out of the real protocol, from
+ * outside.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
+import type { Member } from "../../multicast/protocol/views/view.ts";
+import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
+import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
+import { type Program, ProgramGroup } from "../protocol/program_group.ts";
+import { type MemberParts, REAL_PARTS } from "./member_parts.ts";
+
+/** A small, wrong variation of the real protocol. */
+export interface MemberBug {
+  /** Its name on the command line. */
+  readonly name: string;
+  /** One sentence without a full stop: what the bug is, and what goes wrong. */
+  readonly explanation: string;
+  /** The property that it violates. */
+  readonly caughtBy: string;
+  readonly parts: Partial<MemberParts>;
+}
+
+class RefusalIsProof extends ProgramGroup {
+  override suspect(member: Member): void {
+    this.end(member);
+  }
+}
+
+class SameNameIsProof extends ProgramGroup {
+  override receive(message: ViewMessage, now: Millis): boolean {
+    const { from, news } = message;
+    const isNameConflict = news.type === "join" &&
+      this.members.some(({ id, name }) => name === from.name && id !== from.id);
+    if (isNameConflict) this.remove(from.name, now);
+    return super.receive(message, now);
+  }
+}
+
+class OutdatedContinues extends ProgramGroup {
+  override tick(now: Millis): void {
+    const { reason, waitingFor } = this.status(now);
+    if (reason === "outdated") { for (const name of waitingFor) this.remove(name, now); }
+    super.tick(now);
+  }
+}
+
+class LeavesDuringTransfer extends ProgramGroup {
+  #hasCutTransferShort = false;
+
+  override get leaveFailure(): string | null {
+    return this.#hasCutTransferShort ? null : super.leaveFailure;
+  }
+
+  override tick(now: Millis): void {
+    super.tick(now);
+    if (!this.isHandingOver || this.undelivered > 0) return;
+    this.#hasCutTransferShort = true;
+    this.abandon();
+  }
+}
+
+class LeavesWithoutError extends ProgramGroup {
+  override get leaveFailure(): string | null {
+    return null;
+  }
+}
+
+/** A program that isn't told some of the events. */
+function without(isHidden: (news: StandingNews) => boolean, program: Program): Program {
+  return withOverrides(program, {
+    news: (news) => {
+      if (!isHidden(news)) program.news(news);
+    },
+  });
+}
+
+/** A group that joins again with a new protocol instance, where the real one stops with an error. */
+const mergingSilently: MemberParts["makeGroup"] = (options, program, outbox, now) => {
+  let hasFailed = false;
+  const trusting = without(({ type }) => {
+    hasFailed ||= type === "failed";
+    return type === "failed";
+  }, program);
+  let group = new ProgramGroup(options, trusting, outbox, now);
+  let contacts: Parameters<ProgramGroup["meet"]> = [[]];
+  const overrides: Partial<ProgramGroup> = {
+    meet: (...list) => group.meet(...contacts = list),
+    tick: (now) => {
+      group.tick(now);
+      if (!hasFailed) return;
+      hasFailed = false;
+      const self = { ...group.self, id: (group.self.id + 2 ** 16) % 2 ** 32 };
+      program.restore(null, 0);
+      group = new ProgramGroup({ ...options, self }, trusting, outbox, now);
+      group.meet(...contacts);
+    },
+    // The new instance didn't ask for the snapshots that are still being made.
+    snapshot: () => {},
+  };
+  return new Proxy(group, { get: (_, name) => Reflect.get(withOverrides(group, overrides), name) });
+};
+
+const BUGS: readonly MemberBug[] = [
+  {
+    name: "refusal-is-proof",
+    explanation:
+      "a closed and refused connection counts as proof that a member has died, so both sides of " +
+      "a rejecting firewall go on",
+    caughtBy: "one-sequence",
+    parts: { makeGroup: (...group) => new RefusalIsProof(...group) },
+  },
+  {
+    name: "same-name-is-proof",
+    explanation:
+      "a joiner with the name of an unreachable member counts as proof that this member has " +
+      "died, so a scheduler that replaces it splits the group",
+    caughtBy: "one-sequence",
+    parts: { makeGroup: (...group) => new SameNameIsProof(...group) },
+  },
+  {
+    name: "outdated-continues",
+    explanation:
+      "a member that was cut off goes on silently once the others are proven dead, which undoes " +
+      "what they delivered without it",
+    caughtBy: "durability",
+    parts: {
+      makeGroup: (options, program, ...rest) => {
+        const isWarning = (news: StandingNews) => news.type === "warning" && !!news.isMinority;
+        return new OutdatedContinues(options, without(isWarning, program), ...rest);
+      },
+    },
+  },
+  {
+    name: "leave-during-transfer",
+    explanation:
+      "a leaving member doesn't wait until its joiner has the state, and takes the only copy " +
+      "with it",
+    caughtBy: "clean-leave",
+    parts: { makeGroup: (...group) => new LeavesDuringTransfer(...group) },
+  },
+  {
+    name: "leave-never-fails",
+    explanation: "a member that gives up and leaves with undelivered messages reports no error",
+    caughtBy: "clean-leave",
+    parts: { makeGroup: (...group) => new LeavesWithoutError(...group) },
+  },
+  {
+    name: "silent-bootstrap",
+    explanation: "programs aren't told that their group starts with empty state after a total loss",
+    caughtBy: "durability",
+    parts: {
+      makeGroup: (options, program, ...rest) =>
+        new ProgramGroup(options, without(({ type }) => type === "bootstrap", program), ...rest),
+    },
+  },
+  {
+    name: "silent-merge",
+    explanation:
+      "when two groups of one name meet, one side takes over the other's state without an " +
+      "error, which undoes what it had delivered",
+    caughtBy: "durability",
+    parts: { makeGroup: mergingSilently },
+  },
+  {
+    name: "new-file-new-group",
+    explanation:
+      "a member whose file has other names belongs to another group, so a rolling change of the " +
+      "file can only end with empty state",
+    caughtBy: "self-recovery",
+    parts: {
+      makeGroup: ({ terms: _, ...options }, ...rest) => new ProgramGroup(options, ...rest),
+    },
+  },
+  {
+    name: "manager-forgets",
+    explanation:
+      "a restarted manager doesn't read its stored state, so a second group starts while the " +
+      "first one can't reach it",
+    caughtBy: "one-sequence",
+    parts: { makeRegistry: (options) => REAL_PARTS.makeRegistry({ ...options, stored: [] }) },
+  },
+  {
+    name: "no-search-for-second-group",
+    explanation:
+      "a running group doesn't announce itself to the contacts outside its view, so two groups of " +
+      "one name run side by side for ever",
+    caughtBy: "split-detection",
+    parts: {
+      makeGroup: (options, program, outbox, now) => {
+        const tell: typeof outbox.tell = (to, message) => {
+          if (message.news.type !== "inside" || message.view !== 0) outbox.tell(to, message);
+        };
+        return new ProgramGroup(options, program, { ...outbox, tell }, now);
+      },
+    },
+  },
+];
+
+/** The bugs by their names. */
+export const MEMBER_BUGS: ReadonlyMap<string, MemberBug> = new Map(
+  BUGS.map((bug) => [bug.name, bug]),
+);

@@ -1,0 +1,38 @@
+/**
+ * What a simulated run of a group of programs cost.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import type { Costs } from "../../simulation/simulator/costs.ts";
+import type { MemberHistory } from "../history/member_history.ts";
+import type { MemberSimulationOptions } from "./member_options.ts";
+
+/** What the costs are, in words. */
+export const MEMBER_COSTS = {
+  recovery: "the time from healing until all were in one view without an operator, in seconds",
+  views: "views for each process that was started",
+  datagrams: "datagrams a second for each member",
+} as const;
+
+/** The costs of a run.
+ *
+ * @param recoveredMs The time from healing until all were in one view; null if unknown. */
+export function memberCosts(
+  history: MemberHistory,
+  { members }: MemberSimulationOptions,
+  recoveredMs: Millis | null,
+  datagrams: number,
+): Costs {
+  const views = new Set(
+    history.flatMap((event) => event.event === "view" ? [`${event.group} ${event.number}`] : []),
+  );
+  const processes = history.filter(({ event }) => event === "started").length;
+  const seconds = (history.at(-1)?.at ?? 0) / 1000;
+  const costs: Partial<Record<keyof typeof MEMBER_COSTS, number>> = {};
+  if (recoveredMs !== null) costs.recovery = recoveredMs / 1000;
+  if (processes > 0) costs.views = views.size / processes;
+  if (seconds > 0) costs.datagrams = datagrams / seconds / members;
+  return costs;
+}

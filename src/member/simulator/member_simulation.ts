@@ -1,0 +1,149 @@
+/**
+ * A group of programs in a simulated world: faults strike during a first period; then everything heals,
+ * and the group must recover.
+ *
+ * @module
+ */
+
+import type { Random } from "../../core/protocol/random.ts";
+import type { Costs } from "../../simulation/simulator/costs.ts";
+import { streamOf } from "../../simulation/simulator/streams.ts";
+import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";
+import type {
+  MemberEvent,
+  MemberHistory,
+  MessageNumber,
+  UntimedEvent,
+} from "../history/member_history.ts";
+import { Deployment } from "./deployment.ts";
+import { FaultInjector } from "./fault_injector.ts";
+import { MachineNetwork } from "./machine_network.ts";
+import { memberCosts } from "./member_costs.ts";
+import {
+  type MemberCounts,
+  type MemberSimulationOptions,
+  noMemberCounts,
+} from "./member_options.ts";
+import { type DatagramCodecClass, type MemberParts, REAL_PARTS } from "./member_parts.ts";
+import type { MemberWorld } from "./member_world.ts";
+import { Recovery, type RecoveryResult } from "./recovery.ts";
+import { SimulatedManager } from "./simulated_manager.ts";
+import type { SimulatedMember } from "./simulated_member.ts";
+
+/** The labels of random streams. */
+const NETWORK_STREAM = 1;
+const PROCESS_STREAM = 3;
+
+/** The counter for each way in which a process ends. */
+const ENDING_COUNTS = {
+  "crashed": "crashed",
+  "left": "left",
+  "leave-failed": "failedLeaves",
+  "failed": "failures",
+} as const;
+
+/** A finished run. */
+export interface MemberSimulationResult extends WorldResult {
+  readonly history: MemberHistory;
+  readonly faults: MemberCounts;
+  /** What kept the healed group from recovering; null if nothing did. */
+  readonly unsettled: string | null;
+  readonly costs: Costs;
+}
+
+/** One run. */
+export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
+  implements MemberWorld {
+  readonly parts: MemberParts;
+  readonly Codec: DatagramCodecClass;
+  readonly processRandom: Random;
+  readonly counts = noMemberCounts();
+  readonly network: MachineNetwork;
+  readonly manager: SimulatedManager | null;
+  readonly processes: SimulatedMember[] = [];
+
+  readonly #history: MemberEvent[] = [];
+  readonly #deployment: Deployment;
+  #messages = 0;
+  #recovery: Recovery | null = null;
+  #recovered: RecoveryResult = { unsettled: null, recoveredMs: null };
+
+  constructor(options: MemberSimulationOptions, Codec: DatagramCodecClass) {
+    super(options);
+    this.parts = { ...REAL_PARTS, ...options.parts };
+    this.Codec = Codec;
+    this.processRandom = streamOf(options, PROCESS_STREAM);
+    const random = streamOf(options, NETWORK_STREAM);
+    this.network = new MachineNetwork(this.time, options.faults, this.counts, random);
+    this.manager = options.discovery === "manager" ? new SimulatedManager(this) : null;
+    this.#deployment = new Deployment(this, ({ program }) => {
+      program.sendWhile(() => this.#recovery?.isLoaded ?? true);
+    });
+    const injector = new FaultInjector(this, this.#deployment, this.random);
+    for (const [count, strike] of injector.plan) this.schedule(count, strike);
+    this.time.at(options.faultPeriodMs, () => this.#heal());
+  }
+
+  record(event: UntimedEvent): void {
+    this.#history.push({ ...event, at: this.time.nowMs });
+    this.#count(event);
+    if (event.event === "delivered") this.time.note(event.message);
+    if (event.event === "view" || (event.event === "ended" && event.how !== "failed")) {
+      this.#recovery?.noteProgress();
+    }
+  }
+
+  note(text: string, process?: SimulatedMember): void {
+    this.record({ event: "note", process: process?.number ?? null, text });
+  }
+
+  nextMessage(): MessageNumber {
+    return ++this.#messages;
+  }
+
+  /** What came of the run, once `advance` has returned true. */
+  result(): MemberSimulationResult {
+    const { unsettled, recoveredMs } = this.#recovered;
+    const history = this.#history;
+    const costs = memberCosts(history, this.options, recoveredMs, this.network.sentCount);
+    return { ...this.outcome, history, faults: this.counts, unsettled, costs };
+  }
+
+  #heal(): void {
+    this.isHealed = true;
+    this.record({ event: "healed" });
+    this.network.heal();
+    this.#deployment.heal();
+    for (const process of this.processes) process.resume();
+    this.#recovery = new Recovery(this, this.#deployment, (result) => {
+      this.#recovered = result;
+      this.end();
+    });
+  }
+
+  #count(event: UntimedEvent): void {
+    const { counts } = this;
+    switch (event.event) {
+      case "view":
+        counts.views++;
+        if (event.joiners.includes(event.process)) counts.transfers++;
+        break;
+      case "bootstrap":
+        counts.bootstraps++;
+        if (counts.delivered > 0) counts.rebootstraps++;
+        break;
+      case "removed":
+        counts.removals++;
+        if (event.isWrong) counts.wrongRemovals++;
+        break;
+      case "ended":
+        counts[ENDING_COUNTS[event.how]]++;
+        break;
+      case "minority":
+        counts.minorities++;
+        break;
+      case "manager-reset":
+        counts.managerResets++;
+    }
+  }
+}

@@ -1,0 +1,402 @@
+/**
+ * One process of `mpcomm member`, from its start to its end: the real protocol and codecs, with
+ * simulated sockets and timers in place of `StandingHost` and `ProgramMember`.
+ *
+ * @module
+ */
+
+import { formatAddress } from "../../core/protocol/address.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+import type { Contact, StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
+import type { StandingOutbox } from "../../multicast/protocol/standing/standing_options.ts";
+import type { Member, View } from "../../multicast/protocol/views/view.ts";
+import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
+import { streamOf } from "../../simulation/simulator/streams.ts";
+import type { Ending, ProcessNumber } from "../history/member_history.ts";
+import type { ProgramGroup } from "../protocol/program_group.ts";
+import { stateCodec } from "../wire/replica_state.ts";
+import { type Datagram, type Machine, NameCache, type Socket } from "./machine_network.ts";
+import type { DatagramCodec } from "./member_parts.ts";
+import type { MemberWorld } from "./member_world.ts";
+import { SimulatedProgram } from "./simulated_program.ts";
+import { SimulatedRegistration } from "./simulated_registration.ts";
+
+/** The label of the random streams that the protocols draw from, one for each process. */
+const PROTOCOL_STREAM = 5;
+
+/** A leaving member gives up after this time, as in `StandingHost`. */
+const LEAVE_WITHIN_MS: Millis = 60_000;
+
+/** A paused process's socket holds this many datagrams. */
+const BUFFERED_DATAGRAMS = 100;
+
+/** More turns than this at one moment are an endless loop. */
+const MAX_TURNS_AT_ONCE = 1000;
+
+/** A process that sends this many messages about views within a second floods the network. */
+const FLOOD_MESSAGES = 3000;
+
+/** Every Nth message about views is encoded. The others skip the codec, which would take a quarter of a
+ * run's time. N is prime so that every type gets encoded. */
+const ENCODED_EVERY = 13;
+
+/** All members have the same title and terms. */
+const TERMS = 0x7e57;
+
+/** How a process is started. */
+export interface Launch {
+  readonly contact: Contact;
+  readonly machine: Machine;
+  /** Its members file; null with a manager. */
+  readonly file: readonly Contact[] | null;
+  /** Called when it has installed a view. It must not call the protocol. */
+  onView(member: SimulatedMember, view: View): void;
+  /** Called when it has ended. */
+  onEnd(member: SimulatedMember): void;
+}
+
+/** Who may be in the group, from a members file or the manager. */
+export interface ContactList {
+  readonly contacts: readonly Contact[];
+  /** The listed processes that the local kernel proves dead. */
+  readonly dead: readonly Contact[];
+  readonly isComplete: boolean;
+  /** When the list was made. */
+  readonly listedAt: Millis;
+}
+
+/** A process. */
+export class SimulatedMember {
+  readonly #world: MemberWorld;
+  readonly #launch: Launch;
+  readonly #socket: Socket;
+  readonly #names: NameCache;
+  readonly #codec: DatagramCodec;
+  readonly #registration: SimulatedRegistration | null;
+  /** Each process's clock starts with the process. */
+  readonly #startedAt: Millis;
+  /** Null until the manager has answered. */
+  #group: ProgramGroup | null = null;
+  #listedAt: Millis;
+  #timerAt: Millis = Infinity;
+  /** What waits for the end of a pause; null if the process isn't paused. */
+  #deferred: (() => void)[] | null = null;
+  #failure: string | null = null;
+  #isViewAnnounced = false;
+  #viewMessages = 0;
+  /** When that count was last a multiple of `FLOOD_MESSAGES`. */
+  #countedSince: Millis = 0;
+
+  readonly number: ProcessNumber;
+  /** Its ID in views. */
+  readonly id: number;
+  readonly program: SimulatedProgram;
+  /** The last view that it has installed; null until it has the group's state. */
+  lastView: View | null = null;
+  isLeaving = false;
+  /** Null while it runs. */
+  ending: Ending | null = null;
+  /** Whether it ended with its machine, so that no kernel knows of it. */
+  hasVanished = false;
+
+  /** Starts the process. */
+  constructor(world: MemberWorld, launch: Launch) {
+    const { contact, machine, file } = launch;
+    this.#world = world;
+    this.#launch = launch;
+    this.#startedAt = this.#listedAt = world.time.nowMs;
+    this.#socket = { machine, port: contact.port };
+    this.#names = new NameCache(world.network);
+    this.#codec = new world.Codec({
+      order: world.options.order,
+      send: (to, bytes) => this.#send(to, bytes),
+    });
+    this.number = world.processes.push(this) - 1;
+    // IDs are in no order, and the low bits keep them distinct.
+    this.id = world.processRandom.below(2 ** 16) * 2 ** 16 + this.number + 1;
+    this.program = new SimulatedProgram(world, this);
+    const address = `${formatAddress(contact)} on machine ${machine.number}`;
+    world.record({ event: "started", process: this.number, name: contact.name, address });
+    machine.ports.set(contact.port, (datagram, from) => this.#receive(datagram, from));
+    this.#registration = world.manager && new SimulatedRegistration(world, world.manager, this);
+    if (file === null) return;
+    const list = { contacts: file, dead: [], isComplete: true, listedAt: this.#startedAt };
+    this.after(0, () => this.meet(list));
+  }
+
+  get contact(): Contact {
+    return this.#launch.contact;
+  }
+
+  get name(): string {
+    return this.#launch.contact.name;
+  }
+
+  get machine(): Machine {
+    return this.#launch.machine;
+  }
+
+  /** The members file that it was started with; null with a manager. */
+  get file(): readonly Contact[] | null {
+    return this.#launch.file;
+  }
+
+  get isRunning(): boolean {
+    return this.ending === null;
+  }
+
+  get isPaused(): boolean {
+    return this.#deferred !== null;
+  }
+
+  /** Whether its address still leads to it. */
+  get isAddressable(): boolean {
+    return this.#world.network.lookUp(this.contact.host) === this.machine;
+  }
+
+  /** The protocol, for its getters; null until the manager has answered. */
+  get group(): Readonly<ProgramGroup> | null {
+    return this.#group;
+  }
+
+  /** The time on its own clock. */
+  get now(): Millis {
+    return this.#world.time.nowMs - this.#startedAt;
+  }
+
+  /** Runs an action of this process later, unless it has ended. A pause delays it further. */
+  after(delayMs: Millis, action: () => void): void {
+    this.#world.time.after(delayMs, () => this.#run(action));
+  }
+
+  /** Calls the protocol, and lets it go on. */
+  act(action: (group: ProgramGroup) => void): void {
+    const group = this.#group;
+    if (group === null || !this.isRunning) return;
+    try {
+      action(group);
+      this.#endTurn(group);
+    } catch (error) {
+      this.#world.defect(`${this.name}#${this.number} threw ${error}`);
+    }
+  }
+
+  /** Passes on a list of contacts. The first one starts the protocol. */
+  meet({ contacts, dead, isComplete, listedAt }: ContactList): void {
+    this.#group ??= this.#makeGroup();
+    this.#listedAt = listedAt;
+    this.act((group) => {
+      for (const contact of dead) group.confirmDead(contact);
+      group.meet(contacts, isComplete);
+    });
+  }
+
+  /** Asks the process to leave, as SIGTERM does. */
+  leave(): void {
+    if (this.isLeaving || !this.isRunning) return;
+    this.isLeaving = true;
+    this.#world.record({ event: "leaving", process: this.number });
+    this.after(0, () => {
+      if (this.#group === null) return this.end("left");
+      if (this.#group.isHandingOver) this.#world.counts.leftMidTransfer++;
+      this.act((group) => group.leave());
+      this.after(LEAVE_WITHIN_MS, () => this.end("leave-failed", "it took too long"));
+    });
+  }
+
+  /** Stops the process, as SIGSTOP does. */
+  pause(): void {
+    this.#deferred ??= [];
+  }
+
+  resume(): void {
+    const deferred = this.#deferred ?? [];
+    this.#deferred = null;
+    for (const action of deferred) this.#run(action);
+  }
+
+  /** Ends the process.
+   *
+   * @param isSilent Whether its connections stay open, because the whole machine is gone. */
+  end(how: Ending, reason: string | null = null, isSilent = false): void {
+    if (!this.isRunning) return;
+    const world = this.#world;
+    this.ending = how;
+    this.hasVanished = isSilent;
+    this.machine.ports.delete(this.contact.port);
+    world.record({ event: "ended", process: this.number, how, reason });
+    if (how !== "crashed") this.#registration?.close();
+    if (!isSilent) this.closeConnections(world.processes);
+    this.#launch.onEnd(this);
+  }
+
+  /** Closes the liveness connections that these processes have to this one, and refuses new ones. Only a
+   * process on the same machine can tell whether it has really exited. */
+  closeConnections(watchers: readonly SimulatedMember[]): void {
+    const { network, counts } = this.#world;
+    for (const watcher of watchers) {
+      const member = watcher.group?.members.find(({ id }) => id === this.id);
+      if (watcher === this || member === undefined || !watcher.isRunning) continue;
+      const isLocal = watcher.machine === this.machine;
+      if (!this.isRunning && !network.canConnect(watcher.machine, this.machine)) continue;
+      const isProof = isLocal && !this.isRunning;
+      watcher.after(isLocal ? 1 : 1.5 * network.roundTripMs, () => {
+        counts[isProof ? "proofs" : "suspicions"]++;
+        watcher.act((group) => isProof ? group.end(member) : group.suspect(member));
+      });
+    }
+  }
+
+  /** Takes in what the protocol tells the program. */
+  hear(news: StandingNews): void {
+    const world = this.#world;
+    const process = this.number;
+    switch (news.type) {
+      case "view":
+        this.#isViewAnnounced = true;
+        return this.recordView();
+      case "bootstrap": {
+        const listed = this.file?.map(({ name }) => name) ?? null;
+        return world.record({ event: "bootstrap", process, listed, listedAt: this.#listedAt });
+      }
+      case "failed":
+        this.#failure = news.reason;
+        return;
+      case "warning":
+        if (news.isTaken) this.#failure = news.reason;
+        else if (news.isMinority) world.record({ event: "minority", process });
+        else world.note(`warns: ${news.reason}`, this);
+        return;
+      case "waiting":
+      case "blocked":
+        if (news.names.length > 0) world.note(`waits for ${news.names} (${news.reason})`, this);
+        return;
+      case "outside":
+        return world.note("learns that the group went on without it", this);
+      default:
+        return; // Programs aren't told the rest.
+    }
+  }
+
+  /** Records the view that was announced last. A joiner is told of its first one a moment before the
+   * protocol's getter has it. */
+  recordView(): void {
+    const { view } = this.#group!;
+    if (!this.#isViewAnnounced || view === null) return;
+    this.#isViewAnnounced = false;
+    const numberOf = ({ id }: Member) => id % 2 ** 16 - 1;
+    const members = view.members.map(numberOf);
+    const joiners = view.newcomers.map((position) => members[position]!);
+    const { group, number } = view;
+    this.lastView = view;
+    this.#world.record({ event: "view", process: this.number, group, number, members, joiners });
+    this.#registration?.report();
+    this.#launch.onView(this, view);
+  }
+
+  #makeGroup(): ProgramGroup {
+    const { options, parts } = this.#world;
+    const codec = this.#codec;
+    const outbox: StandingOutbox = {
+      open: (...channel) => codec.open(...channel),
+      close: (run) => codec.close(run),
+      tell: (to, message) => {
+        this.#countViewMessage();
+        if (this.#viewMessages % ENCODED_EVERY === 0) codec.tell(to, message);
+        else this.#send(to, message);
+      },
+    };
+    return parts.makeGroup(
+      {
+        self: { ...this.contact, id: this.id, life: 0 },
+        kind: this.file === null ? "open" : "static",
+        list: listNumber(this.file ?? []),
+        terms: TERMS,
+        isAddressForwarded: options.addressing === "forwarded",
+        order: options.order,
+        patienceMs: options.failureTimeoutMs,
+        fragmentBytes: codec.fragmentBytes,
+        random: streamOf(options, PROTOCOL_STREAM, this.number),
+        codec: stateCodec,
+        keepsLog: true,
+        logBytes: options.logBytes,
+      },
+      this.program,
+      outbox,
+      this.now,
+    );
+  }
+
+  #countViewMessage(): void {
+    if (++this.#viewMessages % FLOOD_MESSAGES !== 0) return;
+    if (this.now - this.#countedSince < 1000) {
+      this.#world.defect(
+        `${this.name}#${this.number} sent ${FLOOD_MESSAGES} messages about views within a second`,
+      );
+    }
+    this.#countedSince = this.now;
+  }
+
+  #run(action: () => void): void {
+    if (!this.isRunning) return;
+    if (this.#deferred === null) action();
+    else this.#deferred.push(action);
+  }
+
+  #send(to: Member, datagram: Datagram): void {
+    const { network, options } = this.#world;
+    // As in `StandingHost`, the process's own members file decides where a name is.
+    const { host, port } = this.file?.find(({ name }) => name === to.name) ?? to;
+    const machine = options.addressing === "name"
+      ? this.#names.resolve(host, port, this.now)
+      : network.lookUp(host);
+    if (machine !== undefined) network.transmit(this.#socket, machine, port, datagram);
+  }
+
+  #receive(datagram: Datagram, from: Socket): void {
+    if (this.#deferred !== null) {
+      if (this.#deferred.length >= BUFFERED_DATAGRAMS) this.#world.counts.overflowed++;
+      else this.#deferred.push(() => this.#receive(datagram, from));
+      return;
+    }
+    this.#names.hear(from, this.now);
+    this.act((group) => {
+      if (datagram instanceof Uint8Array) this.#codec.receive(datagram, group, this.now);
+      else group.receive(datagram as ViewMessage, this.now);
+    });
+  }
+
+  #endTurn(group: ProgramGroup): void {
+    const { now } = this;
+    let deadline = -Infinity;
+    for (let turns = 0; deadline <= now && this.#failure === null && !group.left; turns++) {
+      if (turns === MAX_TURNS_AT_ONCE) throw new Error("its deadline never passes");
+      group.tick(now);
+      this.recordView();
+      deadline = group.deadline;
+    }
+    if (this.#failure !== null) return this.end("failed", this.#failure);
+    if (!group.left) return this.#setTimer(deadline);
+    this.end(group.leaveFailure === null ? "left" : "leave-failed", group.leaveFailure);
+  }
+
+  #setTimer(deadline: Millis): void {
+    if (deadline >= this.#timerAt) return;
+    this.#timerAt = deadline;
+    // Virtual time is rounded to microseconds, and a timer must not be early.
+    this.after(deadline - this.now + 0.001, () => {
+      if (this.#timerAt !== deadline) return;
+      this.#timerAt = Infinity;
+      this.act(() => {});
+    });
+  }
+}
+
+/** The same number for the same names, as `StandingHost` makes it: 1 to 2^24 - 1. */
+function listNumber(file: readonly Contact[]): number {
+  let hash = 0x811c9dc5;
+  for (const character of file.map(({ name }) => name).toSorted().join()) {
+    hash = Math.imul(hash ^ character.charCodeAt(0), 0x01000193);
+  }
+  return (hash >>> 8) || 1;
+}

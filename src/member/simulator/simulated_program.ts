@@ -1,0 +1,98 @@
+/**
+ * A replicated program whose state is the list of all messages delivered to it.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
+import type { MessageNumber } from "../history/member_history.ts";
+import type { Program } from "../protocol/program_group.ts";
+import type { Snapshot } from "../protocol/replica_log.ts";
+import type { MemberWorld } from "./member_world.ts";
+import type { SimulatedMember } from "./simulated_member.ts";
+
+/** A program sends nothing while this many of its messages are undelivered. */
+const MAX_UNDELIVERED = 3;
+
+/** The longest time that a program takes for a snapshot. */
+const SNAPSHOT_MAX_MS: Millis = 200;
+
+/** The program of one process. */
+export class SimulatedProgram implements Program {
+  readonly #world: MemberWorld;
+  readonly #member: SimulatedMember;
+  /** Its state. */
+  sequence: MessageNumber[] = [];
+  /** Its own messages that it hasn't been told of. */
+  readonly undelivered = new Set<MessageNumber>();
+
+  constructor(world: MemberWorld, member: SimulatedMember) {
+    this.#world = world;
+    this.#member = member;
+  }
+
+  /** Sends messages at random intervals while `isWanted` says so. */
+  sendWhile(isWanted: () => boolean): void {
+    const { options: { intervalMinMs, intervalMaxMs }, processRandom } = this.#world;
+    this.#member.after(Math.max(1, processRandom.between(intervalMinMs, intervalMaxMs)), () => {
+      if (!isWanted()) return;
+      if (this.undelivered.size < MAX_UNDELIVERED) this.send();
+      this.sendWhile(isWanted);
+    });
+  }
+
+  /** Multicasts a new message, unless the member can't take one. */
+  send(): void {
+    if (this.#member.isLeaving) return;
+    this.#member.act((group) => {
+      const message = this.#world.nextMessage();
+      this.undelivered.add(message);
+      this.#world.record({ event: "sent", process: this.#member.number, message });
+      group.say(false, encodeNumbers([message], 0));
+    });
+  }
+
+  deliver(_sender: string, _own: number, _isText: boolean, content: Uint8Array): void {
+    this.#member.recordView();
+    const message = decodeNumbers(content)[0]!;
+    this.sequence.push(message);
+    this.undelivered.delete(message);
+    this.#world.counts.delivered++;
+    this.#world.record({ event: "delivered", process: this.#member.number, message });
+  }
+
+  restore(snapshot: Snapshot | null): void {
+    const sequence = snapshot === null ? [] : decodeNumbers(snapshot.content);
+    this.sequence = [...sequence];
+    for (const message of sequence) this.undelivered.delete(message);
+    this.#world.record({ event: "restored", process: this.#member.number, sequence });
+  }
+
+  wantSnapshot(): void {
+    const { options, counts, processRandom } = this.#world;
+    const content = encodeNumbers(this.sequence, options.stateBytes);
+    this.#member.after(processRandom.between(0, SNAPSHOT_MAX_MS), () => {
+      counts.snapshots++;
+      this.#member.act((group) => group.snapshot({ isJson: false, content }));
+    });
+  }
+
+  news(news: StandingNews): void {
+    this.#member.hear(news);
+  }
+}
+
+/** Writes a count, the numbers, and some padding. */
+function encodeNumbers(numbers: readonly number[], paddingBytes: number): Uint8Array {
+  const bytes = new Uint8Array(4 * (1 + numbers.length) + paddingBytes);
+  const view = new DataView(bytes.buffer);
+  view.setUint32(0, numbers.length);
+  for (const [i, number] of numbers.entries()) view.setUint32(4 * (1 + i), number);
+  return bytes;
+}
+
+function decodeNumbers(bytes: Uint8Array): number[] {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  return Array.from({ length: view.getUint32(0) }, (_, i) => view.getUint32(4 * (1 + i)));
+}

@@ -1,0 +1,197 @@
+/**
+ * A process's requests to the manager, as `StandingRegistration` and `Registration` make them: it
+ * registers, renews its lease, reports its view, and reads the list.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import { type GroupProcess, isSameAddress } from "../../multicast/protocol/group_record.ts";
+import type { Registrant, Registry } from "../../multicast/protocol/registry.ts";
+import type { Contact } from "../../multicast/protocol/standing/standing_news.ts";
+import type { MemberWorld } from "./member_world.ts";
+import type { SimulatedManager } from "./simulated_manager.ts";
+import type { SimulatedMember } from "./simulated_member.ts";
+
+/** The name of the simulated group. */
+const GROUP = "group";
+
+/** How often the list is read while a process looks for others, and while it is first in a view. */
+const SEEKING_READ_MS: Millis = 500;
+const FIRST_READ_MS: Millis = 2000;
+
+/** A death is repeated in each list while reads are at most this far apart. */
+const DEATHS_KEPT_MS: Millis = 5000;
+
+/** The first and the longest pause after a failed request. */
+const RETRY_MS: Millis = 250;
+const MAX_RETRY_MS: Millis = 3000;
+
+/** A restarted manager has heard all members that can reach it by then. */
+const KNOWS_ALL_AFTER_MS: Millis = MAX_RETRY_MS + 500;
+
+/** A member's name in the manager's list. */
+export function listedName(name: string): string {
+  return `${GROUP}/${name}`;
+}
+
+/** One process's registration. */
+export class SimulatedRegistration {
+  readonly #world: MemberWorld;
+  readonly #manager: SimulatedManager;
+  readonly #member: SimulatedMember;
+  readonly #registrant: Registrant;
+  #lease: string | null = null;
+  #leases = 0;
+  /** Whether another process has registered in its place. */
+  #isReplaced = false;
+  #failures = 0;
+  /** The proven deaths that each list repeats. */
+  #dead: readonly Contact[] = [];
+  #readAt: Millis = -Infinity;
+
+  /** Begins to register. */
+  constructor(world: MemberWorld, manager: SimulatedManager, member: SimulatedMember) {
+    const { contact: { name, host, port }, id, number } = member;
+    this.#world = world;
+    this.#manager = manager;
+    this.#member = member;
+    this.#registrant = {
+      name: listedName(name),
+      udp: { host, port },
+      control: { host, port: 20_000 + number },
+      id,
+      isAddressForwarded: world.options.addressing === "forwarded",
+    };
+    this.#refreshAfter(0);
+  }
+
+  /** Tells the manager of the process's new view. */
+  report(): void {
+    this.#member.after(this.#world.network.roundTripMs, () => {
+      const registry = this.#manager.reach(this.#member.machine);
+      if (registry !== null) this.#report(registry);
+    });
+  }
+
+  /** Gives the lease back, if the manager can be reached. */
+  close(): void {
+    if (this.#lease === null) return;
+    const { name, id } = this.#registrant;
+    this.#manager.reach(this.#member.machine)?.deregister(name, this.#lease, this.#now, id);
+  }
+
+  get #now(): Millis {
+    return this.#world.time.nowMs;
+  }
+
+  #refreshAfter(delayMs: Millis): void {
+    const { options: { leaseMs }, network, processRandom } = this.#world;
+    this.#member.after(delayMs + network.roundTripMs, () => {
+      const registry = this.#manager.reach(this.#member.machine);
+      this.#failures = registry === null ? this.#failures + 1 : 0;
+      if (registry !== null) this.#refresh(registry);
+      const retryMs = Math.min(RETRY_MS * 2 ** (this.#failures - 1), MAX_RETRY_MS);
+      this.#refreshAfter(registry === null ? retryMs * processRandom.between(0.5, 1) : leaseMs / 3);
+    });
+  }
+
+  #refresh(registry: Registry<Registrant>): void {
+    if (this.#lease === null) return this.#open(registry);
+    if (!this.#isReplaced) {
+      const { type } = registry.renew(this.#registrant.name, this.#lease, this.#now);
+      this.#isReplaced = type === "replaced";
+      if (type === "unknown") this.#register(registry);
+    }
+    this.#report(registry);
+  }
+
+  #open(registry: Registry<Registrant>): void {
+    if (this.#isNameTaken(registry)) {
+      return this.#member.end("failed", `${this.#member.name} is already in the group`);
+    }
+    this.#register(registry);
+    this.#poll(0);
+  }
+
+  /** Whether the process that is listed under this name answers. */
+  #isNameTaken(registry: Registry<Registrant>): boolean {
+    const { processes, network } = this.#world;
+    const listed = registry.members(this.#now)
+      .find(({ registrant }) => registrant.name === this.#registrant.name);
+    const other = processes.find(({ id }) => id === listed?.registrant.id);
+    if (other === undefined || isSameAddress(other.contact, this.#member.contact)) return false;
+    return other.isRunning && !other.isPaused && other.isAddressable &&
+      network.canConnect(this.#member.machine, other.machine);
+  }
+
+  #register(registry: Registry<Registrant>): void {
+    this.#lease = `${this.#member.number}.${++this.#leases}`;
+    this.#isReplaced = false;
+    registry.register(this.#registrant, this.#lease, this.#now);
+    this.#world.record({ event: "registered", process: this.#member.number });
+  }
+
+  #report(registry: Registry<Registrant>): void {
+    const view = this.#member.group?.view ?? null;
+    if (view === null) return;
+    const members = view.members.map(({ name, host, port, id }) => ({
+      name: listedName(name),
+      udp: { host, port },
+      id,
+    }));
+    registry.report(
+      this.#registrant,
+      { group: view.group, number: view.number, members },
+      this.#now,
+    );
+  }
+
+  #poll(delayMs: Millis): void {
+    this.#member.after(delayMs + this.#world.network.roundTripMs, () => {
+      const registry = this.#manager.reach(this.#member.machine);
+      if (registry !== null && this.#isListWanted) this.#read(registry);
+      this.#poll(SEEKING_READ_MS);
+    });
+  }
+
+  get #isListWanted(): boolean {
+    const { group, id } = this.#member;
+    if (group === null || group.isSeeking || this.#isReplaced) return true;
+    return group.members[0]!.id === id && this.#now - this.#readAt >= FIRST_READ_MS;
+  }
+
+  #read(registry: Registry<Registrant>): void {
+    const now = this.#now;
+    if (now - this.#readAt > DEATHS_KEPT_MS) this.#dead = [];
+    this.#readAt = now;
+    const heard = registry.members(now).map(({ registrant }) => registrant);
+    const isNameFree = heard.every(({ name }) => name !== this.#registrant.name);
+    if (this.#isReplaced && isNameFree) this.#register(registry);
+    const entries = [...heard, ...registry.lostIn(GROUP, now)];
+    const dead = entries.filter((entry) => this.#isProvenDead(entry));
+    for (const { name, udp, id } of dead) registry.forget({ by: "proof", name, udp, id }, now);
+    this.#world.counts.proofs += dead.length;
+    const contacts = entries.filter((entry) => !dead.includes(entry))
+      .map((entry) => this.#contactOf(entry));
+    // A contact with the same name and address is a later process.
+    this.#dead = [...this.#dead, ...dead.map(({ name, udp }) => this.#contactOf({ name, udp }))]
+      .filter((one) =>
+        !contacts.some((other) => one.name === other.name && isSameAddress(one, other))
+      );
+    const isComplete = this.#manager.upMs >= KNOWS_ALL_AFTER_MS;
+    const list = { contacts, dead: this.#dead, isComplete, listedAt: now };
+    this.#member.after(this.#world.network.roundTripMs / 2, () => this.#member.meet(list));
+  }
+
+  /** Whether the local kernel says that this process has exited. After a loss of power it can't. */
+  #isProvenDead({ id }: GroupProcess): boolean {
+    const other = this.#world.processes.find((process) => process.id === id);
+    return other?.machine === this.#member.machine && !other.isRunning && !other.hasVanished;
+  }
+
+  #contactOf({ name, udp, id, isSuperseded }: GroupProcess): Contact {
+    const contact = { name: name.slice(GROUP.length + 1), host: udp.host, port: udp.port };
+    return isSuperseded && id !== this.#member.id ? { ...contact, isSuperseded } : contact;
+  }
+}
