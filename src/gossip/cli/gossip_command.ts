@@ -16,6 +16,7 @@ import { duration, durationOrOff, formatBounds } from "../../core/cli/values/qua
 import { wholeNumber } from "../../core/cli/values/numbers.ts";
 import { name, names } from "../../core/cli/values/words.ts";
 import { linkOption } from "../../core/cli/values/link.ts";
+import { listenAddress } from "../../core/cli/values/address.ts";
 import { file } from "../../core/cli/values/path.ts";
 
 const GENERATE = { minMs: 10, maxMs: 86_400_000 };
@@ -36,6 +37,19 @@ const parser = merge(
       "--peers",
       names(),
       "Start by adding these nodes (default: ask in a terminal, otherwise none)",
+    ),
+    listen: maybe(
+      "--listen",
+      listenAddress(),
+      "The address to receive at, on UDP and TCP; port 0 means any free port (default: the " +
+        "node's address in the file)",
+    ),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "The address where others reach this node, if it is behind NAT or in a cloud; port 0 " +
+        "stands for the port of --listen (default: the address of --listen, or the one in the " +
+        "file if that is 0.0.0.0 or [::])",
     ),
     generate: maybe(
       "--generate",
@@ -99,7 +113,8 @@ export const command: Command<GossipOptions> = {
     'The file has lines of NAME HOST:PORT (# begins a comment), or is a JSON object {"NAME": ' +
     '"HOST:PORT"}. It can differ between machines: to join a network, it is enough to add one ' +
     "node that is in it. Nodes tell each other about all other nodes, and about those that " +
-    "are gone.",
+    "are gone. A node reads the file again when it changes, and seeks missing nodes at their new " +
+    "addresses.",
     "Commands, one per line: add NAME (connect to this node from the file), say TEXT, list " +
     "(show the rumors that are kept), status, help, quit. quit, Ctrl-C, and Ctrl-D in a " +
     "terminal say goodbye to the others and exit. When a script's input on stdin ends, the " +

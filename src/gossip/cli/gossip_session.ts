@@ -8,6 +8,8 @@ import { type GossipEvent, type GossipHost, rumorName } from "../host/gossip_hos
 import { type GossipMachines, refuseToAdd } from "./gossip_machines.ts";
 import { type GossipOutput, isUp } from "./gossip_output.ts";
 import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
+import type { GroupMember } from "../../core/cli/members_file.ts";
+import { formatAddress } from "../../core/protocol/address.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 
 /** What a session needs of a node. */
@@ -40,9 +42,11 @@ export const GOSSIP_COMMANDS: SessionCommands<GossipSession> = new SessionComman
 /** Does commands. */
 export class GossipSession {
   readonly output: GossipOutput;
-  readonly #file: GossipMachines;
+  #file: GossipMachines;
   readonly #node: GossipPort;
   readonly #added = new Set<string>();
+  /** Nodes whose address in the file has changed, and that haven't been sought there yet. */
+  readonly #moved = new Map<string, GroupMember["address"]>();
   readonly #quit = Promise.withResolvers<void>();
   #hasQuit = false;
 
@@ -65,6 +69,32 @@ export class GossipSession {
   /** Adds nodes that are known to be in the file. */
   begin(names: readonly string[]): void {
     for (const name of names) this.#join(name);
+  }
+
+  /** Takes the file's current content. Added nodes, and known ones once they are down, are sought at
+   * their new addresses. */
+  updateMachines(machines: readonly GroupMember[]): void {
+    if (machines !== this.#file.machines) this.#noteMoves(machines);
+    if (this.#moved.size === 0) return;
+    const { peers } = this.#node.report;
+    for (const [name, address] of this.#moved) {
+      const known = peers.find((peer) => peer.name === name);
+      const isThere = known !== undefined && isUp(known);
+      if (this.#added.has(name) || (known !== undefined && !isThere)) {
+        this.#node.join(name, address);
+      } else if (isThere && known.address !== formatAddress(address)) continue; // It may move soon.
+      this.#moved.delete(name);
+    }
+  }
+
+  #noteMoves(machines: readonly GroupMember[]): void {
+    const before = new Map(
+      this.#file.machines.map(({ name, address }) => [name, formatAddress(address)]),
+    );
+    for (const { name, address } of machines) {
+      if (before.get(name) !== formatAddress(address)) this.#moved.set(name, address);
+    }
+    this.#file = { ...this.#file, machines };
   }
 
   /** Does what a line says, until one says `quit`. */

@@ -20,6 +20,7 @@ import { GOSSIP_METRICS } from "./gossip_metrics.ts";
 import { GossipOutput } from "./gossip_output.ts";
 import { GossipSession } from "./gossip_session.ts";
 import { loadWords } from "./gossip_words.ts";
+import { watchMachines } from "./machines_watcher.ts";
 import { reactionOf } from "./mongering_options.ts";
 import { hintIfAlone, nonsense, warnIfExposed, warnIfHidden } from "../../core/cli/warnings.ts";
 
@@ -47,9 +48,16 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     () => peers.length > 0 && node.report.up + node.report.down === 0,
     terminal,
   );
+  await using _watcher = watchMachines(
+    path,
+    machines,
+    (machines) => session.updateMachines(machines),
+    (text) => terminal.warn(text),
+  );
   try {
     warnIfExposed(node.address.host, door, terminal);
-    warnIfHidden(node.address.host, place.self, machines, terminal);
+    const isAsInFile = options.listen === undefined && options.advertise === undefined;
+    if (isAsInFile) warnIfHidden(node.address.host, place.self, machines, terminal);
     output.listening(node.address, place.peers);
     serve(terminal, door, GOSSIP_METRICS, () => node.report);
     session.begin(place.peers);
@@ -78,13 +86,15 @@ function sumUp(node: GossipHost, output: GossipOutput, terminal: Terminal): void
 }
 
 function openNode(
-  { mode, blind, stop, k, fanout, interval, antiEntropy, link }: GossipOptions,
+  { mode, blind, stop, k, fanout, interval, antiEntropy, link, listen, advertise }: GossipOptions,
   { self }: GossipPlace,
   door: Door,
   onEvent: GossipHostOptions["onEvent"],
 ): Promise<GossipHost> {
   return GossipHost.open({
     ...self,
+    listen,
+    advertise,
     mode,
     stop,
     k,

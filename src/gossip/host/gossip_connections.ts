@@ -9,6 +9,7 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
+import { MAX_MEMBERS } from "../protocol/messages.ts";
 import { frameOf } from "../../core/wire/framing.ts";
 import { MAX_GOSSIP_BYTES } from "../wire/gossip_messages.ts";
 import { waitAtMost } from "../../core/host/pause.ts";
@@ -35,6 +36,8 @@ const MAX_QUEUED_BYTES_IN_ALL = 4 * MAX_QUEUED_BYTES;
 export class GossipConnections {
   /** Least recently used first. */
   readonly #lines = new Map<string, Line>();
+  /** The highest incarnation heard from each address. */
+  readonly #incarnations = new Map<string, number>();
   readonly #door: Door | undefined;
   #isClosed = false;
 
@@ -65,6 +68,22 @@ export class GossipConnections {
     this.#lines.set(key, line);
     line.send(frameOf(message), topic);
     return true;
+  }
+
+  /**
+   * A message came from the node at this `HOST:PORT`. If its incarnation has grown, it may be a new
+   * process at a new IP address, and writes to the old one would succeed for minutes without arriving.
+   * So the connection is replaced, unless it is busy: then its deadline ends it if it is dead.
+   */
+  heard(address: string, incarnation: number): void {
+    if (incarnation <= (this.#incarnations.get(address) ?? -1)) return;
+    const line = this.#lines.get(address);
+    if (line !== undefined && line.queuedBytes > 0) return;
+    line?.close();
+    this.#incarnations.set(address, incarnation);
+    if (this.#incarnations.size > MAX_MEMBERS) {
+      this.#incarnations.delete(this.#incarnations.keys().next().value!);
+    }
   }
 
   /** Closes all, losing the queue. */

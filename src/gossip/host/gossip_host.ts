@@ -21,7 +21,12 @@ import type {
 } from "../protocol/messages.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
+import {
+  type Address,
+  advertisedAddress,
+  formatAddress,
+  isUnspecified,
+} from "../../core/protocol/address.ts";
 import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
 import type { Door, Refusals } from "../../core/host/door.ts";
 import type { LinkSpec } from "../../core/host/links/link_spec.ts";
@@ -46,8 +51,12 @@ export interface GossipHostOptions
   extends
     MongeringOptions,
     Pick<GossipOptions, "name" | "fanout" | "intervalMs" | "antiEntropyMs"> {
-  /** Where it listens, on UDP and TCP, and others reach it. */
+  /** Its address in the machines file. */
   readonly address: Address;
+  /** Where it listens, on UDP and TCP, if not at `address`. */
+  readonly listen?: Address | undefined;
+  /** Where others reach it, if not where it listens. Port 0 means the socket's. */
+  readonly advertise?: Address | undefined;
   /** @default {KEEP_BYTES} */
   readonly keepBytes?: number;
   /** @default {KEEP_RUMORS} */
@@ -98,9 +107,10 @@ export class GossipHost implements GossipOutbox {
   static async open(options: GossipHostOptions): Promise<GossipHost> {
     let host: GossipHost | null = null;
     const transport = await GossipTransport.open(
-      options.address,
+      options.listen ?? options.address,
       {
         receive: (message) => host?.receive(message),
+        accepted: (address) => host?.accepted(address),
         refused: (address) => host?.refused(address),
         endTurn: () => host?.endTurn(),
         needsTurn: () => host?.needsTurn() ?? false,
@@ -125,7 +135,7 @@ export class GossipHost implements GossipOutbox {
         keepBytes: KEEP_BYTES,
         keepRumors: KEEP_RUMORS,
         ...others,
-        address: formatAddress(options.address),
+        address: formatAddress(reachedAt(options, transport.address)),
         run,
         incarnation: Date.now(),
         wantsReceipts: true,
@@ -136,7 +146,7 @@ export class GossipHost implements GossipOutbox {
     );
   }
 
-  /** Its address. */
+  /** Where it listens. */
   get address(): Address {
     return this.#transport.address;
   }
@@ -153,7 +163,9 @@ export class GossipHost implements GossipOutbox {
     return {
       ...this.#node.status,
       ...this.#transport.traffic,
-      ...{ peers, sought: this.#node.sought, refused: this.#options.door?.refused ?? {} },
+      peers,
+      sought: this.#node.sought,
+      refused: this.#options.door?.refused ?? {},
     };
   }
 
@@ -214,7 +226,12 @@ export class GossipHost implements GossipOutbox {
     this.#news.tellAll();
   }
 
-  /** Nobody listens there. */
+  /** A check's connection was accepted. */
+  accepted(address: string): void {
+    this.#do((now) => this.#node.accepted(address, now));
+  }
+
+  /** A check's connection was refused. */
   refused(address: string): void {
     this.#do((now) => this.#node.refused(address, now));
   }
@@ -290,6 +307,14 @@ export class GossipHost implements GossipOutbox {
 /** A rumor's name for people and programs. */
 export function rumorName({ origin, run, seq }: RumorId): string {
   return `${origin}/${run.toString(16)}/${seq}`;
+}
+
+/** The address that a node gives to others. Host names stay names: their IP addresses may change. */
+function reachedAt({ address, listen, advertise }: GossipHostOptions, bound: Address): Address {
+  const { host, port } = advertisedAddress({ ...listen ?? address, port: bound.port }, advertise);
+  if (!isUnspecified(host)) return { host, port };
+  // The file may have the port that is forwarded to a fixed one.
+  return advertise === undefined && listen?.port !== 0 ? address : { host: address.host, port };
 }
 
 /** 1 to 2^32 - 1. */

@@ -21,7 +21,7 @@ import { EmulatedSender } from "../../core/host/links/emulated_sender.ts";
 import { GOSSIP_DEADLINE_MS, GossipConnections } from "./gossip_connections.ts";
 import type { LinkSpec } from "../../core/host/links/link_spec.ts";
 import { waitAtMost } from "../../core/host/pause.ts";
-import { RefusalChecks } from "./refusal_checks.ts";
+import { type CheckHandler, RefusalChecks } from "./refusal_checks.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
 
@@ -34,12 +34,13 @@ const MAX_CONNECTIONS = 128;
 /** A connection that brings nothing within this time is closed, lest it keep out others. */
 const FIRST_MESSAGE_MS: Millis = 2000;
 
+/** How many free UDP ports to try, if any port will do. */
+const BIND_ATTEMPTS = 5;
+
 /** What a transport reports. */
-export interface GossipHandler {
+export interface GossipHandler extends CheckHandler {
   /** A message came. */
   receive(message: GossipMessage): void;
-  /** Nothing listens at this address, as `check` found. */
-  refused(address: string): void;
   /** All input has been handed over: time to answer. */
   endTurn(): void;
   /** Whether the end of the turn has any work. */
@@ -86,6 +87,22 @@ export class GossipTransport {
     link: Partial<LinkSpec> = {},
     door?: Door,
   ): Promise<GossipTransport> {
+    for (let attempt = 1;; attempt++) {
+      try {
+        return await GossipTransport.#bind(address, handler, link, door);
+      } catch (error) {
+        // The port that was free for UDP may be taken for TCP.
+        if (address.port !== 0 || attempt === BIND_ATTEMPTS) throw error;
+      }
+    }
+  }
+
+  static async #bind(
+    address: Address,
+    handler: GossipHandler,
+    link: Partial<LinkSpec>,
+    door: Door | undefined,
+  ): Promise<GossipTransport> {
     let transport: GossipTransport | null = null;
     const socket = await DatagramSocket.open(address, {
       receive: (bytes) => transport?.receiveDatagram(bytes),
@@ -125,7 +142,7 @@ export class GossipTransport {
     this.#server = server;
     const seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
     this.#sender = new EmulatedSender(socket, link, seed);
-    this.#checks = new RefusalChecks((refused) => handler.refused(refused));
+    this.#checks = new RefusalChecks(handler);
   }
 
   /** Its address. */
@@ -159,7 +176,7 @@ export class GossipTransport {
     else if (!this.#sender.send(to, bytes)) this.#unsent++;
   }
 
-  /** Checks whether anything listens at `HOST:PORT`: if not, the handler is told. */
+  /** Tries a TCP connection to `HOST:PORT`, and tells the handler if there is an answer. */
   check(address: string): void {
     const to = readAddress(address);
     if (to !== null) this.#checks.check(to);
@@ -188,7 +205,7 @@ export class GossipTransport {
   receiveDatagram(bytes: Uint8Array): void {
     const message = decodeGossip(bytes);
     if (message === null) this.#malformed++;
-    else this.#handler.receive(message);
+    else this.#receive(message);
   }
 
   async serve(connection: TcpConnection): Promise<void> {
@@ -199,9 +216,14 @@ export class GossipTransport {
         void connection.send({ type: "error", reason });
         return await connection.reject(reason);
       }
-      this.#handler.receive(message);
+      this.#receive(message);
       if (this.#handler.needsTurn()) this.scheduleTurn();
     }
+  }
+
+  #receive(message: GossipMessage): void {
+    this.#connections.heard(message.from.address, message.from.incarnation);
+    this.#handler.receive(message);
   }
 
   #sendFrame(to: Address, bytes: Uint8Array, topic: string | null): void {

@@ -1,8 +1,8 @@
 /**
- * Detects that nothing listens at an address any more.
+ * Tries TCP connections to other nodes' ports.
  *
- * If a process has died, its machine refuses connections; one that is only busy, stopped or cut off
- * says nothing. So a killed process is noticed at once, and a slow one gets time.
+ * The machine of a killed process refuses them, and that of a busy or stopped one accepts them. A
+ * firewall may refuse them too, so `protocol/refusals.ts` decides what a refusal means.
  *
  * @module
  */
@@ -17,14 +17,19 @@ const MAX_CHECKS = 64;
 /** After this time, no answer is expected any more. */
 const TIMEOUT_MS: Millis = 2000;
 
+/** Gets the results. A check without an answer has none. */
+export interface CheckHandler {
+  accepted(address: string): void;
+  refused(address: string): void;
+}
+
 /** Checks of addresses. */
 export class RefusalChecks {
-  readonly #onRefused: (address: string) => void;
+  readonly #handler: CheckHandler;
   readonly #underWay = new Map<string, AbortController>();
 
-  /** @param onRefused Called when a machine refuses. */
-  constructor(onRefused: (address: string) => void) {
-    this.#onRefused = onRefused;
+  constructor(handler: CheckHandler) {
+    this.#handler = handler;
   }
 
   /** Checks an address, unless a check is running. */
@@ -42,18 +47,18 @@ export class RefusalChecks {
   }
 
   async #check(key: string, address: Address, signal: AbortSignal): Promise<void> {
-    const isRefused = await this.#isRefused(address, signal);
+    const result = await this.#connect(address, signal);
     this.#underWay.delete(key);
-    if (isRefused && !signal.aborted) this.#onRefused(key);
+    if (result !== null && !signal.aborted) this.#handler[result](key);
   }
 
-  async #isRefused(address: Address, signal: AbortSignal): Promise<boolean> {
+  async #connect(address: Address, signal: AbortSignal): Promise<keyof CheckHandler | null> {
     try {
       const connection = await openTcp("node", address, { timeoutMs: TIMEOUT_MS, signal });
       connection.close();
-      return false;
+      return "accepted";
     } catch (error) {
-      return (error as Error).cause instanceof Deno.errors.ConnectionRefused;
+      return (error as Error).cause instanceof Deno.errors.ConnectionRefused ? "refused" : null;
     }
   }
 }

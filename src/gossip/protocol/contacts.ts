@@ -1,6 +1,7 @@
 /**
  * The nodes asked to admit us and name the others, repeatedly until they answer. One named by the
- * user is asked again after it has gone: if it returns, it may know nobody who knows us.
+ * user is asked again after it has gone: if it returns, it may know nobody who knows us. It is
+ * asked at the user's address, and at the one where it was last seen if it has moved.
  *
  * @module
  */
@@ -23,6 +24,8 @@ export interface Contact {
 interface Question {
   readonly name: NodeName;
   readonly address: string;
+  /** Where a node of that name was last up. */
+  seenAt: string;
   at: Millis;
   pauseMs: Millis;
   left: number;
@@ -52,14 +55,29 @@ export class Contacts {
       .map(({ name, address }) => ({ name, address })).toArray();
   }
 
-  /** Starts asking a contact.
+  /** Starts asking a contact. An address from the user replaces the user's earlier one.
    *
    * @param times The most attempts. */
   add({ name, address }: Contact, times: number, now: Millis): void {
     const key = `${name}\n${address}`;
+    if (times === Infinity) this.#forgetOthers(name, address);
     const left = Math.max(times, this.#questions.get(key)?.left ?? 0);
     if (this.#questions.size >= MAX_MEMBERS && !this.#questions.has(key)) return;
-    this.#questions.set(key, { name, address, at: now, pauseMs: FIRST_PAUSE_MS, left });
+    this.#questions.set(key, {
+      name,
+      address,
+      seenAt: address,
+      at: now,
+      pauseMs: FIRST_PAUSE_MS,
+      left,
+    });
+  }
+
+  /** A node of this name is up at this address. */
+  seenAt(name: NodeName, address: string): void {
+    for (const question of this.#questions.values()) {
+      if (question.name === name) question.seenAt = address;
+    }
   }
 
   /** A contact answered. */
@@ -86,11 +104,19 @@ export class Contacts {
     const due: Contact[] = [];
     for (const [key, question] of this.#questions) {
       if (question.at > now) continue;
-      due.push({ name: question.name, address: question.address });
+      const { name, address, seenAt } = question;
+      due.push({ name, address });
+      if (seenAt !== address) due.push({ name, address: seenAt });
       question.at = now + question.pauseMs;
       question.pauseMs = Math.min(2 * question.pauseMs, LAST_PAUSE_MS);
       if (--question.left <= 0) this.#questions.delete(key);
     }
     return due;
+  }
+
+  #forgetOthers(name: NodeName, address: string): void {
+    for (const [key, question] of this.#questions) {
+      if (question.name === name && question.address !== address) this.#questions.delete(key);
+    }
   }
 }

@@ -4,10 +4,10 @@
  *
  * Each period probes one member. If it doesn't answer a ping in time, other members are asked to
  * ping it, the ping is repeated, because a lost datagram is likelier than a crash, and the host
- * checks whether anything listens there at all. A member that stays silent to the end of the period
- * becomes a suspect, and a suspect that doesn't contradict this in time is dead. If the suspect's
- * machine itself says that nothing listens, it is dead at once: so a killed process is noticed
- * soon, though a slow one gets a long time.
+ * tries its TCP port. A member that stays silent to the end of the period becomes a suspect, and a
+ * suspect that doesn't contradict this in time is dead. If its port refuses connections, and no other
+ * member reaches it either, it is dead sooner (`refusals.ts`): so a killed process is noticed soon,
+ * though a slow one gets a long time.
  *
  * Findings go to `accuse`; whatever becomes known of a member, from any source, must come back
  * through `changed`.
@@ -19,25 +19,31 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { GossipOutbox, MembershipOptions } from "./gossip_options.ts";
 import type { MemberChange, MemberTable } from "./member_table.ts";
-import type {
-  Ack,
-  MemberRecord,
-  MembershipMessage,
-  MemberState,
-  NodeName,
-  PingRequest,
+import {
+  type Ack,
+  type MemberRecord,
+  type MembershipMessage,
+  type MemberState,
+  type Nack,
+  type NodeName,
+  type PingRequest,
+  REFUSAL_PROBE,
 } from "./messages.ts";
+import { Refusals } from "./refusals.ts";
 import { Suspicions } from "./suspicions.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
 /** An unanswered ping is repeated after this fraction of the probe timeout. */
 const REPEAT_PART = 1 / 2;
 
+/** The most members to ask about a suspect, halfway through its suspicion. */
+const ASKED_ABOUT_SUSPECT = 32;
+
 /** What the detector needs from the node. */
 export interface DetectorOutbox extends Pick<GossipOutbox, "check"> {
   send(address: string, body: MembershipMessage): void;
-  /** Makes the next message tell this suspect so. */
-  confront(suspect: MemberRecord): void;
+  /** Puts this record into the next message. */
+  attach(record: MemberRecord): void;
   /** Reports a member as suspect or dead. */
   accuse(record: MemberRecord, now: Millis): void;
 }
@@ -61,6 +67,7 @@ export class FailureDetector {
   readonly #outbox: DetectorOutbox;
   readonly #order: ProbeOrder;
   readonly #suspicions: Suspicions;
+  readonly #refusals: Refusals;
   readonly #relays = new PingRelays();
   /** Null if there was nobody to probe in this period. */
   #probe: Probe | null = null;
@@ -79,59 +86,87 @@ export class FailureDetector {
     this.#outbox = outbox;
     this.#order = new ProbeOrder(table, random);
     this.#suspicions = new Suspicions(options.suspicionMs, options.probeTimeoutMs);
+    this.#refusals = new Refusals(table, outbox, options.probeTimeoutMs);
     // Keeps nodes that start together from probing in step.
     this.#periodEndsAt = now + random.float() * options.probeIntervalMs;
   }
 
   /** When `tick` must be called next. */
   get deadline(): Millis {
-    const at = Math.min(this.#periodEndsAt, this.#suspicions.deadline);
+    const at = Math.min(this.#periodEndsAt, this.#suspicions.deadline, this.#refusals.deadline);
     const probe = this.#probe;
     if (probe === null || probe.isAnswered) return at;
     return Math.min(at, probe.pingAt, probe.hasAsked ? Infinity : probe.askAt);
   }
 
   /** There is news of a member. */
-  changed({ name, state }: MemberRecord, change: MemberChange, now: Millis): void {
+  changed(record: MemberRecord, change: MemberChange, now: Millis): void {
+    const { name, state } = record;
     if (change === "came") this.#order.add(name);
     if (state === "suspect") this.#suspicions.begin(name, now);
     else this.#suspicions.end(name);
+    this.#refusals.changed(record);
+  }
+
+  /** Another node says that this suspect is dead. Without a refusal of its own, this node tries it. */
+  reportedDead(name: NodeName, now: Millis): void {
+    if (!this.#refusals.reported(name, now)) this.#suspicions.startTelling(name, now);
   }
 
   /** Any message from a member answers its probe. */
   heardFrom(name: NodeName): void {
     if (this.#probe?.target === name) this.#probe.isAnswered = true;
+    this.#refusals.reached(name);
   }
 
   /** The node at this address asks us to ping the target. */
   receivePingRequest(message: PingRequest, address: string): void {
     const { target } = message;
     const number = ++this.#lastNumber;
+    const record = this.#table.get(target);
     this.#relays.add(number, message, address);
+    if (record?.state === "suspect") this.#outbox.attach(record);
     this.#outbox.send(message.address, { type: "ping", target, probe: number });
+    if (message.probe === REFUSAL_PROBE && record?.address === message.address) {
+      this.#refusals.requested(record, address);
+    }
   }
 
   /** The target has answered our ping, or one we asked for. */
   receiveAck({ target, probe: number }: Ack): void {
     const probe = this.#probe;
-    if (probe?.target === target && probe.number === number) probe.isAnswered = true;
+    if (probe?.target === target && probe.number === number) this.heardFrom(target);
+    // That may be only its port, so it stays a suspect.
+    if (number === REFUSAL_PROBE) this.#refusals.reached(target);
     const relay = this.#relays.take(number, target);
     if (relay === undefined) return;
     GOSSIP_LANDMARKS.relayed.pass();
+    // If the target has just contradicted a suspicion, this tells the requester.
+    const record = this.#table.get(target);
+    if (record !== undefined) this.#outbox.attach(record);
     this.#outbox.send(relay.address, { type: "ack", target, probe: relay.probe });
   }
 
-  /** Nothing listens there. */
+  /** This member was refused by the target too. */
+  receiveNack({ target }: Nack, from: NodeName, now: Millis): void {
+    this.#refusals.receiveNack(target, from, now);
+  }
+
+  /** A connection to this address was accepted. */
+  accepted(address: string): void {
+    this.#refusals.accepted(address);
+  }
+
+  /** A connection to this address was refused. */
   refused(address: string, now: Millis): void {
     const probe = this.#probe;
     const isSilent = probe !== null && probe.hasAsked && !probe.isAnswered;
     const names = new Set(this.#suspicions.names);
     if (isSilent) names.add(probe.target);
-    for (const name of names) {
-      if (this.#table.get(name)?.address !== address) continue;
-      GOSSIP_LANDMARKS.refused.pass();
-      this.#accuse(name, "dead", now);
-    }
+    const silent = [...names].filter((name) => this.#table.isUp(name))
+      .map((name) => this.#table.get(name)!)
+      .filter((record) => record.address === address);
+    this.#refusals.refused(address, silent, now);
   }
 
   /** Does what is due. */
@@ -140,7 +175,12 @@ export class FailureDetector {
       GOSSIP_LANDMARKS.expired.pass();
       this.#accuse(name, "dead", now);
     }
+    for (const name of this.#refusals.tick(now)) {
+      GOSSIP_LANDMARKS.refused.pass();
+      this.#accuse(name, "dead", now);
+    }
     for (const name of this.#suspicions.takeUntold(now)) this.#confront(name);
+    for (const name of this.#suspicions.takeUnasked(now)) this.#askAbout(name);
     if (now >= this.#periodEndsAt) {
       this.#endPeriod(now);
       this.#beginPeriod(now);
@@ -171,6 +211,7 @@ export class FailureDetector {
       isAnswered: false,
     };
     if (this.#probe !== null) this.#pursue(this.#probe, now);
+    if (record !== undefined) this.#refusals.recheck(record.address);
   }
 
   /** Does what is due. */
@@ -182,7 +223,7 @@ export class FailureDetector {
     }
     if (now >= probe.pingAt) {
       probe.pingAt = now + REPEAT_PART * this.#options.probeTimeoutMs;
-      if (record.state === "suspect") this.#outbox.confront(record);
+      if (record.state === "suspect") this.#outbox.attach(record);
       this.#outbox.send(record.address, { type: "ping", target: record.name, probe: probe.number });
     }
     if (now >= probe.askAt && !probe.hasAsked) {
@@ -203,8 +244,18 @@ export class FailureDetector {
     const record = this.#table.get(name);
     if (record === undefined) return;
     this.#outbox.check(record.address);
-    this.#outbox.confront(record);
+    this.#outbox.attach(record);
     this.#outbox.send(record.address, { type: "ping", target: name, probe: 0 });
+  }
+
+  /** Has others tell a suspect. Their acks carry its contradiction. */
+  #askAbout(target: NodeName): void {
+    const record = this.#table.get(target)!;
+    const { address } = record;
+    for (const other of this.#table.draw(ASKED_ABOUT_SUSPECT, target)) {
+      this.#outbox.attach(record);
+      this.#outbox.send(other.address, { type: "ping-request", target, address, probe: 0 });
+    }
   }
 
   #accuse(name: NodeName, state: MemberState, now: Millis): void {

@@ -7,7 +7,7 @@
  * Swinehart and Terry, Epidemic Algorithms for Replicated Database Maintenance, 1987.)
  *
  * - Getters: `deadline`, `status`, `members`, `rumors`.
- * - Network events: `receive`, `refused`.
+ * - Network events: `receive`, `accepted`, `refused`.
  * - User actions: `say`, `join`, `leave`.
  * - Time: `tick` when the deadline is reached.
  *
@@ -172,6 +172,11 @@ export class GossipNode {
     return this.#membership.members;
   }
 
+  /** How many rumors it is telling; cheaper than `status`. */
+  get hotCount(): number {
+    return this.#hot.count;
+  }
+
   /** Nodes it was told to join that don't answer. */
   get sought(): readonly Contact[] {
     return this.#membership.sought;
@@ -271,7 +276,13 @@ export class GossipNode {
     }
   }
 
-  /** Nothing listens at this address, as a check found. */
+  /** A check's connection to this address was accepted. */
+  accepted(address: string, now: Millis): void {
+    this.#now = now;
+    this.#membership.accepted(address, now);
+  }
+
+  /** A check's connection to this address was refused. */
   refused(address: string, now: Millis): void {
     this.#now = now;
     this.#membership.refused(address, now);

@@ -48,8 +48,8 @@ export interface MembershipOptions {
  * - `indirectProbes`: with datagram loss p, a live node is suspected in about
  *   (1 - (1-p)²)⁴ (1 - (1-p)⁴)^indirectProbes of its probes: 3 in 1000 at 20 %.
  * - `suspicionMs`: how long a node may be stopped or cut off without being missed, less the second
- *   or so its contradiction takes to reach all. A killed node is missed sooner, if its machine is
- *   there to say so.
+ *   or so its contradiction takes to reach all. A killed node is missed sooner, if its machine
+ *   refuses everybody's connections (`refusals.ts`).
  */
 export const DEFAULT_MEMBERSHIP: MembershipOptions = {
   probeIntervalMs: 500,
@@ -125,8 +125,8 @@ export interface GossipOutbox {
   /** Sends a message to this address (`HOST:PORT`). It may be lost, duplicated, delayed or
    * reordered. It may be larger than a datagram. */
   send(address: string, message: GossipMessage): void;
-  /** Checks whether anything listens at this address. If the machine there says that nothing does,
-   * `refused` is called; if it says nothing, nothing is. */
+  /** Tries a TCP connection to this address. The host then calls `accepted` or `refused`, or neither
+   * if there is no answer. */
   check(address: string): void;
   /** A rumor is new to this node. Called once for each, its own included (with 0 hops). */
   heard(rumor: Rumor): void;

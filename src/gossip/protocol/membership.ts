@@ -5,6 +5,8 @@
  * - A failure detector finds out who has crashed (`failure_detector.ts`).
  * - News of joins, crashes and departures is carried by every message (`member_news.ts`). Fresh
  *   news doesn't wait for one: a few members are told at once.
+ * - A report that a member is dead counts only as a suspicion: the reporter may be the one that was
+ *   cut off.
  * - Only a node itself can contradict what is said of it, with a higher incarnation
  *   (`own_record.ts`). So a node that is heard from but taken for suspect or dead is told so.
  * - The dead are tried again (`lost_members.ts`), and now and then a member is asked for all it
@@ -28,7 +30,7 @@ import type {
 } from "./gossip_options.ts";
 import { LostMembers } from "./lost_members.ts";
 import { MemberNews } from "./member_news.ts";
-import { isUpState, MemberTable } from "./member_table.ts";
+import { isNewer, isUpState, MemberTable } from "./member_table.ts";
 import type {
   Envelope,
   MemberRecord,
@@ -80,6 +82,7 @@ export class Membership {
   readonly #tellMs: Millis;
   readonly #remindMs: Millis;
   readonly #claimantMs: Millis;
+  readonly #probeTimeoutMs: Millis;
   /** Who is said to have our name; null if none. */
   #claimant: NameClaimant | null = null;
   /** When each was last told what others think of it; old entries are forgotten. */
@@ -119,7 +122,7 @@ export class Membership {
       {
         send: (address, body) => outbox.send(address, body),
         check: (address) => outbox.check(address),
-        confront: (suspect) => this.#news.addNext(suspect),
+        attach: (record) => this.#news.addNext(record),
         accuse: (record, time) => this.#learn(record, time),
       },
       random,
@@ -130,6 +133,7 @@ export class Membership {
     this.#tellMs = probeIntervalMs / TELLINGS_PER_INTERVAL;
     this.#remindMs = probeTimeoutMs / 2;
     this.#claimantMs = CLAIMANT_INTERVALS * probeIntervalMs;
+    this.#probeTimeoutMs = probeTimeoutMs;
     this.#exchangeAt = now + random.between(0.5, 1) * FIRST_EXCHANGE_MS;
     this.#clock.expect(this.deadline);
   }
@@ -207,7 +211,7 @@ export class Membership {
   heard(envelope: Envelope, now: Millis): void {
     this.#turn(now, (time) => {
       this.#hear(envelope.from, time);
-      for (const record of envelope.news) this.#learn(record, time, envelope.from);
+      for (const record of envelope.news) this.#receiveNews(record, envelope.from, time);
     });
   }
 
@@ -216,11 +220,18 @@ export class Membership {
     this.#turn(now, (time) => this.#handle(message, time));
   }
 
-  /** Nothing listens there. */
+  /** A connection to this address was accepted. */
+  accepted(address: string, now: Millis): void {
+    this.#turn(now, () => this.#detector.accepted(address));
+  }
+
+  /** A connection to this address was refused. */
   refused(address: string, now: Millis): void {
     this.#turn(now, (time) => {
       this.#detector.refused(address, time);
-      if (this.#claimant?.record.address === address) this.#outlive(this.#claimant, time);
+      if (this.#claimant?.record.address === address) {
+        this.#claimant.hurry(time + this.#probeTimeoutMs);
+      }
     });
   }
 
@@ -268,6 +279,8 @@ export class Membership {
       case "ping-request":
         if (message.target === this.self.name) return this.#acknowledge(message, address);
         return this.#detector.receivePingRequest(message, address);
+      case "nack":
+        return this.#detector.receiveNack(message, name, now);
       case "ack":
         if (name === message.target) this.#farewell?.heard(name);
         this.#detector.receiveAck(message);
@@ -277,6 +290,15 @@ export class Membership {
 
   #acknowledge({ target, probe }: Ping | PingRequest, address: string): void {
     this.#outbox.send(address, { type: "ack", target, probe });
+  }
+
+  #receiveNews(record: MemberRecord, sender: MemberRecord, now: Millis): void {
+    const { name, state } = record;
+    const isDeath = state === "dead" && this.#table.isUp(name) &&
+      isNewer(record, this.#table.get(name)!);
+    if (!isDeath) return this.#learn(record, now, sender);
+    this.#learn({ ...record, state: "suspect" }, now, sender);
+    this.#detector.reportedDead(name, now);
   }
 
   /** All that a member knows. */
@@ -342,6 +364,7 @@ export class Membership {
     if (change === "nothing") return;
     if (isToldOn) this.#spread(record, now);
     this.#detector.changed(record, change, now);
+    if (isUpState(state)) this.#contacts.seenAt(name, address);
     if (change === "went") this.#contacts.gone(name, now);
     if (change === "came" || change === "went") {
       this.#outbox.peer(name, isUpState(state), address);

@@ -147,6 +147,10 @@ export interface Ping {
   readonly probe: number;
 }
 
+/** As the `probe` of a ping request: the target's TCP port has refused the sender, so try that too.
+ * It also says that the sender understands `nack`. Ordinary probes never count this far. */
+export const REFUSAL_PROBE = Number.MAX_SAFE_INTEGER;
+
 /** Ping this for me, and tell me if it answers. */
 export interface PingRequest {
   readonly type: "ping-request";
@@ -163,6 +167,12 @@ export interface Ack {
   readonly probe: number;
 }
 
+/** Answers a ping request with {@linkcode REFUSAL_PROBE}: the target's port refuses the sender too. */
+export interface Nack {
+  readonly type: "nack";
+  readonly target: NodeName;
+}
+
 /** Messages about members. */
 export type MembershipMessage =
   /** Asks to become a member, and for the others. */
@@ -171,7 +181,8 @@ export type MembershipMessage =
   | { readonly type: "welcome"; readonly members: readonly MemberRecord[] }
   | Ping
   | PingRequest
-  | Ack;
+  | Ack
+  | Nack;
 
 /** Messages on rumors. */
 export type RumorMessage =

@@ -64,7 +64,7 @@ export class OwnRecord {
 export class NameClaimant {
   readonly record: MemberRecord;
   readonly #pauseMs: Millis;
-  readonly #endsAt: Millis;
+  #endsAt: Millis;
   #askAt: Millis;
 
   /**
@@ -86,6 +86,11 @@ export class NameClaimant {
   /** Whether its time to answer is up. */
   isSilent(now: Millis): boolean {
     return now >= this.#endsAt;
+  }
+
+  /** Gives it no longer than this to answer. */
+  hurry(endsAt: Millis): void {
+    this.#endsAt = Math.min(this.#endsAt, endsAt);
   }
 
   /** Whether to ask it now; if so, it counts as asked. */

@@ -3,6 +3,8 @@
  *
  * Each node that hears of a suspicion times it itself. One whose own probe found it also keeps
  * telling the suspect, which might not hear of it otherwise (the buddy system of Lifeguard).
+ * Halfway through, it also asks others to tell the suspect and to bring back the answer: if only a few
+ * members reach both, the news alone may not find its way in time.
  *
  * @module
  */
@@ -12,9 +14,12 @@ import type { NodeName } from "./messages.ts";
 
 /** A suspicion. */
 interface Suspicion {
+  readonly beganAt: Millis;
   readonly expiresAt: Millis;
   /** When to tell the suspect next; Infinity if others do. */
   tellAt: Millis;
+  /** When to ask others; null until this node's own probe has failed, and Infinity afterwards. */
+  askAt: Millis | null;
 }
 
 /** All suspicions of a node. */
@@ -35,8 +40,8 @@ export class Suspicions {
   /** When there is something to do. */
   get deadline(): Millis {
     let at = Infinity;
-    for (const { expiresAt, tellAt } of this.#suspects.values()) {
-      at = Math.min(at, expiresAt, tellAt);
+    for (const { expiresAt, tellAt, askAt } of this.#suspects.values()) {
+      at = Math.min(at, expiresAt, tellAt, askAt ?? Infinity);
     }
     return at;
   }
@@ -48,7 +53,12 @@ export class Suspicions {
 
   /** Starts a suspicion, of another incarnation of the node than the one before, if any. */
   begin(name: NodeName, now: Millis): void {
-    this.#suspects.set(name, { expiresAt: now + this.#lastMs, tellAt: Infinity });
+    this.#suspects.set(name, {
+      beganAt: now,
+      expiresAt: now + this.#lastMs,
+      tellAt: Infinity,
+      askAt: null,
+    });
   }
 
   /** Ends it: the node is alive or gone. */
@@ -56,8 +66,16 @@ export class Suspicions {
     this.#suspects.delete(name);
   }
 
-  /** The suspect was silent here too: start telling it. */
+  /** The suspect hasn't answered this node's own probe. */
   confirm(name: NodeName, now: Millis): void {
+    const suspicion = this.#suspects.get(name);
+    if (suspicion === undefined) return;
+    suspicion.askAt ??= Math.max(now, suspicion.beganAt + this.#lastMs / 2);
+    this.startTelling(name, now);
+  }
+
+  /** Starts telling the suspect. */
+  startTelling(name: NodeName, now: Millis): void {
     const suspicion = this.#suspects.get(name);
     if (suspicion?.tellAt === Infinity) suspicion.tellAt = now;
   }
@@ -71,6 +89,13 @@ export class Suspicions {
   takeUntold(now: Millis): NodeName[] {
     const names = this.#select(({ tellAt }) => tellAt <= now);
     for (const name of names) this.#suspects.get(name)!.tellAt = now + this.#tellMs;
+    return names;
+  }
+
+  /** Suspects to ask others about now. */
+  takeUnasked(now: Millis): NodeName[] {
+    const names = this.#select(({ askAt }) => askAt !== null && askAt <= now);
+    for (const name of names) this.#suspects.get(name)!.askAt = Infinity;
     return names;
   }
 

@@ -55,6 +55,7 @@ export const GossipKind = {
   "ping-request": 42,
   ack: 43,
   inquiry: 44,
+  nack: 45,
 } as const satisfies Readonly<Record<GossipBody["type"], number>>;
 
 /** The largest message. */
@@ -187,4 +188,5 @@ const bodies = new MessageTuples<GossipBody>(GossipKind, {
   ping: { target: name, probe: count },
   "ping-request": { target: name, address, probe: count },
   ack: { target: name, probe: count },
+  nack: { target: name },
 });

@@ -6,6 +6,8 @@ import { parseNames } from "../../../src/core/cli/values/words.ts";
 import { SYSTEM_CLOCK } from "../../../src/core/host/links/link_clock.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
 import { refuseToAdd } from "../../../src/gossip/cli/gossip_machines.ts";
+import { watchMachines } from "../../../src/gossip/cli/machines_watcher.ts";
+import { News } from "../../news.ts";
 import { GossipOutput } from "../../../src/gossip/cli/gossip_output.ts";
 import { type GossipPort, GossipSession } from "../../../src/gossip/cli/gossip_session.ts";
 import { describeSummary, summarize } from "../../../src/gossip/cli/gossip_summary.ts";
@@ -50,6 +52,60 @@ function sessionOf(peers: GossipReport["peers"] = []) {
   const session = new GossipSession({ machines: MACHINES, path: "m.txt", self: "a" }, node, output);
   return { session, did, streams };
 }
+
+Deno.test("when the file changes, added nodes and known ones that are down are sought again", () => {
+  const moved = MACHINES.map(({ name, address }) => ({
+    name,
+    address: { host: "h", port: address.port + 1000 },
+  }));
+  const c = { name: "c", address: "h:7003", incarnation: 1, state: "alive" as "alive" | "left" };
+  const { session, did } = sessionOf([c]);
+  session.begin(["b"]);
+  session.updateMachines(MACHINES);
+  session.updateMachines(moved);
+  assert.deepEqual(did.splice(0), ["join b 7002", "join b 8002"]);
+  c.state = "left";
+  session.updateMachines(moved);
+  session.updateMachines(moved);
+  assert.deepEqual(did, ["join c 8003"]);
+
+  const stranger = sessionOf();
+  stranger.session.updateMachines(moved);
+  assert.deepEqual(stranger.did, [], "the file alone adds nobody");
+  stranger.session.add("b");
+  assert.deepEqual(stranger.did, ["join b 8002"]);
+});
+
+ioTest(
+  "a changed machines file is read again, and a broken one is reported and ignored",
+  async () => {
+    const folder = await Deno.makeTempDir();
+    await using cleanup = new AsyncDisposableStack();
+    cleanup.defer(() => Deno.remove(folder, { recursive: true }));
+    const path = `${folder}/m.txt`;
+    const news = new News();
+    const warnings: string[] = [];
+    let ports: number[] = [];
+    await Deno.writeTextFile(path, "a h:1\nb nowhere\n");
+    await using _watcher = watchMachines(
+      path,
+      MACHINES,
+      (machines) => {
+        ports = machines.map(({ address }) => address.port);
+        news.tell();
+      },
+      (text) => warnings.push(text),
+      5,
+    );
+    await news.until("a warning", () => warnings.length > 0);
+    assert.deepEqual(ports, [7001, 7002, 7003]);
+    await Deno.writeTextFile(`${path}.new`, "a h:1\nb h:2\n");
+    await Deno.rename(`${path}.new`, path);
+    await news.until("the new addresses", () => ports.join() === "1,2");
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0]!, /m\.txt:2: .*; keeping the addresses that were read before$/);
+  },
+);
 
 Deno.test("a line is a command, and the text to say stands as it is", () => {
   const cases: [line: string, did: string[], answered: string[]][] = [

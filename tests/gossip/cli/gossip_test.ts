@@ -330,3 +330,22 @@ ioTest("what doesn't go together is refused in one line", async () => {
     assertRefused(await runHere(["gossip", ...words]), 2, complaint);
   }
 });
+
+ioTest("a node with --listen and --advertise is known at the advertised address", async () => {
+  await using network = Gossips.of("a", "b");
+  const a = network.start("a");
+  const b = network.start(
+    "b",
+    "--peers",
+    "a",
+    "--listen",
+    "127.0.0.1:0",
+    "--advertise",
+    "localhost:0",
+  );
+  await network.meet([a, b]);
+  const { address } = await b.event("listening");
+  assert.notEqual(address, network.addresses[1]);
+  const advertised = String(address).replace("127.0.0.1", "localhost");
+  assert.ok(JSON.stringify(await ask(a, "status")).includes(`"${advertised}"`));
+});

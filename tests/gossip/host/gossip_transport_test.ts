@@ -18,6 +18,7 @@ import { ioTest } from "../../permissions.ts";
 /** A transport, and what it was told. */
 class End implements GossipHandler, AsyncDisposable {
   readonly heard: GossipMessage[] = [];
+  readonly acceptances: string[] = [];
   readonly refusals: string[] = [];
   turns = 0;
   transport!: GossipTransport;
@@ -41,6 +42,11 @@ class End implements GossipHandler, AsyncDisposable {
 
   receive(message: GossipMessage): void {
     this.heard.push(message);
+    this.#news.tell();
+  }
+
+  accepted(address: string): void {
+    this.acceptances.push(address);
     this.#news.tell();
   }
 
@@ -101,6 +107,24 @@ ioTest("small messages go as datagrams, large ones over one kept connection", as
   assert.equal(a.transport.traffic.unsent, 0);
   assert.equal(a.transport.connections, 1);
   assert.ok(b.turns > 0);
+});
+
+ioTest("a connection is replaced when a higher incarnation is heard from its address", async () => {
+  await using a = await End.open();
+  await using b = await End.open();
+  const hear = async (incarnation: number) => {
+    const from = { name: "b", address: b.address, incarnation, state: "alive" } as const;
+    const count = a.heard.length;
+    b.transport.send(a.address, { type: "pull", from, news: [] });
+    await a.until(() => a.heard.length > count);
+  };
+  await hear(1);
+  a.transport.send(b.address, push(5000));
+  await b.until(() => b.heard.length === 1);
+  await hear(1);
+  assert.equal(a.transport.connections, 1);
+  await hear(2);
+  assert.equal(a.transport.connections, 0, "it may lead to the IP address of the old process");
 });
 
 ioTest("a connection is opened anew when the other side was started again", async () => {
@@ -184,6 +208,8 @@ ioTest("who is gone is told from who is there", async () => {
   a.transport.check(gone);
   await a.until(() => a.refusals.length === 2);
   assert.deepEqual(a.refusals, [gone, gone]);
+  await a.until(() => a.acceptances.length > 0);
+  assert.deepEqual(a.acceptances, [b.address]);
   assert.equal(b.transport.traffic.malformed, 0, "a look is no message");
 });
 

@@ -5,10 +5,11 @@ import {
 } from "../../../src/gossip/protocol/failure_detector.ts";
 import type { MembershipOptions } from "../../../src/gossip/protocol/gossip_options.ts";
 import { MemberTable } from "../../../src/gossip/protocol/member_table.ts";
-import type {
-  MemberRecord,
-  MembershipMessage,
-  MemberState,
+import {
+  type MemberRecord,
+  type MembershipMessage,
+  type MemberState,
+  REFUSAL_PROBE,
 } from "../../../src/gossip/protocol/messages.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
 import { record } from "../wire/gossip_fixture.ts";
@@ -68,16 +69,17 @@ class Bench implements DetectorOutbox {
   }
 
   send(address: string, body: MembershipMessage): void {
-    const target = "target" in body ? ` ${body.target} ${body.probe}` : "";
-    this.#lines.push(`${body.type}${target} to ${address}`);
+    const target = "target" in body ? ` ${body.target}` : "";
+    const probe = "probe" in body ? ` ${body.probe}` : "";
+    this.#lines.push(`${body.type}${target}${probe} to ${address}`);
   }
 
   check(address: string): void {
     this.#lines.push(`check ${address}`);
   }
 
-  confront(suspect: MemberRecord): void {
-    this.#lines.push(`confront ${suspect.name}`);
+  attach({ name, state }: MemberRecord): void {
+    this.#lines.push(`${state === "suspect" ? "confront" : "attach"} ${name}`);
   }
 
   accuse({ name, state, incarnation }: MemberRecord): void {
@@ -153,6 +155,18 @@ Deno.test("a suspect is told so until it contradicts, or its time is over", () =
   assert.ok(!alive.run(999).includes("confront ada"));
 });
 
+Deno.test("halfway through its own suspicion, a node asks all others about the suspect, once", () => {
+  const bench = new Bench("ada");
+  bench.runToPing();
+  bench.run(1000);
+  for (const name of ["ben", "cyd"]) bench.learn(name);
+  const asked = (ms: number) =>
+    bench.run(ms).filter((line) => line.startsWith("ping-request ada 0")).toSorted();
+  assert.deepEqual(asked(2499), []);
+  assert.deepEqual(asked(1), ["ping-request ada 0 to ben:1", "ping-request ada 0 to cyd:1"]);
+  assert.deepEqual(asked(2400), []);
+});
+
 Deno.test("a suspicion that others had lasts as long, and they tell the suspect", () => {
   const bench = new Bench("ada", "ben");
   bench.learn("ada", "suspect");
@@ -175,20 +189,77 @@ Deno.test("a new suspicion of a later incarnation has its full time", () => {
   assert.ok(bench.run(1).includes("ada is dead"));
 });
 
-Deno.test("if the machine says that nobody listens, who is silent is dead at once", () => {
+Deno.test("a silent member that refuses is dead a timeout later, if there is nobody else to ask", () => {
   const bench = new Bench("ada");
   bench.runToPing();
-  bench.detector.refused("ada:1", bench.now);
-  assert.deepEqual(bench.take(), [], "it has not been silent for long");
   bench.run(400);
   bench.detector.refused("ben:1", bench.now);
-  assert.deepEqual(bench.take(), [], "somebody else isn't there");
+  assert.deepEqual(bench.take(), [], "that is another address");
   bench.detector.refused("ada:1", bench.now);
-  assert.deepEqual(bench.take(), ["ada is dead"]);
+  assert.ok(!bench.run(399).includes("ada is dead"));
+  assert.ok(bench.run(1).includes("ada is dead"));
+});
 
-  bench.learn("cyd", "suspect");
-  bench.detector.refused("cyd:1", bench.now);
-  assert.deepEqual(bench.take(), ["cyd is dead"], "a suspect, whoever suspects it");
+/** Ada is a suspect, and her port has just refused. Ben and cyd answer their probes. */
+function refusedBench(): { bench: Bench; run: (ms: number) => string[] } {
+  const bench = new Bench("ada", "ben", "cyd");
+  bench.learn("ada", "suspect");
+  bench.detector.refused("ada:1", bench.now);
+  const run = (ms: number) =>
+    Array.from({ length: ms }, () => {
+      bench.detector.heardFrom("ben");
+      bench.detector.heardFrom("cyd");
+      return bench.run(1);
+    }).flat();
+  return { bench, run };
+}
+
+const NACK = { type: "nack", target: "ada" } as const;
+
+Deno.test("after a refusal all others are asked, and their nacks shorten the suspicion", () => {
+  for (const [nacks, afterMs] of [[["ben", "cyd"], 400], [["ben"], 800], [[], 5000]] as const) {
+    const { bench, run } = refusedBench();
+    assert.deepEqual(bench.take().filter((line) => line.startsWith("ping-request")), [
+      `ping-request ada ${REFUSAL_PROBE} to ben:1`,
+      `ping-request ada ${REFUSAL_PROBE} to cyd:1`,
+    ]);
+    for (const name of nacks) bench.detector.receiveNack(NACK, name, bench.now);
+    assert.ok(!run(afterMs - 1).includes("ada is dead"), `${nacks.length} nacks`);
+    assert.ok(run(1).includes("ada is dead"), `${nacks.length} nacks`);
+  }
+});
+
+Deno.test("one member that reaches the suspect outweighs the nacks, and later refusals", () => {
+  const { bench, run } = refusedBench();
+  bench.detector.receiveNack(NACK, "ben", bench.now);
+  bench.detector.receiveAck({ type: "ack", target: "ada", probe: REFUSAL_PROBE });
+  bench.take();
+  bench.detector.refused("ada:1", bench.now);
+  assert.deepEqual(bench.take(), []);
+  assert.ok(!run(4999).includes("ada is dead"));
+});
+
+Deno.test("a node that is asked to verify a refusal says what the port did", () => {
+  const bench = new Bench("ada", "ben");
+  const ask = (address: string, probe: number) => {
+    bench.detector.receivePingRequest(
+      { type: "ping-request", target: "ada", address, probe },
+      "ben:1",
+    );
+    return bench.take().filter((line) => line.startsWith("check"));
+  };
+  assert.deepEqual(ask("ada:1", 7), [], "an ordinary request, as from a released node");
+  assert.deepEqual(ask("other:1", REFUSAL_PROBE), [], "only members' addresses are tried");
+  assert.deepEqual(ask("ada:1", REFUSAL_PROBE), ["check ada:1"]);
+  bench.detector.accepted("ada:1");
+  assert.deepEqual(bench.take(), [`ack ada ${REFUSAL_PROBE} to ben:1`]);
+  ask("ada:1", REFUSAL_PROBE);
+  bench.detector.refused("ada:1", bench.now);
+  assert.deepEqual(bench.take(), ["nack ada to ben:1"]);
+  bench.detector.heardFrom("ada");
+  ask("ada:1", REFUSAL_PROBE);
+  bench.detector.refused("ada:1", bench.now);
+  assert.deepEqual(bench.take(), [], "this port refuses although ada is alive");
 });
 
 Deno.test("who has answered isn't dead because of an answer that comes late", () => {
@@ -197,7 +268,7 @@ Deno.test("who has answered isn't dead because of an answer that comes late", ()
   bench.run(400);
   bench.detector.receiveAck({ type: "ack", target: "ada", probe: 1 });
   bench.detector.refused("ada:1", bench.now);
-  assert.deepEqual(bench.take().filter((line) => line.includes("dead")), []);
+  assert.deepEqual(bench.run(1000).filter((line) => line.includes("dead")), []);
 });
 
 Deno.test("a ping for somebody else is sent, and its answer handed on once", () => {

@@ -247,7 +247,99 @@ Deno.test("a quiet network says little: about two messages for each node and int
   }
 });
 
+// --- firewalls that reject
+
+/** Rejects connections on these links, and datagrams too unless it is for TCP only. */
+function reject(network: VirtualGossip, isOn: VirtualGossip["isCut"], isTcpOnly = false): void {
+  network.isRejected = isOn;
+  network.isCut = (from, to) => !isTcpOnly && isOn(from, to);
+}
+
+Deno.test("a firewall between two nodes gets neither reported down, and a kill is still noticed", () => {
+  for (const seed of seeds(8)) {
+    const network = startedNetwork(seed <= 4 ? 3 : 8, { seed, loss: 0.1 });
+    const since = network.now;
+    const links = seed % 2 === 0 ? ["n0 n1"] : ["n0 n1", "n1 n0"];
+    reject(network, (from, to) => links.includes(`${from} ${to}`), seed % 4 < 2);
+    network.run(20_000);
+    reject(network, () => false);
+    network.run(10_000);
+    assert.deepEqual(network.downs(since), [], `seed ${seed}`);
+    network.kill("n1");
+    network.runUntil(() => network.isMissed("n1"), suspicionMs);
+  }
+});
+
+Deno.test("a node that only one of ten others reaches is not reported down", () => {
+  for (const seed of seeds(3)) {
+    const network = startedNetwork(11, { seed });
+    const since = network.now;
+    reject(network, (from, to) => [from, to].includes("n0") && ![from, to].includes("n1"));
+    network.run(20_000);
+    assert.deepEqual(network.downs(since), []);
+  }
+});
+
+Deno.test("a stopped node is not reported down because one other node is refused", () => {
+  for (const seed of seeds(4)) {
+    const network = startedNetwork(3, { seed });
+    const since = network.now;
+    reject(network, (from, to) => from === "n0" && to === "n1", true);
+    network.pause("n1", 3000);
+    network.run(10_000);
+    assert.deepEqual(network.downs(since), []);
+  }
+});
+
+Deno.test("a slow node whose TCP port is closed to all is reported down once at most", () => {
+  const network = startedNetwork(4, { seed: 1 });
+  const since = network.now;
+  reject(network, (_, to) => to === "n1", true);
+  for (let i = 0; i < 5; i++) {
+    network.pause("n1", 3000);
+    network.run(8000);
+  }
+  assert.ok(network.downs(since).length <= 3, network.downs(since).join("\n"));
+  assert.ok(network.isComplete);
+});
+
+Deno.test("what a rejected node has concluded gets nobody else reported down after healing", () => {
+  for (const seed of seeds(8)) {
+    const network = startedNetwork(4, { seed });
+    const since = network.now;
+    reject(network, (from, to) => from === "n0" || to === "n0");
+    network.runUntil(() => network.up("n0").length === 0);
+    reject(network, () => false);
+    network.runUntil(() => network.isComplete, 10_000);
+    assert.deepEqual(network.downs(since).filter((line) => !line.includes("n0")), []);
+  }
+});
+
+Deno.test("the only survivor of three notices both kills before a suspicion ends", () => {
+  for (const seed of seeds(4)) {
+    const network = startedNetwork(3, { seed });
+    network.kill("n1");
+    network.kill("n2");
+    network.runUntil(() => network.isComplete, 6 * probeIntervalMs);
+  }
+});
+
 // --- coming back
+
+Deno.test("a seed that has moved is found at its new address after a goodbye", () => {
+  const network = newNetwork({ seed: 1 });
+  network.boot("n3");
+  network.boot("n0", "n3");
+  network.runUntil(() => network.isComplete);
+  network.kill("n3");
+  network.runUntil(() => network.isMissed("n3"));
+  network.boot("n3", "n0", { at: "elsewhere" });
+  network.runUntil(() => isKnownElsewhere(network), 5000);
+  network.leave("elsewhere");
+  network.runUntil(() => network.left.size === 1 && network.isMissed("n3"));
+  network.boot("n3", undefined, { at: "elsewhere" });
+  network.runUntil(() => isKnownElsewhere(network), 10_000);
+});
 
 Deno.test("a partition of 8 and 12 heals by itself, and nobody is missed meanwhile", () => {
   for (const seed of seeds(4)) {
@@ -527,12 +619,15 @@ Deno.test("who is said to have our name is believed when it says so itself", () 
   assert.deepEqual(lone.displaced, ["other:1"]);
 });
 
-Deno.test("where the machine says that nobody is there, ours is the name at once", () => {
+Deno.test("a claimant whose port refuses has only one probe timeout to answer", () => {
   const lone = new Lone();
   lone.hear("ada", "alive", 99, "other:1");
   lone.membership.refused("another:1", lone.now);
-  assert.equal(lone.membership.self.incarnation, 10);
+  lone.run(probeTimeoutMs);
   lone.membership.refused("other:1", lone.now);
+  lone.run(probeTimeoutMs - 1);
+  assert.equal(lone.membership.self.incarnation, 10);
+  lone.run(1);
   assert.equal(lone.membership.self.incarnation, 100);
 });
 

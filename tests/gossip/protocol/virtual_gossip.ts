@@ -93,6 +93,8 @@ export class VirtualGossip extends VirtualWorld {
   delayOf: (message: GossipMessage) => Millis;
   /** Whether messages can't go from one machine to another. */
   isCut: (from: string, to: string) => boolean = () => false;
+  /** Whether a firewall answers connections from one machine to another with a reset. */
+  isRejected: (from: string, to: string) => boolean = () => false;
   readonly events: PeerEvent[] = [];
   /** The names of those that were displaced, and the nodes that have left, as they said. */
   readonly displaced: NodeName[] = [];
@@ -270,8 +272,10 @@ export class VirtualGossip extends VirtualWorld {
   #check(from: string, to: string): void {
     if (!this.#answersChecks) return;
     this.after(2 * this.#longestMs, () => {
-      if (this.isCut(from, to) || this.#nodes.has(to)) return;
-      this.#nodes.get(from)?.process.do((node, now) => node.refused(addressOf(to), now));
+      const isRejected = this.isRejected(from, to);
+      if (!isRejected && (this.isCut(from, to) || this.isCut(to, from))) return;
+      const result = !isRejected && this.#nodes.has(to) ? "accepted" : "refused";
+      this.#nodes.get(from)?.process.do((node, now) => node[result](addressOf(to), now));
     });
   }
 

@@ -58,6 +58,7 @@ export const GOSSIP_BODIES = {
   join: { type: "join" },
   welcome: { type: "welcome", members: [ENVELOPE.from, ...ENVELOPE.news] },
   ping: { type: "ping", target: "a", probe: 12 },
+  nack: { type: "nack", target: "c" },
   "ping-request": { type: "ping-request", target: "c", address: "10.0.0.9:7001", probe: 13 },
   ack: { type: "ack", target: "c", probe: 13 },
 } as const satisfies { readonly [Type in GossipBody["type"]]: GossipBody };
