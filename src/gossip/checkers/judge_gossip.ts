@@ -5,6 +5,9 @@
  */
 
 import type { GossipHistory } from "../history/gossip_history.ts";
+import { checkExchanges } from "./exchanges.ts";
+import { checkFirewalls } from "./firewalls.ts";
+import { checkSchedule } from "./schedule.ts";
 import { checkEverywhere, checkKept } from "./lists.ts";
 import type { GossipViolation } from "./verdict.ts";
 import { checkPace } from "./pace.ts";
@@ -23,6 +26,9 @@ const CHECKS = [
   checkBounded,
   checkMeasured,
   checkPace,
+  checkFirewalls,
+  checkExchanges,
+  checkSchedule,
 ];
 
 /** Returns at most one violation per property, in their order; none if all held. */

@@ -113,6 +113,8 @@ function rows(happened: GossipFaultCounts): [string, number][] {
     ["nodes displaced by a namesake", happened.displaced],
     ["drills after the faults", happened.drilled],
     ["splits after the faults", happened.split],
+    ["long-lived firewalls", happened.firewalls],
+    ["restarts at a new address", happened.moved],
     ["pauses", happened.paused],
     ["connections refused", happened.refused],
     ["false failure reports", happened.falseAlarms],

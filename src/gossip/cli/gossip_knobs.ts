@@ -207,6 +207,11 @@ export const GOSSIP_FAULT_KNOBS = {
     "reach both",
   ],
   "--partition-max": ["partitionMaxMs", spell, "Longest time that a partition or a cut lasts"],
+  "--rejects": [
+    "rejectRate",
+    share,
+    "Share of partitions, cuts and splits that reject connections instead of dropping them",
+  ],
   "--crashes": ["crashes", times, "How often a node crashes"],
   "--outages": ["outages", times, "How often several nodes crash at once"],
   "--outage-share": ["outageShare", share, "Share of nodes that crash then"],
@@ -241,6 +246,22 @@ export const GOSSIP_FAULT_KNOBS = {
     "moveRate",
     share,
     "Share of restarts at which a node has a new address, if no other joins through it",
+  ],
+  "--seed-moves": [
+    "seedMoveRate",
+    share,
+    "The same for nodes that others join through; the machines file is then updated",
+  ],
+  "--ip-changes": [
+    "ipChangeRate",
+    share,
+    "Share of restarts at which a node's host name has a new IP address",
+  ],
+  "--firewalls": [
+    "firewalls",
+    count(0, 100),
+    "After everything has healed: how often a firewall rejects or drops some traffic of one node " +
+    "for a long time, in one direction or both",
   ],
   "--splits": [
     "splits",

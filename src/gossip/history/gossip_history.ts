@@ -5,6 +5,7 @@
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { ExchangeLimits, ExchangeLog } from "./exchange_steps.ts";
 
 /** Identifies a rumor: its origin, the process of that node, and its number in that process. */
 export interface SaidRumor {
@@ -100,6 +101,18 @@ export interface GossipLimits {
   /** While all is well, all nodes know within this time of a rumor, of a node that went, and of one
    * that came. */
   readonly paceMs: Readonly<Record<"rumor" | "down" | "up", Millis>>;
+  readonly exchange: ExchangeLimits;
+}
+
+/** A long-lived firewall in a network without other faults. */
+export interface FirewallPeriod {
+  /** A noun phrase. */
+  readonly description: string;
+  /** The node that it separates from all others; null if there is none. */
+  readonly isolated: ProcessId | null;
+  readonly at: Millis;
+  /** When it was gone and the nodes had found one another again; Infinity if they never had. */
+  readonly recoveredAt: Millis;
 }
 
 /** A run. */
@@ -109,6 +122,9 @@ export interface GossipHistory {
   readonly events: readonly GossipEvent[];
   /** In any order. */
   readonly tellings: readonly Telling[];
+  /** One for each process. */
+  readonly exchanges: readonly ExchangeLog[];
+  readonly firewalls: readonly FirewallPeriod[];
   /** When the faults were over and the nodes had had time to find one another; Infinity if the run
    * ended before. */
   readonly settledAt: Millis;
@@ -141,6 +157,9 @@ export const GOSSIP_MEANINGS = {
   bounded: "No node sends a rumor more often than its settings allow",
   measured: "A node knows how many others have heard its rumors",
   pace: "Without faults, all nodes soon know of a rumor, and of a node that comes or goes",
+  reachable: "A firewall gets no node reported down that others reach, and makes no node flap",
+  exchanges: "An exchange of anti-entropy gives both nodes exactly the rumors that they lack",
+  schedule: "A node starts anti-entropy when it is due, and no more often",
 } as const;
 
 /** A promise of a gossip network. */

@@ -19,6 +19,11 @@ export class HeardRumors {
     this.#maxPieces = maxPieces;
   }
 
+  /** How many were heard, or given up. */
+  get size(): number {
+    return this.#had.size;
+  }
+
   /** Whether it was heard, or given up. */
   has(key: string): boolean {
     return this.#had.has(key);

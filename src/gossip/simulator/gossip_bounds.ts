@@ -8,6 +8,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
+import type { ExchangeLimits } from "../history/exchange_steps.ts";
 import { REPEATS_ON_LEAVING } from "../protocol/farewell.ts";
 import { REQUESTED_AGAIN_MS } from "../protocol/rumor_packer.ts";
 import { BROKEN_MAX_MS } from "./gossip_network.ts";
@@ -80,8 +81,8 @@ export function spreadMsOf(run: Run): Millis {
  * While all is well: how long it may take until all nodes know of a rumor, of a node that went, and
  * of one that came.
  *
- * A node that went is found silent as after the faults. If its machine says so, it needn't be
- * suspected first. A node that comes asks its contact, again if that was lost, and has been probed
+ * A node that went is found silent as after the faults. If its machine refuses connections, its
+ * suspicion ends early. A node that comes asks its contact, again if that was lost, and has been probed
  * by all after a round.
  */
 export function paceMsOf(run: Run): Readonly<Record<"rumor" | "down" | "up", Millis>> {
@@ -90,9 +91,25 @@ export function paceMsOf(run: Run): Readonly<Record<"rumor" | "down" | "up", Mil
   const suspectedMs = faults.silentRate === 0 ? 0 : suspicionMs;
   return {
     // A list may drop a rumor before all have it. A founder may say one while it knows nobody.
-    rumor: mayDrop(run) ? Infinity : spreadMsOf(run) + (hasFounder ? seekingMsOf(run) : 0),
+    rumor: mayDrop(run) || run.antiEntropyMs === null
+      ? Infinity
+      : spreadMsOf(run) + (hasFounder ? seekingMsOf(run) : 0),
     down: CLOCKS * (roundMs + suspectedMs) + 6 * wayMsOf(run),
     up: CLOCKS * (roundMs + seekingMsOf(run)) + 6 * wayMsOf(run),
+  };
+}
+
+/** What anti-entropy must keep to. The numbers aren't imported from the protocol, so that the checkers
+ * notice if it changes them. */
+export function exchangeLimitsOf({ antiEntropyMs, maxSupplied, faults }: Run): ExchangeLimits {
+  return {
+    intervalMs: antiEntropyMs,
+    supplyRumors: maxSupplied ?? 500,
+    supplyUnits: 128 * 1024,
+    soonMs: 1000,
+    answerMs: 1000,
+    retries: 3,
+    lateMs: (1 + faults.driftRate) * faults.lateMaxMs,
   };
 }
 

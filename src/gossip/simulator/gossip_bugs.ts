@@ -5,6 +5,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
+import type { Contact } from "../protocol/contacts.ts";
 import { GossipNode } from "../protocol/gossip_node.ts";
 import { type GossipMessage, MAX_MEMBERS, type MemberRecord } from "../protocol/messages.ts";
 import { GOSSIP_RULES, type GossipOutbox, type GossipRules } from "../protocol/gossip_options.ts";
@@ -174,6 +175,84 @@ const BUGS: readonly GossipBug[] = [
     caughtBy: "members",
     makeNode: (options, ...world) => new Waiter({ ...options, suspicionMs: Infinity }, ...world),
   },
+  {
+    // right:  a refused node asks all others whether they get through
+    // here:   it believes the refusal
+    name: "refusal-is-proof",
+    explanation:
+      "a silent node whose port refuses a connection is dead at once, so a firewall between two " +
+      "nodes gets one reported down that all others reach",
+    caughtBy: "reachable",
+    makeNode: (...node) => new TrustsRefusals(...node),
+  },
+  {
+    // right:  another node's report of a death is only a suspicion
+    // here:   it is accepted
+    name: "believes-reports",
+    explanation:
+      "a node accepts another's report of a death without trying itself, so a node that was cut " +
+      "off gets healthy ones reported down",
+    caughtBy: "reachable",
+    makeNode: (...node) => new TrustsReports(...node),
+  },
+  {
+    // right:  after a refusal that proved wrong, a port must accept before its refusals count again
+    // here:   any message from the node is enough
+    name: "forgets-firewall",
+    explanation:
+      "nodes forget that a live node's port refuses connections, so a slow node behind a firewall " +
+      "is reported down again and again",
+    caughtBy: "reachable",
+    makeNode: (...node) => new ForgetsFirewall(...node),
+  },
+  {
+    // right:  a contact is sought at the address that the machines file has now
+    // here:   the file is read once
+    name: "keeps-seed-address",
+    explanation:
+      "nodes ignore a new address of the node that they joined through, so it stays alone after " +
+      "it has moved",
+    caughtBy: "members",
+    makeNode: (...node) => new KeepsSeedAddress(...node),
+  },
+  {
+    // right:  a contact that has gone is also sought where it was last seen
+    // here:   only at the address in the machines file
+    name: "forgets-seed-move",
+    explanation:
+      "nodes seek the node that they joined through only at the address in their file, so if it " +
+      "has moved, it stays alone after a goodbye and a restart",
+    caughtBy: "members",
+    makeNode: (...node) => new ForgetsSeedMove(...node),
+  },
+  {
+    // right:  a node that lacks something sends a digest back
+    // here:   it waits for an exchange of its own
+    name: "never-asks-back",
+    explanation:
+      "a node never replies with its own digest, so an exchange repairs only one side, and only " +
+      "as much as fits into one message",
+    caughtBy: "exchanges",
+    makeNode: (options, outbox, ...world) => {
+      const send: GossipOutbox["send"] = (address, message) => {
+        if (message.type !== "digest" || message.isQuestion) outbox.send(address, message);
+      };
+      return new GossipNode(options, { ...outbox, send }, ...world);
+    },
+  },
+  {
+    // right:  exchanges come at the interval that was set
+    // here:   three times as rarely
+    name: "rare-exchanges",
+    explanation:
+      "nodes compare what they have heard three times as rarely as they should, so a missed rumor " +
+      "arrives late",
+    caughtBy: "schedule",
+    makeNode: (options, ...world) => {
+      const antiEntropyMs = options.antiEntropyMs === null ? null : 3 * options.antiEntropyMs;
+      return new GossipNode({ ...options, antiEntropyMs }, ...world);
+    },
+  },
 ];
 
 /** The bugs in a gossip network, by name. */
@@ -264,5 +343,64 @@ class SelflessNode extends GossipNode {
 class Waiter extends GossipNode {
   override refused(): void {
     // It may soon be back.
+  }
+}
+
+/** A message in which a member itself says that it is dead, which a node accepts without a check. */
+function deathOf(member: MemberRecord): GossipMessage {
+  const from = { ...member, state: "dead" } as const;
+  return { type: "ack", target: member.name, probe: 0, from, news: [] };
+}
+
+class TrustsRefusals extends GossipNode {
+  override refused(address: string, now: Millis): void {
+    const member = this.members.slice(1).find((member) => member.address === address);
+    if (member !== undefined) super.receive(deathOf(member), now);
+  }
+}
+
+class TrustsReports extends GossipNode {
+  override receive(message: GossipMessage, now: Millis): void {
+    for (const record of message.news) {
+      const isOwn = record.name === this.members[0]!.name;
+      if (record.state === "dead" && !isOwn) super.receive(deathOf(record), now);
+    }
+    super.receive(message, now);
+  }
+}
+
+class ForgetsFirewall extends GossipNode {
+  override receive(message: GossipMessage, now: Millis): void {
+    super.receive(message, now);
+    this.accepted(message.from.address, now);
+  }
+}
+
+class KeepsSeedAddress extends GossipNode {
+  #hasJoined = false;
+
+  override join(contact: Contact, now: Millis): void {
+    if (!this.#hasJoined) super.join(contact, now);
+    this.#hasJoined = true;
+  }
+}
+
+class ForgetsSeedMove extends GossipNode {
+  readonly #given: Set<string>;
+
+  constructor(...[options, outbox, ...world]: Parameters<GossipMaker>) {
+    const given = new Set<string>();
+    const send: GossipOutbox["send"] = (address, message) => {
+      const isSought = message.type === "join" &&
+        this.members.some((member) => member.address === address && member.state === "left");
+      if (!isSought || given.has(address)) outbox.send(address, message);
+    };
+    super(options, { ...outbox, send }, ...world);
+    this.#given = given;
+  }
+
+  override join(contact: Contact, now: Millis): void {
+    this.#given.add(contact.address);
+    super.join(contact, now);
   }
 }

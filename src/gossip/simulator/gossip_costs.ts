@@ -31,13 +31,15 @@ export interface GossipTraffic {
   readonly messages: number;
   readonly bytes: number;
   readonly falseAlarms: number;
+  /** When the nodes had found one another for the first time after the faults. */
+  readonly recoveredAt: number;
 }
 
 /** The costs of a run. */
 export function gossipCostsOf(
   run: GossipSimulationOptions,
   history: GossipHistory,
-  { messages, bytes, falseAlarms }: GossipTraffic,
+  { messages, bytes, falseAlarms, recoveredAt }: GossipTraffic,
 ): Costs {
   const { events, settledAt, endAt, knowledge } = history;
   const { intervalMs, probeIntervalMs, faultPeriodMs, suspicionMs, nodes } = run;
@@ -48,7 +50,7 @@ export function gossipCostsOf(
   const { silentRate } = run.faults;
   const isGoodbye = events.findLast((event) => event.event === "ended")?.isGoodbye === true;
   const downMs = lastOf(tidings, "down");
-  const recoveryMs = settledAt - faultPeriodMs - suspicionMs;
+  const recoveryMs = recoveredAt - faultPeriodMs - suspicionMs;
   return withoutGaps({
     spread: mayDrop(run) ? null : over(medianSpreadOf(tidings), intervalMs),
     repair: repairOf(run, history),

@@ -35,6 +35,16 @@ export interface GossipFaults extends MachineFaults {
   readonly setBackRate: number;
   /** The share of restarts at another address, limited to nodes that no other joins through. */
   readonly moveRate: number;
+  /** The same for nodes that others join through, until healing; the machines file is then updated.
+   * Also the probability that a founder moves once more after healing, without an update. */
+  readonly seedMoveRate: number;
+  /** The share of restarts at which the host name gets a new IP address, until healing. Running
+   * processes send their datagrams to the old one for some seconds. */
+  readonly ipChangeRate: number;
+  /** The share of partitions, cut links and splits that reject connections instead of dropping them. */
+  readonly rejectRate: number;
+  /** How often a firewall stays for long, when the nodes have found one another. */
+  readonly firewalls: number;
   /** How often the nodes, when they have found one another, are in two parts for so long that each
    * takes the other for dead. A founder has gone by then, so that no part can ask it for the other. */
   readonly splits: number;
@@ -58,6 +68,10 @@ export const NO_GOSSIP_FAULTS: GossipFaults = Object.freeze({
   visitors: 0,
   setBackRate: 0,
   moveRate: 0,
+  seedMoveRate: 0,
+  ipChangeRate: 0,
+  rejectRate: 0,
+  firewalls: 0,
   splits: 0,
   drills: 0,
 });
@@ -70,8 +84,12 @@ export function noGossipFaultCounts() {
     overTcp: 0,
     /** Those not delivered, because there was no route or no process. */
     overTcpLost: 0,
-    /** How often a node found that nothing listens at an address. */
+    /** Connections that a machine or a firewall refused. */
     refused: 0,
+    /** Firewalls that stayed for long. */
+    firewalls: 0,
+    /** Restarts at a new address, or with a new IP address. */
+    moved: 0,
     /** Processes that gave way to another one of the same name. */
     displaced: 0,
     /** Processes that left in good order. */

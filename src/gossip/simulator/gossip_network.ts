@@ -22,7 +22,18 @@ import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simul
 import { streamOf } from "../../simulation/simulator/streams.ts";
 
 /** Streams of random numbers, apart from the run's. */
-const STREAM = { datagrams: 1, connections: 5, calm: 7, breaking: 8, stranger: 9 } as const;
+const STREAM = {
+  datagrams: 1,
+  connections: 5,
+  calm: 7,
+  breaking: 8,
+  stranger: 9,
+  rejecting: 10,
+} as const;
+
+/** What a blocked link does. Rejecting lets connections in the other direction through, as a stateful
+ * firewall does, and a rejected datagram is just lost. */
+export type Blocking = "drop" | "reject" | "reject-tcp";
 
 /** Larger messages use connections. */
 const DATAGRAM_BYTES = 1200;
@@ -48,11 +59,18 @@ export class GossipNetwork {
   readonly #calm: Random;
   /** Draws which connections break before their message is through. */
   readonly #breaking: Random;
+  /** Draws which cuts reject. */
+  readonly #rejecting: Random;
+  readonly #size: number;
+  /** How many firewalls reject connections from p to q, at `p * size + q`. */
+  readonly #rejections: Uint8Array;
   /** By sender. */
   readonly #brokenUntil = new Map<ProcessId, Millis>();
   readonly #arrivals: ArrivalOrder;
   #underWay = 0;
   #isHealed = false;
+  /** While true, not even the datagrams that are lost after healing are lost. */
+  isLossless = false;
 
   constructor(
     options: GossipSimulationOptions,
@@ -76,6 +94,9 @@ export class GossipNetwork {
       random: streamOf(options, STREAM.datagrams),
       stranger: { random: streamOf(options, STREAM.stranger), onDefect },
     });
+    this.#size = size;
+    this.#rejections = new Uint8Array(size * size);
+    this.#rejecting = streamOf(options, STREAM.rejecting);
     this.#calm = streamOf(options, STREAM.calm);
     this.#breaking = streamOf(options, STREAM.breaking);
     this.#connections = new SimulatedNetwork({
@@ -97,13 +118,23 @@ export class GossipNetwork {
     this.#datagrams.begun(node);
   }
 
+  /** Whether a message of this many bytes goes by UDP. */
+  isDatagram(bytes: number): boolean {
+    return bytes <= DATAGRAM_BYTES;
+  }
+
+  /** Whether a firewall refuses connections from one node to another. */
+  isRejected(from: ProcessId, to: ProcessId): boolean {
+    return this.#rejections[from * this.#size + to]! > 0;
+  }
+
   /** Sends a message of this many bytes.
    *
    * @param arrive Called on each arrival; returns false if no process was there. */
   transmit(from: ProcessId, to: ProcessId, bytes: number, arrive: () => boolean): void {
-    if (bytes <= DATAGRAM_BYTES) return this.#transmitDatagram(from, to, arrive);
+    if (this.isDatagram(bytes)) return this.#transmitDatagram(from, to, arrive);
     this.#counts.overTcp++;
-    if (this.#isBroken(from)) {
+    if (this.isRejected(from, to) || this.#isBroken(from)) {
       this.#counts.overTcpLost++;
       return;
     }
@@ -166,26 +197,28 @@ export class GossipNetwork {
     const joinedMs = Math.min(this.#options.faultPeriodMs, endMs);
     this.#counts.partitions++;
     this.#spans.ofLinks("cut", links, joinedMs);
-    this.cut(links);
-    this.#time.at(joinedMs, () => this.join(links));
+    this.#time.at(joinedMs, this.block(links));
   }
 
-  /** Lets nothing through. */
-  cut(links: readonly Link[]): void {
-    for (const { from, to } of links) {
-      this.#datagrams.cut(from, to);
-      // Connections need both ways.
-      this.#connections.cut(from, to);
-      this.#connections.cut(to, from);
-    }
+  /** Blocks these links, in a way that is drawn unless given. Returns what ends it. */
+  block(links: readonly Link[], blocking: Blocking = this.#drawBlocking()): () => void {
+    this.#change(links, blocking, "cut");
+    return () => this.#change(links, blocking, "join");
   }
 
-  /** Ends one such cut. */
-  join(links: readonly Link[]): void {
+  #drawBlocking(): Blocking {
+    const { rejectRate } = this.#options.faults;
+    return rejectRate > 0 && this.#rejecting.chance(rejectRate) ? "reject" : "drop";
+  }
+
+  #change(links: readonly Link[], blocking: Blocking, change: "cut" | "join"): void {
     for (const { from, to } of links) {
-      this.#datagrams.join(from, to);
-      this.#connections.join(from, to);
-      this.#connections.join(to, from);
+      if (blocking !== "reject-tcp") this.#datagrams[change](from, to);
+      if (blocking === "drop") {
+        // Connections need both ways.
+        this.#connections[change](from, to);
+        this.#connections[change](to, from);
+      } else this.#rejections[from * this.#size + to]! += change === "cut" ? 1 : -1;
     }
   }
 
@@ -199,7 +232,9 @@ export class GossipNetwork {
   }
 
   #transmitDatagram(from: ProcessId, to: ProcessId, arrive: () => boolean): void {
-    if (this.#isHealed && this.#calm.chance(this.#options.faults.calmLossRate)) {
+    if (
+      this.#isHealed && !this.isLossless && this.#calm.chance(this.#options.faults.calmLossRate)
+    ) {
       this.#counts.lost++;
       return;
     }

@@ -64,7 +64,29 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
     livenessMs: 0,
   };
   const mixedRate = isOn(0.2) ? between(0, 1) : 0;
-  return { ...run, mixedRate, recoveryMs: recoveryMsOf(run), livenessMs: spreadMsOf(run) };
+  const faults = { ...run.faults, ...drawNetworkChanges() };
+  const whole = { ...run, mixedRate, faults, ...drawAntiEntropy() };
+  return { ...whole, recoveryMs: recoveryMsOf(whole), livenessMs: spreadMsOf(whole) };
+
+  /** Firewalls, and addresses that change. */
+  function drawNetworkChanges(): Partial<GossipFaults> {
+    return {
+      rejectRate: isOn(0.5) ? between(0.3, 1) : 0,
+      firewalls: isOn(0.3) ? 1 : 0,
+      seedMoveRate: isOn(0.3) ? between(0, 1) : 0,
+      ipChangeRate: isOn(0.3) ? between(0, 1) : 0,
+    };
+  }
+
+  /** The rare cases of anti-entropy: none at all, supplies that are cut by their count or their size,
+   * and a rumor larger than a whole supply. */
+  function drawAntiEntropy(): Partial<GossipSimulationOptions> {
+    return {
+      ...(isOn(0.03) ? { antiEntropyMs: null } : {}),
+      ...(isOn(0.15) && run.burstRate === 0 ? { maxSupplied: 1 + random.below(10) } : {}),
+      ...(isOn(0.1) && run.burstRate === 0 ? { largeMaxChars: 150_000 } : {}),
+    };
+  }
 
   /** What real nodes take minutes to hours to reach. */
   function drawLimits(): NodeLimits {
@@ -114,6 +136,10 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
       visitors: isCrowded ? 1 + random.below(5) : 0,
       setBackRate: isOn(0.3) ? between(0, 1) : 0,
       moveRate: isOn(0.3) ? between(0, 1) : 0,
+      seedMoveRate: 0,
+      ipChangeRate: 0,
+      rejectRate: 0,
+      firewalls: 0,
       splits: isOn(0.15) ? 1 : 0,
       drills: isOn(0.8) ? 1 : 0,
       driftRate: isOn() ? 0.01 : 0,

@@ -19,6 +19,7 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { GossipMaker, GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import type { GossipSimulation } from "./gossip_simulation.ts";
+import { ExchangeRecorder } from "./exchange_recorder.ts";
 import { type Parcel, unpack } from "./parcel.ts";
 import {
   type MachineProcess,
@@ -32,13 +33,19 @@ const PORT = 7000;
 /** The stream of a process's own settings. */
 const MIXED = 1;
 
+/** A running process notices within this time that the machines file has changed. */
+const READ_AGAIN_MS: Millis = 2000;
+
+/** A running process resolves a silent host name again within this time. */
+const RESOLVE_AGAIN_MS: Millis = 4000;
+
 /** A node's name. */
 function nodeName(node: ProcessId): string {
   return `n${node}`;
 }
 
 /** Its address, after it has moved so many times. */
-function nodeAddress(node: ProcessId, moves = 0): string {
+function nodeAddress(node: ProcessId, moves: number): string {
   return `${nodeName(node)}:${PORT + moves}`;
 }
 
@@ -67,6 +74,8 @@ interface Process extends MachineProcess<GossipNode> {
   readonly run: number;
   /** All it has heard, its own included. */
   readonly heard: HeardRumors;
+  readonly exchanges: ExchangeRecorder;
+  readonly beganAt: Millis;
   /** Its user's rumors. */
   said: number;
   /** Whether others answer it, so that it can wait for them before it leaves. */
@@ -77,6 +86,8 @@ interface Process extends MachineProcess<GossipNode> {
 export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimulation, Process> {
   readonly #start: NodeStart;
   #moves = 0;
+  /** When its host name last got a new IP address, and when all running processes will know. */
+  #ipChange = { at: -Infinity, knownAt: -Infinity };
   #incarnation = 0;
   #isOn = true;
   /** How it hears rumors right now. */
@@ -127,32 +138,93 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
     const { options } = this.world;
     const run = this.world.newRun();
     const { now } = this.clock;
-    const { setBackRate, moveRate } = options.faults;
-    const { contact: known, mayMove, namesake } = this.#start;
+    const { setBackRate } = options.faults;
+    const { namesake } = this.#start;
     const isFirst = this.#incarnation === 0;
     if (namesake !== null) this.#incarnation = namesake.#incarnation + 1;
     else if (!isFirst && this.random.chance(setBackRate)) {
       this.#incarnation = Math.floor(this.random.float() * this.#incarnation);
     } else this.#incarnation = Math.max(Math.floor(now), this.#incarnation + 1);
-    if (!isFirst && mayMove && this.random.chance(moveRate)) this.#moves++;
+    if (!isFirst) this.#move();
     const { address } = this;
     const identity = { name: nodeName(namesake?.self ?? self), address };
     const mixed = drawMixed(options, this.random.fork(run, MIXED));
     const makeNode: GossipMaker = options.makeNode ?? ((...gossip) => new GossipNode(...gossip));
+    const exchanges = new ExchangeRecorder(self, this.world.time, this.clock);
+    this.world.exchanges.push(exchanges);
     const node = makeNode(
       { ...options, ...mixed, ...identity, run, incarnation: this.#incarnation },
-      this.#outbox(run),
+      this.#outbox(run, exchanges),
       this.random.fork(run),
       now,
     );
     const isPatient = options.wantsReceipts ||
       (options.mixedRate === 0 && options.reaction === "feedback");
     const heard = new HeardRumors(options.maxPieces ?? Infinity);
-    this.began({ node, run, heard, said: 0, isPatient, tickAt: Infinity, isLeaving: false });
+    this.began({
+      node,
+      run,
+      heard,
+      exchanges,
+      beganAt: this.world.time.nowMs,
+      said: 0,
+      isPatient,
+      tickAt: Infinity,
+      isLeaving: false,
+    });
     this.world.observe({ event: "began", node: self, run });
-    if (known === null) return;
-    const contact = { name: nodeName(known), address: nodeAddress(known) };
-    this.enter((gossip, now) => gossip.join(contact, now));
+    this.#join();
+  }
+
+  /** Starts a process at a new address, and tells it of this node. No machines file is updated. */
+  startElsewhere(contact: ProcessId): void {
+    this.#moves++;
+    this.world.counts.moved++;
+    this.start();
+    this.#join(contact);
+  }
+
+  /** Draws whether a new process has a new address, or a new IP address under the old host name. */
+  #move(): void {
+    const { world, random } = this;
+    const { faults, faultPeriodMs } = world.options;
+    const strikes = (rate: number) => rate > 0 && world.isFaultPeriod && random.chance(rate);
+    if (this.#start.mayMove ? random.chance(faults.moveRate) : strikes(faults.seedMoveRate)) {
+      this.#moves++;
+      if (!this.#start.mayMove) world.seedMoved(this.self);
+    } else if (strikes(faults.ipChangeRate)) {
+      const at = world.time.nowMs;
+      const knownAt = Math.min(faultPeriodMs, at + random.between(0, RESOLVE_AGAIN_MS));
+      this.#ipChange = { at, knownAt };
+    } else return;
+    world.counts.moved++;
+  }
+
+  #join(contact = this.#start.contact): void {
+    if (contact === null) return;
+    const address = this.world.addressOf(contact);
+    this.enter((gossip, now) => gossip.join({ name: nodeName(contact), address }, now));
+  }
+
+  /** The machines file has a new address for this node. */
+  fileChanged(seed: ProcessId): void {
+    const { process, world } = this;
+    if (process === null || this.#start.contact !== seed) return;
+    world.time.after(this.random.between(0, READ_AGAIN_MS), () => {
+      if (this.process === process) this.#join();
+    });
+  }
+
+  /** Whether its process still sends datagrams to an earlier IP address of the other machine. */
+  hasOldIpOf(other: SimulatedGossipNode): boolean {
+    const { at, knownAt } = other.#ipChange;
+    return this.world.time.nowMs < knownAt && this.process !== null && this.process.beganAt < at;
+  }
+
+  /** From now on, its process need not start anti-entropy. */
+  endLog(): void {
+    if (this.isPaused) this.process?.exchanges.add({ step: "resumed" });
+    this.process?.exchanges.add({ step: "stopped" });
   }
 
   /** Whether the machine is up, so that it refuses connections if no process runs. */
@@ -171,6 +243,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
   leave(): void {
     if (!this.isUp) return;
     this.process!.isLeaving = true;
+    this.endLog();
     this.enter((gossip, now) => gossip.leave(now));
   }
 
@@ -181,15 +254,16 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
     if (this.process === null || address !== this.address) return false;
     if (!this.hasRoom(parcel.bytes)) return true;
     const message = unpack(parcel);
+    const { exchanges } = this.process;
     if (message === null) this.world.defect("a message is malformed");
-    else this.#hear(hearingOf(message), (gossip, now) => gossip.receive(message, now));
+    else this.#hear(hearingOf(message), (gossip, now) => exchanges.deliver(message, gossip, now));
     return true;
   }
 
-  /** Nothing listens there. */
-  refused(address: string): void {
-    this.world.counts.refused++;
-    this.enter((gossip, now) => gossip.refused(address, now));
+  /** A check's connection was accepted or refused. */
+  checked(address: string, isAccepted: boolean): void {
+    if (!isAccepted) this.world.counts.refused++;
+    this.enter((gossip, now) => gossip[isAccepted ? "accepted" : "refused"](address, now));
   }
 
   /** Its user says something. */
@@ -217,7 +291,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
 
   // --- output
 
-  #outbox(run: number): GossipOutbox {
+  #outbox(run: number, exchanges: ExchangeRecorder): GossipOutbox {
     const step = (action: () => void) => {
       if (this.process !== null && this.process.run !== run) return;
       // A node may act while being constructed, but not between two turns.
@@ -229,8 +303,11 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
       send: (address, message) => step(() => this.#send(who, address, message)),
       check: (address) => step(() => this.world.check(this.self, address)),
       heard: (rumor) => step(() => this.#heard(who, rumor)),
-      peer: (name, isUp) =>
-        step(() => this.world.observe({ event: "peer", ...who, other: nodeOf(name), isUp })),
+      peer: (name, isUp, address) =>
+        step(() => {
+          exchanges.add({ step: "peer", address, isUp });
+          this.world.observe({ event: "peer", ...who, other: nodeOf(name), isUp });
+        }),
       displaced: (address) => step(() => this.#displaced(address)),
       left: () => step(() => this.ended("leave")),
     };
@@ -253,6 +330,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
         if (!PACKER.isLarge(rumor)) this.world.told(who, rumor);
       }
     }
+    this.process?.exchanges.sent(address, message);
     this.world.transmit(this.self, address, message);
   }
 
@@ -264,10 +342,23 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
     }
     const said = saidRumor(rumor);
     this.process!.heard.add(said);
+    this.process!.exchanges.heard(rumor);
     this.world.observe({ event: "heard", ...who, rumor: said, text: rumor.text, by });
   }
 
+  protected override goOn(): void {
+    this.process?.exchanges.add({ step: "resumed" });
+    super.goOn();
+  }
+
+  /** Follows every turn. */
+  protected override setTimer(): void {
+    this.process?.exchanges.turnEnded(this.process.node);
+    super.setTimer();
+  }
+
   protected override ended(why: "crash" | "leave"): void {
+    this.endLog();
     const { run, isPatient } = this.process!;
     super.ended(why);
     const isGoodbye = why === "leave" && isPatient;

@@ -6,6 +6,10 @@
 import assert from "node:assert/strict";
 import { checkEverywhere } from "../../../src/gossip/checkers/lists.ts";
 import { judgeGossip } from "../../../src/gossip/checkers/judge_gossip.ts";
+import type { Digest, ExchangeAction, Rumor } from "../../../src/gossip/history/exchange_steps.ts";
+import { checkExchanges } from "../../../src/gossip/checkers/exchanges.ts";
+import { checkFirewalls } from "../../../src/gossip/checkers/firewalls.ts";
+import { checkSchedule } from "../../../src/gossip/checkers/schedule.ts";
 import type {
   GossipEvent,
   GossipHistory,
@@ -22,13 +26,20 @@ import { checkOnce } from "../../../src/gossip/checkers/rumors.ts";
 
 const NODES = 3;
 const LIMITS = {
-  ...{
-    keepRumors: 100,
-    keepBytes: 100_000,
-    told: 10,
-    toldByAll: 20,
-    maxPieces: Infinity,
-    areReceiptsSure: true,
+  keepRumors: 100,
+  keepBytes: 100_000,
+  told: 10,
+  toldByAll: 20,
+  maxPieces: Infinity,
+  areReceiptsSure: true,
+  exchange: {
+    intervalMs: 10_000,
+    supplyRumors: 2,
+    supplyUnits: 100,
+    soonMs: 1000,
+    answerMs: 1000,
+    retries: 3,
+    lateMs: 0,
   },
   paceMs: { rumor: 10, down: 10, up: 10 },
 };
@@ -102,6 +113,8 @@ class Story {
       nodes: NODES,
       events: this.events,
       tellings: this.tellings,
+      exchanges: [],
+      firewalls: [],
       settledAt: 0,
       stillAt: 900,
       endAt: 1000,
@@ -409,4 +422,77 @@ Deno.test("a node claims to have reached more or fewer than it has", () => {
   assert.equal(judge(2), undefined);
   assert.match(judge(3)!, /^at the end, node 0 took rumor 1 .* to have reached 3 other nodes, but/);
   assert.match(judge(1)!, /to have reached 1 other nodes, but it was heard by 2$/);
+});
+
+// --- firewalls
+
+Deno.test("behind a firewall, only a node that it isolates may be reported down, and only once", () => {
+  const judge = (story: Story, isolated: number | null, recoveredAt = Infinity) => {
+    const firewalls = [{ description: "a firewall", isolated, at: 0, recoveredAt }];
+    return checkFirewalls(story.history({ firewalls }))?.witness ?? "";
+  };
+  const once = new Story().pass(5).peer(0, 1, false);
+  assert.match(judge(once, null), /node 1 as down .* although others reached it/);
+  assert.match(judge(once, 2), /although others reached it/);
+  assert.deepEqual([judge(once, 0), judge(once, 1), judge(once, null, 5)], ["", "", ""]);
+  assert.match(judge(once.peer(0, 1, true).peer(0, 1, false), 1), /for the second time/);
+});
+
+// --- anti-entropy
+
+/** A history with one process that takes these steps, each at its time. */
+function stepsOf(...steps: (readonly [at: number, ExchangeAction])[]): GossipHistory {
+  const timed = steps.map(([at, action]) => ({ ...action, at, localAt: at }));
+  return new Story().history({ exchanges: [{ node: 0, steps: timed }] });
+}
+
+function digestOf(last: number, isQuestion: boolean): Digest {
+  const entries = last === 0 ? [] : [{ origin: "n1", run: 1, pieces: [[1, last] as const] }];
+  return { type: "digest", entries, isQuestion };
+}
+
+Deno.test("a digest must get the oldest lacking rumors that fit, and a reply only if it has more", () => {
+  const kept = [1, 2, 3].map((seq): Rumor => (
+    { origin: "n1", run: 1, seq, text: "x", wantsReceipt: false, hops: 1 }
+  ));
+  const judge = (theirs: number, seqs: number[], isMore: boolean, reply?: Digest) => {
+    const rumors = seqs.map((seq) => ({ ...kept[seq - 1]!, hops: 2 }));
+    const messages = [{ type: "supply", rumors, isMore } as const, ...reply ? [reply] : []];
+    const sent = messages.map((message) => ({ to: "b", message }));
+    return checkExchanges(stepsOf(
+      ...kept.map((rumor) => [0, { step: "heard", rumor }] as const),
+      [1, { step: "digest", from: "b", message: digestOf(theirs, true), kept, sent }],
+    ))?.witness ?? "";
+  };
+  assert.equal(judge(0, [1, 2], true), "");
+  assert.equal(judge(4, [], false, digestOf(3, false)), "");
+  assert.match(judge(0, [1], true), /supplied 1 rumors instead of 2/);
+  assert.match(judge(0, [2, 3], true), /didn't supply the oldest/);
+  assert.match(judge(0, [1, 2], false), /said that there are no more/);
+  assert.match(judge(3, [], false, digestOf(3, false)), /prolonged an exchange/);
+  assert.match(judge(4, [], false), /didn't ask for the rumors/);
+  assert.match(judge(4, [], false, digestOf(3, true)), /replied with a question/);
+  assert.match(judge(4, [], false, digestOf(2, false)), /listed 2 of its 3 rumors/);
+  assert.match(judge(4, [], false, digestOf(4, false)), /that it hadn't heard/);
+});
+
+Deno.test("exchanges must start when they are due, and only then", () => {
+  const opened = { step: "opened", sent: { to: "b", message: digestOf(0, true) } } as const;
+  const message = { type: "supply", rumors: [], isMore: false } as const;
+  const supply = { step: "supply", from: "b", message, isAnyNew: false, sent: [] } as const;
+  const stopped = { step: "stopped" } as const;
+  const exchange = (at: number) => [[at, opened], [at + 1, supply]] as const;
+  const judge = (...steps: Parameters<typeof stepsOf>) =>
+    checkSchedule(stepsOf([0, { step: "peer", address: "b", isUp: true }], ...steps))?.witness ??
+      "";
+  assert.equal(judge(...exchange(1000), [16_000, stopped]), "");
+  assert.equal(judge([5000, { step: "resumed" }], [5000, stopped]), "");
+  assert.match(judge([1001, stopped]), /with a peer that came up$/);
+  assert.match(judge(...exchange(1000), [16_001, stopped]), /at its interval$/);
+  assert.match(judge([1000, opened], [2001, stopped]), /got no answer$/);
+  assert.match(
+    judge(...exchange(1), [9, { step: "cooled" }], ...exchange(500), [3000, stopped]),
+    /had cooled$/,
+  );
+  assert.match(judge(...[10, 20, 30, 40, 50].flatMap(exchange)), /without a cause/);
 });

@@ -18,17 +18,26 @@ function reportOf(events: readonly GossipEvent[], nodes = 3) {
     nodes,
     events,
     tellings: [],
+    exchanges: [],
+    firewalls: [],
     settledAt: 60,
     stillAt: Infinity,
     endAt: 100,
     limits: {
-      ...{
-        keepRumors: 9,
-        keepBytes: 9,
-        told: 9,
-        toldByAll: 9,
-        maxPieces: 9,
-        areReceiptsSure: false,
+      keepRumors: 9,
+      keepBytes: 9,
+      told: 9,
+      toldByAll: 9,
+      maxPieces: 9,
+      areReceiptsSure: false,
+      exchange: {
+        intervalMs: 9,
+        supplyRumors: 9,
+        supplyUnits: 9,
+        soonMs: 9,
+        answerMs: 9,
+        retries: 9,
+        lateMs: 9,
       },
       paceMs: { rumor: 9, down: 9, up: 9 },
     },
@@ -126,7 +135,7 @@ Deno.test("times that never came are null", () => {
 Deno.test("each property that is checked has a meaning, in the order of the verdicts", () => {
   const judged = [
     ...["once", "intact", "kept", "peers", "members", "everywhere", "silent", "bounded"],
-    ...["measured", "pace"],
+    ...["measured", "pace", "reachable", "exchanges", "schedule"],
   ];
   assert.deepEqual(Object.keys(GOSSIP_MEANINGS), judged);
 });

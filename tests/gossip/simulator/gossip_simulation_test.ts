@@ -45,6 +45,7 @@ const SELDOM: readonly (keyof GossipFaultCounts)[] = [
   "overTcpLost",
   "displaced",
   "refused",
+  "firewalls",
 ];
 
 Deno.test("a dozen networks keep what is promised whatever goes wrong", () => {
@@ -204,6 +205,16 @@ GOSSIP.testMistakes(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ ma
     from: 14,
   },
   "waits-for-ever": { witness: /^at the end, node \d+ saw node \d+.*, which was not up$/ },
+  "refusal-is-proof": {
+    witness: /although others reached it; .* a firewall that rejects/,
+    from: 20,
+  },
+  "believes-reports": { witness: /although others reached it/, from: 20 },
+  "forgets-firewall": { witness: /for the second time; .* a firewall that rejects TCP/, from: 110 },
+  "keeps-seed-address": { witness: /^at the end, node \d+ did not see node \d+/, from: 70 },
+  "forgets-seed-move": { witness: /^at the end, node \d+ did not see node \d+/ },
+  "never-asks-back": { witness: /didn't ask for the rumors that its partner had and it lacked$/ },
+  "rare-exchanges": { witness: /hadn't started the exchange that was due .* at its interval$/ },
 });
 
 const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [

@@ -72,12 +72,12 @@ export const blocks = [
       "crashes",
       "order: --crashes, --restarts, --silent-crashes. persistent: --coordinator-crashes, --participant-crashes, " +
       "--down-max. tokenring and gossip: --crashes, --down-max. tokenring: --holder-crashes. gossip: " +
-      "--outages, --gone",
+      "--outages, --gone, --moves",
     ],
     ["slow processes", "order: --slow, --slow-delay, --buffer"],
     [
       "connections",
-      "persistent: --breaks, --silent-breaks, --repeats. gossip: --broken-connections",
+      "persistent: --breaks, --silent-breaks, --repeats. gossip: --broken-connections, --rejects, --firewalls",
     ],
     [
       "disks",

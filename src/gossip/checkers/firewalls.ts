@@ -1,0 +1,34 @@
+/**
+ * Whether nodes that others still reach stay up while a firewall blocks some links.
+ *
+ * @module
+ */
+
+import { formatTime } from "../../core/history/breach_place.ts";
+import type { GossipHistory } from "../history/gossip_history.ts";
+import type { GossipViolation } from "./verdict.ts";
+
+/** Checks that from the start of a long-lived firewall until the network has recovered, no node is
+ * reported down, except by or of a node that it cuts off from all others, and then only once. */
+export function checkFirewalls({ events, firewalls }: GossipHistory): GossipViolation | null {
+  for (const { description, isolated, at: since, recoveredAt } of firewalls) {
+    const reported = new Set<string>();
+    for (const event of events) {
+      if (event.event !== "peer" || event.isUp) continue;
+      const { node, other, at } = event;
+      if (at < since || at >= recoveredAt) continue;
+      const isCutOff = node === isolated || other === isolated;
+      const key = `${node} ${other}`;
+      if (isCutOff && !reported.has(key)) {
+        reported.add(key);
+        continue;
+      }
+      const witness = `node ${node} reported node ${other} as down at ${formatTime(at)}, ` +
+        `${isCutOff ? "for the second time" : "although others reached it"}; the only fault ` +
+        `since ${formatTime(since)} was ${description}`;
+      const place = { message: null, processes: [node, other], at };
+      return { property: "reachable", witness, place };
+    }
+  }
+  return null;
+}
