@@ -191,7 +191,7 @@ export class SimulatedRegistration {
   }
 
   #contactOf({ name, udp, id, isSuperseded }: GroupProcess): Contact {
-    const contact = { name: name.slice(GROUP.length + 1), host: udp.host, port: udp.port };
+    const contact = { name: name.slice(GROUP.length + 1), host: udp.host, port: udp.port, id };
     return isSuperseded && id !== this.#member.id ? { ...contact, isSuperseded } : contact;
   }
 }

@@ -242,8 +242,13 @@ export class StandingRegistration {
   }
 
   #contactOf(entry: LostMember): Contact {
-    const { host, port } = entry.udp;
-    const contact = { name: entry.name.slice(this.#listed("").length), host, port };
+    const { udp: { host, port }, id } = entry;
+    const contact = {
+      name: entry.name.slice(this.#listed("").length),
+      host,
+      port,
+      ...(id !== undefined && { id }),
+    };
     return entry.isSuperseded && !this.#isOwn(entry) ? { ...contact, isSuperseded: true } : contact;
   }
 

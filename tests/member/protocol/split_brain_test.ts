@@ -181,6 +181,29 @@ for (const order of ["lamport", "fifo"] as const) {
   });
 }
 
+Deno.test("a working group doesn't give way to a larger one that has lost its quorum", () => {
+  const { world, old, fresh, heal } = twoGroups(["a", "b", "c", "d"], ["e"]);
+  old[0]!.say("from a");
+  fresh[0]!.say("from e");
+  world.run(100);
+  for (const each of old.slice(1)) each.isStopped = true;
+  world.run(5000);
+  heal();
+  assert.ok(world.runUntil(() => old[0]!.group.left, 8000));
+  assert.match(failureOf(old[0]!)!, /message 1 of a/);
+  assert.deepEqual([fresh[0]!.group.left, fresh[0]!.list], [false, ["from e"]]);
+});
+
+Deno.test("members that suspect each other on a working network don't flood it with ballots", () => {
+  const { world, programs } = partitioned(["a", "b", "c", "d", "e"]);
+  const before = world.datagrams;
+  for (const [i, program] of programs.entries()) reject([program], programs.slice(i + 1));
+  programs[0]!.say("later");
+  world.run(1000);
+  assert.ok(world.datagrams - before < 3000, `${world.datagrams - before} datagrams`);
+  assert.ok(world.runUntil(() => programs.every(({ list }) => list.length === 1)));
+});
+
 Deno.test("after an operator has removed living members, one branch stops once they can talk", () => {
   const { world, partition, programs } = partitioned(["a", "b", "c"]);
   const [a, b, c] = programs as [VirtualProgram, VirtualProgram, VirtualProgram];

@@ -66,12 +66,7 @@ export class Gathering {
 
   /** Those who may be in the group besides these. Only their addresses are known. */
   others(known: readonly Member[]): Member[] {
-    // In an open group, a process of the same name at another address may be in a second group.
-    const isKnown = (contact: Contact) =>
-      known.some((each) =>
-        each.name === contact.name && (this.#isStatic || hasSameAddress(each, contact))
-      );
-    return this.#contacts.filter((contact) => !isKnown(contact))
+    return this.#contacts.filter((contact) => !known.some((each) => this.#isSame(each, contact)))
       .map(({ name, host, port }, i) => ({ name, host, port, id: -1 - i, life: 0 }));
   }
 
@@ -103,7 +98,10 @@ export class Gathering {
 
   /** This process is outside, and the last view that it was in had this number; 0 for none. */
   note({ id, name }: Member, view: number): void {
-    this.#dead = this.#dead.filter((dead) => dead.isSuperseded || dead.name !== name);
+    // A contact that is known only by its name may have been restarted.
+    this.#dead = this.#dead.filter((dead) =>
+      dead.id === undefined ? dead.isSuperseded || dead.name !== name : dead.id !== id
+    );
     this.#views.delete(id);
     this.#views.set(id, view);
     if (this.#views.size > MAX_NOTED) this.#views.delete(this.#views.keys().next().value!);
@@ -209,6 +207,7 @@ export class Gathering {
   }
 
   #isHere(contact: Contact, here: readonly Member[]): boolean {
+    if (contact.id !== undefined) return here.some(({ id }) => id === contact.id);
     const member = here.find(({ name }) => name === contact.name);
     if (member === undefined || !contact.isSuperseded) return member !== undefined;
     // Only the address tells it from its successor, and a forwarded one may be the same.
@@ -220,16 +219,24 @@ export class Gathering {
   }
 
   #isDead(contact: Contact, dead: readonly Member[]): boolean {
-    // A file has one entry for a name, but may write its address differently.
-    const isMeant = (other: Contact) =>
-      other.name === contact.name && (this.#isStatic || hasSameAddress(other, contact));
+    const isMeant = (other: Contact) => this.#isSame(other, contact);
     return this.#dead.some(isMeant) || dead.some(isMeant);
+  }
+
+  /** A file has one entry for a name, but may write its address differently. In an open group, another
+   * process of the same name may be in a second group. */
+  #isSame(a: Contact, b: Contact): boolean {
+    if (a.id !== undefined && b.id !== undefined) return a.id === b.id;
+    return a.name === b.name && (this.#isStatic || hasSameAddress(a, b));
   }
 
   #isBefore(one: Member, other: Member): boolean {
     if (this.#hasBeenInside(one) !== this.#hasBeenInside(other)) return this.#hasBeenInside(one);
     const views = this.#viewOf(one.id) - this.#viewOf(other.id);
     if (views !== 0) return views > 0;
+    // The list's order changes when a process registers again, and two might each find themselves
+    // first. Released versions go by that order all the same.
+    if (this.#contacts.every(({ id }) => id !== undefined)) return one.id < other.id;
     const [a, b] = [one, other].map(({ name }) => {
       const place = this.#contacts.findIndex((contact) => contact.name === name);
       return place === -1 ? Infinity : place;

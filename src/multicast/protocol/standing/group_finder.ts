@@ -29,7 +29,7 @@ import { Gathering } from "./gathering.ts";
 import { GroupNumbers } from "./group_numbers.ts";
 import type { Removal } from "./group_status.ts";
 import { Recovery } from "./recovery.ts";
-import { giveWayAfterMs, isSmaller, type Side } from "./split_brain.ts";
+import { CUT_OFF_ANSWERS_MS, giveWayAfterMs, isSmaller, type Side } from "./split_brain.ts";
 import type { Awaited, Contact } from "./standing_news.ts";
 import type { StandingGroupOptions, StandingOutbox } from "./standing_options.ts";
 import type { StandingTeller } from "./standing_teller.ts";
@@ -242,6 +242,11 @@ export class GroupFinder {
     return this.#group.view?.members ?? [];
   }
 
+  /** Whether it is in a group of programs that can't deliver. */
+  get #isWithoutQuorum(): boolean {
+    return this.#options.isCareful && this.#attendance.cutOff.length > 0;
+  }
+
   #hear(news: GroupNews): void {
     if (news.type === "view") {
       this.#mayFound = this.isMerging = this.hasUnconfirmed = false;
@@ -339,6 +344,7 @@ export class GroupFinder {
   /** Shows those who may be in another group who is in this one. It is about no view of theirs, and no
    * answer: they may not be heard here. */
   #lookElsewhere(): void {
+    if (this.#isWithoutQuorum) return;
     const members = this.#members;
     for (const other of this.#gathering.others(members)) {
       this.#say(other, 0, { type: "inside", members });
@@ -428,7 +434,7 @@ export class GroupFinder {
   }
 
   /** Takes in a message from a process with another list. */
-  #receiveForeign({ from, view, news }: ViewMessage, now: Millis): void {
+  #receiveForeign({ group, from, view, news }: ViewMessage, now: Millis): void {
     const { isCareful } = this.#options;
     const isMismatch = !isCareful || this.#mismatches.observe(from.id, now) >= ADOPTED_WITHIN_MS;
     if (isMismatch && this.contacts.some(({ name }) => name === from.name)) {
@@ -436,7 +442,8 @@ export class GroupFinder {
     }
     if (!isCareful) return;
     if (news.type === "join") this.#tellInside([from]); // So that it warns too.
-    if (news.type === "join" || (news.type === "inside" && view === 0)) this.#tellTerms([from], 0);
+    const isAnnouncement = news.type === "inside" && view === 0 && this.#mayAnswer(group, now);
+    if (news.type === "join" || isAnnouncement) this.#tellTerms([from], 0);
   }
 
   /** Takes in who is in a group with another members file. If all else agrees, it is this process's
@@ -448,7 +455,7 @@ export class GroupFinder {
     this.#mismatches.end(from.id);
     const current = this.#group.view;
     if (current !== null) {
-      if (view === 0) this.#tellTerms(members, current.number);
+      if (view === 0 && this.#mayAnswer(group, now)) this.#tellTerms(members, current.number);
       this.#confront(current, { group, members }, now);
     } else if (this.#isOutside && !this.#gathering.isAnswered(now)) {
       this.isMerging ||= this.#lastView > 0;
@@ -469,14 +476,16 @@ export class GroupFinder {
     const isSameGroup = group === current.group;
     const isDisjoint = !members.some(({ id }) => current.members.some((each) => each.id === id));
     if (isSameGroup && !isDisjoint) return true;
-    // Only an announcement is answered, or two groups would answer each other for ever.
-    if (view === 0) this.#tellInside(this.#options.isCareful ? members : [from]);
     // A group has two branches if an operator has removed living members. Usually the lower view number
     // only means that a member hasn't heard of the later views; either way, that side gives way.
-    if (isSameGroup && view !== current.number) {
-      this.isMerging ||= view > current.number && this.#attendance.cutOff.length === 0;
+    if (isSameGroup && view > current.number) {
+      this.isMerging ||= !this.#isWithoutQuorum;
       return true;
     }
+    // Only an announcement is answered, or two groups would answer each other for ever.
+    const mayAnswer = isSameGroup ? !this.#isWithoutQuorum : this.#mayAnswer(group, now);
+    if (view === 0 && mayAnswer) this.#tellInside(this.#options.isCareful ? members : [from]);
+    if (isSameGroup && view < current.number && !this.#isWithoutQuorum) return true;
     this.#confront(current, { group, members }, now);
     return false;
   }
@@ -507,6 +516,11 @@ export class GroupFinder {
     return true;
   }
 
+  /** Whether to answer the announcement of the other group with this number. */
+  #mayAnswer(group: number, now: Millis): boolean {
+    return !this.#isWithoutQuorum || this.#rivals.observe(group, now) < CUT_OFF_ANSWERS_MS;
+  }
+
   /** There is another group of this name, and one is enough. */
   #confront(own: View, other: Side, now: Millis): void {
     if (!this.#options.isCareful) {
@@ -516,7 +530,8 @@ export class GroupFinder {
     const names = other.members.map(({ name }) => name).join(", ");
     this.#teller.warn(`${names} formed a second group of this name; one of the two will give way`);
     const hasHistory = this.#parts.hasHistory();
-    if (this.#rivals.observe(other.group, now) < giveWayAfterMs(own, other, hasHistory)) return;
+    const isLoser = this.#isWithoutQuorum || isSmaller(own, other);
+    if (this.#rivals.observe(other.group, now) < giveWayAfterMs(isLoser, hasHistory)) return;
     if (!hasHistory) this.#lastView = 0;
     this.isMerging = true;
     this.#numbers.adopt(other.group);

@@ -10,6 +10,9 @@
  * | has delivered nothing | at once               | after 1.5 s          |
  * | has delivered         | after 3.5 s           | never                |
  *
+ * A side without a quorum counts as the smaller one. It hides from the other before that one's last turn,
+ * so a working group with a history never gives way to it.
+ *
  * @module
  */
 
@@ -19,6 +22,9 @@ import type { View } from "../views/view.ts";
 /** Groups announce themselves once a second, so each turn is at least one announcement after the last. */
 const EMPTY_WINNER_MS: Millis = 1500;
 const LOSER_MS: Millis = 3500;
+
+/** A side without a quorum answers the other one for this long. */
+export const CUT_OFF_ANSWERS_MS: Millis = 2500;
 
 /** One of the two groups. */
 export type Side = Pick<View, "group" | "members">;
@@ -31,7 +37,7 @@ export function isSmaller(own: Side, other: Side): boolean {
 }
 
 /** How long a group of programs must have seen the other one before it gives way. */
-export function giveWayAfterMs(own: Side, other: Side, hasDelivered: boolean): Millis {
-  if (isSmaller(own, other)) return hasDelivered ? LOSER_MS : 0;
+export function giveWayAfterMs(isLoser: boolean, hasDelivered: boolean): Millis {
+  if (isLoser) return hasDelivered ? LOSER_MS : 0;
   return hasDelivered ? Infinity : EMPTY_WINNER_MS;
 }

@@ -24,6 +24,8 @@ export interface Contact {
   readonly name: string;
   readonly host: string;
   readonly port: number;
+  /** Its `id` as a member. A file doesn't have that, nor do the registrations of released versions. */
+  readonly id?: number | undefined;
   /** Whether another process has registered under its name since. It may still be alive. */
   readonly isSuperseded?: boolean | undefined;
 }

@@ -418,6 +418,7 @@ export class LastingGroup {
   #leaveIfPossible(current: ViewProcess): void {
     if (!current.isProvided) return;
     if (current.view.members.length > 1) return current.leave();
+    if (!current.isOpen) return; // It is admitting a joiner, which will need the state.
     current.close();
     this.left = true;
   }

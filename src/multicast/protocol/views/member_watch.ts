@@ -42,6 +42,9 @@ const REPORTED = 0.2;
 /** A call that comes this much too late means that this process stood still. */
 const LATE_MS: Millis = 20;
 
+/** A member that is heard this long after it seemed to crash is alive. */
+const REFUTED_AFTER_MS: Millis = 1000;
+
 /** A crash is recent for this share of the failure timeout, so the others can't have timed this member
  * out before it; and for at most `RECENT_MS` after the heartbeat that was due. */
 const RECENT_SHARE = 0.8;
@@ -350,7 +353,9 @@ class Sign {
 
   refute(patienceMs: Millis, now: Millis): void {
     // A crashed process's last datagrams may arrive after the suspicion, but not this late.
-    if (now - this.suspectedAt >= patienceMs) this.suspectedAt = Infinity;
+    if (now - this.suspectedAt >= Math.min(patienceMs, REFUTED_AFTER_MS)) {
+      this.suspectedAt = Infinity;
+    }
   }
 
   /** Expects an answer from now on if it has been silent for this long. */

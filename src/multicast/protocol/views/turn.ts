@@ -20,6 +20,7 @@ export class Turn {
   readonly #watch: MemberWatch;
   /** Whose ballot it follows; -1 if that is nobody else's. */
   #coordinator: ProcessId = -1;
+  #triedAt: Millis = -Infinity;
 
   /** When it is this member's turn, unless somebody else acts; Infinity while there is nothing to do. */
   at: Millis = Infinity;
@@ -49,7 +50,10 @@ export class Turn {
     if (!isWanted || isForsaken) this.at = Infinity;
     if (isForsaken) this.#coordinator = -1;
     if (isWanted && this.at === Infinity) this.at = now + this.#waitMs(roundTripMs);
+    // Members that suspect each other would otherwise outbid each other at the speed of the network.
+    this.at = Math.max(this.at, this.#triedAt + TURN_MS);
     if (now < this.at) return false;
+    this.#triedAt = now;
     this.at = Infinity;
     this.#coordinator = -1;
     return true;
