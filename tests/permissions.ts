@@ -12,12 +12,16 @@
  * @module
  */
 
+import { useTemporaryStateHome } from "./state_home.ts";
+
 const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;
 
 /** Whether the tests run with `-A`. */
 export const HAS_PERMISSIONS = PERMISSIONS.every((name) =>
   Deno.permissions.querySync({ name }).state === "granted"
 );
+
+if (HAS_PERMISSIONS) useTemporaryStateHome();
 
 /** Why a test is skipped without them. */
 export const NO_PERMISSIONS = "it needs deno test -A";
