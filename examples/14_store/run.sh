@@ -8,6 +8,7 @@
 dir=$(mktemp -d)
 trap 'kill $replicas $manager 2>/dev/null; wait; rm -r "$dir"' EXIT
 trap 'exit 1' INT TERM
+export XDG_STATE_HOME="$dir/.state" # Where members record that their group has run.
 
 # Waits until a file says something, five minutes at most.
 until_says() {

@@ -6,6 +6,7 @@
 dir=$(mktemp -d)
 trap 'kill $programs 2>/dev/null; wait; rm -r "$dir"' EXIT
 trap 'exit 1' INT TERM
+export XDG_STATE_HOME="$dir/.state" # Where members record that their group has run.
 export no_proxy=127.0.0.1 # For curl.
 
 go build -o "$dir/counter" counter.go mpcomm.go || exit

@@ -70,8 +70,8 @@ export const VARIABLES: readonly Item[] = [
   ],
   [
     "XDG_STATE_HOME",
-    "Where a node of a token ring keeps its vote, and a manager its groups of programs (default: " +
-    "~/.local/state).",
+    "Where a node of a token ring keeps its vote, a manager its groups of programs, and a member " +
+    "the record that its group has run (default: ~/.local/state).",
   ],
   [
     "XDG_CACHE_HOME",

@@ -33,12 +33,6 @@ const withManager = object("A group at a manager", {
     name(),
     "Your name, unique in the group (default: this machine's, and a number)",
   ),
-  advertise: maybe(
-    "--advertise",
-    listenAddress(),
-    "The UDP address where others reach you, if you are behind NAT or in a cloud; port 0 " +
-      "stands for the port of --listen (default: the address of --listen)",
-  ),
 });
 
 const withMembers = object("A group from a file", {
@@ -76,6 +70,18 @@ const parser = merge(
       ["--from-now-on"],
       "Newcomers get only what is multicast after they have come: for programs without a state",
     ),
+    bootstrap: defaulted(
+      "--bootstrap",
+      word({ metavar: "WHEN", noun: "policy", known: ["always", "first", "never"] as const }),
+      "always",
+      "When this member may start the group with an empty state: always; first, unless the group " +
+        "is known to have run before; or never. Otherwise it exits with an error",
+    ),
+    replace: toggle(
+      ["--replace"],
+      "Declare an unreachable earlier process of this name dead, instead of waiting for it. If " +
+        "that process is alive, the group can split",
+    ),
     format: defaulted(
       "--format",
       word({ metavar: "FORMAT", noun: "format", known: ["json", "msgpack"] as const }),
@@ -93,6 +99,12 @@ const parser = merge(
       listenAddress(),
       "The UDP address where you receive; port 0 means any free port (default: your address " +
         "in the file, or any port of the address from which the manager is reached)",
+    ),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "The UDP address where others reach you, if you are behind NAT or in a cloud; port 0 " +
+        "stands for the port of --listen (default: the address of --listen)",
     ),
     link: linkOption("Emulate a bad network for outgoing datagrams"),
   }),
@@ -124,11 +136,17 @@ export const command: Command<MemberOptions> = {
     '{"event":"snapshot-wanted"} with {"snapshot":STATE}, any JSON value with your state at that line; and ' +
     'at {"event":"restore","snapshot":STATE,"own":N}, begin again with that state (null: the first one), ' +
     "which has the first N of your messages.",
+    '{"event":"ready","start":START} says that the member is in the group and the program has caught ' +
+    "up. START is joined, first (a new group) or after-loss (the group has run before, and its state is " +
+    "lost). READY=1 for systemd and /ready at the address of --metrics mean the same.",
     "Other events are listening, view (who is in the group), waiting, cut-off (too many can't be " +
     "reached; it goes on with the next view), pause and resume, warning, error and left. Ignore those " +
     "that you don't need. docs/programs.md has more about each, and clients for Python, Go and Deno.",
-    "The group goes on while more than half of its members can reach each other, and also if all others " +
-    "have ended. Its state is in memory: if all end, it begins anew.",
+    "The group goes on while more than half of its members can reach each other, and also if the others " +
+    "are proven dead. Otherwise it waits: mpcomm member status shows for whom, and mpcomm member remove " +
+    "NAME declares a member dead. The state is in memory: if all members end, it is lost.",
+    "The exit code is 1 if the member leaves with undelivered messages, or before a joiner has received " +
+    "the only copy of the state.",
   ],
   takesStdout: true,
   parser,

@@ -15,4 +15,16 @@ export const MEMBER_METRICS: Metrics<ProgramFigures> = {
     "What the program has to read, in bytes; everybody waits for it if that is over 16 MiB",
     ({ unreadBytes }) => unreadBytes,
   ),
+  mpcomm_member_log_bytes: gauge(
+    "Messages kept for joiners since the latest snapshot, in bytes",
+    ({ logBytes }) => logBytes,
+  ),
+};
+
+/** Whether a member is ready, which is known before it has a group. */
+export const READINESS_METRICS: Metrics<boolean> = {
+  mpcomm_member_ready: gauge(
+    "1 while the member is in the group and its program has caught up",
+    (isReady) => Number(isReady),
+  ),
 };

@@ -5,10 +5,10 @@
  */
 
 import { hostname } from "node:os";
-import { UsageError } from "../../core/cli/exit_codes.ts";
-import { nameList } from "../../core/cli/quote.ts";
+import { DOOR_METRICS } from "../../core/cli/common_metrics.ts";
+import { EXIT_FAILURE, EXIT_USAGE, UsageError } from "../../core/cli/exit_codes.ts";
 import { openDoor } from "../../core/cli/secret_option.ts";
-import { serve } from "../../core/cli/service.ts";
+import { serveMetrics } from "../../core/cli/service.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import {
@@ -18,12 +18,15 @@ import {
   warnIfUnreachable,
 } from "../../core/cli/warnings.ts";
 import { waitAtMost } from "../../core/host/pause.ts";
-import type { Address } from "../../core/protocol/address.ts";
+import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import { listedGroup, registeredGroup } from "../../multicast/cli/group_source.ts";
-import { type MemberNews, ProgramMember } from "../host/program_member.ts";
+import type { GroupSource } from "../../multicast/host/standing_host.ts";
+import { ProgramMember } from "../host/program_member.ts";
 import { openStreams } from "../host/program_streams.ts";
+import { RunMarker } from "../host/run_marker.ts";
 import type { MemberOptions } from "./member_command.ts";
-import { MEMBER_METRICS } from "./member_metrics.ts";
+import { MEMBER_METRICS, READINESS_METRICS } from "./member_metrics.ts";
+import { MemberNotices } from "./member_notices.ts";
 
 /** The longest name in a manager's list, which has the group's before the member's. */
 const LONGEST_NAME = 64;
@@ -38,36 +41,60 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   if (`${options.group}/${name}`.length > LONGEST_NAME) {
     throw new UsageError(`--group and --name have at most ${LONGEST_NAME - 1} characters together`);
   }
-  const group = "members" in options
-    ? await listedGroup("--members", options.members, name, (text) => terminal.warn(text))
-    : registeredGroup(options);
+  const group = await groupOf(options, name, terminal);
   const door = await openDoor(options, terminal);
+  const notices = new MemberNotices(name, !options.fromNowOn, terminal);
+  serveMetrics(terminal, DOOR_METRICS, () => door);
+  serveMetrics(terminal, READINESS_METRICS, () => notices.isReady);
+  if (options.socket !== undefined) notices.enter("joining", "Waiting for a program to connect");
   const streams = await openStreams(options.socket, signals.stop);
   if (streams === null) return signals.exitCode(0);
-  const { order, patienceMs, format, listen, link, fromNowOn } = options;
+  notices.enter("joining");
+  const marker = markerOf(options, group, terminal);
+  const { listen } = options;
   const warnOf = ({ host }: Address) => {
     warnIfExposed(host, door, terminal);
     if (group.kind === "static") {
       const self = group.members.find((member) => member.name === name)!;
-      warnIfHidden(host, self, group.members, terminal);
+      if (group.advertise === undefined) warnIfHidden(host, self, group.members, terminal);
     } else if (listen !== undefined) {
       warnIfUnreachable(group.advertise?.host ?? host, group.manager, terminal);
     }
   };
   const member = await ProgramMember.open({
-    ...{ name, group, title: options.group, door, order, patienceMs, format, listen, link },
+    name,
+    group,
+    title: options.group,
+    door,
+    order: options.order,
+    patienceMs: options.patienceMs,
+    format: options.format,
+    listen,
+    link: options.link,
+    replace: options.replace,
+    keepsLog: !options.fromNowOn,
+    bootstrap: options.bootstrap,
+    hasRunBefore: marker.existed,
     ...streams,
-    keepsLog: !fromNowOn,
+    stop: signals.stop,
     onListening: warnOf,
-    onNews: teller(name, group.kind === "manager", terminal),
+    onBegin: (member) => serveMetrics(terminal, MEMBER_METRICS, () => member.figures),
+    onNews(news) {
+      if (news.event === "view") marker.write();
+      notices.tell(news);
+    },
+    onBootstrap: (start) => notices.bootstrap(start),
+    onPhase: (phase) => notices.enter(phase),
   });
-  serve(terminal, door, MEMBER_METRICS, () => member.figures);
   await Promise.race([member.ended, signals.untilStopped()]);
+  notices.enter("leaving");
   // Ctrl-C and systemd stop a program and its member together, and the program may have last words.
   const hasProgram = options.socket !== undefined || !Deno.stdin.isTerminal();
   if (hasProgram) await waitAtMost(LAST_WORDS_MS, member.ended);
   await member.close();
-  if (member.failure !== null) throw new Error(member.failure);
+  // The error has been printed.
+  if (member.failure instanceof UsageError) return EXIT_USAGE;
+  if (member.failure !== null) return EXIT_FAILURE;
   if (member.malformed > 0) terminal.warn(nonsense(member.malformed));
   return signals.exitCode(0);
 }
@@ -79,49 +106,23 @@ function ownName(): string {
   }-${Deno.pid}`;
 }
 
-/** Tells people what they would otherwise only find in the program's input. */
-function teller(
-  self: string,
-  hasManager: boolean,
+async function groupOf(
+  options: MemberOptions,
+  name: string,
   terminal: Terminal,
-): (news: MemberNews) => void {
-  // It remembers whom it has lost until then.
-  const remedy = hasManager ? "; if they are gone for good, start the manager again" : "";
-  let isStuck = false;
-  return (news) => {
-    switch (news.event) {
-      case "waiting":
-        isStuck = true;
-        return terminal.notice(describeWaiting(news.for, news.answered, remedy));
-      case "cut-off":
-        isStuck = true;
-        return terminal.notice(`Cut off from ${nameList(news.from)}`);
-      case "view":
-        if (isStuck) terminal.notice(describeView(news.members.filter((name) => name !== self)));
-        isStuck = false;
-        return;
-      case "warning":
-      case "error":
-        return terminal.warn(news.reason);
-    }
-  };
+): Promise<GroupSource> {
+  if (!("members" in options)) return registeredGroup(options);
+  const { members, advertise } = options;
+  const group = await listedGroup("--members", members, name, (text) => terminal.warn(text));
+  return advertise === undefined ? group : { ...group, advertise };
 }
 
-function describeWaiting(
-  names: readonly string[],
-  answered: readonly string[] | undefined,
-  remedy: string,
-): string {
-  if (answered === undefined) {
-    return `Waiting for ${nameList(names)}, who may be in the group${remedy}`;
-  }
-  if (answered.some((name) => names.includes(name))) {
-    return `Waiting to be let into the group of ${nameList(names)}`;
-  }
-  return `No answer from ${nameList(names)}, but from ${nameList(answered)} in the same group: ` +
-    "is there a firewall or a broken link?";
-}
-
-function describeView(others: readonly string[]): string {
-  return others.length === 0 ? "Alone in the group" : `In the group with ${nameList(others)}`;
+function markerOf(options: MemberOptions, group: GroupSource, terminal: Terminal): RunMarker {
+  const address = group.kind === "manager"
+    ? group.manager
+    : group.members.find(({ name }) => name === options.name)!.address;
+  return new RunMarker(
+    { group: options.group ?? null, name: options.name ?? null, address: formatAddress(address) },
+    (reason) => terminal.warn(reason),
+  );
 }

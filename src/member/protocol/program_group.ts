@@ -32,8 +32,13 @@ const UNSENT_BYTES = 2 ** 18;
 const LOG_BYTES = 16 * 2 ** 20;
 const LOG_TO_SNAPSHOT = 2;
 
-/** Without a snapshot, a log this much longer than wanted holds up its program. */
-const LOG_FACTOR_MAX = 16;
+/** A snapshot is overdue once the log has grown by this many times `logBytes` since it was first wanted. */
+const OVERDUE_FACTOR = 4;
+
+/** Without a snapshot, a program can't send once the log is longer than this many times `logBytes`, and
+ * than this many times the last snapshot. The log is full at twice that. */
+const HELD_FACTOR = 16;
+const HELD_TO_SNAPSHOT = 8;
 
 /** What a program is told. Nothing here calls the group back. */
 export interface Program {
@@ -73,7 +78,7 @@ export interface ProgramGroupOptions
    * Trade-off: more often, and programs are busy with snapshots; less, and newcomers take longer.
    *
    * @default {16 MiB} */
-  readonly logBytes?: number;
+  readonly logBytes?: number | undefined;
 }
 
 /** One process's part in a group. */
@@ -87,6 +92,9 @@ export class ProgramGroup extends StandingGroup {
   #said = 0;
   #own = 0;
   #isLeaving = false;
+
+  /** While this is set, the program's messages stay in the queue. The other members are not affected. */
+  isHeld = false;
 
   constructor(
     options: ProgramGroupOptions,
@@ -115,7 +123,32 @@ export class ProgramGroup extends StandingGroup {
     return this.#queuedBytes;
   }
 
-  /** Whose programs are behind with their reading. */
+  /** How many messages wait to be multicast. */
+  get queued(): number {
+    return this.#queue.length - this.#next;
+  }
+
+  /** The size of the messages that are kept for joiners. */
+  get logBytes(): number {
+    return this.#replica.logLengthBytes;
+  }
+
+  /** The size at which the log is full. */
+  get logBytesMax(): number {
+    return 2 * this.#replica.heldBytes;
+  }
+
+  /** Whether the log has grown a lot since the program was asked for a snapshot. */
+  get isSnapshotOverdue(): boolean {
+    return this.#replica.isSnapshotOverdue;
+  }
+
+  /** Whether the log must not grow further. A joiner that receives a full log first gets time to answer. */
+  get isLogFull(): boolean {
+    return this.isSnapshotOverdue && this.logBytes >= this.logBytesMax;
+  }
+
+  /** Whose programs are behind with their reading, in the order of the view. */
   get behind(): readonly string[] {
     const { behind } = this.#replica;
     if (behind.size === 0) return [];
@@ -140,12 +173,12 @@ export class ProgramGroup extends StandingGroup {
   override get undelivered(): number {
     // `underWay` includes flow control messages, and the program's numbers include refused ones.
     const taken = Math.min(this.underWay, this.#own - this.#replica.ownDelivered);
-    return Math.max(0, taken) + this.#queue.length - this.#next;
+    return Math.max(0, taken) + this.queued;
   }
 
   override get figures(): GroupFigures {
     const figures = super.figures;
-    return { ...figures, waiting: figures.waiting + this.#queue.length - this.#next };
+    return { ...figures, waiting: figures.waiting + this.queued };
   }
 
   override get deadline(): Millis {
@@ -165,6 +198,15 @@ export class ProgramGroup extends StandingGroup {
   /** The program has said something that isn't sent. Its number is taken: programs count all the same. */
   skip(): void {
     this.#said++;
+  }
+
+  /** Drops the messages that wait to be multicast, and returns their number. */
+  discardQueue(): number {
+    const { queued } = this;
+    this.#queue = [];
+    this.#next = 0;
+    this.#queuedBytes = 0;
+    return queued;
   }
 
   /** The state that the program was asked for.
@@ -218,7 +260,7 @@ export class ProgramGroup extends StandingGroup {
   /** Whether the group may take something that the program has said. */
   get #mayTake(): boolean {
     const { behind, lacksSnapshot, hasConflict } = this.#replica;
-    return this.#next < this.#queue.length && !lacksSnapshot && !hasConflict &&
+    return this.#next < this.#queue.length && !lacksSnapshot && !hasConflict && !this.isHeld &&
       (behind.size === 0 || this.behind.length === 0);
   }
 
@@ -253,6 +295,8 @@ class Replica implements Application {
   #wanted: (ReturnType<ReplicaLog["mark"]> | null)[] = [];
   /** Whether the next one isn't wanted yet. */
   #isPatient = false;
+  /** The log's length at the first request for a snapshot that is still unanswered. */
+  #wantedAtBytes = Infinity;
   /** Spreads the snapshots of a group's programs over time, lest all work on one at once. */
   readonly #spread: number;
 
@@ -290,7 +334,20 @@ class Replica implements Application {
   }
 
   get lacksSnapshot(): boolean {
-    return this.mayExpectSnapshot && this.#log.lengthBytes >= LOG_FACTOR_MAX * this.#wantedBytes;
+    return this.mayExpectSnapshot && this.#log.lengthBytes >= this.#spread * this.heldBytes;
+  }
+
+  get logLengthBytes(): number {
+    return this.#log.lengthBytes;
+  }
+
+  /** The shortest log at which a program that gives no snapshot may be held. */
+  get heldBytes(): number {
+    return Math.max(HELD_FACTOR * this.#logBytes, HELD_TO_SNAPSHOT * this.#log.snapshotBytes);
+  }
+
+  get isSnapshotOverdue(): boolean {
+    return this.#log.lengthBytes - this.#wantedAtBytes >= OVERDUE_FACTOR * this.#logBytes;
   }
 
   get #wantedBytes(): number {
@@ -308,6 +365,7 @@ class Replica implements Application {
     const mark = this.#wanted.shift();
     if (mark === undefined) throw new Error("no snapshot was wanted");
     if (mark !== null) this.#log.compact(snapshot, mark);
+    this.#wantedAtBytes = Infinity;
     this.#shorten();
   }
 
@@ -333,6 +391,9 @@ class Replica implements Application {
     const divergence = this.#log.divergence(state, isMerge);
     const { isReset, snapshot, own, missed, seq, lacking } = this.#log.restore(state, this.#self);
     this.#wanted = this.#wanted.map(() => null);
+    if (this.#wantedAtBytes < Infinity) {
+      this.#wantedAtBytes = Math.min(this.#wantedAtBytes, this.#log.lengthBytes);
+    }
     this.hasConflict ||= divergence !== null;
     if (divergence !== null) {
       return { own: seq, again: [], conflict: describeDivergence(divergence) };
@@ -357,6 +418,7 @@ class Replica implements Application {
     if (this.#wanted.length > 0 || this.#isPatient || this.hasConflict) return;
     if (this.#log.lengthBytes < this.#wantedBytes) return;
     this.#wanted.push(this.#log.mark());
+    this.#wantedAtBytes = Math.min(this.#wantedAtBytes, this.#log.lengthBytes);
     this.#program.wantSnapshot();
   }
 

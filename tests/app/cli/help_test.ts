@@ -56,6 +56,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "compare": ["--warm-up RUNS", ...FAULTS],
   "member": [
     "--advertise HOST:PORT",
+    "--bootstrap WHEN",
     "--format FORMAT",
     "--from-now-on",
     "--group NAME",
@@ -66,6 +67,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--name NAME",
     "--order ORDER",
     "--patience DURATION",
+    "--replace",
     "--socket FILE",
   ],
   "deploy": [

@@ -5,35 +5,85 @@ import { ProgramOutput } from "../../../src/member/host/program_output.ts";
 
 const MIB = 2 ** 20;
 
-Deno.test("however much a program has to read, it shows that it does, and when it has read all", async () => {
-  const all = 20 * MIB;
-  let bytes = new Uint8Array(all);
-  const channel = {
-    get waitingBytes() {
-      return bytes.length;
-    },
-    take() {
-      const taken = bytes;
-      bytes = new Uint8Array(0);
-      return taken;
-    },
-  };
-  let read = () => {};
-  // Like a socket, it writes all that it has at once.
-  const stream = new Writable({ writev: (_, done) => read = done });
-  const told: boolean[] = [];
-  const output = new ProgramOutput(stream, channel, {
-    fallBehind: (isBehind) => told.push(isBehind),
-    giveUp: assert.fail,
-  });
-  output.flush();
-  assert.deepEqual(told, [true]);
-  while (output.readBytes < all) {
-    const before = output.readBytes;
-    const drained = once(stream, "drain");
-    read();
+/** A program that reads only when the test says so. */
+class Reader {
+  /** The reasons for which it was given up. */
+  readonly failures: string[] = [];
+  readonly output: ProgramOutput;
+  readonly #stream = new Writable({ writev: (_, done) => this.#done = done });
+  #done = () => {};
+  #waitingBytes = 0;
+
+  constructor(slackBytes?: number) {
+    const waitingBytes = () => this.#waitingBytes;
+    const channel = {
+      get waitingBytes() {
+        return waitingBytes();
+      },
+      take: () => {
+        const taken = new Uint8Array(this.#waitingBytes);
+        this.#waitingBytes = 0;
+        return taken;
+      },
+    };
+    this.output = new ProgramOutput(this.#stream, channel, {
+      progress() {},
+      giveUp: (reason) => this.failures.push(reason),
+    }, slackBytes);
+  }
+
+  /** Adds events of 1 MiB each. */
+  add(count: number): void {
+    for (let i = 0; i < count; i++) {
+      this.#waitingBytes += MIB;
+      this.output.collect();
+    }
+    this.output.flush();
+  }
+
+  /** Like a socket, it takes all that the stream has at once. */
+  async read(): Promise<void> {
+    const drained = once(this.#stream, "drain");
+    this.#done();
     await drained;
+  }
+
+  async close(): Promise<void> {
+    await once(this.#stream.destroy(), "close");
+  }
+}
+
+Deno.test("a program with a large backlog shows its progress, and is behind until it has read all", async () => {
+  const reader = new Reader();
+  const { output } = reader;
+  reader.add(20);
+  while (output.readBytes < 20 * MIB) {
+    assert.ok(output.isBehind);
+    const before = output.readBytes;
+    await reader.read();
     assert.ok(output.readBytes > before && output.readBytes <= before + MIB);
   }
-  assert.deepEqual(told, [true, false]);
+  assert.ok(!output.isBehind);
+  assert.deepEqual(reader.failures, []);
+});
+
+Deno.test("a program that has closed its input isn't behind, and nothing is kept for it", async () => {
+  const reader = new Reader();
+  reader.add(20);
+  await reader.close();
+  reader.add(20);
+  assert.deepEqual([reader.output.isBehind, reader.output.unreadBytes], [false, 0]);
+});
+
+Deno.test("a joiner's backlog may exceed a catch-up of any size by the slack, and no more", () => {
+  const reader = new Reader(4 * MIB);
+  reader.output.beginCatchUp();
+  reader.add(30);
+  reader.output.boundCatchUp();
+  reader.add(4);
+  reader.output.boundCatchUp(); // Another view doesn't raise the bound.
+  assert.equal(reader.failures.length, 0);
+  reader.add(1);
+  assert.match(reader.failures.join(), /^the program can't catch up: .* 4 MiB behind/);
+  assert.equal(reader.output.unreadBytes, MIB, "only the event that it has begun to read is kept");
 });

@@ -1,0 +1,83 @@
+/**
+ * A small file that records that a member has been in a group. If that member later starts the group with
+ * an empty state, the state was lost.
+ *
+ * The file's existence is all that counts. Its content is for people, and later formats count as well.
+ *
+ * @module
+ */
+
+import { createHash } from "node:crypto";
+import { dirname, join } from "node:path";
+import { fileReason } from "../../core/host/files.ts";
+import { replaceDurably, stateFolder } from "../../core/host/state_file.ts";
+
+const FORMAT = 1;
+
+/** How much of the names goes into a file name, in characters. */
+const LABEL_LENGTH_MAX = 64;
+
+/** What a marker is about. */
+export interface MarkedMember {
+  /** The group's name, if it has one. */
+  readonly group: string | null;
+  /** Null for a generated name: all such members of a group share one marker. */
+  readonly name: string | null;
+  /** Distinguishes groups of one name: the manager's address, or the member's own in the members file. */
+  readonly address: string;
+}
+
+/** One member's marker. It only informs, so problems with it are warnings. */
+export class RunMarker {
+  readonly #member: MarkedMember;
+  readonly #warn: (reason: string) => void;
+  readonly #path: string | null;
+  #isDone: boolean;
+
+  /** Whether an earlier process has written it. */
+  readonly existed: boolean;
+
+  constructor(member: MarkedMember, warn: (reason: string) => void, folder = stateFolder()) {
+    this.#member = member;
+    this.#warn = warn;
+    this.#path = folder === null ? null : join(folder, "member", fileNameOf(member));
+    this.existed = this.#isDone = this.#exists();
+  }
+
+  /** Records that the member is in the group. Only the first call does anything. */
+  write(): void {
+    if (this.#isDone) return;
+    this.#isDone = true;
+    const consequence = "a later start may not notice that the group's state was lost";
+    if (this.#path === null) {
+      return this.#warn(`neither XDG_STATE_HOME nor HOME is set, so ${consequence}`);
+    }
+    try {
+      Deno.mkdirSync(dirname(this.#path), { recursive: true });
+      const text = JSON.stringify({ format: FORMAT, ...this.#member }, null, 2);
+      replaceDurably(this.#path, `${text}\n`);
+    } catch (error) {
+      this.#warn(`can't write ${this.#path}: ${fileReason(error)}; ${consequence}`);
+    }
+  }
+
+  #exists(): boolean {
+    if (this.#path === null) return false;
+    try {
+      return Deno.statSync(this.#path).isFile;
+    } catch (error) {
+      const { NotADirectory, NotFound } = Deno.errors;
+      if (error instanceof NotFound || error instanceof NotADirectory) return false;
+      this.#warn(
+        `can't read ${this.#path}: ${fileReason(error)}; assuming that the group hasn't run before`,
+      );
+      return false;
+    }
+  }
+}
+
+function fileNameOf({ group, name, address }: MarkedMember): string {
+  const label = [group ?? "members", name ?? "any"].join("-").replaceAll(/[^\w.-]/g, "_");
+  const hash = createHash("sha256").update(JSON.stringify([group, name, address])).digest("hex");
+  return `${label.slice(0, LABEL_LENGTH_MAX)}-${hash.slice(0, 16)}.json`;
+}

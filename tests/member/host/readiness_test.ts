@@ -1,0 +1,122 @@
+/**
+ * When a member is ready, how it has started, and what happens when its program doesn't keep up.
+ *
+ * @module
+ */
+
+import assert from "node:assert/strict";
+import { freePort } from "../../free_ports.ts";
+import { ioTest } from "../../permissions.ts";
+import { TestProgram, withManager } from "./test_program.ts";
+
+const MEGABYTE = "x".repeat(1_000_000);
+
+/** Under load, large messages mustn't look like a failure. */
+const PATIENT = { patienceMs: 20_000 } as const;
+
+/** Multicasts a text several times, each time after the previous one has been delivered. */
+async function put(program: TestProgram, count: number, text: string): Promise<void> {
+  for (let i = 0; i < count; i++) {
+    const { length } = program.texts;
+    program.say({ multicast: text });
+    await program.until(() => program.texts.length > length);
+  }
+}
+
+async function untilReady(program: TestProgram): Promise<void> {
+  await program.until(() => program.phase === "ready" && program.of("ready").length > 0);
+}
+
+/** Waits until its member has failed and closed, and returns the reason in the last event. */
+async function failureOf(program: TestProgram): Promise<string> {
+  await program.member.ended;
+  program.output.resume();
+  await program.member.close();
+  await program.until(() => program.of("error").length > 0);
+  const reason = program.member.failure?.message;
+  assert.deepEqual(program.events.at(-1), { event: "error", reason, fatal: true });
+  return reason!;
+}
+
+ioTest("a member that may not start empty fails before anything is delivered", async () => {
+  for (const [bootstrap, hasRunBefore] of [["never", false], ["first", true]] as const) {
+    const members = [{ name: "a", address: { host: "127.0.0.1", port: freePort() } }];
+    const group = { kind: "static", members } as const;
+    await using a = await TestProgram.start({ name: "a", group, bootstrap, hasRunBefore });
+    a.say({ multicast: "too early" });
+    assert.match(await failureOf(a), new RegExp(`--bootstrap ${bootstrap} forbids`));
+    assert.deepEqual(a.events.map(({ event }) => event), ["listening", "error"]);
+  }
+});
+
+ioTest(
+  "the group doesn't wait for a joiner's program, which is ready once it has caught up",
+  async () => {
+    await withManager(async (group) => {
+      await using a = await TestProgram.start({ name: "a", group, ...PATIENT });
+      await put(a, 17, MEGABYTE);
+      await using b = await TestProgram.start({ name: "b", group, ...PATIENT });
+      b.output.pause();
+      await b.until(() => b.phase === "loading");
+      b.say({ multicast: "from the joiner" });
+      await put(a, 3, "small");
+      assert.equal(b.phase, "loading");
+      assert.ok(!a.texts.includes("from the joiner"), "it doesn't add to its own backlog");
+      b.output.resume();
+      await untilReady(b);
+      for (const program of [a, b]) await program.until(() => program.texts.length === 21);
+      const types = b.events.map(({ event }) => event);
+      assert.ok(types.indexOf("ready") > types.indexOf("view"));
+    });
+  },
+);
+
+ioTest("a joiner that can't catch up leaves with an error, and the group goes on", async () => {
+  await withManager(async (group) => {
+    await using a = await TestProgram.start({ name: "a", group, ...PATIENT });
+    await put(a, 2, MEGABYTE);
+    const catchUpSlackBytes = 2 ** 20;
+    await using b = await TestProgram.start({ name: "b", group, catchUpSlackBytes, ...PATIENT });
+    b.output.pause();
+    await b.until(() => b.phase === "loading");
+    await put(a, 2, MEGABYTE);
+    assert.match(await failureOf(b), /^the program can't catch up/);
+    await a.untilTogether("a");
+    assert.deepEqual(a.of("view").at(-1)!.departed, [{ name: "b", why: "left" }]);
+  });
+});
+
+ioTest("a member whose program gives no snapshots warns, and leaves at its limit", async () => {
+  await withManager(async (group) => {
+    await using a = await TestProgram.start({ name: "a", group, logBytes: 1000 });
+    await using b = await TestProgram.start({ name: "b", group, logBytes: 1000 });
+    a.givesSnapshots = true;
+    for (const program of [a, b]) await program.untilTogether("a", "b");
+    await put(a, 8, "x".repeat(1000));
+    await b.until(() => b.of("warning").length > 0);
+    assert.match(String(b.of("warning")[0]!.reason), /will stop at .*answer snapshot-wanted/);
+    const writing = put(a, 60, "x".repeat(1000));
+    await b.member.ended;
+    assert.ok(b.member.figures.logBytes < 40_000, "the group has paused for it");
+    assert.match(await failureOf(b), /reached its limit.*answer snapshot-wanted.*--from-now-on/);
+    await writing;
+    assert.deepEqual([a.of("warning"), a.member.failure], [[], null]);
+  });
+});
+
+ioTest("if all logs are full, one member stays, and a joiner gets the whole state", async () => {
+  await withManager(async (group) => {
+    await using a = await TestProgram.start({ name: "a", group, logBytes: 1000 });
+    await untilReady(a);
+    await using b = await TestProgram.start({ name: "b", group, logBytes: 1000 });
+    for (const program of [a, b]) await program.untilTogether("a", "b");
+    await put(a, 1, "x".repeat(3000));
+    await put(a, 1, "x".repeat(40_000));
+    assert.match(await failureOf(b), /reached its limit/);
+    await a.untilTogether("a");
+    await using c = await TestProgram.start({ name: "c", group, logBytes: 1000 });
+    await untilReady(c);
+    assert.deepEqual(c.texts, a.texts);
+    assert.equal(a.member.failure, null);
+  });
+});
