@@ -27,6 +27,7 @@ LONGEST = 1_000_000
 
 # So many events wait here for a slow program. More wait in its member, which then holds up the others.
 EVENTS_MAX = 10_000
+UNREADY_EVENTS_MAX = 4
 
 # asyncio takes 256 KiB for each read. Linux finds them anew each time, until as much was once given back.
 bytes(2**20)
@@ -43,9 +44,14 @@ async def join(*options: str, command: str = "mpcomm") -> Group:
 
 
 class Group(asyncio.SubprocessProtocol):
-    """A member of a group, and its events. They end when it has left, or with a ConnectionError."""
+    """A member of a group, and its events. They end when it has left, or with a ConnectionError.
+
+    `is_ready` is true from the event `ready` on, until the member is cut off or leaves. `start` is what
+    the latest `ready` has said: "joined", "first" or "after-loss"; None before that."""
 
     def __init__(self) -> None:
+        self.is_ready = False
+        self.start: str | None = None
         self._events: deque[dict[str, Any]] = deque()
         self._news = asyncio.Event()
         self._piece: list[bytes] = []  # the beginning of a line
@@ -54,6 +60,9 @@ class Group(asyncio.SubprocessProtocol):
         self._sent = 0
         self._end: str | None = None
         self._has_left = False
+        self._failure: str | None = None
+        self._is_leaving = False
+        self._leaves: list[asyncio.Future[None]] = []
 
     async def multicast(self, text: str) -> int:
         """Sends a text to all members, and returns its number: its delivery has that `seq`, and `self`.
@@ -71,14 +80,27 @@ class Group(asyncio.SubprocessProtocol):
         or this raises a TypeError or a ValueError."""
         self._write({"snapshot": state})
 
-    def leave(self) -> None:
-        """Leaves the group once all is delivered. Read on until then."""
+    def leave(self) -> asyncio.Future[None]:
+        """Leaves the group once all is delivered. Read on until then, or await the result: both raise a
+        ConnectionError if a message stays undelivered, or the only copy of the state is lost."""
         self._write({"leave": True})
+        self._is_leaving, self.is_ready = True, False
+        self._read_on()
+        left = asyncio.get_running_loop().create_future()
+        left.add_done_callback(lambda _: left.cancelled() or left.exception())  # Awaiting is optional.
+        self._leaves.append(left)
+        return left
 
     async def __aiter__(self) -> AsyncIterator[dict[str, Any]]:
         while self._events or self._end is None:
             if self._events:
-                yield self._events.popleft()
+                event = self._events.popleft()
+                if event["event"] == "ready":
+                    self.is_ready = not self._is_leaving and self._end is None
+                    self.start = event["start"]
+                elif event["event"] == "cut-off":
+                    self.is_ready = False
+                yield event
             else:
                 self._read_on()
                 await self._next_news()
@@ -125,7 +147,11 @@ class Group(asyncio.SubprocessProtocol):
             else:
                 self._events.append(event)
                 self._has_left = event["event"] == "left"
-        if len(self._events) > EVENTS_MAX and self._is_reading and not self._busy:
+                if event.get("fatal"):
+                    self._failure = event["reason"]
+        # The member reports readiness once the catch-up has been read, so little of that is read ahead.
+        is_ahead = len(self._events) > (EVENTS_MAX if self.is_ready else UNREADY_EVENTS_MAX)
+        if is_ahead and self._is_reading and not self._busy and not self._is_leaving:
             self._is_reading = False
             self._output.pause_reading()
         self._news.set()
@@ -140,4 +166,14 @@ class Group(asyncio.SubprocessProtocol):
 
     def connection_lost(self, error: Exception | None) -> None:
         self._end = f"mpcomm member has ended with exit code {self._transport.get_returncode()}"
+        if self._failure is not None:
+            self._end += f": {self._failure}"
+        self.is_ready = False
+        for left in self._leaves:
+            if left.cancelled():
+                continue
+            if self._has_left:
+                left.set_result(None)
+            else:
+                left.set_exception(ConnectionError(self._end))
         self._news.set()

@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"sync"
+	"sync/atomic"
 	"unicode/utf8"
 )
 
@@ -44,7 +45,13 @@ type Group struct {
 	results sync.Map // by the number of the message: where its sender waits
 	over    chan struct{}
 	err     error // why it is over
+	isReady atomic.Bool
+	start   string        // what the first "ready" has said
+	started chan struct{} // closed at the first "ready"
 }
+
+// ErrLeft is what Do, Wait and WaitReady return after this member has left in good order.
+var ErrLeft = errors.New("this member has left the group")
 
 // Join takes part in a group, or begins it. The options are those of `mpcomm member`.
 func Join(state State, options ...string) (*Group, error) {
@@ -59,14 +66,15 @@ func Join(state State, options ...string) (*Group, error) {
 	if err := command.Start(); err != nil {
 		return nil, err
 	}
-	group := &Group{state: state, input: input, over: make(chan struct{})}
+	group := &Group{state: state, input: input, over: make(chan struct{}), started: make(chan struct{})}
 	lines := json.NewDecoder(output)
 	hasBegun := lines.Decode(&struct{}{}) == nil // The first line says so.
 	go func() {
-		group.read(lines, initial)
-		group.err = errors.New("this member has left the group")
+		failure := group.read(lines, initial)
+		group.isReady.Store(false)
+		group.err = ErrLeft
 		if err := command.Wait(); err != nil {
-			group.err = fmt.Errorf("mpcomm member has ended: %w", err)
+			group.err = fmt.Errorf("mpcomm member has ended: %w%s", err, failure)
 		}
 		close(group.over)
 	}()
@@ -97,10 +105,31 @@ func (group *Group) Do(text string) (any, error) {
 	}
 }
 
-// Leave leaves the group once everything sent is delivered.
-func (group *Group) Leave() {
+// WaitReady waits until this program is in the group and has caught up for the first time. It returns
+// where the state comes from: "joined", "first" or "after-loss".
+func (group *Group) WaitReady() (string, error) {
+	select {
+	case <-group.started:
+		return group.start, nil
+	case <-group.over:
+		return "", group.err
+	}
+}
+
+// IsReady says whether this program is in the group and has caught up, and isn't cut off.
+func (group *Group) IsReady() bool {
+	return group.isReady.Load()
+}
+
+// Leave leaves the group once everything sent is delivered. It returns an error if a message stays
+// undelivered, or if the only copy of the state is lost.
+func (group *Group) Leave() error {
+	group.isReady.Store(false)
 	group.input.Close()
-	<-group.over
+	if err := group.Wait(); err != ErrLeft {
+		return err
+	}
+	return nil
 }
 
 // Wait returns when this program is no longer in the group, and says why.
@@ -114,7 +143,8 @@ func request(verb string, value any) []byte {
 	return append(line, '\n')
 }
 
-func (group *Group) read(lines *json.Decoder, initial json.RawMessage) {
+// read follows the events to their end. If the member has failed, it returns ": " and the reason.
+func (group *Group) read(lines *json.Decoder, initial json.RawMessage) (failure string) {
 	for {
 		var line struct {
 			Event string
@@ -123,11 +153,26 @@ func (group *Group) read(lines *json.Decoder, initial json.RawMessage) {
 			Self     bool
 			Snapshot json.RawMessage
 			Own      int
+			Start    string
+			Reason   string
+			Fatal    bool
 		}
 		if lines.Decode(&line) != nil {
-			return
+			return failure
 		}
 		switch line.Event {
+		case "ready":
+			group.isReady.Store(true)
+			if group.start == "" {
+				group.start = line.Start
+				close(group.started)
+			}
+		case "cut-off":
+			group.isReady.Store(false)
+		case "error":
+			if line.Fatal {
+				failure = ": " + line.Reason
+			}
 		case "deliver":
 			line.Text += string(line.Base64)
 			result := group.state.Apply(line.Message)

@@ -29,7 +29,7 @@ const SYSTEM_TESTS: readonly string[] = [
   // Python, Go, Prometheus, other shells and man page formatters.
   "app/cli/{completion,examples_*,man,monitoring}_test.ts",
   "docs/programs_md_test.ts",
-  "member/cli/store_test.ts",
+  "member/cli/{leaving,store}_test.ts",
   "persistent/cli/persistent_python_test.ts",
   "trial/cli/{right_programs,test_command,wrong_programs}_test.ts",
   // Long simulations. Shorter ones of each protocol stay in the default suite.

@@ -55,6 +55,16 @@ interface MemberOptions {
   readonly listen?: string;
   /** The UDP address where others reach it, if that is another one. */
   readonly advertise?: string;
+  /** When this member may start the group with an empty state: `always`; `first`, unless the group is
+   * known to have run before; or `never`. Otherwise it fails before anything is delivered.
+   *
+   * @default {"always"} */
+  readonly bootstrap?: "always" | "first" | "never";
+  /** Declares an unreachable earlier process of this name dead, instead of waiting for it. If that
+   * process is alive, the group can split.
+   *
+   * @default {false} */
+  readonly replace?: boolean;
   /** The path of the group's secret: only those who have it can take part. */
   readonly secretFile?: string;
   /** The path of the mpcomm to start; by default the one that this module came with. */
@@ -64,8 +74,11 @@ interface MemberOptions {
 /** For programs with a state that consists of what was delivered. Both functions are called between two
  * events, when the program asks for the next one. */
 interface StateOptions<State> {
-  /** Returns the state, as JSON can say it. It is for newcomers, so that they needn't get all earlier
-   * messages. */
+  /** Returns the state as a JSON value. It is for joiners, so that they needn't get all earlier
+   * messages.
+   *
+   * Every result is checked. What JSON would lose, such as a `Set` or `NaN`, throws a `TypeError` in
+   * the loop over the events. What only changes its type, such as a `Date`, causes one `warning`. */
   readonly snapshot: () => State | Promise<State>;
   /** Takes over a state that `snapshot` has returned, in this program or another one.
    *
@@ -79,6 +92,13 @@ interface NoStateOptions {
   /** Get only what is multicast after this member has come. */
   readonly fromNowOn: true;
 }
+
+/** Where a member's state comes from: `joined`, from a running group; `first`, it is empty, and no
+ * earlier run of the group is known; `after-loss`, it is empty, although the group has run before. */
+export type GroupStart = "joined" | "first" | "after-loss";
+
+/** Why a member waits. Later versions may have more reasons. */
+export type WaitReason = "unreachable" | "namesake" | "outdated" | "admission";
 
 /** What happens in a group. Later versions may have more types. */
 export type GroupEvent =
@@ -104,13 +124,16 @@ export type GroupEvent =
     readonly joined: readonly string[];
     readonly departed: readonly { readonly name: string; readonly why: string }[];
   }
+  /** This program is in the group and has caught up. It comes again after each `cut-off`. */
+  | { readonly type: "ready"; readonly start: GroupStart }
   /** Too many can't be reached: nothing is delivered until the next view. */
-  | { readonly type: "cut-off"; readonly from: readonly string[] }
+  | { readonly type: "cut-off"; readonly from: readonly string[]; readonly reason: WaitReason }
   /** This program isn't in the group, because these may be and don't answer. Those in `answered` do. */
   | {
     readonly type: "waiting";
     readonly for: readonly string[];
     readonly answered?: readonly string[];
+    readonly reason: WaitReason;
   }
   /** Something is wrong that people should know of. */
   | { readonly type: "warning"; readonly reason: string };
@@ -122,30 +145,36 @@ export type GroupEvent =
 export interface Group extends AsyncIterable<GroupEvent>, AsyncDisposable {
   /** This member's name. */
   readonly name: string;
+  /** Whether the loop has reached a `ready` event, and the member hasn't been cut off or begun to leave
+   * since. */
+  readonly isReady: boolean;
   /** Sends a message of up to 1,000,000 bytes to all members, and returns its number, the `seq` of its
    * delivery: only then has it taken effect. If too much is waiting to be sent, this waits, too. */
   multicast(message: string | Uint8Array): Promise<number>;
-  /** Leaves the group once everything sent before is delivered. */
+  /** Leaves the group once everything sent before is delivered. Rejects if a message stays undelivered,
+   * or if the only copy of the state couldn't be handed to a joiner. */
   leave(): Promise<void>;
 }
 
 /** Joins a group, or begins it.
  *
- * Throws an `Error` in one line if an option is wrong, or the manager isn't there. */
+ * Throws an `Error` in one line if an option is wrong. If the manager can't be reached, the member warns on
+ * stderr and keeps trying; without `listen`, this waits for it. */
 export async function joinGroup<State>(options: GroupOptions<State>): Promise<Group> {
-  const { executable, fromNowOn, ...others } = Object(options) as GroupOptions<State>;
+  const { executable, fromNowOn, replace, ...others } = Object(options) as GroupOptions<State>;
   const { snapshot, restore, ...named } = others as Partial<StateOptions<State>> & MemberOptions;
   const hasState = snapshot !== undefined && restore !== undefined;
   if (!hasState && !fromNowOn) {
     throw new TypeError("joinGroup needs snapshot and restore, or fromNowOn: true");
   }
-  const state = hasState ? { snapshot, restore, first: await firstOf(snapshot) } : null;
+  const state = hasState ? { snapshot, restore, first: firstJsonOf(await snapshot()) } : null;
   const args = Object.entries(named).flatMap(([name, value]) => {
     const option = NAMED[name as keyof typeof NAMED];
     if (option === undefined) throw new TypeError(`joinGroup has no option ${name}`);
     return value === undefined ? [] : [option, String(value)];
   });
   if (fromNowOn) args.push("--from-now-on");
+  if (replace) args.push("--replace");
   const [command, ...words] = programCommand(executable);
   const child = spawn(command, [...words, "member", "--quiet", ...args], {
     env: memberVariables(),
@@ -154,7 +183,7 @@ export async function joinGroup<State>(options: GroupOptions<State>): Promise<Gr
 }
 
 /** How `mpcomm member` calls the options that it takes as they are. */
-const NAMED: Readonly<Record<Exclude<keyof MemberOptions, "executable">, string>> = {
+const NAMED: Readonly<Record<Exclude<keyof MemberOptions, "executable" | "replace">, string>> = {
   manager: "--manager",
   group: "--group",
   members: "--members",
@@ -163,27 +192,106 @@ const NAMED: Readonly<Record<Exclude<keyof MemberOptions, "executable">, string>
   patience: "--patience",
   listen: "--listen",
   advertise: "--advertise",
+  bootstrap: "--bootstrap",
   secretFile: "--secret-file",
 };
 
-/** The state at the beginning, as JSON. A program that keeps its state in a `Map` has an empty one now, and
- * would only lose it later. */
-async function firstOf(snapshot: () => unknown): Promise<string> {
-  const state = await snapshot();
-  JSON.stringify(state, function (this: Record<string, unknown>, key, value) {
-    const raw = this[key];
-    if (raw instanceof Map || raw instanceof Set || ArrayBuffer.isView(raw)) {
-      throw new TypeError(`snapshot must return what JSON can say, and no ${raw.constructor.name}`);
-    }
-    return value;
-  });
-  return await jsonOf(() => state);
+/** A value in a state that doesn't survive JSON unchanged. */
+interface Flaw {
+  /** Such as `an instance of Set` or `NaN`. */
+  readonly what: string;
+  /** Such as `state.jobs[0].workers`. */
+  readonly path: string;
 }
 
-async function jsonOf(snapshot: () => unknown): Promise<string> {
-  const json = JSON.stringify(await snapshot());
+/** A state as JSON, and the first flaw of each kind in it. */
+interface StateJson {
+  readonly json: string;
+  /** A value that can't be recovered from the JSON. */
+  loss: Flaw | null;
+  /** A loss of the whole content of a `Map`, a `Set` or a typed array. */
+  collection: Flaw | null;
+  /** A value that is in the JSON with another type. */
+  change: Flaw | null;
+}
+
+/** The initial state. It is never sent, so a placeholder such as `Infinity` only causes a warning. An
+ * empty `Map` is refused now, since it would lose its entries later. */
+function firstJsonOf(state: unknown): StateJson {
+  const result = jsonOf(state);
+  if (result.collection !== null) throw lossError(result.collection);
+  return result;
+}
+
+function lossError({ what, path }: Flaw): TypeError {
+  return new TypeError(`snapshot must return a JSON value, but ${path} is ${what}`);
+}
+
+/** Encodes a state and checks every value in it. A second pass costs less than a replacer function
+ * would, and `JSON.stringify` has by then thrown at any cycle or `BigInt`. */
+function jsonOf(state: unknown): StateJson {
+  const json = JSON.stringify(state);
   if (json === undefined) throw new TypeError("snapshot must return something that JSON can say");
-  return json;
+  const result: StateJson = { json, loss: null, collection: null, change: null };
+  const keys: (string | number)[] = [];
+
+  function note(kind: "loss" | "collection" | "change", what: string): void {
+    if (result[kind] !== null) return;
+    const steps = keys.map((key) => typeof key === "number" ? `[${key}]` : `.${key}`);
+    result[kind] = { what, path: `state${steps.join("")}` };
+  }
+
+  function visitChild(key: string | number, value: unknown): void {
+    if (typeof value === "string" || Number.isFinite(value)) return;
+    keys.push(key);
+    visit(value);
+    keys.pop();
+  }
+
+  function visit(value: unknown): void {
+    const toJSON = (value as { readonly toJSON?: unknown } | null | undefined)?.toJSON;
+    if (typeof toJSON !== "function") return visitValue(value);
+    // A program's own `toJSON` says what it wants saved; that of a `Date` is easily overlooked.
+    if (isBuiltIn(value)) note("change", describe(value));
+    visitValue(toJSON.call(value, String(keys.at(-1) ?? "")));
+  }
+
+  function visitValue(value: unknown): void {
+    if (value === null || typeof value === "string" || typeof value === "boolean") return;
+    if (Number.isFinite(value)) return;
+    // A property that is left out reads as undefined again; an element becomes null.
+    if (value === undefined) {
+      return note(typeof keys.at(-1) === "string" ? "change" : "loss", "undefined");
+    }
+    if (Array.isArray(value)) {
+      for (let i = 0; i < value.length; i++) visitChild(i, value[i]);
+      return;
+    }
+    if (value instanceof Map || value instanceof Set || ArrayBuffer.isView(value)) {
+      note("collection", describe(value));
+    }
+    if (typeof value !== "object") return note("loss", describe(value));
+    const prototype = Object.getPrototypeOf(value);
+    if (prototype !== Object.prototype && prototype !== null) {
+      if (isBuiltIn(value)) return note("loss", describe(value));
+      note("change", describe(value));
+    }
+    for (const key of Object.keys(value)) visitChild(key, value[key as keyof typeof value]);
+  }
+
+  visit(state);
+  return result;
+}
+
+/** Whether it keeps its content elsewhere than in properties, as `Set`, `Date` and `RegExp` do. */
+function isBuiltIn(value: unknown): boolean {
+  return typeof value === "object" && Object.prototype.toString.call(value) !== "[object Object]";
+}
+
+function describe(value: unknown): string {
+  if (typeof value === "number") return String(value);
+  if (typeof value !== "object") return `a ${typeof value}`;
+  return `an instance of ${value?.constructor?.name || "a class"}`;
 }
 
 /** The words that start mpcomm: `executable`, or the program that this module belongs to. */
@@ -213,7 +321,7 @@ function memberVariables(): NodeJS.ProcessEnv {
 
 /** A state, and the one that the program had when it joined, as JSON. */
 interface ProgramState<State> extends Pick<StateOptions<State>, "snapshot" | "restore"> {
-  readonly first: string;
+  readonly first: StateJson;
 }
 
 /** What `mpcomm member` says: see docs/programs.md. */
@@ -236,8 +344,8 @@ interface RestoreLine {
 
 type OtherLine =
   | { readonly event: "listening"; readonly name: string }
-  | { readonly event: "pause" | "resume" | "snapshot-wanted" | "left" }
-  | { readonly event: "error"; readonly reason: string };
+  | { readonly event: "pause" | "resume" | "snapshot-wanted" | "ready" | "cut-off" | "left" }
+  | { readonly event: "warning" | "error"; readonly reason: string };
 
 /** What the program wants to send. */
 interface Request {
@@ -250,6 +358,9 @@ const MESSAGE_BYTES_MAX = 1_000_000;
 
 /** So much is read ahead of the program, in characters; more if it waits for what comes behind that. */
 const AHEAD = 2 ** 20;
+
+/** The same until the program is ready: the member reports readiness once the catch-up has been read. */
+const AHEAD_UNREADY = 2 ** 16;
 
 const HAS_LEFT = "This member has left the group";
 
@@ -272,6 +383,8 @@ class Member<State> implements Group {
   /** Whether it sends nothing more. */
   #isLeaving = false;
   #hasLeft = false;
+  #isReady = false;
+  #hasWarnedOfState = false;
   /** Whether nothing more comes. */
   #isOver = false;
   #failure: Error | null = null;
@@ -282,17 +395,29 @@ class Member<State> implements Group {
     this.#child = child;
     this.#state = state;
     let complaint = "";
+    let unfinished = "";
     child.on("error", ({ message }) => complaint = `Can't start mpcomm: ${message}`);
     child.on("close", (code, signal) => {
-      this.#end(complaint.trim() || `mpcomm member has ended: ${signal ?? `exit code ${code}`}`);
+      const reason = (complaint + unfinished).trim();
+      this.#end(reason || `mpcomm member has ended: ${signal ?? `exit code ${code}`}`);
     });
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      if (text.includes(" warning: ")) process.stderr.write(text); // For those who run this program.
-      else complaint = text;
+      const lines = (unfinished + text).split("\n");
+      unfinished = lines.pop()!;
+      for (const line of lines) {
+        // Warnings are for those who run this program.
+        if (line.includes(" warning: ")) process.stderr.write(`${line}\n`);
+        else complaint += `${line}\n`;
+      }
     });
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#receive(text));
     child.stdin.on("drain", () => this.#send());
     child.stdin.on("error", () => {}); // It has ended, which "close" tells.
+    if (state !== null) this.#warnOfState(state.first);
+  }
+
+  get isReady(): boolean {
+    return this.#isReady && !this.#isLeaving;
   }
 
   /** Waits until it looks for its group. */
@@ -320,12 +445,13 @@ class Member<State> implements Group {
   }
 
   async leave(): Promise<void> {
+    const wasTold = this.#isTold;
     this.#isLeaving = true;
     this.#send();
     this.#child.stdin.end();
     this.#child.stdout.resume();
     if (!this.#isOver) await new Promise((resolve) => this.#child.once("close", resolve));
-    if (!this.#isTold) this.#throwFailure();
+    if (!wasTold) this.#throwFailure();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -339,6 +465,8 @@ class Member<State> implements Group {
         // If one of these two throws, the next loop tries it again: the program can't go on without.
         if (line.event === "restore") await this.#restore(line);
         else if (line.event === "snapshot-wanted") await this.#giveSnapshot();
+        else if (line.event === "ready") this.#isReady = true;
+        else if (line.event === "cut-off") this.#isReady = false;
         this.#next++;
         if (line.event === "deliver") yield deliveryOf(line);
         else if (line.event !== "restore" && line.event !== "snapshot-wanted") yield eventOf(line);
@@ -374,7 +502,8 @@ class Member<State> implements Group {
     }
     this.#laterLength += text.length;
     const isWaiting = this.#requests.size > 0 || this.#isLeaving;
-    if (this.#laterLength > AHEAD && !isWaiting) this.#child.stdout.pause();
+    const isAhead = this.#laterLength > (this.#isReady ? AHEAD : AHEAD_UNREADY);
+    if (isAhead && !isWaiting) this.#child.stdout.pause();
     this.#wake();
   }
 
@@ -410,12 +539,26 @@ class Member<State> implements Group {
     if (this.#state === null) return;
     const { restore, first } = this.#state;
     if (snapshot === undefined) throw new Error("Other programs of this group have a binary state");
-    await restore(snapshot === null ? JSON.parse(first) : snapshot as State, own);
+    await restore(snapshot === null ? JSON.parse(first.json) : snapshot as State, own);
   }
 
   async #giveSnapshot(): Promise<void> {
     if (this.#state === null) return;
-    this.#child.stdin.write(`{"snapshot":${await jsonOf(this.#state.snapshot)}}\n`);
+    const state = jsonOf(await this.#state.snapshot());
+    if (state.loss !== null) throw lossError(state.loss);
+    this.#warnOfState(state);
+    this.#child.stdin.write(`{"snapshot":${state.json}}\n`);
+  }
+
+  /** Warns once: the program's `restore` may well convert such values back. */
+  #warnOfState({ loss, change }: StateJson): void {
+    const flaw = loss ?? change;
+    if (flaw === null || this.#hasWarnedOfState) return;
+    this.#hasWarnedOfState = true;
+    const reason = `the snapshot has ${flaw.what} at ${flaw.path}, which JSON doesn't preserve: ` +
+      "restore will get something else";
+    process.stderr.write(`mpcomm: warning: ${reason}\n`);
+    this.#later.push({ event: "warning", reason });
   }
 
   #end(reason: string): void {

@@ -92,7 +92,8 @@ ioTest("a program that is busy for seconds stays in its group", async () => {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000);
   await ada.multicast("still here");
   for (const group of [ada, ben]) {
-    assert.equal((await readUntil(group, says("still here"))).length, 1, "nobody has gone");
+    const events = await readUntil(group, says("still here"));
+    assert.equal(events.filter(({ type }) => type !== "ready").length, 1, "nobody has gone");
   }
 });
 
@@ -207,7 +208,6 @@ ioTest("what can't be is said in one line", async () => {
     await assert.rejects(joinGroup(options), { message });
   };
   const fromNowOn = true;
-  await refuses({ manager, group: "g", fromNowOn }, /^mpcomm member: No manager at 127.*$/);
   await refuses(
     { manager, group: "a b", fromNowOn },
     /^mpcomm member: --group: expected a name.*$/,
@@ -221,7 +221,7 @@ ioTest("what can't be is said in one line", async () => {
   await refuses({ ...state }, "snapshot must return something that JSON can say");
   await refuses(
     { ...state, snapshot: () => ({ jobs: new Map() }) },
-    "snapshot must return what JSON can say, and no Map",
+    "snapshot must return a JSON value, but state.jobs is an instance of Map",
   );
   // @ts-expect-error: These are the member's own affair.
   const nosy: GroupOptions<unknown> = { manager, fromNowOn, format: "msgpack" };
