@@ -35,6 +35,7 @@ const SYSTEM_TESTS: readonly string[] = [
   // Long simulations. Shorter ones of each protocol stay in the default suite.
   "app/cli/{campaigns,simulate_saved}_test.ts",
   "gossip/simulator/{demers_1987,gossip_simulation}_test.ts",
+  "member/simulator/member_simulation_test.ts",
   "multicast/cli/{paths,simulate,simulate_path}_test.ts",
   "multicast/protocol/views/{paths,survivors}_test.ts",
   "multicast/simulator/{campaign,network_recorder,order_bugs,path_simulation}_test.ts",

@@ -5,11 +5,18 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import { type MemberEvent, type MemberHistory, processLabels } from "../history/member_history.ts";
+import {
+  formatTime,
+  type MemberEvent,
+  type MemberHistory,
+  processLabels,
+} from "../history/member_history.ts";
 
 /** One line of a timeline. */
 export interface TimelineEntry {
   readonly at: Millis;
+  /** The same in words. */
+  readonly time: string;
   readonly text: string;
 }
 
@@ -25,7 +32,7 @@ export function timelineOf(history: MemberHistory): TimelineEntry[] {
   const labels = processLabels(history);
   return history.filter(({ event }) => event !== "inspected").map((event) => {
     const subject = "process" in event && event.process !== null ? `${labels[event.process]} ` : "";
-    return { at: event.at, text: subject + describe(event, labels) };
+    return { at: event.at, time: formatTime(event.at), text: subject + describe(event, labels) };
   });
 }
 

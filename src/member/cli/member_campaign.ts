@@ -7,11 +7,12 @@
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { GroupNetwork } from "../../multicast/host/group_network.ts";
 import { counted } from "../../report/model/formats.ts";
+import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { type FinishedRun, hiddenViolations } from "../../simulation/cli/finished_run.ts";
 import type { KeptRun } from "../../simulation/cli/keep_run.ts";
 import { serveRuns } from "../../simulation/cli/run_server.ts";
-import { reportCampaign, type RunDocument } from "../../simulation/cli/simulation_document.ts";
+import { describeOutcome, reportCampaign } from "../../simulation/cli/simulation_document.ts";
 import { judgeMembers } from "../checkers/judge_members.ts";
 import { timelineOf } from "../checkers/timeline.ts";
 import { MEMBER_BUGS } from "../simulator/member_bugs.ts";
@@ -65,10 +66,7 @@ export function planMembers(options: SimulateMemberOptions): CampaignPlan<Member
       return bug === null ? run : { ...run, parts: bug.parts };
     },
     simulate: (run) => new MemberSimulation(run, GroupNetwork),
-    judge: (_, result) => ({
-      violations: [...judgeMembers(result.history), ...hiddenViolations(result)],
-      notDemanded: [],
-    }),
+    judge: (_, result) => ({ violations: findMemberViolations(result), notDemanded: [] }),
     keep,
     noCounts: noMemberCounts(),
     rows,
@@ -100,6 +98,7 @@ function rows(happened: MemberCounts): [name: string, count: number][] {
     ["proxies that died", happened.proxyFailures],
     ["addresses that changed", happened.addressChanges],
     ["pauses", happened.paused],
+    ["programs that fell behind", happened.slowReads],
     ["crashes", happened.crashed],
     ["  of a whole machine", happened.silentCrashes],
     ["suspicions from closed connections", happened.suspicions],
@@ -117,23 +116,28 @@ function rows(happened: MemberCounts): [name: string, count: number][] {
   ];
 }
 
+/** Everything that was wrong with a run; empty if nothing was. */
+export function findMemberViolations(result: MemberSimulationResult): FoundViolation[] {
+  return [...judgeMembers(result.history), ...hiddenViolations(result)];
+}
+
 async function keep(kept: KeptRun<MemberRun>, terminal: Terminal): Promise<void> {
-  if (kept.campaign.options.seconds) {
-    for (const { at, text } of timelineOf(kept.run.result.history)) {
-      terminal.event({ event: "timeline", atMs: at, text });
-      terminal.result(timelineLine(at, text));
-    }
+  const { run, campaign: { options, tally }, isShrunk } = kept;
+  const { history } = run.result;
+  for (const { time, at, text } of options.seconds ? timelineOf(history) : []) {
+    terminal.event({ event: "timeline", atMs: at, text });
+    terminal.result(`${time.padStart(10)}  ${text}`);
   }
-  await reportCampaign(kept, MEMBER_DOCUMENT, terminal);
+  const withoutMessages = history.filter(({ event }) => event !== "sent" && event !== "delivered");
+  await reportCampaign(kept, {
+    title: ({ options: { members, seed } }) =>
+      `A group of ${counted(members, "member")}, seed ${seed}`,
+    part: ({ verdict: { violations } }) => ({
+      story: [
+        describeOutcome(tally, run, isShrunk),
+        ...violations.map(({ property, witness }) => `${property} was violated: ${witness}.`),
+        ...timelineOf(withoutMessages).map(({ time, text }) => `${time}: ${text}.`),
+      ],
+    }),
+  }, terminal);
 }
-
-function timelineLine(at: number, text: string): string {
-  return `${(at / 1000).toFixed(3).padStart(8)} s  ${text}`;
-}
-
-/** What a report shows of a run. */
-const MEMBER_DOCUMENT: RunDocument<MemberRun> = {
-  title: ({ options: { members, seed } }) =>
-    `A group of ${counted(members, "member")}, seed ${seed}`,
-  part: () => ({}),
-};

@@ -119,6 +119,11 @@ export const MEMBER_FAULT_KNOBS = {
     "With host names: how often the machine of a running member gets another IP address",
   ],
   "--pauses": ["pauses", times, "How often a process is paused, as by SIGSTOP"],
+  "--slow-reads": [
+    "slowReads",
+    times,
+    "How often a program falls behind with its reading, for as long as a pause",
+  ],
   "--pause-max": pauseMax,
   "--crashes": ["crashes", times, "How often a process crashes"],
   "--mass-crashes": ["massCrashes", times, "How often half of the processes or more crash at once"],

@@ -210,9 +210,6 @@ export class Deployment {
     if (process.isLeaving) return false;
     if (process.group?.status(process.now).state === "member") return true;
     // It can't get ready while another member has its former address.
-    const { name, host } = process.contact;
-    return outdated.some(({ file }) =>
-      file!.some((contact) => contact.name === name && contact.host !== host)
-    );
+    return outdated.some((other) => other.hasStaleAddressOf(process));
   }
 }

@@ -56,6 +56,7 @@ export class FaultInjector {
       [faults.transferFaults, () => this.#provokeTransfer()],
       [faults.managerRestarts, () => this.#restartManager()],
       [faults.removals, () => this.#callOperator(this.#random.chance(faults.wrongRemovalRate))],
+      [faults.slowReads, () => this.#slowDown()],
     ];
   }
 
@@ -144,6 +145,16 @@ export class FaultInjector {
     this.#world.note(`is paused for ${Math.round(durationMs)} ms`, process);
     process.pause();
     this.#world.time.after(durationMs, () => process.resume());
+  }
+
+  #slowDown(): void {
+    const [process] = this.#some(1);
+    if (process === undefined) return;
+    const durationMs = this.#duration(this.#faults.pauseMaxMs);
+    this.#world.counts.slowReads++;
+    this.#world.note(`has a program that reads nothing for ${Math.round(durationMs)} ms`, process);
+    process.after(0, () => process.act((group) => group.fallBehind(true)));
+    process.after(durationMs, () => process.act((group) => group.fallBehind(false)));
   }
 
   #crash(victims: readonly SimulatedMember[]): void {

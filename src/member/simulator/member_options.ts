@@ -36,6 +36,8 @@ export interface MemberFaults extends Faults {
   readonly proxyFailures: number;
   /** How often a machine gets another IP address. Only host names and proxies follow it. */
   readonly addressChanges: number;
+  /** How often a program falls behind with its reading for up to `pauseMaxMs`, so that all others wait. */
+  readonly slowReads: number;
   /** How often most or all processes crash at once. */
   readonly massCrashes: number;
   /** The share of crashes that close no connection, as when a machine loses power. */
@@ -77,6 +79,7 @@ export const NO_MEMBER_FAULTS: MemberFaults = Object.freeze({
   linkCuts: 0,
   proxyFailures: 0,
   addressChanges: 0,
+  slowReads: 0,
   massCrashes: 0,
   silentCrashRate: 0,
   leaves: 0,
@@ -141,6 +144,7 @@ export function noMemberCounts() {
     oneWay: 0,
     proxyFailures: 0,
     addressChanges: 0,
+    slowReads: 0,
     silentCrashes: 0,
     suspicions: 0,
     proofs: 0,

@@ -72,7 +72,7 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
   const style = drawStyle(random);
   const members = isOn() ? 3 : isOn() ? 2 : isOn(0.95) ? 4 + random.below(2) : 1;
   const hasState = style === "transfers" || isOn(0.1);
-  return {
+  const run: MemberSimulationOptions = {
     ...plainMemberRun(seed),
     members,
     perMachine: isOn(0.75) ? 1 : upTo(members),
@@ -90,6 +90,7 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
     faults: { ...drawNetwork(), ...drawFaults() },
     faultPeriodMs: 1000 * (style === "manager" ? 14 : 5 + random.below(6)),
   };
+  return { ...run, faults: { ...run.faults, slowReads: some(3, 0.15) } };
 
   function drawNetwork(): MemberFaults {
     const isBad = isOn(style === "anything" ? 0.5 : 0.15);

@@ -88,11 +88,9 @@ export class Recovery {
   /** The running processes whose addresses the others have, from the manager or from their files. */
   #reachable(): SimulatedMember[] {
     const { running, current } = this.#deployment;
-    const isListed = ({ contact: { name, host } }: SimulatedMember) =>
-      current.every(({ file }) =>
-        file === null || file.every((contact) => contact.name !== name || contact.host === host)
-      );
-    return running.filter((process) => process.isAddressable && isListed(process));
+    return running.filter((process) =>
+      process.isAddressable && !current.some((other) => other.hasStaleAddressOf(process))
+    );
   }
 
   #intervene(reachable: readonly SimulatedMember[]): void {

@@ -164,6 +164,11 @@ export class SimulatedMember {
     return this.#world.time.nowMs - this.#startedAt;
   }
 
+  /** Whether its members file has a former address of the other process, which it thus can't reach. */
+  hasStaleAddressOf({ contact: { name, host } }: SimulatedMember): boolean {
+    return this.file?.some((listed) => listed.name === name && listed.host !== host) ?? false;
+  }
+
   /** Runs an action of this process later, unless it has ended. A pause delays it further. */
   after(delayMs: Millis, action: () => void): void {
     this.#world.time.after(delayMs, () => this.#run(action));

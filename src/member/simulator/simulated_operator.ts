@@ -13,7 +13,8 @@ import { listedName } from "./simulated_registration.ts";
  *
  * - `careful`: those of which no running process has the group's state.
  * - `careless`: all, which is wrong if a member is only cut off.
- * - `healed`: all. Every running process can be reached, so a member can tell it from a dead one.
+ * - `healed`: all whose running processes can talk to everybody, so that members can tell them from dead
+ *   ones.
  */
 export type Judgement = "careful" | "careless" | "healed";
 
@@ -39,9 +40,12 @@ export function removeAwaited(
   );
   let isAccepted = false;
   for (const name of awaitedBy(stuck)) {
-    const isWrong = judgement !== "healed" &&
-      running.some((process) => process.name === name && process.lastView !== null);
-    if (isWrong && judgement === "careful") continue;
+    const holders = running.filter((process) => process.name === name && process.lastView !== null);
+    const isWrong = holders.some((holder) =>
+      judgement !== "healed" ||
+      running.some((other) => holder.hasStaleAddressOf(other) || other.hasStaleAddressOf(holder))
+    );
+    if (isWrong && judgement !== "careless") continue;
     for (const process of reached) {
       process.act((group) => {
         if (group.remove(name, process.now) !== "removed") return;

@@ -19,7 +19,7 @@ import { replayCommand } from "./replay_command.ts";
 import { fewestWords } from "./spelling.ts";
 
 /** The part of a report about one kind of run. */
-export type ReportPart = Partial<Pick<ReportData, "ring" | "gossip" | "persistent">>;
+export type ReportPart = Partial<Pick<ReportData, "ring" | "gossip" | "persistent" | "story">>;
 
 /** What a report shows of a run. */
 export interface RunDocument<Run> {

@@ -222,6 +222,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--shutdowns N",
     "--side-crashes PERCENT",
     "--silent-crashes PERCENT",
+    "--slow-reads N",
     "--state BYTES",
     "--swarm",
     "--timeline",

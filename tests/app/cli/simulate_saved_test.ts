@@ -5,6 +5,8 @@ import {
   command as gossipCommand,
   type GossipSwarmOptions,
 } from "../../../src/gossip/cli/simulate_gossip_command.ts";
+import { planMembers } from "../../../src/member/cli/member_campaign.ts";
+import { command as memberCommand } from "../../../src/member/cli/simulate_member_command.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
 import { command as orderCommand } from "../../../src/multicast/cli/simulate_order_command.ts";
 import { planPaths } from "../../../src/multicast/cli/path_campaign.ts";
@@ -21,6 +23,7 @@ import { only, SimulateCommand } from "./simulations.ts";
 import { ioTest } from "../../permissions.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");
+const MEMBER = new SimulateCommand("simulate", "member");
 const PERSISTENT = new SimulateCommand("simulate", "persistent");
 const RING = new SimulateCommand("simulate", "tokenring");
 const GOSSIP = new SimulateCommand("simulate", "gossip", "--swarm");
@@ -28,6 +31,7 @@ const GOSSIP = new SimulateCommand("simulate", "gossip", "--swarm");
 /** A mistake of each protocol that is caught soon, and an option that a saved run excludes. */
 const CASES = [
   [ORDER, "no-tie-break", "--peers 9"],
+  [MEMBER, "silent-bootstrap", "--peers 9"],
   [PERSISTENT, "dedup-forgotten", "--td 7ms"],
   [RING, "start-twice", "--nodes 9"],
   [GOSSIP, "greets-again", "--blind"],
@@ -37,6 +41,7 @@ const CASES = [
 const SWARMS = {
   order: () => OrderPlan.from(parseOptions(orderCommand, ["--swarm"])),
   path: () => planPaths(parseOptions(pathCommand, ["--swarm"])),
+  member: () => planMembers(parseOptions(memberCommand, ["--swarm"])),
   persistent: () => planMulticasts(parseOptions(persistentCommand, ["--swarm"])),
   tokenring: () => planRings(parseOptions(ringCommand, ["--swarm"])),
   gossip: () => planNetworks(parseOptions(gossipCommand, ["--swarm"]) as GossipSwarmOptions),

@@ -1,0 +1,52 @@
+/**
+ * The simulator of groups of programs: a short campaign, that a seed repeats its run, and that each
+ * deliberate bug is caught.
+ *
+ * @module
+ */
+
+import assert from "node:assert/strict";
+import { findMemberViolations } from "../../../src/member/cli/member_campaign.ts";
+import { MEMBER_BUGS } from "../../../src/member/simulator/member_bugs.ts";
+import { MemberSimulation } from "../../../src/member/simulator/member_simulation.ts";
+import { drawMemberRun, plainMemberRun } from "../../../src/member/simulator/member_swarm.ts";
+import { GroupNetwork } from "../../../src/multicast/host/group_network.ts";
+import { effort } from "../../effort.ts";
+import { SimulatorTests } from "../../simulation/simulator/simulator_tests.ts";
+
+const MEMBER = new SimulatorTests({
+  name: "member",
+  draw: drawMemberRun,
+  begin: (options) => new MemberSimulation(options, GroupNetwork),
+  violations: (_, result) => findMemberViolations(result),
+});
+
+Deno.test("forty groups keep what is promised whatever goes wrong", () => {
+  for (let seed = 1; seed <= 40; seed++) MEMBER.real(seed);
+});
+
+MEMBER.testOtherSeeds(effort(10));
+MEMBER.testRepetition([1, 2, 3, 4]);
+
+for (const discovery of ["file", "manager"] as const) {
+  Deno.test(`without faults, all programs deliver all messages: ${discovery}`, () => {
+    const { history } = MEMBER.keep({ ...plainMemberRun(1), discovery });
+    const count = (kind: string) => history.filter(({ event }) => event === kind).length;
+    assert.ok(count("sent") > 10);
+    assert.equal(count("delivered"), 3 * count("sent"));
+    assert.equal(count("started"), 3);
+  });
+}
+
+MEMBER.testMistakes(MEMBER_BUGS, { from: 1, runs: 1000 }, ({ parts }) => ({ parts }), {
+  "refusal-is-proof": { witness: /which was still running/ },
+  "same-name-is-proof": { witness: /which was still running/ },
+  "outdated-continues": { witness: /nobody had been told of a loss/ },
+  "leave-during-transfer": { witness: /took the last copy of the state/ },
+  "leave-never-fails": { witness: /nobody delivered its message/ },
+  "silent-bootstrap": { witness: /at position 1; .* nobody had been told of a loss/ },
+  "silent-merge": { witness: /went on without an error/ },
+  "new-file-new-group": { witness: /still stuck/ },
+  "manager-forgets": { witness: /started the group with empty state/ },
+  "no-search-for-second-group": { witness: /neither had stopped/ },
+});
