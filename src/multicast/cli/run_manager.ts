@@ -76,7 +76,7 @@ async function stateFile(
     path,
     isChosen: state !== undefined,
     isFresh: fresh,
-    onTrouble: (reason) => terminal.warn(reason),
+    onWarning: (reason) => terminal.warn(reason),
   });
 }
 

@@ -67,7 +67,7 @@ export interface StateFileOptions {
   /** Whether to discard what is in the file. */
   readonly isFresh: boolean;
   /** Called with a line when writing begins to fail, and when it works again. */
-  readonly onTrouble: (reason: string) => void;
+  readonly onWarning: (reason: string) => void;
 }
 
 /** A manager's file, while its process runs. */
@@ -97,13 +97,13 @@ export class ManagerStateFile implements GroupStore {
   }
 
   save(groups: readonly StoredGroup[]): boolean {
-    const { onTrouble } = this.#options;
+    const { onWarning } = this.#options;
     const json = JSON.stringify(groups);
     try {
       if (json !== this.#saved) this.#write(groups);
     } catch (error) {
       if (!this.#isFailing) {
-        onTrouble(
+        onWarning(
           `${(error as Error).message}; if this manager is restarted, a second group of programs ` +
             "may start beside the first. Fix that, or choose a file with --state",
         );
@@ -111,7 +111,7 @@ export class ManagerStateFile implements GroupStore {
       this.#isFailing = true;
       return false;
     }
-    if (this.#isFailing && json !== this.#saved) onTrouble(`${this.#path} is up to date again`);
+    if (this.#isFailing && json !== this.#saved) onWarning(`${this.#path} is up to date again`);
     this.#isFailing = false;
     this.#saved = json;
     return true;

@@ -13,8 +13,8 @@ import { STATE_FORMAT_1 } from "./manager_state_fixture.ts";
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
 function stateFile(path: string | null, options: Partial<StateFileOptions> = {}) {
-  const onTrouble = (reason: string) => assert.fail(reason);
-  return new ManagerStateFile({ path, isChosen: false, isFresh: false, onTrouble, ...options });
+  const onWarning = (reason: string) => assert.fail(reason);
+  return new ManagerStateFile({ path, isChosen: false, isFresh: false, onWarning, ...options });
 }
 
 async function listen(store: ManagerStateFile) {
@@ -106,25 +106,25 @@ ioTest("a failure to write is reported once, and the next request tries again", 
   using folder = new TemporaryFolder();
   const path = `${folder}/blocked/state.json`;
   Deno.writeTextFileSync(`${folder}/blocked`, "");
-  const troubles: string[] = [];
-  await using manager = await listen(stateFile(path, { onTrouble: (line) => troubles.push(line) }));
+  const warnings: string[] = [];
+  await using manager = await listen(stateFile(path, { onWarning: (line) => warnings.push(line) }));
   const { lease } = await register(manager, "g/a", 1);
   await register(manager, "g/b", 2);
-  assert.match(troubles.join("\n"), /^Cannot write .*a second group.*--state$/);
+  assert.match(warnings.join("\n"), /^Cannot write .*a second group.*--state$/);
   assert.equal(manager.figures.isUnsaved, true);
 
   Deno.removeSync(`${folder}/blocked`);
   await askManager(manager.address, { type: "renew", name: "g/a", lease });
-  assert.match(troubles[1]!, /is up to date again/);
+  assert.match(warnings[1]!, /is up to date again/);
   assert.equal(manager.figures.isUnsaved, false);
   assert.equal(stateFile(path).load()[0]!.processes.length, 2);
 });
 
 ioTest("without a home, the first group of programs brings a warning", async () => {
-  const troubles: string[] = [];
-  await using manager = await listen(stateFile(null, { onTrouble: (line) => troubles.push(line) }));
+  const warnings: string[] = [];
+  await using manager = await listen(stateFile(null, { onWarning: (line) => warnings.push(line) }));
   await register(manager, "peer", 1);
-  assert.equal(troubles.length, 0);
+  assert.equal(warnings.length, 0);
   await register(manager, "g/a", 2);
-  assert.match(troubles[0]!, /^HOME isn't set/);
+  assert.match(warnings[0]!, /^HOME isn't set/);
 });

@@ -235,10 +235,10 @@ ioTest("a member of a group of programs waits for its manager, with one warning"
   await assert.rejects(open(address, "a", 1), /No manager at/);
   await assert.rejects(open(address, "a", 1, { signal, title: undefined }), /No manager at/);
 
-  const troubles: string[] = [];
+  const warnings: string[] = [];
   const warned = Promise.withResolvers<void>();
   const onTrouble = (line: string) => {
-    troubles.push(line);
+    warnings.push(line);
     warned.resolve();
   };
   const opening = open(address, "a", 1, { signal, onTrouble });
@@ -246,7 +246,7 @@ ioTest("a member of a group of programs waits for its manager, with one warning"
   await using manager = await listen({}, address);
   await using _a = await opening;
   assert.equal(manager.members().length, 1);
-  assert.equal(troubles.filter((line) => /^No manager at .*; trying again$/.test(line)).length, 1);
+  assert.equal(warnings.filter((line) => /^No manager at .*; trying again$/.test(line)).length, 1);
 });
 
 ioTest(
