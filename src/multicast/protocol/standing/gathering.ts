@@ -29,6 +29,9 @@ const BEGUN_AGAIN_WITHIN_MS: Millis = 2000;
  * again. */
 const MAX_NOTED = 1000;
 
+/** A manager's list is read twice a second while it matters. An older one may lack a running group. */
+const LIST_VALID_MS: Millis = 1500;
+
 const NOBODY: Awaited = { names: [] };
 
 /** What a process knows of the others, while it looks for a group or can't go on in one. */
@@ -38,6 +41,8 @@ export class Gathering {
   #contacts: readonly Contact[] = [];
   /** Whether nobody else may still turn up who is in a group. */
   #areAll = true;
+  /** When the list was last set; null until the next `tick`. */
+  #listedAt: Millis | null = null;
   #since: Millis;
   /** Since when all of the list have been there. */
   #completeSince: Millis = Infinity;
@@ -72,10 +77,16 @@ export class Gathering {
 
   /** Sets who may be in the group. Returns whether that is news. */
   meet(contacts: readonly Contact[], isComplete: boolean): boolean {
+    this.#listedAt = null;
     const before = JSON.stringify(this.#contacts);
     this.#areAll = isComplete;
     this.#contacts = contacts;
     return JSON.stringify(contacts) !== before;
+  }
+
+  /** Notes the time, once in each turn. */
+  tick(now: Millis): void {
+    this.#listedAt ??= now;
   }
 
   /** This process is outside from now on. */
@@ -87,24 +98,30 @@ export class Gathering {
   /** Somebody in a group says who its members are.
    *
    * @param isAnswer Whether this process has asked. */
-  hear({ name: from }: Member, members: readonly Member[], isAnswer: boolean, now: Millis): void {
+  hear(from: Member, members: readonly Member[], isAnswer: boolean, now: Millis): void {
+    this.#revive(from);
     this.#insiders = members;
     this.#answeredAt = now;
-    if (isAnswer) this.#answers.set(from, now);
+    if (isAnswer) this.#answers.set(from.name, now);
     for (const name of this.#answers.keys()) {
       if (!members.some((member) => member.name === name)) this.#answers.delete(name);
     }
   }
 
   /** This process is outside, and the last view that it was in had this number; 0 for none. */
-  note({ id, name }: Member, view: number): void {
-    // A contact that is known only by its name may have been restarted.
-    this.#dead = this.#dead.filter((dead) =>
-      dead.id === undefined ? dead.isSuperseded || dead.name !== name : dead.id !== id
-    );
+  note(member: Member, view: number): void {
+    const { id } = member;
+    this.#revive(member);
     this.#views.delete(id);
     this.#views.set(id, view);
     if (this.#views.size > MAX_NOTED) this.#views.delete(this.#views.keys().next().value!);
+  }
+
+  /** The members of a group that have answered lately. */
+  answering(now: Millis): readonly Member[] {
+    return this.#insiders.filter(({ name }) =>
+      now - (this.#answers.get(name) ?? -Infinity) < LET_IN_WITHIN_MS
+    );
   }
 
   /** Whether a group has answered lately. */
@@ -152,6 +169,7 @@ export class Gathering {
     if (now - this.#answeredAt < ANSWERED_WITHIN_MS) return null;
     if (this.#isStatic && isFirst) return this.#everybody(self, asking, now);
     if (!this.areAll([self, ...asking])) return null;
+    if (this.#isCareful && !this.#hasBeenInside(self) && !this.#isListed(self, now)) return null;
     const isAlone = isFirst && this.#contacts.every(({ name }) => name === self.name);
     if (!isAlone && now - this.#since < ANSWERED_WITHIN_MS) return null;
     return asking.some((other) => this.#isBefore(other, self)) ? null : [self];
@@ -180,9 +198,7 @@ export class Gathering {
 
   #awaitedInsiders(self: Member, now: Millis): Awaited {
     const insiders = this.#insiders.map(({ name }) => name);
-    const answered = insiders.filter((name) =>
-      now - (this.#answers.get(name) ?? -Infinity) < LET_IN_WITHIN_MS
-    );
+    const answered = this.answering(now).map(({ name }) => name);
     if (this.#insiders.some(({ id, name }) => name === self.name && id !== self.id)) {
       return { names: [self.name], answered, reason: "namesake" };
     }
@@ -206,6 +222,13 @@ export class Gathering {
     return members.every(({ name }) => self.name <= name) ? members : null;
   }
 
+  /** Whether the manager has lately listed this process, so that others wait for it. */
+  #isListed(self: Member, now: Millis): boolean {
+    if (this.#isStatic) return true;
+    const isOwn = ({ id, name }: Contact) => id === undefined ? name === self.name : id === self.id;
+    return now - (this.#listedAt ?? now) < LIST_VALID_MS && this.#contacts.some(isOwn);
+  }
+
   #isHere(contact: Contact, here: readonly Member[]): boolean {
     if (contact.id !== undefined) return here.some(({ id }) => id === contact.id);
     const member = here.find(({ name }) => name === contact.name);
@@ -216,6 +239,13 @@ export class Gathering {
     );
     return !isShared &&
       here.some((each) => each.name === contact.name && hasSameAddress(each, contact));
+  }
+
+  /** This process is alive. A contact that is known only by its name may have been restarted. */
+  #revive({ id, name }: Member): void {
+    this.#dead = this.#dead.filter((dead) =>
+      dead.id === undefined ? dead.isSuperseded || dead.name !== name : dead.id !== id
+    );
   }
 
   #isDead(contact: Contact, dead: readonly Member[]): boolean {

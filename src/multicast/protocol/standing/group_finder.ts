@@ -180,12 +180,12 @@ export class GroupFinder {
   remove(name: string, now: Millis): Removal {
     const { self, missed, minority, isOutside } = this.#group;
     const asking = this.#group.asking(now);
-    const here = [self, ...minority?.survivors ?? [], ...asking];
+    const here = [self, ...minority?.survivors ?? this.#gathering.answering(now), ...asking];
     const members = missed.filter((member) => member.name === name);
     const contacts = this.#gathering.absent(here).filter((contact) => contact.name === name);
     for (const member of members) this.#group.end(member);
     this.#gathering.markDead(contacts);
-    const wasAwaited = this.#recovery.remove(name, members, asking);
+    const wasAwaited = this.#recovery.remove(name, members, here);
     if (members.length === 0 && contacts.length === 0 && !wasAwaited) {
       return here.some((member) => member.name === name) ? "reachable" : "unknown";
     }
@@ -224,6 +224,7 @@ export class GroupFinder {
   /** Begins a turn: the group delivers what it can. */
   advance(now: Millis): void {
     this.#now = now;
+    this.#gathering.tick(now);
     this.#group.advance(now);
   }
 

@@ -40,9 +40,10 @@ export class Recovery {
   /** An operator removes the unreachable processes of this name. Returns whether one of them was in a
    * later view.
    *
-   * @param members Those of the current view. */
-  remove(name: string, members: readonly Member[], asking: readonly Member[]): boolean {
-    const successors = this.#successors.filter((each) => each.name === name && !has(asking, each));
+   * @param members Those of the current view.
+   * @param alive The processes that can be reached. */
+  remove(name: string, members: readonly Member[], alive: readonly Member[]): boolean {
+    const successors = this.#successors.filter((each) => each.name === name && !has(alive, each));
     for (const { id } of [...members, ...successors]) this.#removed.add(id);
     return successors.length > 0;
   }

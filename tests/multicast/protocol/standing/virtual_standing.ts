@@ -207,8 +207,10 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
       group.tick(this.now);
     }
     for (;;) {
-      for (const { group, isActive } of this.processes) {
-        if (isActive && group.deadline <= this.now) group.tick(this.now);
+      for (const { group, isActive, contacts } of this.processes) {
+        if (!isActive || group.deadline > this.now) continue;
+        if (group.view === null) group.meet(contacts ?? this.#contacts); // It polls the manager.
+        group.tick(this.now);
       }
       if (condition()) return true;
       const next = this.#nextTime();
