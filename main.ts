@@ -51,6 +51,14 @@ export const COMMANDS: CommandTable = {
     brief: "Take part in a group for a program in any language",
     load: () => import("./src/member/cli/member_command.ts"),
   },
+  "member status": {
+    brief: "Show a view, and whom it waits for",
+    load: () => import("./src/member/cli/member_status_command.ts"),
+  },
+  "member remove": {
+    brief: "Declare unreachable members dead",
+    load: () => import("./src/member/cli/member_remove_command.ts"),
+  },
   "coordinator": {
     brief: "Store and deliver the messages of a persistent multicast",
     load: () => import("./src/persistent/cli/coordinator_command.ts"),

@@ -46,6 +46,10 @@ import {
   decodeManagerReply,
   decodeManagerRequest,
 } from "../../src/multicast/wire/manager_messages.ts";
+import {
+  decodeMemberReply,
+  decodeMemberRequest,
+} from "../../src/multicast/wire/member_requests.ts";
 import { decodeNotice, encodeNotice } from "../../src/multicast/wire/notice_datagram.ts";
 import { decodePorts, encodePorts } from "../../src/multicast/wire/port_datagram.ts";
 import {
@@ -401,7 +405,37 @@ export const WIRE_PARSERS: readonly Parser[] = [
   messages("a request to the group manager", decodeManagerRequest, manager.requests),
   messages("a group manager's reply", decodeManagerReply, manager.replies),
   messages("a request for a sign of life", decodeWatch, [{ type: "watch", group: 7, id: 1 }]),
-  messages("a sign of life", decodeHere, [{ type: "here" }]),
+  messages("a sign of life", decodeHere, [
+    { type: "here" },
+    { type: "here", identity: { scope: "boot", pid: 7, startTicks: 9 } },
+  ]),
+  messages("a request to a member", decodeMemberRequest, [
+    { type: "status" },
+    { type: "remove", terms: 7, name: "b" },
+    { type: "exited", terms: 7, processes: [{ name: "b", address: { host: "h", port: 1 } }] },
+  ]),
+  messages("a member's reply", decodeMemberReply, [
+    {
+      type: "status",
+      name: "a",
+      id: 1,
+      title: "g",
+      terms: 7,
+      state: "cut-off",
+      view: {
+        group: 9,
+        number: 2,
+        members: [{ name: "a", id: 1, address: { host: "h", port: 1 } }],
+      },
+      waitingFor: ["b"],
+      reason: "unreachable",
+      joiners: ["c"],
+      position: 12,
+    },
+    { type: "outcome", outcome: "removed" },
+    { type: "ok" },
+    { type: "error", reason: "This process is in another group" },
+  ]),
   {
     what: "a chat's line",
     samples: [chatCodec.encodeLine({ seq: 7, text: "hello, é 🎉" })],

@@ -342,6 +342,7 @@ export class ProgramMember implements Program, Requests {
       terms: [order, keepsLog ? "kept" : "from now on"],
       largerDatagrams: true,
       isCareful: true,
+      positionOf: (group) => group.position,
       signal: this.#stopOpening.signal,
       makeGroup: (place, network, now) =>
         new ProgramGroup(

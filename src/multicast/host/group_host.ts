@@ -236,14 +236,23 @@ export class GroupHost {
     this.#links.cut(from, ms);
   }
 
-  /** The process of this member has ended, as its connections show. Over emulated links that takes as
-   * long as it would over real ones. */
-  async end(member: Member): Promise<void> {
+  /** This member has closed its connection, and its port refuses new ones. */
+  suspect(member: Member): Promise<void> {
+    return this.#afterLinkDelay(member, () => this.#group.suspect(member));
+  }
+
+  /** The local kernel has proved that this member's process has exited. */
+  end(member: Member): Promise<void> {
+    return this.#afterLinkDelay(member, () => this.#group.end(member));
+  }
+
+  /** News of a crash takes as long over emulated links as it would over real ones. */
+  async #afterLinkDelay(member: Member, tell: () => void): Promise<void> {
     const { signal } = this.#closing;
     const delayMs = this.#links.newsDelayMs(member);
     if (delayMs > 0) await pause(delayMs, signal);
     if (signal.aborted || !this.#isLasting) return;
-    this.#group.end(member);
+    tell();
     this.#socket.scheduleTurn();
   }
 

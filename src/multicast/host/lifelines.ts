@@ -1,20 +1,17 @@
 /**
- * Connections that show at once when a process of a group has ended.
+ * TCP connections that detect a crash faster than heartbeats do.
  *
  * Each process listens on TCP at the number of its UDP port, and connects to the next few members of
- * its view there. If such a connection is closed and the port then refuses, the process has ended:
- * whoever is in a group neither closes these connections nor stops listening.
+ * its view there. A member neither closes these connections nor stops listening. When a process exits,
+ * its kernel does both; a process that is stopped keeps both. There are two results:
  *
- * This rests on what kernels do when a process ends, however it does: they close its files one by
- * one (Linux: `exit_files`, once the process's memory is free), so its connections before or after
- * its listening socket. The other end reads the end of the stream, if the process had read all that
- * came; new connections are refused. A process that is stopped keeps both, and its kernel goes on
- * accepting connections.
+ * - **Suspicion**: the connection was closed, and the port then refuses a new one. A firewall or a
+ *   proxy can do the same to a live member, so this only speeds up the decision of a majority.
+ * - **Proof**: the connection has ended, and the local kernel says that the process has exited. Only
+ *   members on the same machine get it.
  *
- * Nothing else proves anything. A machine that vanishes closes nothing: its connections stay half
- * open, for hours. A connection that is reset may have met a firewall, which may also refuse the next
- * one; Windows resets those of a process that is ended, so there only heartbeats tell. And a port may
- * have belonged to another program all along.
+ * A machine that vanishes closes nothing: its connections stay half open for hours. Windows resets
+ * the connections of a process that exits. In both cases only heartbeats tell.
  *
  * @module
  */
@@ -23,15 +20,18 @@ import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { type DatagramHandler, DatagramSocket } from "../../core/host/datagram_socket.ts";
 import type { Door } from "../../core/host/door.ts";
-import { pause } from "../../core/host/pause.ts";
-import { connectTcp, openTcp } from "../../core/host/tcp_client.ts";
+import { pause, waitAtMost } from "../../core/host/pause.ts";
+import {
+  hasExited,
+  ownIdentity,
+  type ProcessIdentity,
+  processState,
+} from "../../core/host/process_identity.ts";
+import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
 import { isSame, type Member } from "../protocol/views/view.ts";
-import { decodeHere, decodeWatch, type Watch } from "../wire/lifeline_messages.ts";
-
-/** How many members each process watches. */
-const WATCHED = 3;
+import { decodeHere, decodeWatch, type Here, type Watch } from "../wire/lifeline_messages.ts";
 
 /** A connection that doesn't say what it wants within this time is closed. */
 const FIRST_REQUEST_MS: Millis = 10_000;
@@ -43,10 +43,30 @@ const MAX_PORTS = 5;
 const FIRST_RETRY_MS: Millis = 1;
 const MAX_RETRY_MS: Millis = 1000;
 
+/** The kernel closes a process's files before it reports the exit. Suspicion of a local process waits
+ * this long for the proof, so that the survivor of two doesn't first report that it is cut off. */
+const PROOF_WAIT_MS: Millis = 100;
+
+/** Options of {@linkcode Lifelines}. */
+export interface LifelinesOptions {
+  /** Called when a watched member has closed its connection, and its port refuses a new one. */
+  readonly onSuspect: (member: Member) => void;
+  /** Called when the local kernel proves that a watched member's process has exited. */
+  readonly onExit: (member: Member) => void;
+  readonly door?: Door | undefined;
+  /** How many members to watch. Each costs a connection; there is no proof about the others.
+   *
+   * @default {3} */
+  readonly watchedCount?: number;
+  /** Answers any request but `watch`.
+   *
+   * @throws {Error} if the request is invalid. */
+  readonly answer?: (request: unknown) => object;
+}
+
 /** The connections of one process. */
 export class Lifelines {
-  readonly #onEnded: (member: Member) => void;
-  readonly #door: Door | undefined;
+  readonly #options: LifelinesOptions;
   /** Null if another program has the port. */
   #server: TcpServer | null = null;
   /** Who has asked, and for whom. */
@@ -54,10 +74,8 @@ export class Lifelines {
   #self: Omit<Watch, "type"> | null = null;
   #watched: readonly Lifeline[] = [];
 
-  /** @param onEnded Called when the process of a watched member has ended for certain. */
-  constructor(onEnded: (member: Member) => void, door?: Door) {
-    this.#onEnded = onEnded;
-    this.#door = door;
+  constructor(options: LifelinesOptions) {
+    this.#options = options;
   }
 
   /** Opens a socket for datagrams, and listens on TCP at the same port number. If another program has
@@ -67,7 +85,7 @@ export class Lifelines {
    * @throws {Error} as `DatagramSocket.open`. */
   async open(udp: Address, handler: DatagramHandler): Promise<DatagramSocket> {
     for (let attempt = 1;; attempt++) {
-      const socket = await DatagramSocket.open(udp, handler, this.#door);
+      const socket = await DatagramSocket.open(udp, handler, this.#options.door);
       const isOver = udp.port !== 0 || attempt === MAX_PORTS;
       if (await this.listen(socket.address) || isOver) return socket;
       await socket.close();
@@ -84,7 +102,8 @@ export class Lifelines {
     const serve = (connection: TcpConnection) => this.#serve(connection);
     try {
       this.#server = await TcpServer.listen(udp, serve, {
-        ...{ firstDeadlineMs: FIRST_REQUEST_MS, door: this.#door },
+        firstDeadlineMs: FIRST_REQUEST_MS,
+        door: this.#options.door,
       });
       return true;
     } catch {
@@ -99,11 +118,13 @@ export class Lifelines {
     this.#self = { group, id: self.id };
     for (const [connection, watch] of this.#watchers) this.#answer(connection, watch);
     const at = members.findIndex((member) => isSame(member, self));
-    const next = [...members.slice(at + 1), ...members.slice(0, Math.max(at, 0))].slice(0, WATCHED);
+    const { watchedCount = 3 } = this.#options;
+    const others = [...members.slice(at + 1), ...members.slice(0, Math.max(at, 0))];
+    const next = others.slice(0, watchedCount);
     const before = this.#watched;
     this.#watched = next.map((member) =>
       before.find((line) => line.group === group && isSame(line.member, member)) ??
-        new Lifeline(group, member, this.#onEnded, this.#door)
+        new Lifeline(group, member, this.#options)
     );
     for (const line of before) if (!this.#watched.includes(line)) line.close();
   }
@@ -131,59 +152,50 @@ export class Lifelines {
   }
 
   #answer(connection: TcpConnection, { group, id }: Watch): void {
-    if (this.#self?.group === group && this.#self.id === id) void connection.send({ type: "here" });
+    if (this.#self?.group !== group || this.#self.id !== id) return;
+    const identity = ownIdentity();
+    void connection.send({ type: "here", ...(identity && { identity }) } satisfies Here);
   }
 
   async #serve(connection: TcpConnection): Promise<void> {
-    const message = await connection.receive();
-    if (message === undefined) return;
-    let watch: Watch;
+    const request = await connection.receive();
+    if (request === undefined) return;
+    const { answer } = this.#options;
+    const isWatch = (request as { readonly type?: unknown } | null)?.type === "watch";
     try {
-      watch = decodeWatch(message);
+      if (isWatch || answer === undefined) await this.hold(connection, decodeWatch(request));
+      else await connection.send(answer(request));
     } catch (error) {
       const { message: reason } = error as Error;
       await connection.send({ type: "error", reason });
-      return await connection.reject(reason);
+      await connection.reject(reason);
     }
-    await this.hold(connection, watch);
-  }
-}
-
-/** Whether no process is at this address for certain: everybody in a group listens there, as above. */
-export async function isVacant(address: Address, signal: AbortSignal): Promise<boolean> {
-  try {
-    const stream = await openTcp("member", address, { timeoutMs: MAX_RETRY_MS, signal });
-    stream.close();
-    return false;
-  } catch (error) {
-    return (error as Error).cause instanceof Deno.errors.ConnectionRefused;
   }
 }
 
 /** The connection to one member. */
 class Lifeline {
-  readonly #onEnded: (member: Member) => void;
-  readonly #door: Door | undefined;
+  readonly #options: LifelinesOptions;
   readonly #closing = new AbortController();
+  /** The member's identity, if the local kernel has shown that process running. An equal scope isn't
+   * enough: virtual machines restored from one snapshot have the same boot ID. */
+  #localIdentity: ProcessIdentity | null = null;
+  /** Stops asking the kernel; null while it isn't being asked. */
+  #polling: AbortController | null = null;
 
   readonly group: number;
   readonly member: Member;
 
-  constructor(
-    group: number,
-    member: Member,
-    onEnded: (member: Member) => void,
-    door: Door | undefined,
-  ) {
-    this.#door = door;
+  constructor(group: number, member: Member, options: LifelinesOptions) {
     this.group = group;
     this.member = member;
-    this.#onEnded = onEnded;
+    this.#options = options;
     void this.#watch();
   }
 
   close(): void {
     this.#closing.abort();
+    this.#stopPolling();
   }
 
   async #watch(): Promise<void> {
@@ -195,15 +207,37 @@ class Lifeline {
       const since = performance.now();
       const end = await this.#connect();
       if (signal.aborted) return;
-      if (end === "refused" && hasClosed) return this.#onEnded(this.member);
+      if (end === "refused" && hasClosed) {
+        hasClosed = false;
+        this.#options.onSuspect(this.member);
+      }
       if (end === "closed" || end === "broken") {
         hasClosed = end === "closed";
         pauseMs = FIRST_RETRY_MS;
+        const identity = this.#localIdentity;
+        if (identity !== null) await waitAtMost(PROOF_WAIT_MS, this.#pollForExit(identity));
         if (performance.now() - since > MAX_RETRY_MS) continue;
       }
       await pause(pauseMs, signal);
       pauseMs = Math.min(2 * pauseMs, MAX_RETRY_MS);
     }
+  }
+
+  /** Asks the kernel until the process has exited, or answers on a new connection. */
+  async #pollForExit(identity: ProcessIdentity): Promise<void> {
+    const { signal } = this.#polling = new AbortController();
+    for (let ms = FIRST_RETRY_MS; !signal.aborted; ms = Math.min(2 * ms, MAX_RETRY_MS)) {
+      if (hasExited(identity)) {
+        this.close();
+        return this.#options.onExit(this.member);
+      }
+      await pause(ms, signal);
+    }
+  }
+
+  #stopPolling(): void {
+    this.#polling?.abort();
+    this.#polling = null;
   }
 
   /** Connects, and returns how that ended: the port refused; the member was there and closed the
@@ -213,7 +247,7 @@ class Lifeline {
     const { group, member: { id, host, port } } = this;
     let connection: TcpConnection;
     try {
-      connection = await connectTcp("member", { host, port }, { signal, door: this.#door });
+      connection = await connectTcp("member", { host, port }, { signal, door: this.#options.door });
     } catch (error) {
       const { cause } = error as Error;
       return cause instanceof Deno.errors.ConnectionRefused ? "refused" : "unknown";
@@ -222,7 +256,10 @@ class Lifeline {
     signal.addEventListener("abort", close);
     try {
       void connection.send({ type: "watch", group, id } satisfies Watch);
-      decodeHere(await connection.receive());
+      const { identity } = decodeHere(await connection.receive());
+      this.#stopPolling();
+      const isLocal = identity !== undefined && processState(identity) === "running";
+      this.#localIdentity = isLocal ? identity : null;
       while (await connection.receive() !== undefined);
       return connection.isClosedThere ? "closed" : "broken";
     } catch {

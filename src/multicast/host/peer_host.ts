@@ -179,7 +179,11 @@ export class PeerHost implements DatagramHandler {
 
   private constructor(options: PeerHostOptions) {
     this.#options = options;
-    this.#lifelines = new Lifelines((member) => void this.#run?.host.end(member), options.door);
+    this.#lifelines = new Lifelines({
+      onSuspect: (member) => void this.#run?.host.suspect(member),
+      onExit: (member) => void this.#run?.host.end(member),
+      door: options.door,
+    });
   }
 
   /** Where multicasts are received. */

@@ -4,12 +4,7 @@
  * @module
  */
 
-import {
-  type Address,
-  formatAddress,
-  isLoopback,
-  isUnspecified,
-} from "../../core/protocol/address.ts";
+import { type Address, formatAddress, isLoopback } from "../../core/protocol/address.ts";
 import type { Millis, Order } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
 import {
@@ -18,13 +13,13 @@ import {
   PATH_DATAGRAM_BYTES,
 } from "../../core/host/datagram_sizes.ts";
 import type { DatagramHandler, DatagramSocket } from "../../core/host/datagram_socket.ts";
-import type { Door } from "../../core/host/door.ts";
 import { EmulatedSender } from "../../core/host/links/emulated_sender.ts";
 import type { LinkSpec } from "../../core/host/links/link_spec.ts";
 import { pause, waitAtMost } from "../../core/host/pause.ts";
 import { resolveHost } from "../../core/host/resolve.ts";
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 import { LOCAL_LIMITS } from "../protocol/limits.ts";
+import { GroupNumbers } from "../protocol/standing/group_numbers.ts";
 import type { StandingGroup } from "../protocol/standing/standing_group.ts";
 import type {
   StandingGroupOptions,
@@ -33,66 +28,57 @@ import type {
 import type { Contact, Leaver, Presence } from "../protocol/standing/standing_news.ts";
 import type { GroupFigures } from "../protocol/views/group_figures.ts";
 import type { Member, View } from "../protocol/views/view.ts";
-import { MAX_MEMBER_HOST } from "../wire/view_messages.ts";
-import { GroupNetwork, type GroupTraffic } from "./group_network.ts";
-import { isVacant, Lifelines } from "./lifelines.ts";
-import { usualAddress } from "./manager_client.ts";
-import { StandingRegistration } from "./standing_registration.ts";
+import type { ViewMessage } from "../protocol/views/view_messages.ts";
+import { decodeMemberRequest, type MemberReply } from "../wire/member_requests.ts";
 import { answerProbe, PROBE_BEGINS } from "../wire/probe_datagram.ts";
+import { encodeViewMessage, MAX_MEMBER_HOST } from "../wire/view_messages.ts";
+import { DeathNotices } from "./death_notices.ts";
+import { GroupNetwork, type GroupTraffic } from "./group_network.ts";
+import { JoinerSources } from "./joiner_sources.ts";
+import { Lifelines } from "./lifelines.ts";
+import { type Retry, retryWhileUnavailable } from "./manager_client.ts";
+import {
+  type AddressOptions,
+  advertisedAddress,
+  type GroupSource,
+  isAddressForwarded,
+  isBound,
+  type ListedMember,
+  listenAddress,
+} from "./member_address.ts";
+import { answerRequest } from "./member_server.ts";
+import { type GroupList, StandingRegistration } from "./standing_registration.ts";
 
-export type { Leaver, Presence };
+export type { GroupSource, Leaver, ListedMember, Presence };
 
-/** A leaving member is gone after this time at the latest. */
+/** A leaving member gives up after this time, not counting a state transfer that it must finish. */
 const LEAVE_WITHIN_MS: Millis = 60_000;
 
-/** How often to try whether anybody is at an address. */
-const SEEK_EVERY_MS: Millis = 500;
+/** How often a leaving member checks for such a transfer. */
+const LEAVE_CHECK_MS: Millis = 1000;
 
-/** A member of a static group. */
-export interface ListedMember {
-  readonly name: string;
-  readonly address: Address;
-}
+/** How often a joiner with `replace` checks whether it waits for its predecessor. */
+const REPLACE_EVERY_MS: Millis = 250;
 
-/** Who may be in the group: a fixed list, the same for all, or whoever is registered. */
-export type GroupSource =
-  | {
-    readonly kind: "static";
-    readonly members: readonly ListedMember[];
-    /** Where members that don't list this one should send, if not to its listed address. Port 0
-     * means the socket's. */
-    readonly advertise?: Address;
-  }
-  | {
-    readonly kind: "manager";
-    readonly manager: Address;
-    /** Where others should send, if not to the socket's address. Port 0 means the socket's. */
-    readonly advertise?: Address;
-  };
+/** How many others a careful member watches. The last survivor on a machine goes on only with proof
+ * about all the others. */
+const CAREFULLY_WATCHED = 15;
 
 /** What the host finds out for its group. */
 export type Place = Pick<
   StandingGroupOptions,
-  "self" | "kind" | "list" | "fragmentBytes" | "random" | "paths"
+  "self" | "kind" | "list" | "fragmentBytes" | "random" | "paths" | "terms" | "isAddressForwarded"
 >;
 
 /** How a process takes part. */
-export interface StandingHostOptions<Group extends StandingGroup> {
-  /** 1 to 64 characters, none of them a control character. */
-  readonly name: string;
-  readonly group: GroupSource;
+export interface StandingHostOptions<Group extends StandingGroup> extends AddressOptions {
   /** Distinguishes this group from others at the same manager, or with the same members. */
   readonly title?: string | undefined;
   readonly order: Order;
   /** What must be the same for all members, as words; whoever has others can't share a group with them. */
   readonly terms?: readonly string[];
-  /** Where to receive (UDP). Defaults to its address in a static group's list, or any port of the
-   * address from which the manager is reached. */
-  readonly listen?: Address | undefined;
   /** The emulated link to each other member. */
   readonly link?: Partial<LinkSpec> | undefined;
-  /** Lets in who may take part; everybody by default. */
-  readonly door?: Door | undefined;
   /** Whether all members know datagrams beyond the usual size.
    *
    * @default {false} */
@@ -108,6 +94,8 @@ export interface StandingHostOptions<Group extends StandingGroup> {
   readonly replace?: boolean | undefined;
   /** Aborts {@linkcode StandingHost.open} while it waits for the manager. */
   readonly signal?: AbortSignal | undefined;
+  /** How many messages of the group's sequence this member has, for `member status`. */
+  readonly positionOf?: (group: Group) => number;
   /** Called once it can receive. */
   readonly onListening?: (address: Address) => void;
   /** Called with a line about each problem. */
@@ -133,10 +121,16 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   readonly #lifelines: Lifelines;
   #registration: StandingRegistration | null = null;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
-  /** The names of those whose addresses are being tried, or were a moment ago. */
-  readonly #sought = new Set<string>();
-  /** The names of those who are there, though their ports refuse connections. */
-  readonly #refusing = new Set<string>();
+  readonly #id = drawNumber();
+  /** The hash of the title and the terms. */
+  readonly #terms: number;
+  /** The others who may be in the group. */
+  #contacts: readonly Contact[] = [];
+  readonly #notices: DeathNotices;
+  readonly #joinerSources = new JoinerSources();
+  /** The source of the datagram that is being received. */
+  #source!: Deno.NetAddr;
+  #replacing: Promise<void> | undefined;
   readonly #closing = new AbortController();
   #closed: Promise<void> | undefined;
   #hasGroupExisted = false;
@@ -152,7 +146,8 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     options: StandingHostOptions<Group>,
   ): Promise<StandingHost<Group>> {
     const host = new StandingHost(options);
-    host.#socket = await host.#lifelines.open(await listenAddress(options), host);
+    const address = await listenAddress(options, host.#retry);
+    host.#socket = await host.#lifelines.open(address, host);
     try {
       if (options.isCareful && !host.#lifelines.isListening) {
         const where = formatAddress(host.address);
@@ -170,10 +165,16 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
 
   private constructor(options: StandingHostOptions<Group>) {
     this.#options = options;
-    this.#lifelines = new Lifelines((member) => {
-      this.#group?.end(member);
-      this.#socket.scheduleTurn();
-    }, options.door);
+    const { door, isCareful } = options;
+    this.#terms = hashOf(termWords(options));
+    this.#notices = new DeathNotices({ terms: this.#terms, door, signal: this.#closing.signal });
+    this.#lifelines = new Lifelines({
+      onSuspect: (member) => this.act((group) => group.suspect(member)),
+      onExit: (member) => this.act((group) => group.end(member)),
+      answer: (request) => this.#answer(request),
+      door,
+      ...(isCareful && { watchedCount: CAREFULLY_WATCHED }),
+    });
   }
 
   /** Where it receives. */
@@ -231,14 +232,22 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     this.#network.malformed++;
   }
 
-  /** Says goodbye. Resolves when the others can go on without it, or after a bounded time. The
-   * sockets stay open until {@linkcode close}. */
+  /** Says goodbye. Resolves when the others can go on without it, or after a bounded time; then the
+   * group's `leaveFailure` says what was lost. A joiner's state transfer may take as long as it needs.
+   * The sockets stay open until {@linkcode close}. */
   async leave(): Promise<void> {
-    if (this.#closed !== undefined || this.#group === null) return;
-    this.act((group) => group.leave());
+    const group = this.#group;
+    if (this.#closed !== undefined || group === null) return;
+    this.act(() => group.leave());
+    let isGone = false;
     // The last words may still be on an emulated network: without them others would wait long.
-    const gone = this.#left.promise.then(() => this.#sender.drained());
-    await waitAtMost(LEAVE_WITHIN_MS, gone);
+    const gone = this.#left.promise.then(() => this.#sender.drained()).then(() => isGone = true);
+    let giveUpAt = performance.now() + LEAVE_WITHIN_MS;
+    while (!isGone && performance.now() < giveUpAt) {
+      await waitAtMost(LEAVE_CHECK_MS, gone);
+      if (group.isHandingOver) giveUpAt = performance.now() + LEAVE_WITHIN_MS;
+    }
+    if (!group.left) group.abandon();
   }
 
   /** Closes now. */
@@ -255,6 +264,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     const answer = isLarge && bytes[0] === PROBE_BEGINS ? answerProbe(bytes) : null;
     if (answer !== null) return this.#socket.send(answer, from);
     if (this.#group === null || this.#options.receiveOther?.(bytes)) return;
+    this.#source = from;
     this.#network.receive(bytes, this.#group, performance.now());
   }
 
@@ -265,61 +275,81 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     group.tick(now);
     if (group.left) this.#left.resolve();
     this.#watch(group);
-    this.#seek(group, now);
     this.#options.onTurn?.(group);
     this.#schedule(group.deadline);
   }
 
+  /** How to wait for a manager that is down. A chat doesn't: its user would rather hear at once. */
+  get #retry(): Retry | undefined {
+    const { title, signal, onTrouble } = this.#options;
+    return title === undefined ? undefined : signal && { signal, onTrouble };
+  }
+
   async #begin(): Promise<void> {
-    const { group: source, name, link, onListening, listen } = this.#options;
-    const { address } = this;
-    const id = drawNumber();
-    this.#sender = new EmulatedSender(this.#socket, link ?? {}, id);
-    onListening?.(address);
-    if (source.kind === "manager") return await this.#register(id, source);
-    const contacts = source.members.map(({ name, address }) => ({ name, ...address }));
-    const own = contacts.find((contact) => contact.name === name)!;
-    // If it only says where to listen, others reach it at the address in their list.
-    const isElsewhere = listen !== undefined && !isUnspecified(address.host);
-    const reachedAt = source.advertise === undefined
-      ? isElsewhere ? address : own
-      : advertised(source.advertise, address);
-    await this.#join({ name, ...reachedAt, id, life: 0 }, "static", contacts);
+    const { group: source, name, link, onListening, replace } = this.#options;
+    this.#sender = new EmulatedSender(this.#socket, link ?? {}, this.#id);
+    onListening?.(this.address);
+    if (source.kind === "manager") await this.#register(source.manager);
+    else {
+      const contacts = source.members.map(({ name, address }) => ({ name, ...address }));
+      const self = {
+        name,
+        ...advertisedAddress(this.#options, this.address),
+        id: this.#id,
+        life: 0,
+      };
+      const list = { contacts, isComplete: true, hasExisted: false, dead: [] };
+      await this.#join(self, "static", list, isAddressForwarded(this.#options, this.address));
+    }
+    if (replace) this.#replacing = this.#replacePredecessor();
   }
 
   /** Registers, and takes this member's public address from the list. */
-  async #register(id: number, source: GroupSource & { kind: "manager" }): Promise<void> {
-    const { name, title, door, onTrouble } = this.#options;
+  async #register(manager: Address): Promise<void> {
+    const { name, title, door, signal, onTrouble } = this.#options;
+    const id = this.#id;
+    const isForwarded = isAddressForwarded(this.#options, this.address);
     const registration = await StandingRegistration.open({
-      ...{ manager: source.manager, door, name, title, onTrouble },
+      manager,
+      door,
+      name,
+      title,
       id,
-      udp: advertised(source.advertise, this.address),
-      isAddressForwarded: source.advertise !== undefined,
+      udp: advertisedAddress(this.#options, this.address),
+      isAddressForwarded: isForwarded,
       controlHost: this.address.host,
+      signal,
+      onTrouble,
     });
     this.#registration = registration;
-    const list = await registration.read();
-    const own = list.contacts.find((contact) => contact.name === name) ??
-      { name, ...this.address };
+    const list = await retryWhileUnavailable(() => registration.read(), this.#retry);
+    const own = list.contacts.find((contact) => contact.name === name && !contact.isSuperseded) ??
+      this.address;
     const host = own.host.length <= MAX_MEMBER_HOST ? own.host : await resolveHost(own.host);
-    await this.#join({ ...own, host, id, life: 0 }, "open", list.contacts, list.isComplete);
-    registration.watch(() => this.#group?.isSeeking ?? false, ({ contacts, isComplete }) => {
-      this.act((group) => group.meet(contacts, isComplete));
-    });
+    const self = { name, host, port: own.port, id, life: 0 };
+    // For a wildcard, the manager lists the host that it sees, which may be a NAT router's.
+    await this.#join(self, "open", list, isForwarded || !isBound(own, this.address));
+    const group = this.#group!;
+    registration.watch(
+      () => group.isSeeking,
+      (list) => this.#meet(list),
+      () => group.members[0]?.id === id,
+    );
   }
 
   async #join(
     self: Member,
     kind: "static" | "open",
-    contacts: readonly Contact[],
-    isComplete = true,
+    list: GroupList,
+    isAddressForwarded: boolean,
   ): Promise<void> {
-    const { title, terms = [], order, door, largerDatagrams = false, link, makeGroup } =
-      this.#options;
+    const { order, door, largerDatagrams = false, link, makeGroup } = this.#options;
+    const { contacts } = list;
     const listed = new Map(
       kind === "static" ? contacts.map((contact) => [contact.name, contact]) : [],
     );
-    // Each place may write the addresses differently, so this member's own list decides.
+    // Each place may write the addresses differently, so this member's own list decides. Members that
+    // it doesn't list are reached where they advertise.
     const addressOf = (member: Member): Address => listed.get(member.name) ?? member;
     // Only processes on this machine reach a loopback address.
     const isLocal = largerDatagrams && link === undefined && isLoopback(self.host);
@@ -328,11 +358,16 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
       isLocal ? await loopbackDatagramBytes((door?.seal ?? null) !== null) : PATH_DATAGRAM_BYTES,
     );
     const larger = largerDatagrams && !isLocal ? largerDatagramBytes(self.host).map(roomIn) : [];
+    const listHash = listNumber([...listed.keys(), ...termWords(this.#options)]);
     const network = new GroupNetwork({
       order,
       maxDatagramBytes: datagramBytes,
       send: (to, datagram, isForAll) => {
         this.#sender.send(addressOf(to), datagram, isForAll);
+      },
+      hears: (_from, message) => {
+        if (message !== null) this.#observe(message, listHash);
+        return true;
       },
     });
     this.#network = network;
@@ -340,73 +375,97 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     const place: Place = {
       self,
       kind,
-      // No name of a member contains a slash.
-      list: listNumber([
-        ...listed.keys(),
-        ...[title ?? [], ...terms].flat().map((word) => `/${word}`),
-      ]),
+      list: listHash,
+      terms: this.#terms,
+      isAddressForwarded,
       fragmentBytes: network.fragmentBytes,
       random: new Random([self.id, drawNumber()]),
       paths: {
-        ...{ datagramBytes, largerDatagrams: larger },
+        datagramBytes,
+        largerDatagrams: larger,
         ...(isLocal ? { isLocal, limits: LOCAL_LIMITS } : {}),
       },
     };
     this.#group = makeGroup(place, {
       open: (...channel) => network.open(...channel),
       close: (run) => network.close(run),
-      tell: (to, message) => network.tell(to, message),
+      tell: (to, message) => this.#tell(to, message),
     }, performance.now());
-    this.act((group) => group.meet(contacts, isComplete));
+    this.#meet(list);
     this.#options.onBegin?.(contacts, this);
   }
 
-  /** Keeps connections to other members of the view, so that a death shows at once. */
+  /** Takes in who may be in the group, and passes on the proofs of death that came with it. */
+  #meet({ contacts, isComplete, hasExisted, dead }: GroupList): void {
+    const { name } = this.#options;
+    this.#hasGroupExisted ||= hasExisted;
+    this.#contacts = contacts.filter((contact) => contact.name !== name);
+    this.act((group) => {
+      for (const contact of dead) group.confirmDead(contact);
+      group.meet(contacts, isComplete);
+      // A running group needs no proof.
+      if (group.status(performance.now()).state === "member") return;
+      this.#notices.sendProofs(dead, this.#contacts);
+    });
+  }
+
+  /** Declares the earlier process of this name dead, whenever this one has to wait for it. */
+  async #replacePredecessor(): Promise<void> {
+    const { name } = this.#options;
+    const { signal } = this.#closing;
+    while (!signal.aborted) {
+      const { state, reason, waitingFor } = this.#group!.status(performance.now());
+      const isHeldUp = reason === "namesake" || reason === "outdated" || waitingFor.includes(name);
+      if (state === "joining" && isHeldUp) {
+        this.act((group) => group.remove(name, performance.now()));
+        this.#notices.sendRemoval(name, this.#contacts);
+        // The registration reports a manager that is down, and the next round tries again.
+        await this.#registration?.forget(name).catch(() => {});
+      }
+      await pause(REPLACE_EVERY_MS, signal);
+    }
+  }
+
+  /** Answers a request at the TCP port. */
+  #answer(request: unknown): MemberReply {
+    const { name, title = null, positionOf } = this.#options;
+    const group = this.#group;
+    const position = group === null ? null : positionOf?.(group) ?? null;
+    const facts = { name, id: this.#id, title, terms: this.#terms, position };
+    const reply = answerRequest(decodeMemberRequest(request), facts, group, performance.now());
+    if (group !== null) this.#socket.scheduleTurn();
+    return reply;
+  }
+
+  /** Looks at a message about views before the group does. */
+  #observe(message: ViewMessage, list: number): void {
+    const { group, news } = message;
+    this.#joinerSources.note(message, this.#source);
+    const isOurGroup = news.type === "terms"
+      ? news.terms === this.#terms
+      : news.type === "inside" && new GroupNumbers(list).includes(group);
+    if (!isOurGroup || !("members" in news)) return;
+    this.#hasGroupExisted ||= news.members.every(({ id }) => id !== this.#id);
+  }
+
+  #tell(to: Member, message: ViewMessage): void {
+    this.#network.tell(to, message);
+    const source = this.#joinerSources.copyTo(to, this.#addressOf(to), message, this.#view);
+    if (source !== undefined) this.#sender.send(source, encodeViewMessage(message));
+  }
+
+  /** Reports a new view to the manager, and connects to its members, so that a crash shows at once. */
   #watch({ view, self }: StandingGroup): void {
     if (view === this.#view) return;
+    this.#hasGroupExisted ||= view === null;
     this.#view = view;
+    this.#registration?.report(view);
     if (view === null) return this.#lifelines.rest();
     const members = view.members.map((member) => {
       const { host, port } = this.#addressOf(member);
       return { ...member, host, port };
     });
     this.#lifelines.watch(view.group, self, members);
-  }
-
-  /** Finds out whether anybody is where the group doubts it. */
-  #seek(group: Group, now: Millis): void {
-    for (const contact of group.doubted(now)) {
-      if (this.#sought.has(contact.name)) continue;
-      this.#sought.add(contact.name);
-      void this.#visit(contact);
-    }
-  }
-
-  async #visit(contact: Contact): Promise<void> {
-    const { signal } = this.#closing;
-    if (await isVacant(contact, signal) && await this.#isGone(contact)) {
-      this.act((group) => group.vacate(contact, performance.now()));
-    }
-    await pause(SEEK_EVERY_MS, signal);
-    this.#sought.delete(contact.name);
-  }
-
-  /** Whether it has ended, if its port refuses connections: a firewall may do that too. */
-  async #isGone(contact: Contact): Promise<boolean> {
-    if (this.#registration === null || this.#group!.view !== null) return true;
-    try {
-      if (await this.#registration.hasLost(contact)) return true;
-    } catch {
-      return false; // The registration reports it.
-    }
-    if (!this.#refusing.has(contact.name)) {
-      this.#refusing.add(contact.name);
-      const where = formatAddress(contact);
-      this.#options.onTrouble(
-        `${contact.name} is at the manager, but ${where} refuses connections: look for a firewall`,
-      );
-    }
-    return false;
   }
 
   #schedule(at: Millis): void {
@@ -421,29 +480,21 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     this.#left.resolve();
     this.#group?.abandon();
     this.#sender?.close();
-    await Promise.all([this.#registration?.close(), this.#lifelines.close()]);
+    await Promise.all([
+      this.#registration?.close(),
+      this.#lifelines.close(),
+      this.#notices.settled(),
+      this.#replacing,
+    ]);
     await this.#socket.close();
   }
 }
 
-/** Where to receive.
- *
- * @throws {RangeError} The name isn't in the static group. */
-async function listenAddress(
-  { name, group, listen, door }: Pick<
-    StandingHostOptions<StandingGroup>,
-    "name" | "group" | "listen" | "door"
-  >,
-): Promise<Address> {
-  if (group.kind === "manager") return listen ?? await usualAddress(group.manager, { door });
-  const own = group.members.find((member) => member.name === name);
-  if (own === undefined) throw new RangeError(`${name} is not among the members`);
-  return listen ?? own.address;
-}
-
-function advertised(advertise: Address | undefined, own: Address): Address {
-  if (advertise === undefined) return own;
-  return advertise.port === 0 ? { host: advertise.host, port: own.port } : advertise;
+/** The title and the terms, as words that no member's name equals: names contain no slash. */
+function termWords(
+  { title, terms = [] }: Pick<StandingHostOptions<StandingGroup>, "title" | "terms">,
+): string[] {
+  return [title ?? [], ...terms].flat().map((word) => `/${word}`);
 }
 
 /** The number of a list: 24 bits, and the same for the same names in any order. Addresses are left out:

@@ -5,7 +5,8 @@
  */
 
 import { MAX_SEQ } from "../protocol/frame.ts";
-import { integer, messages, type Shape } from "../../core/wire/validation.ts";
+import { type ProcessIdentity, processIdentity } from "../../core/wire/process_identity.ts";
+import { integer, messages, optional, type Shape } from "../../core/wire/validation.ts";
 
 /** Asks a process for a sign once it is this member of this group, and to keep the connection. */
 export interface Watch {
@@ -18,6 +19,8 @@ export interface Watch {
 /** I'm the one. */
 export interface Here {
   readonly type: "here";
+  /** Lets a member on the same machine prove that this process has exited. */
+  readonly identity?: ProcessIdentity | undefined;
 }
 
 /** The fields of a {@linkcode Watch}. */
@@ -34,4 +37,6 @@ export const decodeWatch: (value: unknown) => Watch = messages<Watch>({ watch: w
 /** Types a decoded answer.
  *
  * @throws {TypeError} naming the invalid field. */
-export const decodeHere: (value: unknown) => Here = messages<Here>({ here: {} });
+export const decodeHere: (value: unknown) => Here = messages<Here>({
+  here: { identity: optional(processIdentity) },
+});

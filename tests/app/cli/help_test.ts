@@ -37,6 +37,8 @@ const FAULTS = [
 /** The commands that take part in a group. */
 const MEMBERS = new Set([
   ...["lab", "manager", "manager list", "peer", "compare", "chat", "member", "tokenring", "gossip"],
+  "member status",
+  "member remove",
   ...["coordinator", "coordinator status", "coordinator remove", "participant"],
 ]);
 
@@ -69,6 +71,14 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--patience DURATION",
     "--replace",
     "--socket FILE",
+  ],
+  "member status": ["--manager HOST:PORT", "--group NAME", "--members FILE", "--timeout DURATION"],
+  "member remove": [
+    "--manager HOST:PORT",
+    "--group NAME",
+    "--members FILE",
+    "--timeout DURATION",
+    "--yes",
   ],
   "deploy": [
     "--results DIR",

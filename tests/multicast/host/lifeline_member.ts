@@ -1,18 +1,19 @@
 /**
  * A process that is in every group that anybody asks for, at the port in its argument. It says how
- * many have asked.
+ * many have asked. It closes the first connection, so the second shows that its identity was read.
  *
  * @module
  */
 
+import { ownIdentity } from "../../../src/core/host/process_identity.ts";
 import { TcpServer } from "../../../src/core/host/tcp_server.ts";
 
 const say = (asked: number) => Deno.stdout.writeSync(new TextEncoder().encode(`${asked}\n`));
 let count = 0;
 await TcpServer.listen({ host: "127.0.0.1", port: Number(Deno.args[0]) }, async (connection) => {
   await connection.receive();
-  await connection.send({ type: "here" });
+  await connection.send({ type: "here", identity: ownIdentity() });
   say(++count);
-  await connection.receive();
+  if (count > 1) await connection.receive();
 });
 say(count);

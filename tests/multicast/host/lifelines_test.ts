@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Lifelines } from "../../../src/multicast/host/lifelines.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
+import { ownIdentity, type ProcessIdentity } from "../../../src/core/host/process_identity.ts";
 import { connectTcp } from "../../../src/core/host/tcp_client.ts";
 import { type ConnectionHandler, TcpServer } from "../../../src/core/host/tcp_server.ts";
 import { freePort } from "../../free_ports.ts";
@@ -14,13 +15,14 @@ function memberAt(port: number): Member {
   return { id: 1, life: 0, name: "b", host: "127.0.0.1", port };
 }
 
-/** Process 0, which watches, and whom it has found ended. */
+/** Process 0, which watches, and what it has found out. */
 class Watcher implements AsyncDisposable {
+  readonly suspected: Member[] = [];
   readonly ended: Member[] = [];
   readonly news = new News();
-  readonly lifelines = new Lifelines((member) => {
-    this.ended.push(member);
-    this.news.tell();
+  readonly lifelines = new Lifelines({
+    onSuspect: (member) => this.#note(this.suspected, member),
+    onExit: (member) => this.#note(this.ended, member),
   });
 
   watch(...members: readonly Member[]): void {
@@ -31,8 +33,17 @@ class Watcher implements AsyncDisposable {
     await this.news.until("death", () => this.ended.includes(member));
   }
 
+  async untilSuspected(times: number): Promise<void> {
+    await this.news.until("suspicion", () => this.suspected.length >= times);
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.lifelines.close();
+  }
+
+  #note(list: Member[], member: Member): void {
+    list.push(member);
+    this.news.tell();
   }
 }
 
@@ -44,7 +55,7 @@ class MemberProcess {
 
   constructor({ port }: Member) {
     const script = new URL("lifeline_member.ts", import.meta.url).pathname;
-    const args = ["run", "--quiet", "--no-check", "--allow-net", "--allow-env", script, `${port}`];
+    const args = ["run", "--quiet", "--no-check", "--allow-all", script, `${port}`];
     this.#child = new Deno.Command(Deno.execPath(), { args, stdout: "piped" }).spawn();
     void this.#read();
   }
@@ -86,7 +97,7 @@ ioTest("a process that is killed is known to have ended", async () => {
   await process.until(0);
   await using watcher = new Watcher();
   watcher.watch(member);
-  await process.until(1);
+  await process.until(2);
   await process.kill();
   await watcher.untilEnded(member);
 });
@@ -100,10 +111,39 @@ ioTest("a connection that breaks proves nothing while somebody listens", async (
   await using watcher = new Watcher();
   watcher.watch(member);
   await untilAsked(3);
-  assert.deepEqual(watcher.ended, []);
+  assert.deepEqual(watcher.suspected, []);
   await close();
-  await watcher.untilEnded(member);
+  await watcher.untilSuspected(1);
+  assert.deepEqual(watcher.ended, []);
 });
+
+const UNPROVEN: Record<string, (own: ProcessIdentity) => ProcessIdentity | null> = {
+  "a live process on this machine": (own) => own,
+  "a process on another machine": (own) => ({ ...own, scope: "elsewhere", pid: 2 ** 31 - 1 }),
+  "a process on a clone of this machine": (own) => ({ ...own, pid: 2 ** 31 - 1 }),
+  "a process without an identity": () => null,
+};
+
+for (const [what, identityOf] of Object.entries(UNPROVEN)) {
+  ioTest(`${what} is only suspected when its proxy stops, and is watched further`, async () => {
+    const member = memberAt(freePort());
+    await using watcher = new Watcher();
+    watcher.watch(member);
+    for (const round of [1, 2]) {
+      const answered = Promise.withResolvers<void>();
+      const proxy = await serve(member, async (connection) => {
+        await connection.receive();
+        await connection.send({ type: "here", identity: identityOf(ownIdentity()!) });
+        answered.resolve();
+        await connection.receive();
+      });
+      await answered.promise;
+      await proxy.close();
+      await watcher.untilSuspected(round);
+    }
+    assert.deepEqual(watcher.ended, []);
+  });
+}
 
 ioTest("another program at the port proves nothing, nor does a port where nobody was", async () => {
   const other = memberAt(freePort());
@@ -119,7 +159,7 @@ ioTest("another program at the port proves nothing, nor does a port where nobody
   watcher.watch(other, absent, last);
   await untilAsked(2);
   await close();
-  await process.until(1);
+  await process.until(2);
   await process.kill();
   await watcher.untilEnded(last);
   assert.deepEqual(watcher.ended, [last]);
@@ -137,12 +177,13 @@ ioTest("a process answers those who mean it, as soon as it is who they mean", as
   using early = await ask(GROUP);
   watched.lifelines.watch(GROUP + 1, member, [member]);
   using other = await ask(GROUP + 1);
-  assert.deepEqual(await other.receive(), { type: "here" });
+  const here = { type: "here", identity: ownIdentity() };
+  assert.deepEqual(await other.receive(), here);
   let isMeant = false;
   const answer = early.receive().then((message) => ({ message, isMeant }));
   isMeant = true;
   watched.lifelines.watch(GROUP, member, [member]);
-  assert.deepEqual(await answer, { message: { type: "here" }, isMeant: true });
+  assert.deepEqual(await answer, { message: here, isMeant: true });
   using confused = await connectTcp("member", member);
   void confused.send({ type: "start" });
   const reason = "Field type must be one of watch";

@@ -1,0 +1,57 @@
+/**
+ * `mpcomm member remove`: declares members dead.
+ *
+ * @module
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import { text } from "@optique/core/message";
+import { multiple } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
+import { argument } from "@optique/core/primitives";
+import type { Command } from "../../core/cli/command.ts";
+import { UsageError } from "../../core/cli/exit_codes.ts";
+import { outputOptions, toggle } from "../../core/cli/options.ts";
+import { secretOptions } from "../../core/cli/secret_option.ts";
+import { name } from "../../core/cli/values/words.ts";
+import { groupOptions, timeoutOption } from "./operator_options.ts";
+
+const parser = merge(
+  object("Arguments", {
+    names: multiple(argument(name(), { description: [text("The members to declare dead")] })),
+  }),
+  groupOptions,
+  object("Options", {
+    yes: toggle(["--yes"], "Don't ask for confirmation; required if stdin isn't a terminal"),
+    timeoutMs: timeoutOption,
+  }),
+  secretOptions,
+  outputOptions,
+);
+
+/** The options of `mpcomm member remove`. */
+export type MemberRemoveOptions = InferValue<typeof parser>;
+
+export const command: Command<MemberRemoveOptions> = {
+  usage: [
+    "member remove NAME... [OPTIONS]",
+  ],
+  description: [
+    "Declares unreachable members dead, so that a group that has lost its majority can go on. It " +
+    "goes on once all its unreachable members are removed. A member that answers is refused.",
+    "First make sure that their processes have stopped. If one still runs, two groups may deliver " +
+    "different messages. Messages that only the removed members delivered are lost.",
+    "If a new process waits under a member's name, this removes the old one and lets the new one in.",
+  ],
+  parser,
+  examples: {
+    "member remove b c --manager 127.0.0.1:5678 --group counter": "b and c have lost power",
+    "member remove b --members members.txt --yes": "without a question, for scripts",
+  },
+  check({ names }) {
+    if (names.length === 0) throw new UsageError("NAME is missing");
+  },
+  async run(options, terminal) {
+    return await (await import("./run_member_remove.ts")).runMemberRemove(options, terminal);
+  },
+};

@@ -1,0 +1,41 @@
+/**
+ * `mpcomm member status`: shows a running group.
+ *
+ * @module
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import type { InferValue } from "@optique/core/parser";
+import type { Command } from "../../core/cli/command.ts";
+import { outputOptions } from "../../core/cli/options.ts";
+import { secretOptions } from "../../core/cli/secret_option.ts";
+import { groupOptions, timeoutOption } from "./operator_options.ts";
+
+const parser = merge(
+  groupOptions,
+  object("Options", { timeoutMs: timeoutOption }),
+  secretOptions,
+  outputOptions,
+);
+
+/** The options of `mpcomm member status`. */
+export type MemberStatusOptions = InferValue<typeof parser>;
+
+export const command: Command<MemberStatusOptions> = {
+  usage: ["member status --group NAME --manager HOST:PORT", "member status --members FILE"],
+  description: [
+    "Asks every process of a group for its state, its view, its position in the sequence of " +
+    "messages, and whom it waits for. It connects to each member's port number over TCP. With " +
+    "--json, it prints one event, status.",
+    "The exit code is 0 if the group is running, 1 if it is blocked or nobody gives a status, and " +
+    "3 if two groups of this name are running.",
+  ],
+  parser,
+  examples: {
+    "member status --manager 127.0.0.1:5678 --group counter": "a table for people",
+    "member status --members members.txt --json": "one JSON object",
+  },
+  async run(options, terminal) {
+    return await (await import("./run_member_status.ts")).runMemberStatus(options, terminal);
+  },
+};

@@ -1,0 +1,38 @@
+/**
+ * The options with which `member status` and `member remove` find a group.
+ *
+ * @module
+ */
+
+import { object, or } from "@optique/core/constructs";
+import { text } from "@optique/core/message";
+import type { InferValue } from "@optique/core/parser";
+import { defaulted, maybe, required } from "../../core/cli/options.ts";
+import { connectAddress } from "../../core/cli/values/address.ts";
+import { file } from "../../core/cli/values/path.ts";
+import { duration } from "../../core/cli/values/quantities.ts";
+import { name } from "../../core/cli/values/words.ts";
+
+/** Either a manager and a group's name, or a members file. */
+export const groupOptions = or(
+  object("A group at a manager", {
+    manager: required("--manager", connectAddress(), "The group manager"),
+    group: required("--group", name(), "The group's name"),
+  }),
+  object("A group from a file", {
+    members: required("--members", file(), "A file with the names and addresses of all members"),
+    group: maybe("--group", name(), "The group's name (default: whichever the members have)"),
+  }),
+  { errors: { noMatch: [text("--manager or --members is missing")] } },
+);
+
+/** The values of {@linkcode groupOptions}. */
+export type GroupOptions = InferValue<typeof groupOptions>;
+
+/** `--timeout`. */
+export const timeoutOption = defaulted(
+  "--timeout",
+  duration({ minMs: 10, maxMs: 600_000 }),
+  2000,
+  "How long to wait for a member before it counts as unreachable",
+);

@@ -1,0 +1,144 @@
+/**
+ * What `mpcomm member remove` does.
+ *
+ * @module
+ */
+
+import { EXIT_FAILURE, EXIT_SUCCESS, UsageError } from "../../core/cli/exit_codes.ts";
+import { nameList, printable } from "../../core/cli/quote.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { pause } from "../../core/host/pause.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+import type { GroupSurvey } from "../host/group_survey.ts";
+import type { MemberRemoveOptions } from "./member_remove_command.ts";
+import { OperatedGroup } from "./operated_group.ts";
+import { describeHealth } from "./run_member_status.ts";
+
+/** How long to watch for the group to go on after a removal, and how often to ask. */
+const WATCH_MS: Millis = 10_000;
+const POLL_MS: Millis = 100;
+
+/** Declares members dead; returns the exit code. */
+export async function runMemberRemove(
+  options: MemberRemoveOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const names = [...new Set(options.names)];
+  const group = await OperatedGroup.open(options, terminal);
+  let survey = await group.survey();
+  checkRemovable(names, survey);
+  const risk = describeRisk(names, survey);
+  terminal.event({ event: "warning", reason: risk });
+  terminal.warn(risk);
+  if (!options.yes) {
+    await confirm(names, terminal);
+    // The question may have been open for a long time.
+    survey = await group.survey();
+    checkRemovable(names, survey);
+  }
+  const removed: string[] = [];
+  for (const name of names) if (await remove(name, group, survey, terminal)) removed.push(name);
+  if (removed.length === 0) return EXIT_FAILURE;
+  const after = await watch(group, survey, removed);
+  terminal.event({ event: "result", health: after.health, waitingFor: after.missing });
+  terminal.result(after.health === "down" ? "No member is running" : describeHealth(after));
+  return removed.length === names.length ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+/** @throws {Error} if one of these must not be declared dead. */
+function checkRemovable(names: readonly string[], survey: GroupSurvey): void {
+  for (const name of names) {
+    const objection = survey.objectionToRemoving(name);
+    if (objection !== null) throw new Error(printable(objection));
+  }
+}
+
+function describeRisk(names: readonly string[], survey: GroupSurvey): string {
+  const list = nameList(names, Infinity);
+  const split = `if ${names.length === 1 ? list : `one of ${list}`} is still running, two groups ` +
+    "may deliver different messages";
+  const hasState = survey.answered.some(({ status }) => status.view !== null || status.position);
+  const loss = hasState
+    ? `messages that only ${list} delivered are lost`
+    : "no reachable process has the group's state, so it may start again empty";
+  return `${split}; ${loss}`;
+}
+
+/** @throws {Error} unless a person agrees. */
+async function confirm(names: readonly string[], terminal: Terminal): Promise<void> {
+  if (!terminal.typed) throw new UsageError("Nothing was removed: confirm with --yes");
+  const answer = await terminal.ask(`Declare ${nameList(names, Infinity)} dead? [y/N] `);
+  if (!/^y(es)?$/i.test(answer?.trim() ?? "")) throw new Error("Nothing was removed");
+}
+
+/** Tells the manager and all processes that answered. Returns whether all were told, and at least
+ * one of them knew the name. */
+async function remove(
+  name: string,
+  group: OperatedGroup,
+  survey: GroupSurvey,
+  terminal: Terminal,
+): Promise<boolean> {
+  const shown = printable(name);
+  // The manager goes first, because it may still hear a process that nobody else reaches.
+  const atManager = await group.forget(name);
+  const hasSuccessor = survey.answered.some(({ status }) => status.name === name);
+  if (atManager === "heard" && !hasSuccessor) {
+    terminal.error(stillHeard(name, ["the manager"]));
+    return false;
+  }
+  const results = await Promise.all(survey.answered.map(async ({ address, status }) => {
+    const answer = await group.ask(address, { type: "remove", terms: status.terms, name });
+    return { by: status.name, outcome: answer.type === "outcome" ? answer.outcome : "failed" };
+  }));
+  const namesWith = (wanted: string) =>
+    results.filter(({ outcome }) => outcome === wanted).map(({ by }) => by);
+  // Others may mean a new process of that name, which asks to join.
+  const objectors = namesWith("reachable")
+    .filter((by) => !hasSuccessor || survey.withSilentMember(name).some((one) => one.name === by));
+  const acceptedBy = namesWith("removed");
+  const isForgotten = atManager === "forgotten";
+  const takers = [...acceptedBy, ...isForgotten ? ["the manager"] : []];
+  const note = takers.length === 0 ? "" : `; ${nameList(takers)} accepted the removal`;
+  if (objectors.length > 0) {
+    terminal.error(stillHeard(name, objectors) + note);
+    return false;
+  }
+  if (atManager === "unsupported") {
+    terminal.warn(`the manager is too old to forget ${shown}: restart it if the group still waits`);
+  }
+  const failed = namesWith("failed");
+  if (failed.length > 0) {
+    terminal.error(`Couldn't tell ${nameList(failed)} to remove ${shown}${note}; try again`);
+    return false;
+  }
+  if (takers.length === 0) {
+    terminal.error(`${shown} was not removed: no reachable process waits for it`);
+    return false;
+  }
+  const untold = survey.findings.filter(({ kind }) => kind === "unknown").map(({ name }) => name);
+  if (untold.length > 0) terminal.warn(`couldn't tell ${nameList(untold)} to remove ${shown}`);
+  terminal.event({ event: "removed", name, acceptedBy, manager: isForgotten, untold });
+  terminal.say(`Removed ${shown} at ${nameList(takers, Infinity)}`);
+  return true;
+}
+
+function stillHeard(name: string, by: readonly string[]): string {
+  return `${printable(name)} is still reachable from ${nameList(by)}`;
+}
+
+/** Asks the processes that answered until the group runs, or waits for somebody else. */
+async function watch(
+  group: OperatedGroup,
+  before: GroupSurvey,
+  removed: readonly string[],
+): Promise<GroupSurvey> {
+  const until = performance.now() + WATCH_MS;
+  for (;;) {
+    const survey = await group.surveyAgain(before);
+    const isSettled = survey.health !== "blocked" ||
+      survey.missing.length > 0 && !survey.missing.some((name) => removed.includes(name));
+    if (isSettled || performance.now() >= until) return survey;
+    await pause(POLL_MS);
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * What `mpcomm member status` does.
+ *
+ * @module
+ */
+
+import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../core/cli/exit_codes.ts";
+import { nameList, printable } from "../../core/cli/quote.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { formatAddress } from "../../core/protocol/address.ts";
+import { formatTable } from "../../report/table.ts";
+import type {
+  Finding,
+  GroupSurvey,
+  Health,
+  ReportedView,
+  StatusReply,
+} from "../host/group_survey.ts";
+import type { MemberStatusOptions } from "./member_status_command.ts";
+import { OperatedGroup } from "./operated_group.ts";
+
+const EXIT_CODES: Readonly<Record<Health, number>> = {
+  running: EXIT_SUCCESS,
+  split: EXIT_VIOLATED,
+  blocked: EXIT_FAILURE,
+  unknown: EXIT_FAILURE,
+  down: EXIT_FAILURE,
+};
+
+/** Prints a group's status; returns the exit code. */
+export async function runMemberStatus(
+  options: MemberStatusOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const group = await OperatedGroup.open(options, terminal);
+  const survey = await group.survey();
+  terminal.event({
+    event: "status",
+    health: survey.health,
+    views: survey.views.map((view) => ({
+      group: view.group,
+      number: view.number,
+      members: namesIn(view),
+    })),
+    waitingFor: survey.missing,
+    joiners: survey.joiners,
+    members: survey.findings.map(toJson),
+  });
+  if (survey.findings.length > 0) {
+    terminal.result(formatTable(
+      ["name", "address", "state", "view", "position", "detail"],
+      survey.findings.map(toRow),
+      { alignRight: [3, 4], styleHeader: terminal.bold },
+    ));
+  }
+  terminal.result(describeHealth(survey));
+  if (survey.joiners.length > 0) terminal.result(`Asking to join: ${nameList(survey.joiners)}`);
+  return EXIT_CODES[survey.health];
+}
+
+/** Says in one line whether the group is running, and if not, what it waits for. */
+export function describeHealth({ health, views, missing, findings }: GroupSurvey): string {
+  switch (health) {
+    case "running":
+      return `The group is running in ${describeView(views[0]!)}`;
+    case "split":
+      return `More than one group has this name: ${views.map(describeView).join("; ")}`;
+    case "blocked":
+      if (missing.length === 0) return "The group is not running yet";
+      return `The group is waiting for ${nameList(missing)}. If they have stopped for good, ` +
+        "declare all of them dead with mpcomm member remove";
+    case "unknown":
+      return "Can't say whether the group is running: no process gives its status";
+    case "down":
+      return findings.length === 0
+        ? "The manager knows no member of this group"
+        : "No member answers";
+  }
+}
+
+function describeView(view: ReportedView): string {
+  return `view ${view.number} with ${nameList(namesIn(view))}`;
+}
+
+function namesIn({ members }: ReportedView): string[] {
+  return members.map(({ name }) => name);
+}
+
+function toJson(finding: Finding): Record<string, unknown> {
+  const status = finding.kind === "answered" ? finding.status : null;
+  return {
+    name: finding.name,
+    address: formatAddress(finding.address),
+    state: status?.state ?? finding.kind,
+    group: status?.view?.group ?? null,
+    view: status?.view?.number ?? null,
+    position: status?.position ?? null,
+    waitingFor: status?.waitingFor ?? [],
+    reason: status?.reason ?? null,
+    error: finding.kind === "answered" ? null : finding.detail,
+  };
+}
+
+function toRow(finding: Finding): string[] {
+  const process = [printable(finding.name), formatAddress(finding.address)];
+  if (finding.kind !== "answered") {
+    const state = finding.kind === "unknown" ? "can't say" : "unreachable";
+    return [...process, state, "-", "-", printable(finding.detail)];
+  }
+  const { state, view, position } = finding.status;
+  const numbers = [`${view?.number ?? "-"}`, `${position ?? "-"}`];
+  return [...process, state, ...numbers, describeWait(finding.status)];
+}
+
+function describeWait({ reason, waitingFor, name }: StatusReply): string {
+  const names = nameList(waitingFor);
+  switch (reason) {
+    case null:
+      return "";
+    case "unreachable":
+      return `waits for ${names}: unreachable`;
+    case "namesake":
+      return `waits for an earlier ${printable(name)}, which may still run`;
+    case "outdated":
+      return `waits for ${names}: may have delivered more`;
+    case "admission":
+      return `waits for ${names} to let it in`;
+  }
+}

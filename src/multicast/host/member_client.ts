@@ -1,0 +1,63 @@
+/**
+ * Sends a request to a member of a named group.
+ *
+ * @module
+ */
+
+import { type Door, NotLetIn } from "../../core/host/door.ts";
+import { connectTcp } from "../../core/host/tcp_client.ts";
+import type { TcpConnection } from "../../core/host/tcp_connection.ts";
+import { briefly } from "../../core/host/tcp_errors.ts";
+import type { Address } from "../../core/protocol/address.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+import {
+  decodeMemberReply,
+  type MemberReply,
+  type MemberRequest,
+} from "../wire/member_requests.ts";
+
+export type { MemberRequest };
+
+/** How to ask. */
+export interface MemberRequestOptions {
+  readonly door: Door | undefined;
+  /** For connecting, and again for the reply. */
+  readonly timeoutMs: Millis;
+  readonly signal?: AbortSignal;
+}
+
+/** A reply, or why there is none. After an `error`, a process is known to run at the address. */
+export type MemberAnswer = MemberReply | { readonly type: "unreachable"; readonly reason: string };
+
+/** How a release that knows only `watch` refuses these requests. */
+const OLD_RELEASE_REFUSAL = "Field type must be one of watch";
+
+/** Asks one member. Never throws. */
+export async function askMember(
+  address: Address,
+  request: MemberRequest,
+  options: MemberRequestOptions,
+): Promise<MemberAnswer> {
+  let connection: TcpConnection;
+  try {
+    connection = await connectTcp("member", address, { ...options, deadlineMs: options.timeoutMs });
+  } catch (error) {
+    const cause = (error as Error).cause ?? error;
+    return { type: cause instanceof NotLetIn ? "error" : "unreachable", reason: briefly(cause) };
+  }
+  const close = () => connection.close();
+  options.signal?.addEventListener("abort", close);
+  try {
+    void connection.send(request);
+    const answer = await connection.receive();
+    if (answer === undefined) return { type: "unreachable", reason: "no answer" };
+    const reply = decodeMemberReply(answer);
+    const isOld = reply.type === "error" && reply.reason === OLD_RELEASE_REFUSAL;
+    return isOld ? { type: "error", reason: "it runs an older mpcomm" } : reply;
+  } catch (error) {
+    return { type: "error", reason: `its reply is invalid: ${briefly(error)}` };
+  } finally {
+    options.signal?.removeEventListener("abort", close);
+    connection.close();
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * Answers the requests of operators and joiners at a member's TCP port.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import type { StandingGroup } from "../protocol/standing/standing_group.ts";
+import type { View } from "../protocol/views/view.ts";
+import type {
+  MemberReply,
+  MemberRequest,
+  ReportedView,
+  StatusReply,
+} from "../wire/member_requests.ts";
+
+/** What a host knows about its member beyond the protocol's state. */
+export type MemberFacts = Pick<StatusReply, "name" | "id" | "title" | "terms" | "position">;
+
+/** Carries out a request.
+ *
+ * @param group Null while the process waits for its manager. */
+export function answerRequest(
+  request: MemberRequest,
+  facts: MemberFacts,
+  group: StandingGroup | null,
+  now: Millis,
+): MemberReply {
+  if (request.type === "status") return statusOf(facts, group, now);
+  if (request.terms !== facts.terms) {
+    return { type: "error", reason: "This process is in another group" };
+  }
+  if (request.type === "remove") {
+    return { type: "outcome", outcome: group?.remove(request.name, now) ?? "unknown" };
+  }
+  for (const { name, address } of request.processes) group?.confirmDead({ name, ...address });
+  return { type: "ok" };
+}
+
+function statusOf(facts: MemberFacts, group: StandingGroup | null, now: Millis): StatusReply {
+  const status = group?.status(now);
+  return {
+    type: "status",
+    ...facts,
+    state: status?.state ?? "joining",
+    view: group?.view ? reported(group.view) : null,
+    waitingFor: status?.waitingFor ?? [],
+    reason: status?.reason ?? null,
+    joiners: status?.joiners ?? [],
+  };
+}
+
+function reported({ group, number, members }: View): ReportedView {
+  const entries = members.map(({ name, id, host, port }) => ({
+    name,
+    id,
+    address: { host, port },
+  }));
+  return { group, number, members: entries };
+}

@@ -1,0 +1,111 @@
+/**
+ * Requests to a member of a named group at its TCP port, from an operator or from a joiner. Each takes
+ * one connection.
+ *
+ * @module
+ */
+
+import type { Address } from "../../core/protocol/address.ts";
+import {
+  address,
+  array,
+  integer,
+  inUtf8,
+  messages,
+  nullable,
+  oneOf,
+  record,
+  text,
+} from "../../core/wire/validation.ts";
+import type { GroupStatus, Removal } from "../protocol/standing/group_status.ts";
+
+/** A request. `terms` is the hash of the group's title and settings: an address may have passed to a
+ * member of another group. */
+export type MemberRequest =
+  | { readonly type: "status" }
+  /** Declares the unreachable process of this name dead. */
+  | { readonly type: "remove"; readonly terms: number; readonly name: string }
+  /** The sender's kernel has proved that these processes have exited. */
+  | {
+    readonly type: "exited";
+    readonly terms: number;
+    readonly processes: readonly NamedAddress[];
+  };
+
+/** A process, by its name and the address that it advertises. */
+export interface NamedAddress {
+  readonly name: string;
+  readonly address: Address;
+}
+
+/** A member of a view. */
+export interface ViewEntry extends NamedAddress {
+  readonly id: number;
+}
+
+/** A view as one member reports it. */
+export interface ReportedView {
+  readonly group: number;
+  readonly number: number;
+  readonly members: readonly ViewEntry[];
+}
+
+/** What a process says about itself and its group. */
+export interface StatusReply extends Omit<GroupStatus, "view"> {
+  readonly type: "status";
+  readonly name: string;
+  readonly id: number;
+  readonly title: string | null;
+  readonly terms: number;
+  readonly view: ReportedView | null;
+  /** How many messages of the group's sequence it has; null if it doesn't count them. */
+  readonly position: number | null;
+}
+
+/** A reply. */
+export type MemberReply =
+  | StatusReply
+  | { readonly type: "outcome"; readonly outcome: Removal }
+  | { readonly type: "ok" }
+  | { readonly type: "error"; readonly reason: string };
+
+/** More than any view has. */
+const MAX_NAMES = 4096;
+
+const name = inUtf8(text(1, 64));
+const uint32 = integer(0, 2 ** 32 - 1);
+const count = integer(0, Number.MAX_SAFE_INTEGER);
+
+/** Types a decoded request.
+ *
+ * @throws {TypeError} naming the invalid field. */
+export const decodeMemberRequest: (value: unknown) => MemberRequest = messages<MemberRequest>({
+  status: {},
+  remove: { terms: uint32, name },
+  exited: { terms: uint32, processes: array(record<NamedAddress>({ name, address }), MAX_NAMES) },
+});
+
+/** Types a decoded reply.
+ *
+ * @throws {TypeError} naming the invalid field. */
+export const decodeMemberReply: (value: unknown) => MemberReply = messages<MemberReply>({
+  status: {
+    name,
+    id: uint32,
+    title: nullable(name),
+    terms: uint32,
+    state: oneOf(["joining", "receiving-state", "member", "cut-off", "leaving", "left"]),
+    view: nullable(record<ReportedView>({
+      group: count,
+      number: count,
+      members: array(record<ViewEntry>({ name, id: uint32, address }), MAX_NAMES),
+    })),
+    waitingFor: array(name, MAX_NAMES),
+    reason: nullable(oneOf(["unreachable", "namesake", "outdated", "admission"])),
+    joiners: array(name, MAX_NAMES),
+    position: nullable(count),
+  },
+  outcome: { outcome: oneOf(["removed", "reachable", "unknown"]) },
+  ok: {},
+  error: { reason: text(0, 1000) },
+});

@@ -1,0 +1,135 @@
+import assert from "node:assert/strict";
+import { GroupSurvey, type Target } from "../../../src/member/host/group_survey.ts";
+import type { MemberAnswer } from "../../../src/multicast/host/member_client.ts";
+import type { ReportedView, StatusReply } from "../../../src/multicast/wire/member_requests.ts";
+
+/** A process is written as its name and its ID, such as `a1`. The ID is its port too. */
+function target(process: string): Target {
+  return { name: process[0]!, address: { host: "h", port: Number(process.slice(1)) } };
+}
+
+function view(number: number, processes: string, group = 1): ReportedView {
+  const members = processes.split(" ").map(target);
+  return { group, number, members: members.map((one) => ({ ...one, id: one.address.port })) };
+}
+
+function status(process: string, fields: Partial<StatusReply>): StatusReply {
+  const { name, address } = target(process);
+  return {
+    type: "status",
+    name,
+    id: address.port,
+    title: "g",
+    terms: 1,
+    state: "member",
+    view: null,
+    waitingFor: [],
+    reason: null,
+    joiners: [],
+    position: 0,
+    ...fields,
+  };
+}
+
+function survey(
+  targets: string,
+  answers: Readonly<Record<number, MemberAnswer>>,
+  isFromFile = false,
+): Promise<GroupSurvey> {
+  return GroupSurvey.take(targets.split(" ").map(target), {
+    title: "g",
+    isFromFile,
+    ask: ({ port }) => Promise.resolve(answers[port] ?? { type: "unreachable", reason: "refused" }),
+  });
+}
+
+function rows({ findings }: GroupSurvey): string[] {
+  return findings.map(({ name, address, kind }) => `${name}${address.port} ${kind}`);
+}
+
+Deno.test("a survey follows the view to members that aren't in the file", async () => {
+  const three = view(2, "a1 b2 c3");
+  const found = await survey("a1", {
+    1: status("a1", { view: three }),
+    2: status("b2", { view: three }),
+  }, true);
+  assert.deepEqual(rows(found), ["a1 answered", "b2 answered", "c3 unreachable"]);
+  assert.equal(found.health, "running");
+});
+
+Deno.test("a member with another address in the file than in the view is listed once", async () => {
+  const three = view(2, "a1 b2 c3");
+  const found = await survey("a1 b12 c13", {
+    1: status("a1", { view: three }),
+    2: status("b2", { view: three }),
+  }, true);
+  assert.deepEqual(rows(found), ["a1 answered", "b2 answered", "c13 unreachable"]);
+});
+
+Deno.test("a waiting namesake doesn't hide its unreachable predecessor", async () => {
+  const found = await survey("a1 b4", {
+    1: status("a1", {
+      state: "cut-off",
+      view: view(2, "a1 b2 c3"),
+      waitingFor: ["b", "c"],
+      reason: "unreachable",
+    }),
+    4: status("b4", { state: "joining", waitingFor: ["b"], reason: "namesake" }),
+  });
+  assert.deepEqual(rows(found), ["a1 answered", "b4 answered", "b2 unreachable", "c3 unreachable"]);
+  assert.deepEqual([found.health, found.missing, found.joiners], ["blocked", ["b", "c"], ["b"]]);
+});
+
+Deno.test("two running views are a split unless one continues the other", async () => {
+  const healthWith = async (other: Partial<StatusReply>) => {
+    const answers = { 1: status("a1", { view: view(3, "a1") }), 2: status("b2", other) };
+    return (await survey("a1 b2", answers)).health;
+  };
+  assert.equal(await healthWith({ view: view(2, "a1 b2") }), "running");
+  assert.equal(await healthWith({ view: view(1, "b2", 9) }), "split");
+  assert.equal(await healthWith({ view: view(3, "b2") }), "split");
+  assert.equal(await healthWith({ view: view(1, "b2 c3", 9), state: "cut-off" }), "running");
+});
+
+Deno.test("another process at a member's address doesn't answer for it", async () => {
+  const found = await survey("a1 b2", {
+    1: status("a1", { title: "other", view: view(1, "a1") }),
+    2: status("x2", { state: "joining" }),
+  });
+  assert.deepEqual(rows(found), ["a1 unreachable", "b2 unreachable"]);
+  assert.equal(found.health, "down");
+});
+
+Deno.test("a group whose processes give no status is neither running nor down", async () => {
+  const found = await survey("a1 b2", { 1: { type: "error", reason: "it runs an older mpcomm" } });
+  assert.deepEqual(rows(found), ["a1 unknown", "b2 unreachable"]);
+  assert.equal(found.health, "unknown");
+});
+
+Deno.test("a member that answers can't be removed, even if others can't reach it", async () => {
+  const found = await survey("a1 b2 c3", {
+    1: status("a1", { view: view(3, "a1 b2") }),
+    3: status("c3", {
+      state: "cut-off",
+      view: view(2, "a1 b2 c3"),
+      waitingFor: ["a", "b"],
+      reason: "unreachable",
+    }),
+  });
+  assert.equal(found.objectionToRemoving("a"), "a is running at h:1: stop it instead");
+  assert.equal(found.objectionToRemoving("b"), "b is still reachable from a");
+  assert.equal(found.objectionToRemoving("x"), "The group has no member called x");
+});
+
+Deno.test("a joiner's name can be removed only if an earlier process had it", async () => {
+  const objectionIf = async (seenByA: Partial<StatusReply>) => {
+    const a = status("a1", { waitingFor: ["b"], reason: "unreachable", ...seenByA });
+    const b = status("b2", { state: "joining" });
+    return (await survey("a1 b2", { 1: a, 2: b }, true)).objectionToRemoving("b");
+  };
+  const running = "b is running at h:2: stop it instead";
+  assert.equal(await objectionIf({ state: "cut-off", view: view(1, "a1 b9") }), null);
+  assert.equal(await objectionIf({ state: "joining", reason: "outdated" }), null);
+  assert.equal(await objectionIf({ state: "cut-off", view: view(1, "a1 b2") }), running);
+  assert.equal(await objectionIf({ state: "joining" }), running);
+});
