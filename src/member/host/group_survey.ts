@@ -100,12 +100,12 @@ export class GroupSurvey {
     return this.findings.some(({ kind }) => kind === "unknown") ? "unknown" : "down";
   }
 
-  /** The processes that somebody waits for, and can't reach. */
+  /** The processes that the group waits for, and can't reach. Members know better than joiners: a
+   * joiner waits for a removed namesake until the view changes. */
   get missing(): string[] {
-    const names = this.answered.flatMap(({ status }) => {
-      if (status.reason === "namesake") return [status.name];
-      return status.reason === "admission" ? [] : status.waitingFor;
-    });
+    const members = this.answered.filter(({ status }) => status.view !== null);
+    const names = (members.length > 0 ? members : this.answered)
+      .flatMap(({ status }) => status.reason === "admission" ? [] : status.waitingFor);
     return [...new Set(names)].sort();
   }
 
