@@ -374,11 +374,6 @@ export class Registration {
     this.#wake.abort();
   }
 
-  /** Whoever reaches the manager has renewed within this time, unless a request takes long. */
-  get renewedWithinMs(): number {
-    return this.#lease!.leaseMs / 3;
-  }
-
   /** Leaves the list and stops renewing. Never throws: if the manager can't be reached in time,
    * the lease simply expires. */
   close(): Promise<void> {
@@ -406,7 +401,7 @@ export class Registration {
 
   async #keep(): Promise<void> {
     while (!this.#isClosing) {
-      const pauseMs = this.#failures === 0 ? this.renewedWithinMs : backoffMs(this.#failures);
+      const pauseMs = this.#failures === 0 ? this.#lease!.leaseMs / 3 : backoffMs(this.#failures);
       await pause(pauseMs, this.#wake.signal);
       this.#wake = new AbortController();
       if (!this.#isClosing) await this.#refresh();

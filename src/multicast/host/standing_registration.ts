@@ -20,7 +20,6 @@ import type { LostMember, ProcessDetails } from "../wire/manager_messages.ts";
 import { isProvenDead } from "./death_proof.ts";
 import {
   askToForget,
-  listMembers,
   type MemberList,
   readList,
   Registration,
@@ -33,7 +32,6 @@ import { resolveHost } from "../../core/host/resolve.ts";
 import { isSameAddress } from "../protocol/group_record.ts";
 import type { View } from "../protocol/views/view.ts";
 import type { Door } from "../../core/host/door.ts";
-import { pause } from "../../core/host/pause.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
@@ -54,9 +52,6 @@ const MAX_DEATHS = 200;
 
 /** Whoever is registered under the same name has answered by then, unless it has ended or is stopped. */
 const ANSWERED_WITHIN_MS = 1000;
-
-/** How long a renewal may take. */
-const RENEWAL_MS = 1000;
 
 /** What separates a group's title from a member's name. Neither can contain it. */
 const SEPARATOR = "/";
@@ -185,26 +180,6 @@ export class StandingRegistration {
     if (!(await this.#list(signal)).isForGroup) return false;
     const request = { by: "replacement", name: this.#listed(name) } as const;
     return await askToForget(manager, request, { signal, door }) === "forgotten";
-  }
-
-  /** Whether the manager doesn't hear this member any more either. It takes until a living one would have
-   * been heard again.
-   *
-   * @throws {Error} as `read` does. */
-  async hasLost({ name, host, port }: Contact): Promise<boolean> {
-    const { manager, door } = this.#options;
-    const { signal } = this.#abort;
-    const since = performance.now();
-    for (;;) {
-      const members = await listMembers(manager, { signal, door });
-      const member = members.find((other) => other.name === this.#listed(name));
-      const isThere = member?.udp.host === host && member.udp.port === port;
-      // Older managers don't say whom they hear.
-      if (!isThere || member.silentMs === undefined) return true;
-      if (member.silentMs > this.#registration.renewedWithinMs + RENEWAL_MS) return true;
-      if (member.silentMs < performance.now() - since) return false;
-      await pause(READ_EVERY_MS, signal);
-    }
   }
 
   /** Rereads the list often while `isWanted` says so, and otherwise less often while `isFirst` says that
