@@ -9,7 +9,7 @@
  */
 
 import type { ProgramGroup } from "../protocol/program_group.ts";
-import { LastingTrouble } from "./lasting_trouble.ts";
+import { PersistentFault } from "./persistent_fault.ts";
 import type { Phase } from "./program_readiness.ts";
 
 /** How long a member with a full log pauses the group before it leaves, in milliseconds. Its program may
@@ -29,12 +29,12 @@ export interface LogActions {
 /** Watches one member's log. */
 export class LogLimit {
   readonly #actions: LogActions;
-  readonly #full: LastingTrouble;
+  readonly #full: PersistentFault;
   #hasWarned = false;
 
   constructor(actions: LogActions) {
     this.#actions = actions;
-    this.#full = new LastingTrouble((reason) => actions.stop(reason), GRACE_MS);
+    this.#full = new PersistentFault((reason) => actions.stop(reason), GRACE_MS);
   }
 
   /** Call it at the end of each turn. */

@@ -21,7 +21,7 @@ import { stateCodec } from "../wire/replica_state.ts";
 import type { Channel, Requests } from "./channel.ts";
 import { EarlyMessages, type MessageQueue } from "./early_messages.ts";
 import { JsonChannel } from "./json_channel.ts";
-import { LastingTrouble } from "./lasting_trouble.ts";
+import { PersistentFault } from "./persistent_fault.ts";
 import { LogLimit } from "./log_limit.ts";
 import { MsgpackChannel } from "./msgpack_channel.ts";
 import { ProgramOutput } from "./program_output.ts";
@@ -140,7 +140,7 @@ export class ProgramMember implements Program, Requests {
   #opening: Promise<void> = Promise.resolve();
   readonly #stopOpening = new AbortController();
   /** Resolves at the first problem that the host reports, such as a manager that is down. */
-  readonly #troubled = Promise.withResolvers<void>();
+  readonly #warned = Promise.withResolvers<void>();
   /** `listening` is the first event, but may have to wait for the manager. These wait for it. */
   #withheld: MemberNews[] | null = [];
   #closed: Promise<void> | undefined;
@@ -151,8 +151,8 @@ export class ProgramMember implements Program, Requests {
   /** Whether the program has been told its last event. */
   #isOver = false;
   #waitingTimer: ReturnType<typeof setTimeout> | undefined;
-  readonly #slowReading = new LastingTrouble((reason) => this.#warn(reason));
-  readonly #heldMessages = new LastingTrouble((reason) => this.#warn(reason));
+  readonly #slowReading = new PersistentFault((reason) => this.#warn(reason));
+  readonly #heldMessages = new PersistentFault((reason) => this.#warn(reason));
   readonly #logLimit = new LogLimit({
     warn: (reason) => this.#warn(reason),
     stop: (reason) => this.#stop(reason),
@@ -320,7 +320,7 @@ export class ProgramMember implements Program, Requests {
     const stopped = Promise.withResolvers<void>();
     stop?.addEventListener("abort", () => stopped.resolve(), { once: true });
     if (stop?.aborted) stopped.resolve();
-    await Promise.race([opened, this.#troubled.promise, stopped.promise]);
+    await Promise.race([opened, this.#warned.promise, stopped.promise]);
     this.#opening = opened.catch((error) => {
       if (!this.#stopOpening.signal.aborted) this.#fail(error);
     });
@@ -363,7 +363,7 @@ export class ProgramMember implements Program, Requests {
       },
       onTrouble: (reason) => {
         this.#warn(reason);
-        this.#troubled.resolve();
+        this.#warned.resolve();
       },
       onTurn: (group) => {
         this.#pace(group.lacksSnapshot);

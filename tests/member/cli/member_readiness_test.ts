@@ -137,3 +137,13 @@ ioTest(
     assert.match(await run("always", "ready"), /^after-loss 0 The group has run before/);
   },
 );
+
+ioTest("a signal ends a member that is waiting for its manager", async () => {
+  using folder = new TemporaryFolder();
+  const words = ["--manager", `127.0.0.1:${freePort()}`, "--group", "g"];
+  await using member = await Member.start(folder, words);
+  await member.command.complaint(/manager/);
+  member.command.kill("SIGTERM");
+  await member.next("left");
+  assert.equal((await member.command.end()).code, 143);
+});

@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { type Group, type GroupEvent, type GroupOptions, joinGroup } from "mpcomm";
 import { startHere } from "../../core/cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
+import { freePort } from "../../free_ports.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -226,6 +227,14 @@ ioTest("what can't be is said in one line", async () => {
   // @ts-expect-error: These are the member's own affair.
   const nosy: GroupOptions<unknown> = { manager, fromNowOn, format: "msgpack" };
   await refuses(nosy, "joinGroup has no option format");
+});
+
+ioTest("without a manager, a program is warned, and can't leave with unsent messages", async () => {
+  const manager = `127.0.0.1:${freePort()}`;
+  const group = await joinGroup({ manager, group: "g", listen: "127.0.0.1:0", fromNowOn: true });
+  await readUntil(group, ({ type }) => type === "warning");
+  await group.multicast("lost");
+  await assert.rejects(group.leave(), /^Error: mpcomm member: the manager .* 1 message .* sent$/);
 });
 
 /** Joins with a program that isn't mpcomm: a shell script that knows how to begin. */

@@ -5,6 +5,7 @@
  */
 
 import assert from "node:assert/strict";
+import { ManagerServer } from "../../../src/multicast/host/manager_server.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TestProgram, withManager } from "./test_program.ts";
@@ -37,6 +38,22 @@ async function failureOf(program: TestProgram): Promise<string> {
   assert.deepEqual(program.events.at(-1), { event: "error", reason, fatal: true });
   return reason!;
 }
+
+ioTest("ready tells a first start from joining, and from a start after total loss", async () => {
+  await withManager(async (group) => {
+    await using a = await TestProgram.start({ name: "a", group, bootstrap: "first" });
+    await untilReady(a);
+    await using b = await TestProgram.start({ name: "b", group, bootstrap: "never" });
+    await untilReady(b);
+    await b.member.close();
+    await a.member.close();
+    assert.equal(a.phase, "leaving");
+    await using c = await TestProgram.start({ name: "c", group }); // Only the manager knows.
+    await untilReady(c);
+    const starts = [a, b, c].map((program) => program.of("ready").map(({ start }) => start));
+    assert.deepEqual(starts, [["first"], ["joined"], ["after-loss"]]);
+  });
+});
 
 ioTest("a member that may not start empty fails before anything is delivered", async () => {
   for (const [bootstrap, hasRunBefore] of [["never", false], ["first", true]] as const) {
@@ -119,4 +136,32 @@ ioTest("if all logs are full, one member stays, and a joiner gets the whole stat
     assert.deepEqual(c.texts, a.texts);
     assert.equal(a.member.failure, null);
   });
+});
+
+ioTest("a member started before its manager joins later, and sends what it was given", async () => {
+  const manager = { host: "127.0.0.1", port: freePort() };
+  await using a = await TestProgram.start({ name: "a", group: { kind: "manager", manager } });
+  a.input.write('{"multicast":5}\n');
+  a.say({ multicast: "early" });
+  // It has run for long: nobody waits for members that it may have forgotten.
+  let offsetMs = -60_000;
+  const server = await ManagerServer.listen(manager, { now: () => performance.now() + offsetMs });
+  offsetMs = 0;
+  try {
+    await a.until(() => a.texts.length > 0);
+    assert.equal(a.of("deliver")[0]!.seq, 2);
+    assert.equal(a.events[0]!.event, "listening");
+    await a.member.close();
+  } finally {
+    await server.close();
+  }
+});
+
+ioTest("a member that is waiting for its manager leaves when its program ends", async () => {
+  const group = { kind: "manager", manager: { host: "127.0.0.1", port: freePort() } } as const;
+  await using a = await TestProgram.start({ name: "a", group });
+  a.input.end();
+  await a.member.ended;
+  await a.member.close();
+  assert.deepEqual([a.events.at(-1), a.member.failure], [{ event: "left" }, null]);
 });
