@@ -27,9 +27,9 @@ export type Answered = Target & { readonly kind: "answered"; readonly status: St
 
 /** The state of a whole group.
  *
- * - `running`: at least one member is in a view and not cut off.
+ * - `running`: a view has members that answer, and none of them is cut off.
  * - `split`: two groups of this name are running.
- * - `blocked`: all processes that answer are waiting.
+ * - `blocked`: processes answer, but none is in such a view.
  * - `unknown`: processes run, but none gives its status.
  * - `down`: nobody answers. */
 export type Health = "running" | "split" | "blocked" | "unknown" | "down";
@@ -132,8 +132,8 @@ export class GroupSurvey {
     if (namesakes.length === 0 && !this.missing.includes(name)) {
       return `The group has no member called ${name}`;
     }
-    const witness = this.withSilentMember(name)
-      .find(({ status }) => status.state === "member" && !status.waitingFor.includes(name));
+    const running = this.#running;
+    const witness = this.withSilentMember(name).find((member) => running.includes(member));
     return witness === undefined ? null : `${name} is still reachable from ${witness.name}`;
   }
 
@@ -158,10 +158,14 @@ export class GroupSurvey {
       );
   }
 
+  /** The members of views that nobody reports as cut off. A member watches only a few others, so it may
+   * not know that its view has lost its majority. */
   get #running(): Answered[] {
-    return this.answered.filter(({ status }) =>
-      status.state === "member" || status.state === "leaving" && status.waitingFor.length === 0
-    );
+    const isStuck = ({ group, number }: ReportedView) =>
+      this.answered.some(({ status: { view, waitingFor } }) =>
+        view?.group === group && view.number === number && waitingFor.length > 0
+      );
+    return this.answered.filter(({ status: { view } }) => view !== null && !isStuck(view));
   }
 
   get #unheardMembers(): Target[] {

@@ -51,11 +51,11 @@ ioTest(`a rejecting firewall doesn't split a group${skipped}`, NEEDS_NAMESPACES,
   for (const machine of two) await reject(machine, three);
   await untilView(a, "abc");
   await put(a, "lock for a");
-  await Promise.all(group.slice(3).map((member) => member.event("cut-off")));
-  await send(d, "lock for d");
   const minority = await members.untilStatus(({ waitingFor }) => waitingFor.length === 3, two[0]);
-  assert.deepEqual([minority.health, delivered(d)], ["blocked", []]);
+  await send(d, "lock for d");
+  assert.deepEqual([minority.health, minority.waitingFor], ["blocked", ["a", "b", "c"]]);
   assert.equal((await members.status(three[0])).health, "running");
+  assert.deepEqual(delivered(d), []);
 
   for (const machine of all) await reject(machine, []);
   await Promise.all([untilDelivered(a, "lock for d"), untilDelivered(d, "lock for d")]);

@@ -88,7 +88,10 @@ Deno.test("two running views are a split unless one continues the other", async 
   assert.equal(await healthWith({ view: view(2, "a1 b2") }), "running");
   assert.equal(await healthWith({ view: view(1, "b2", 9) }), "split");
   assert.equal(await healthWith({ view: view(3, "b2") }), "split");
-  assert.equal(await healthWith({ view: view(1, "b2 c3", 9), state: "cut-off" }), "running");
+  assert.equal(
+    await healthWith({ view: view(1, "b2 c3", 9), state: "cut-off", waitingFor: ["c"] }),
+    "running",
+  );
 });
 
 Deno.test("another process at a member's address doesn't answer for it", async () => {
@@ -132,4 +135,14 @@ Deno.test("a joiner's name can be removed only if an earlier process had it", as
   assert.equal(await objectionIf({ state: "joining", reason: "outdated" }), null);
   assert.equal(await objectionIf({ state: "cut-off", view: view(1, "a1 b2") }), running);
   assert.equal(await objectionIf({ state: "joining" }), running);
+});
+
+Deno.test("a view isn't running just because one of its members hasn't noticed the cut", async () => {
+  const five = view(1, "a1 b2 c3 d4 e5");
+  const found = await survey("d4 e5", {
+    4: status("d4", { view: five, state: "cut-off", waitingFor: ["a", "b", "c"] }),
+    5: status("e5", { view: five }),
+  });
+  assert.equal(found.health, "blocked");
+  assert.equal(found.objectionToRemoving("a"), null);
 });
