@@ -3,7 +3,7 @@
  *
  * The log can't be cut without a snapshot, because a joiner would get an incomplete state. So a member whose
  * log is full pauses the group, and then leaves with an error. If several are full, only the youngest leaves
- * at a time, and a member that is alone stays: the last copy of the state is never given up.
+ * at a time, and the member with the only copy of the state stays.
  *
  * @module
  */
@@ -64,8 +64,8 @@ export class LogLimit {
 }
 
 /** Whether another member has the state and stays. */
-function mayLeave({ members, behind, self }: ProgramGroup): boolean {
-  return members.length > 1 && behind.at(-1) === self.name;
+function mayLeave({ hasOtherCopy, behind, self }: ProgramGroup): boolean {
+  return hasOtherCopy && behind.at(-1) === self.name;
 }
 
 function mib(bytes: number): string {

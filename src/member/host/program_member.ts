@@ -146,8 +146,8 @@ export class ProgramMember implements Program, Requests {
   #closed: Promise<void> | undefined;
   #members: readonly string[] = [];
   #isPaused = false;
-  /** Whether the group has been told to wait for this member. */
-  #isBlocking = false;
+  /** Whether the group has been told to wait for this member; null if it has to be told either way. */
+  #isBlocking: boolean | null = false;
   /** Whether the program has been told its last event. */
   #isOver = false;
   #waitingTimer: ReturnType<typeof setTimeout> | undefined;
@@ -273,6 +273,9 @@ export class ProgramMember implements Program, Requests {
         this.#members = members;
         clearTimeout(this.#waitingTimer);
         this.#tell({ event: "view", number, members, joined, departed });
+        // A member with a full log stays until a message shows that this one has received the state.
+        const { logBytes, logBytesMax } = this.#host!.group;
+        if (logBytes >= logBytesMax) this.#isBlocking = null;
         this.#readiness.enter();
         return this.#readiness.update();
       }

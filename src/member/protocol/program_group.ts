@@ -148,6 +148,15 @@ export class ProgramGroup extends StandingGroup {
     return this.isSnapshotOverdue && this.logBytes >= this.logBytesMax;
   }
 
+  /** Whether another member is known to have the state: it isn't a joiner of this view, or it has
+   * multicast something since. */
+  get hasOtherCopy(): boolean {
+    const newcomers = this.view?.newcomers ?? [];
+    return this.members.some(({ id }, place) =>
+      id !== this.self.id && (!newcomers.includes(place) || this.#replica.sendersInView.has(id))
+    );
+  }
+
   /** Whose programs are behind with their reading, in the order of the view. */
   get behind(): readonly string[] {
     const { behind } = this.#replica;
@@ -302,6 +311,8 @@ class Replica implements Application {
 
   /** The `id` of those who are behind with their reading: whoever comes back with the same name isn't. */
   readonly behind = new Set<number>();
+  /** The `id` of those whose messages have been delivered in the present view. */
+  readonly sendersInView = new Set<number>();
   isBehind = false;
   isInNewView = false;
   mayExpectSnapshot = true;
@@ -356,6 +367,7 @@ class Replica implements Application {
 
   deliver(sender: Member, message: Uint8Array): number {
     if (kindOf(message) === -1) return 0;
+    this.sendersInView.add(sender.id);
     if (this.#log.note(sender, message)) this.#hear(sender, message);
     this.#shorten();
     return seqOf(message);
@@ -409,7 +421,10 @@ class Replica implements Application {
   }
 
   news(news: StandingNews): void {
-    if (news.type === "view") this.isInNewView = true;
+    if (news.type === "view") {
+      this.isInNewView = true;
+      this.sendersInView.clear();
+    }
     this.#program.news(news);
   }
 

@@ -121,7 +121,7 @@ ioTest("a member whose program gives no snapshots warns, and leaves at its limit
   });
 });
 
-ioTest("if all logs are full, one member stays, and a joiner gets the whole state", async () => {
+ioTest("if all logs are full, one member stays until a joiner has the whole state", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group, logBytes: 1000 });
     await untilReady(a);
@@ -134,7 +134,8 @@ ioTest("if all logs are full, one member stays, and a joiner gets the whole stat
     await using c = await TestProgram.start({ name: "c", group, logBytes: 1000 });
     await untilReady(c);
     assert.deepEqual(c.texts, a.texts);
-    assert.equal(a.member.failure, null);
+    assert.match(await failureOf(a), /reached its limit/);
+    await c.untilTogether("c");
   });
 });
 

@@ -190,3 +190,24 @@ Deno.test("a newcomer on a slow link gets the state, though it takes more than a
   slowPort = newcomer.self.port;
   assert.ok(world.runUntil(() => newcomer.list.length === 70, 180_000));
 });
+
+Deno.test("a joiner counts as another copy of the state only once it has multicast something", () => {
+  let isClogged = false;
+  const world = new VirtualPrograms({
+    kind: "open",
+    fate: (_from, _to, _now, bytes) => isClogged && bytes.length > 600 ? [] : [1],
+  });
+  const [a] = begin(world, "a");
+  a.say("long ".repeat(1000));
+  assert.ok(world.runUntil(() => a.list.length > 0));
+  isClogged = true;
+  const joiner = world.start("b");
+  joiner.group.fallBehind(false);
+  assert.ok(world.runUntil(() => a.members.length === 2));
+  world.run(500);
+  assert.ok(!a.group.hasOtherCopy);
+  isClogged = false;
+  assert.ok(world.runUntil(() => a.group.hasOtherCopy));
+  assert.equal(joiner.list.length, 1);
+  assert.ok(joiner.group.hasOtherCopy);
+});
