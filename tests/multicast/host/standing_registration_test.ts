@@ -90,8 +90,8 @@ ioTest("a superseded process is a contact until its successor has it forgotten",
   await using manager = await listen();
   await register(manager.address, "a", 1);
   await using a = await open(manager.address, "a", 2);
-  const own = { name: "a", ...udpOf(2) };
-  const earlier = { name: "a", ...udpOf(1), isSuperseded: true };
+  const own = { name: "a", ...udpOf(2), id: 2 };
+  const earlier = { name: "a", ...udpOf(1), id: 1, isSuperseded: true };
   assert.deepEqual((await a.read()).contacts, [own, earlier]);
   assert.deepEqual((await readList(manager.address)).lost, [], "older members don't see it");
   assert.equal(await a.forget("a"), true);
