@@ -4,8 +4,9 @@
  * @module
  */
 
-import { type Address, unmapHost } from "../protocol/address.ts";
-import { resolveAll } from "./resolve.ts";
+import { type Address, isLoopback, unmapHost } from "../protocol/address.ts";
+import { isOwnHost, outwardHosts } from "./own_addresses.ts";
+import { isIP, resolveAll } from "./resolve.ts";
 import type { Door } from "./door.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 import { connectError } from "./tcp_errors.ts";
@@ -16,6 +17,9 @@ export const OWN_HOST_VARIABLE = "MPCOMM_OWN_HOST";
 
 /** How long an attempt may go unanswered before the next address is tried too (RFC 8305, section 5). */
 const ATTEMPT_DELAY_MS = 250;
+
+/** How long to look for the live one among the addresses of a name. */
+const PROBE_TIMEOUT_MS = 2000;
 
 /** How to connect. */
 export interface ConnectOptions extends ConnectionOptions {
@@ -75,6 +79,40 @@ export async function openTcp(
     throw connectError(signal.aborted ? signal.reason : error, what, address, options.isServer);
   } finally {
     clearTimeout(timer);
+  }
+}
+
+/** Whether either end has changed its address since the connection to `address` was opened. Then a
+ * silent connection is better replaced than waited for. */
+export async function isOutdated(
+  { local, remote }: Pick<TcpConnection, "local" | "remote">,
+  address: Address,
+): Promise<boolean> {
+  if (isLoopback(remote.host)) return false;
+  if (outwardHosts().length > 0 && !isOwnHost(local.host)) return true;
+  if (isIP(address.host) !== 0) return false;
+  return await resolveAll(address.host).then((hosts) => !hosts.includes(remote.host), () => false);
+}
+
+/**
+ * One address of a host, for a caller that must settle on one: if its name has several, the first that
+ * accepts a TCP connection at the port, or else the first.
+ *
+ * @throws {Error} naming the host, if it has no address of that family.
+ */
+export async function resolveReachable({ host, port }: Address, family: 4 | 6): Promise<string> {
+  const hostnames = await resolveAll(host, { family });
+  if (hostnames.length === 1) return hostnames[0]!;
+  try {
+    using conn = await connectToAny(
+      hostnames,
+      (hostname, signal) => connect(hostname, port, signal),
+      AbortSignal.timeout(PROBE_TIMEOUT_MS),
+      Math.min(ATTEMPT_DELAY_MS, PROBE_TIMEOUT_MS / hostnames.length),
+    );
+    return conn.remoteAddr.hostname;
+  } catch {
+    return hostnames[0]!; // Only UDP may be open there.
   }
 }
 

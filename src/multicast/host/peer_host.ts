@@ -30,7 +30,8 @@ import { RunOwner } from "./run_owner.ts";
 import { delaysOf, linksOf, type LinkSource, placeOf } from "./run_links.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
-import { isIPv6, resolveHost } from "../../core/host/resolve.ts";
+import { isIPv6 } from "../../core/host/resolve.ts";
+import { resolveReachable } from "../../core/host/tcp_client.ts";
 import { type GroupFigures, NO_FIGURES } from "../protocol/views/group_figures.ts";
 import type { GroupNews } from "../protocol/views/lasting_group.ts";
 import type { Member } from "../protocol/views/view.ts";
@@ -456,7 +457,7 @@ export class PeerHost implements DatagramHandler {
         throw new Error(`Process ${process} (${name}) has no usable address ${formatAddress(udp)}`);
       }
       try {
-        return { ...member, host: await resolveHost(udp.host, { family }) };
+        return { ...member, host: await resolveReachable(udp, family) };
       } catch (error) {
         // It never sends to itself. Others hear of this address only if they join.
         if (isSelf) return { ...member, host: this.udp.host };

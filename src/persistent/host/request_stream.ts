@@ -25,7 +25,7 @@ import {
 import { PATIENCE_MS } from "./coordinator_client.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Door } from "../../core/host/door.ts";
-import { connectTcp } from "../../core/host/tcp_client.ts";
+import { connectTcp, isOutdated } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 
 /** The most unanswered requests: more hide longer delays to the coordinator. */
@@ -37,6 +37,9 @@ const WINDOW_BYTES = 4 * 1024 * 1024;
 /** A connection is closed after this time without a request. A NAT that has forgotten the
  * connection by then would silently drop the next one. */
 const IDLE_MS = 10_000;
+
+/** After this time without an answer, check whether either end has a new address. */
+const SUSPECT_MS = 1000;
 
 /** How long a connection may take to open. */
 const CONNECT_MS = 5000;
@@ -177,6 +180,9 @@ export class RequestStream {
       isIdle = this.#waiting.length === 0 && performance.now() - this.#movedAt >= IDLE_MS;
       if (isIdle) this.#connection = null;
       if (lateMs !== null || isIdle) connection.close();
+      else if (this.#lateness(openedAt, SUSPECT_MS) !== null) {
+        void isOutdated(connection, address).then((isOld) => isOld && connection.close());
+      }
     }, Math.min(IDLE_MS, Math.max(1, Math.min(this.#patienceMs, silenceMs) / 8)));
     try {
       this.#connection = connection;
