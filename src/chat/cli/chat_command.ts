@@ -28,12 +28,6 @@ const withPeers = object("A group from a file", {
 
 const withManager = object("A group at a manager", {
   manager: required("--manager", connectAddress(), "The group manager to register with"),
-  advertise: maybe(
-    "--advertise",
-    listenAddress(),
-    "The UDP address where others reach you, if you are behind NAT or in a cloud; port 0 " +
-      "stands for the port of --listen (default: the address of --listen)",
-  ),
 });
 
 const parser = merge(
@@ -45,6 +39,13 @@ const parser = merge(
       listenAddress(),
       "The UDP address where you receive; port 0 means any free port (default: your address " +
         "in the file, or any port of the address from which the manager is reached)",
+    ),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "The UDP address where others reach you, if you are behind NAT or in a cloud; port 0 " +
+        "stands for the port of --listen (default: the address of --listen). Those who have " +
+        "you in their file use the address there",
     ),
     generate: maybe(
       "--generate",

@@ -34,8 +34,9 @@ const PATIENCE_MS = 1500;
 export async function runChat(options: ChatOptions, terminal: Terminal): Promise<number> {
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
+  const warn = (text: string) => terminal.warn(text);
   const group = "peers" in options
-    ? await listedGroup("--peers", options.peers, options.name, (text) => terminal.warn(text))
+    ? await listedGroup("--peers", options.peers, options.name, warn, options.advertise)
     : registeredGroup(options);
   const door = await openDoor(options, terminal);
   const { witness } = options;
@@ -57,7 +58,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
       return warnIfUnreachable(group.advertise?.host ?? host, group.manager, terminal);
     }
     const self = group.members.find(({ name }) => name === options.name)!;
-    warnIfHidden(host, self, group.members, terminal);
+    if (group.advertise === undefined) warnIfHidden(host, self, group.members, terminal);
   });
   const isAlone = () => !host.who.some(({ state, self }) => state !== "missing" && !self);
   using _hint = hintIfAlone(group.kind === "static" ? group.members : [], isAlone, terminal);

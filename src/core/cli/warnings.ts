@@ -9,6 +9,7 @@ import { isOwnHost, outwardHosts } from "../host/own_addresses.ts";
 import { isIP, resolveHost } from "../host/resolve.ts";
 import {
   type Address,
+  advertisedAddress,
   anyHostLike,
   formatAddress,
   isLoopback,
@@ -108,16 +109,32 @@ export function warnIfExposed(host: string, door: Door, terminal: Terminal): voi
 
 /** Says who can reach a server at this address, and how others can. Goes to stderr, since
  * scripts may read the lines on stdout; programs that use `--json` don't need it. */
-export function tellReach({ host, port }: Address, terminal: Terminal): void {
+export function tellReach(listening: Address, terminal: Terminal, advertise?: Address): void {
   if (terminal.json) return;
-  if (isLoopback(host)) {
-    const listen = formatAddress({ host: anyHostLike(host), port });
+  const { host, port } = listening;
+  const listen = formatAddress({ host: anyHostLike(host), port });
+  if (advertise !== undefined) {
+    const condition = isLoopback(host) && !isLoopback(advertise.host)
+      ? ` only through a proxy on this machine; without one, start it with --listen ${listen}`
+      : "";
+    const address = formatAddress(advertisedAddress(listening, advertise));
+    terminal.notice(`Others reach it at ${address}${condition}`);
+  } else if (isLoopback(host)) {
     terminal.notice(`Only this machine can reach it; for others, start it with --listen ${listen}`);
   } else if (isUnspecified(host)) {
     const addresses = addressesOf({ host, port });
     if (addresses.length === 0) return;
     terminal.notice(`Others on its network reach it at ${addresses.join(" or ")}`);
   }
+}
+
+/** The field that a server's `listening` event has with `--advertise`. */
+export function advertisedField(
+  listening: Address,
+  advertise: Address | undefined,
+): { readonly advertised?: string } {
+  if (advertise === undefined) return {};
+  return { advertised: formatAddress(advertisedAddress(listening, advertise)) };
 }
 
 /** Says how to open a page of this process in a browser on another machine, if the viewer is

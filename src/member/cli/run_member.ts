@@ -113,8 +113,7 @@ async function groupOf(
 ): Promise<GroupSource> {
   if (!("members" in options)) return registeredGroup(options);
   const { members, advertise } = options;
-  const group = await listedGroup("--members", members, name, (text) => terminal.warn(text));
-  return advertise === undefined ? group : { ...group, advertise };
+  return await listedGroup("--members", members, name, (text) => terminal.warn(text), advertise);
 }
 
 function markerOf(options: MemberOptions, group: GroupSource, terminal: Terminal): RunMarker {

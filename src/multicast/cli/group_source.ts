@@ -29,6 +29,7 @@ export async function listedGroup(
   path: string,
   name: string,
   warn: Warn,
+  advertise?: Address,
 ): Promise<GroupSource> {
   const members = await loadMembers(path, MEMBERS_MAX, warn).catch((error) => {
     throw inputError(error, option);
@@ -37,5 +38,5 @@ export async function listedGroup(
   if (!names.includes(name)) {
     throw new UsageError(`--name: there is no ${name} in ${path}, only ${nameList(names)}`);
   }
-  return { kind: "static", members };
+  return { kind: "static", members, ...(advertise === undefined ? {} : { advertise }) };
 }

@@ -21,6 +21,13 @@ const parser = merge(
       "Where to listen (TCP); port 0 means any free port, which is printed (default: " +
         "127.0.0.1:5678, or 0.0.0.0:5678 with a secret)",
     ),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "The address where others reach the manager, behind NAT or in a cloud, which is printed " +
+        "for their --manager; port 0 stands for the port of --listen (default: the address of " +
+        "--listen)",
+    ),
     state: maybe(
       "--state",
       file(),

@@ -22,7 +22,12 @@ import { defaultStatePath, ManagerStateFile, StateFileError } from "../host/mana
 import type { ManagerOptions } from "./manager_command.ts";
 import { MANAGER_METRICS } from "./manager_metrics.ts";
 import type { ManagerListOptions } from "./manager_list_command.ts";
-import { tellReach, warnIfExposed, warnOfMalformed } from "../../core/cli/warnings.ts";
+import {
+  advertisedField,
+  tellReach,
+  warnIfExposed,
+  warnOfMalformed,
+} from "../../core/cli/warnings.ts";
 
 /** Where a manager listens unless told otherwise. */
 const PORT = 5678;
@@ -43,7 +48,11 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
   });
   try {
     const address = formatAddress(manager.address);
-    terminal.event({ event: "listening", address });
+    terminal.event({
+      event: "listening",
+      address,
+      ...advertisedField(manager.address, options.advertise),
+    });
     terminal.say(`Group manager at ${address}; Ctrl-C stops it`);
     const { lost } = manager.figures;
     if (lost > 0) {
@@ -52,7 +61,7 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
           "shows them",
       );
     }
-    tellReach(manager.address, terminal);
+    tellReach(manager.address, terminal, options.advertise);
     warnIfExposed(manager.address.host, door, terminal);
     serve(terminal, door, MANAGER_METRICS, () => manager.figures);
     await Promise.race([signals.untilStopped(), stopAtEndOfInput()]);

@@ -11,7 +11,7 @@ import { catchSignals } from "../../core/cli/signals.ts";
 import { stopAtEndOfInput } from "../../core/cli/terminal/standard_input.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { inputError } from "../../core/cli/exit_codes.ts";
-import { type Address, formatAddress } from "../../core/protocol/address.ts";
+import { advertisedAddress, formatAddress } from "../../core/protocol/address.ts";
 import { loadTopology } from "../../core/cli/topology_file.ts";
 import { knownRegion, type Topology } from "../../core/host/links/topology.ts";
 import { JournalFile } from "../host/journal_file.ts";
@@ -43,7 +43,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     },
   });
   try {
-    const udp = advertised(options, peer.udp);
+    const udp = advertisedAddress(peer.udp, options.advertise);
     const control = { host: udp.host, port: peer.control.port };
     const name = options.name ?? defaultName(peer.udp.port);
     const registration = await Registration.open(
@@ -104,12 +104,6 @@ async function logOf({ log }: PeerOptions, terminal: Terminal): Promise<JournalF
   } catch (error) {
     throw inputError(error, "--log");
   }
-}
-
-/** The address that others send to. */
-function advertised({ advertise }: PeerOptions, udp: Address): Address {
-  if (advertise === undefined) return udp;
-  return advertise.port === 0 ? { host: advertise.host, port: udp.port } : advertise;
 }
 
 function defaultName(port: number): string {

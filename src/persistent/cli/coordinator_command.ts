@@ -23,6 +23,14 @@ const parser = merge(
   }),
   object("Options", {
     listen: maybe("--listen", listenAddress(), "Where to listen (TCP); port 0 means any free port"),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "The address where others reach this coordinator, behind NAT or in a cloud. It is printed " +
+        "for participants, and other coordinators relay requests to it; port 0 stands for the " +
+        "port of --listen (default: the address of --listen, or for 0.0.0.0 this machine's in " +
+        "its network)",
+    ),
     td: maybe("--td", seconds(), "The persistence threshold in seconds, such as 60, 0.5 or 2m"),
     store: defaulted(
       "--store",
@@ -46,12 +54,6 @@ const parser = merge(
       connectAddresses(),
       "The servers' monitoring endpoints, with commas between them; they tell whether a " +
         "server syncs (default: each server's port plus 4000)",
-    ),
-    advertise: maybe(
-      "--advertise",
-      listenAddress(),
-      "Where the other coordinators reach this one; port 0 stands for the port that it listens " +
-        "on (default: the address of --listen, or for 0.0.0.0 this machine's in its network)",
     ),
   }),
   secretOptions,

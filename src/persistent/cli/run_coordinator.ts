@@ -37,7 +37,12 @@ import type { Surroundings } from "./open_replica.ts";
 import { formatNatsPlace, parseNatsPlace } from "./store_option.ts";
 import { type CoordinatorConfig, loadCoordinatorConfig } from "./persistent_config.ts";
 import { COORDINATOR_METRICS } from "./persistent_metrics.ts";
-import { tellReach, warnIfExposed, warnOfMalformed } from "../../core/cli/warnings.ts";
+import {
+  advertisedField,
+  tellReach,
+  warnIfExposed,
+  warnOfMalformed,
+} from "../../core/cli/warnings.ts";
 
 const COMMANDS = "Commands: status, remove ID (a member that won't come back), help, quit";
 
@@ -69,7 +74,8 @@ export async function runCoordinator(
     : await (await import("./open_replica.ts")).openReplica(place, options, surroundings);
   if (host === null) return signals.exitCode(0);
   try {
-    greet(host, place === null ? options.store : formatNatsPlace(place), config, terminal);
+    const store = place === null ? options.store : formatNatsPlace(place);
+    greet(host, store, config, options.advertise, terminal);
     warnIfExposed(host.address.host, door, terminal);
     if ("begin" in host) host.begin();
     serve(terminal, door, COORDINATOR_METRICS, () => host.figures);
@@ -110,12 +116,11 @@ function demand({ acknowledge }: CoordinatorOptions, acknowledgement: Acknowledg
 }
 
 async function openFile(
-  { store, fresh, monitor, advertise }: CoordinatorOptions,
+  { store, fresh, monitor }: CoordinatorOptions,
   { config: { listen, tdMs }, door, onEvent, check }: Surroundings,
 ): Promise<CoordinatorHost> {
-  if (monitor !== undefined || advertise !== undefined) {
-    const option = monitor === undefined ? "--advertise" : "--monitor";
-    throw new UsageError(`${option}: only works with --store nats://HOST:PORT`);
+  if (monitor !== undefined) {
+    throw new UsageError(`--monitor: only works with --store nats://HOST:PORT`);
   }
   if (store === IN_MEMORY) check({ means: "memory" });
   let log: SqliteMessageLog;
@@ -131,6 +136,7 @@ function greet(
   host: RunningCoordinator,
   store: string,
   { tdMs }: CoordinatorConfig,
+  advertise: Address | undefined,
   terminal: Terminal,
 ): void {
   const address = formatAddress(host.address);
@@ -139,7 +145,14 @@ function greet(
   const contents = status === null
     ? ""
     : ` (members: ${status.members.length}, messages kept: ${status.kept})`;
-  terminal.event({ event: "listening", address, td: tdMs / 1000, store, acknowledgement });
+  terminal.event({
+    event: "listening",
+    address,
+    ...advertisedField(host.address, advertise),
+    td: tdMs / 1000,
+    store,
+    acknowledgement,
+  });
   terminal.say(
     `Coordinator at ${address}, td ${formatSeconds(tdMs)} s, store ${place}${contents}; ` +
       "Ctrl-C stops it",
@@ -149,7 +162,7 @@ function greet(
       "nothing is stored on disk: members and messages are lost when this process ends",
     );
   } else if (acknowledgement.servers !== undefined) tellAcknowledgement(acknowledgement, terminal);
-  tellReach(host.address, terminal);
+  tellReach(host.address, terminal, advertise);
 }
 
 /** Obeys commands until `quit`; never resolves if stdin ends before that. */

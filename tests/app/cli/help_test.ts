@@ -54,7 +54,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "coordinator status": ["--watch", "--interval DURATION"],
   "gossip": ["--listen HOST:PORT", "--advertise HOST:PORT"],
   "lab": ["--check", "--wait SECONDS", "--warm-up RUNS", ...FAULTS],
-  "manager": ["--state FILE", "--fresh"],
+  "manager": ["--advertise HOST:PORT", "--state FILE", "--fresh"],
   "compare": ["--warm-up RUNS", ...FAULTS],
   "member": [
     "--advertise HOST:PORT",
@@ -146,6 +146,10 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   ],
   "simulate persistent": [
     ...CAMPAIGN,
+    "--address-changes N",
+    "--firewall-max DURATION",
+    "--firewalls N",
+    "--rejects PERCENT",
     "--call-loss PERCENT",
     "--call-retry DURATION",
     "--clock-skew-max DURATION",

@@ -294,7 +294,6 @@ ioTest("what is wrong with the options is said in one line", async () => {
   );
   const alice = ["--peers", file, "--name", "alice"];
   await refused(2, /^mpcomm chat: .*--manager/, ...alice, "--manager", "127.0.0.1:1");
-  await refused(2, /^mpcomm chat: .*--advertise/, ...alice, "--advertise", "127.0.0.1:1");
   await refused(2, /--generate: expected a rate .*"often"/, ...alice, "--generate", "often");
   await refused(
     1,
@@ -331,4 +330,11 @@ ioTest("who is killed is missed at once, comes back, and sees the last lines", a
   await again.type("here I am again\n");
   for (const member of [alice, carol, again]) await delivered(member, "bob", "here I am again");
   assert.deepEqual(linesOf(again).map(({ text }) => text), ["here I am again"]);
+});
+
+ioTest("with a file, --listen and --advertise may differ from each other", async () => {
+  await using chats = Chats.of("alice", "bob");
+  const port = chats.addresses[0]!.split(":")[1];
+  const addresses = ["--listen", `0.0.0.0:${port}`, "--advertise", "127.0.0.1:0"];
+  await chats.meet([chats.start("alice", ...addresses), chats.start("bob")]);
 });
