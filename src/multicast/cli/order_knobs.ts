@@ -163,6 +163,18 @@ export const ORDER_FAULT_KNOBS = {
     "How often two processes can't reach each other, in one or both directions, while others " +
     "reach both",
   ],
+  "--firewalls": [
+    "firewalls",
+    count(0, 250),
+    "How often a firewall or a dying proxy refuses the connections between two parts of the group, " +
+    "as long as a partition may last; a firewall drops their datagrams too",
+  ],
+  "--one-way-faults": [
+    "oneWayFaults",
+    count(0, 99),
+    "How many processes can, from some moment on and for good, only send, only receive, or not " +
+    "reach one other; the rest must finish if they are a majority",
+  ],
   "--pauses": ["pauses", times, "How often a process is suspended, as by SIGSTOP"],
   "--pause-max": pauseMax,
   "--crashes": [
@@ -177,6 +189,13 @@ export const ORDER_FAULT_KNOBS = {
     "How many of them are started again, as new processes",
   ],
   "--restart-max": ["restartMaxMs", spell, "Longest time until then"],
+  "--moves": ["moveRate", share, "Share of them that come back at a new address"],
+  "--hosts": [
+    "hosts",
+    count(1, 100),
+    "Hosts that the processes are spread over; a crash is proven on the same host, and only " +
+    "suspected on the others",
+  ],
   "--silent-crashes": [
     "silentRate",
     share,

@@ -13,6 +13,7 @@ import {
   count,
   DELIVERY_KNOBS,
   memorySize,
+  onOrOff,
   packetSize,
   payload,
 } from "../../simulation/cli/shared_knobs.ts";
@@ -49,6 +50,11 @@ export const PATH_KNOBS = {
     "cutMs",
     duration({ minMs: 0, maxMs: 600_000 }),
     "How long nothing passes in the end, before ten more seconds",
+  ],
+  "--one-way-cut": [
+    "isCutOneWay",
+    onOrOff,
+    "Whether the cut only stops what is sent to the first process, which can still send",
   ],
 } satisfies KnobsOf<PathOptions>;
 

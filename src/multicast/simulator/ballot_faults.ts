@@ -22,9 +22,17 @@ const LONGEST_TIMEOUTS = 4;
 /** The share of interruptions that hit the coordinator; the others hit any process. */
 const COORDINATOR_SHARE = 0.7;
 
-/** The shares of interruptions that are crashes and pauses; the others cut links. */
-const CRASH_SHARE = 0.03;
+/** The share of interruptions that are crashes, by phase. After a proposal, a crash may take messages
+ * with it that the next view needs. */
+const CRASH_SHARE = { freeze: 0.02, propose: 0.3 } as const;
+
+/** The share of the other interruptions that are pauses; the rest cut links. */
 const PAUSE_SHARE = 0.15;
+
+/** The share of stale messages that are withheld meanwhile; the others are duplicates. It is higher
+ * for accepts, so that proposals are often accepted without being decided. */
+const WITHHELD_SHARE = 0.2;
+const WITHHELD_ACCEPTS_SHARE = 0.8;
 
 /** The share of stale messages that is released at each phase of a later ballot. */
 const RELEASE_SHARE = 0.6;
@@ -65,13 +73,13 @@ export class BallotFaults {
       this.#phases.add(phase);
       this.#release(sender.place, view, ballot);
       const isRequest = type === "freeze" || type === "propose";
-      if (isRequest && this.#random.chance(interruptRate)) this.#interrupt(sender);
+      if (isRequest && this.#random.chance(interruptRate)) this.#interrupt(sender, type);
     }
     const until = this.#withheldUntil.getOrInsertComputed(`${phase} ${to}`, () => {
       if (!this.#random.chance(staleRate)) return 0;
       this.#stale.push({ from: sender.place, to, view, ballot, bytes });
-      // Otherwise the stale message is a duplicate.
-      return this.#random.chance(0.3) ? this.#drawEnd() : 0;
+      const share = type === "accept" ? WITHHELD_ACCEPTS_SHARE : WITHHELD_SHARE;
+      return this.#random.chance(share) ? this.#drawEnd() : 0;
     });
     if (now >= until) return true;
     counts.lost++;
@@ -92,23 +100,27 @@ export class BallotFaults {
     });
   }
 
-  #interrupt(coordinator: Body): void {
+  #interrupt(coordinator: Body, phase: keyof typeof CRASH_SHARE): void {
     const { bodies, counts, enter } = this.#world;
     const living = bodies.filter(({ gone }) => !gone);
     const victim = this.#random.chance(COORDINATOR_SHARE)
       ? coordinator
       : living[this.#random.below(living.length)]!;
-    const fault = this.#drawFault(victim.place, living.map(({ place }) => place));
+    const fault = this.#drawFault(
+      victim.place,
+      living.map(({ place }) => place),
+      CRASH_SHARE[phase],
+    );
     counts.interrupted++;
     enter(fault.at, { kind: "fault", fault });
     if (fault.end !== Infinity) enter(fault.end, { kind: "recover", fault });
   }
 
-  #drawFault(process: number, living: readonly number[]): Fault {
+  #drawFault(process: number, living: readonly number[], crashShare: number): Fault {
     const random = this.#random;
     const at = this.#world.now();
-    // After a crash in a smaller group, the next fault would stop it for good.
-    if (living.length > 3 && random.chance(CRASH_SHARE)) {
+    // The survivor of two might have to wait for good, which ends the contest.
+    if (living.length > 2 && random.chance(crashShare)) {
       return { kind: "crash", process, at, end: Infinity };
     }
     const end = this.#drawEnd();

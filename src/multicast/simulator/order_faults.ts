@@ -8,6 +8,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import {
   chooseSome,
+  cutLinks,
   drawBrokenPair,
   type Fault,
 } from "../../simulation/simulator/fault_schedule.ts";
@@ -31,7 +32,20 @@ export function changesOf(run: SimulationOptions): Changes & Plans {
   });
   const all = withoutStrangers({ ...none, ...Object.fromEntries(changes) }, run.processes);
   if (all.patienceMs !== null && run.order !== "none") return all;
-  return { ...all, patienceMs: null, restarts: 0, restartPlan: [], joins: 0, leaves: 0 };
+  return {
+    ...all,
+    patienceMs: null,
+    restarts: 0,
+    restartPlan: [],
+    joins: 0,
+    leaves: 0,
+    oneWayFaults: 0,
+  };
+}
+
+/** How many addresses a run can use: those of its first members, of joiners, and of moves. */
+export function countPlaces(size: number, { joins, restarts, moveRate }: Changes): number {
+  return size + joins + (moveRate > 0 ? restarts : 0);
 }
 
 /** A swarm draws how many processes there are, so some that are planned for may not exist. */
@@ -65,6 +79,12 @@ export function settledMs(run: Changes & Plans): Millis {
   return endMs === 0 ? 0 : endMs + (run.patienceMs === null ? 0 : run.patienceMs + SETTLE_MS);
 }
 
+/** An event, and when it happens. */
+type Planned = readonly [Micros, Occasion];
+
+/** The share of refusals that come from a proxy, while datagrams still pass. */
+const PROXY_SHARE = 0.3;
+
 /** A run whose members come and go. */
 interface ChangingRun {
   readonly options: SimulationOptions;
@@ -77,11 +97,11 @@ interface ChangingRun {
 export function planChanges(
   { options, changes, places }: ChangingRun,
   random: Random,
-): readonly (readonly [Micros, Occasion])[] {
+): readonly Planned[] {
   const { processes: size, faultPeriodMs, faults } = options;
   const { joins, leaves, linkCuts, restartPlan } = changes;
   const moment = () => Math.floor(random.between(0, faultPeriodMs * 1000));
-  const plan: [Micros, Occasion][] = [];
+  const plan: Planned[] = [];
   for (let place = size; place < size + joins; place++) {
     plan.push([moment(), { kind: "start", process: place }]);
   }
@@ -96,7 +116,44 @@ export function planChanges(
     plan.push([fault.at, { kind: "fault", fault }]);
     if (fault.end !== Infinity) plan.push([fault.end, { kind: "recover", fault }]);
   }
+  if (size < 2) return plan;
+  for (let i = 0; i < changes.firewalls; i++) plan.push(...drawFirewall(options, places, random));
+  for (let i = 0; i < changes.oneWayFaults; i++) {
+    plan.push(...drawOneWayFault(moment(), size, places, random));
+  }
   return plan;
+}
+
+/** Connections between two sides are refused for a while. A firewall drops their datagrams too. */
+function drawFirewall(
+  { faults, faultPeriodMs }: SimulationOptions,
+  places: number,
+  random: Random,
+): Planned[] {
+  const { at, end } = drawSpan(faultPeriodMs, faults.partitionMaxMs, random);
+  const links = cutLinks("symmetric", places, random);
+  const fault: Fault = { kind: "partition", mode: "symmetric", links, at, end };
+  const refusals: Planned[] = [[at, { kind: "reject", fault }], [end, { kind: "unreject", fault }]];
+  if (random.chance(PROXY_SHARE)) return refusals;
+  return [[at, { kind: "fault", fault }], ...refusals, [end, { kind: "recover", fault }]];
+}
+
+/** For good, a process can only send, or only receive, or can't reach one other. In the last case the
+ * group may exclude either of the two. */
+function drawOneWayFault(at: Micros, size: number, places: number, random: Random): Planned[] {
+  const [place, peer] = chooseSome(size, 2, random) as [number, number];
+  const isOneLink = random.chance(1 / 3);
+  const isOutgoing = random.chance(0.5);
+  const others = isOneLink ? [peer] : [...Array(places).keys()].filter((other) => other !== place);
+  const links = others.map((other) =>
+    isOutgoing ? { from: place, to: other } : { from: other, to: place }
+  );
+  const fault: Fault = { kind: "partition", mode: "one-way", links, at, end: Infinity };
+  const stranded = isOneLink ? [place, peer] : [place];
+  return [
+    [at, { kind: "fault", fault }],
+    ...stranded.map((process): Planned => [at, { kind: "strand", process }]),
+  ];
 }
 
 /** Draws which pairs of machines can't reach each other, and when. */
@@ -106,12 +163,16 @@ function drawLinkCuts(
   random: Random,
 ): Fault[] {
   if (places < 2) return [];
-  const period = micros(periodMs);
   return Array.from({ length: count }, () => {
-    const at = Math.floor(random.between(0, period));
-    const end = Math.min(period, at + 1 + Math.floor(random.between(0, micros(maxMs))));
+    const { at, end } = drawSpan(periodMs, maxMs, random);
     return { kind: "partition", mode: "symmetric", links: drawBrokenPair(places, random), at, end };
   });
+}
+
+function drawSpan(periodMs: Millis, maxMs: Millis, random: Random): Pick<Fault, "at" | "end"> {
+  const period = micros(periodMs);
+  const at = Math.floor(random.between(0, period));
+  return { at, end: Math.min(period, at + 1 + Math.floor(random.between(0, micros(maxMs)))) };
 }
 
 /** The planned faults. */

@@ -25,7 +25,7 @@ import { CalmWatch, countRounds, transferMs } from "./order_bounds.ts";
 import type { GroupObserver } from "./network_recorder.ts";
 import { costsOf } from "./order_costs.ts";
 import { countDelivered } from "./delivery_log.ts";
-import { changesOf, planChanges, planEnd, settledMs } from "./order_faults.ts";
+import { changesOf, countPlaces, planChanges, planEnd, settledMs } from "./order_faults.ts";
 import {
   capacityOf,
   type Changes,
@@ -46,6 +46,7 @@ import {
   happening,
   HAPPENINGS,
   isLost,
+  isReachable,
   type Occasion,
   withoutBereaved,
 } from "./simulated_body.ts";
@@ -91,6 +92,8 @@ export class OrderSimulation {
   readonly #ballots: BallotEvent[] = [];
   /** Machines that are slow to receive. */
   readonly #slow: ReadonlySet<number>;
+  /** Addresses behind a fault that never heals. */
+  readonly #stranded = new Set<number>();
   /** Processes that take a turn once everything else due now has happened; most turns are of this
    * kind, and this spares them the queue. */
   readonly #turnsNow: ProcessId[] = [];
@@ -110,7 +113,7 @@ export class OrderSimulation {
   constructor(options: SimulationOptions, observer: GroupObserver | null = null) {
     const { processes: size, faults, links, faultPeriodMs, livenessMs } = options;
     const changes = this.#changes = changesOf(options);
-    const places = size + changes.joins;
+    const places = countPlaces(size, changes);
     this.#options = options;
     this.#observer = observer;
     // Small limits allow little in each round trip.
@@ -142,7 +145,8 @@ export class OrderSimulation {
     for (const { process } of this.#bodies) process.found(members);
     for (const p of slow) observer?.slowed(p, faultPeriodMs);
     if (slow.size > 0) this.#watch.begin(0);
-    for (const drawn of scheduleFaults(faults, places, faultPeriodMs, random)) {
+    // Faults at the addresses that are kept for moves would mostly hit nobody.
+    for (const drawn of scheduleFaults(faults, size + changes.joins, faultPeriodMs, random)) {
       const fault = options.aims?.includes("starts") ? atStart(drawn) : drawn;
       this.#enter(fault.at, { kind: "fault", fault });
       if (fault.end !== Infinity) this.#enter(fault.end, { kind: "recover", fault });
@@ -189,8 +193,8 @@ export class OrderSimulation {
   result(): SimulationResult {
     const crashed = new Set(this.#select((body) => body.crashed));
     const left = this.#select(({ process }) => process.group.left);
-    const unfinished = this.#select(({ crashed, process: { group } }) =>
-      !crashed && !group.left && !group.complete
+    const unfinished = this.#select(({ crashed, isStranded, process: { group } }) =>
+      !crashed && !group.left && (isStranded || !group.complete)
     ).map((process): Unfinished => {
       const { state, waitingFor } = this.#bodies[process]!.process.group;
       return { process, state, waitingFor };
@@ -262,6 +266,7 @@ export class OrderSimulation {
       isSlow: this.#slow.has(place),
       crashed: false,
       vanished: false,
+      isStranded: this.#stranded.has(place),
       ended: false,
       gone: false,
       pauses: 0,
@@ -308,6 +313,13 @@ export class OrderSimulation {
     this.#scheduleTurn(body.number, this.#now);
   }
 
+  #strand(place: number): void {
+    this.#stranded.add(place);
+    const body = this.#places[place]!;
+    body.isStranded = true;
+    this.#noteEnd(body);
+  }
+
   /** Has everyone who can finish done so, or is time up? Checked at each event, so it only
    * compares. */
   #isOver(): boolean {
@@ -319,7 +331,7 @@ export class OrderSimulation {
   }
 
   get #living(): ProcessId[] {
-    return this.#select((body) => !body.gone);
+    return this.#select(isReachable);
   }
 
   /** Those who should have finished. Where members never change, nobody has to who waits for the
@@ -329,17 +341,26 @@ export class OrderSimulation {
     unfinished: readonly Unfinished[],
   ): readonly Unfinished[] {
     if (this.#changes.patienceMs === null) return withoutBereaved(crashed, unfinished);
-    return this.#canGoOn ? unfinished.filter(({ process }) => !isLost(process, this.#bodies)) : [];
+    if (!this.#canGoOn) return [];
+    return unfinished.filter(({ process }) =>
+      isReachable(this.#bodies[process]!) && !isLost(process, this.#bodies)
+    );
   }
 
   get #canGoOn(): boolean {
-    return this.#views.canGoOn(this.#living, (member) => this.#fateOf(member));
+    return this.#views.canGoOn(this.#living, (...member) => this.#fateOf(...member));
   }
 
-  #fateOf({ id, life }: Member): Fate {
-    const { gone, vanished, place, process } = this.#bodies[id]!;
+  #fateOf({ id, life }: Member, view: readonly Member[]): Fate {
+    const body = this.#bodies[id]!;
+    const { gone, vanished, isStranded, place, process } = body;
+    if (isStranded) return "vanished";
     if (!gone && process.group.self.life === life) return process.isLeaving ? "leaves" : "lives";
-    return vanished && this.#places[place]!.number === id ? "vanished" : "ended";
+    // A later incarnation, or a new process at the same address, is a proof when it asks to join.
+    if (!this.#places[place]!.gone) return "ended";
+    const survivors = view.map(({ id }) => this.#bodies[id]!).filter(isReachable);
+    const isProven = !vanished && survivors.every((other) => this.#troubles.shareHost(other, body));
+    return isProven ? "ended" : "vanished";
   }
 
   /** Where members never change, who is complete may leave, because nobody needs it any more. If
@@ -353,7 +374,7 @@ export class OrderSimulation {
       this.#troubles.tellDeath(body);
     }
     if (crashed || group.left) this.#ballots.push({ kind: "ended", member: group.self });
-    const hasEnded = crashed || group.left || group.complete;
+    const hasEnded = crashed || body.isStranded || group.left || group.complete;
     if (hasEnded === body.ended) return;
     body.ended = hasEnded;
     this.#ended += hasEnded ? 1 : -1;
@@ -373,7 +394,14 @@ export class OrderSimulation {
         return this.#troubles.begin(event.fault!);
       case "recover":
         return this.#troubles.recover(event.fault!);
+      case "reject":
+        return this.#troubles.reject(event.fault!);
+      case "unreject":
+        return this.#troubles.unreject(event.fault!);
+      case "strand":
+        return this.#strand(event.process);
       case "death":
+      case "refusal":
         return this.#troubles.learn(event);
       case "leave":
         return this.#leave(this.#bodies[event.process]!);

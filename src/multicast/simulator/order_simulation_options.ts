@@ -32,12 +32,21 @@ export interface Changes {
   readonly restartMaxMs: Millis;
   /** How many crashes take the whole machine down, so that nobody is told: a share from 0 to 1. */
   readonly silentRate: number;
+  /** The share of restarts that are at a new address. */
+  readonly moveRate: number;
+  /** How many hosts the processes are spread over, in turn. A crash is proven to the processes on the
+   * same host; the others only suspect it. */
+  readonly hosts: number;
   /** How many processes come that weren't there at first. */
   readonly joins: number;
   /** How many processes leave when they have multicast everything. */
   readonly leaves: number;
   /** How often two processes can't reach each other, while others reach both. */
   readonly linkCuts: number;
+  /** How often a firewall or a dying proxy refuses the connections between two sides of the group. */
+  readonly firewalls: number;
+  /** How many one-way faults there are that never heal. */
+  readonly oneWayFaults: number;
   /** The share of the phases of view changes that a fault interrupts. */
   readonly interruptRate: number;
   /** The share of the messages of view changes that arrive, or arrive again, in a later ballot. */
@@ -61,9 +70,13 @@ export const NO_CHANGES: Changes = {
   restarts: 0,
   restartMaxMs: 2000,
   silentRate: 0,
+  moveRate: 0,
+  hosts: 1,
   joins: 0,
   leaves: 0,
   linkCuts: 0,
+  firewalls: 0,
+  oneWayFaults: 0,
   interruptRate: 0,
   staleRate: 0,
 };
@@ -132,6 +145,12 @@ export function withoutLimits(run: SimulationOptions): SimulationOptions {
 export interface OrderCounts extends FaultCounts {
   /** Processes that were started during the run, after a crash or for the first time. */
   started: number;
+  /** Those of them that came back at a new address. */
+  moved: number;
+  /** Connections to living processes that were refused. */
+  refused: number;
+  /** One-way faults that never healed. */
+  oneWay: number;
   /** How often the others went on without a process that lived. */
   excluded: number;
   /** Views after the first. */
@@ -144,7 +163,17 @@ export interface OrderCounts extends FaultCounts {
 
 /** All counts at zero. */
 export function noOrderCounts(): OrderCounts {
-  return { ...noFaultCounts(), started: 0, excluded: 0, views: 0, interrupted: 0, stale: 0 };
+  return {
+    ...noFaultCounts(),
+    started: 0,
+    moved: 0,
+    refused: 0,
+    oneWay: 0,
+    excluded: 0,
+    views: 0,
+    interrupted: 0,
+    stale: 0,
+  };
 }
 
 /** A process that did not finish. */

@@ -34,6 +34,9 @@ const FIXED = 0.3;
 /** The share of the runs with changing members whose faults aim at view changes. */
 const CONTESTED = 0.25;
 
+/** Enough for each process to have a host of its own. */
+const MAX_HOSTS = 100;
+
 /** What links carry: as much as IPv6 demands, as an Ethernet, or as many clouds. */
 const MTUS = [1280, 1500, 9000];
 
@@ -123,6 +126,9 @@ function withChanges(run: SimulationOptions, random: Random): SimulationOptions 
     joins: isOn(0.25) ? 1 + random.below(2) : 0,
     leaves: isOn(0.15) ? 1 : 0,
     linkCuts: isOn(0.2) ? 1 + random.below(2) : 0,
+    hosts: isOn(0.4) ? 1 : isOn(0.3) ? 2 : MAX_HOSTS,
+    moveRate: isOn(0.4) ? 0.5 : 0,
+    firewalls: isOn(0.25) ? 1 + random.below(2) : 0,
     faults: { ...run.faults, crashes },
     faultPeriodMs: periodMs,
   };
@@ -132,7 +138,7 @@ function withChanges(run: SimulationOptions, random: Random): SimulationOptions 
 function contested(run: SimulationOptions, random: Random): SimulationOptions {
   const patienceMs = thousandth(random.between(150, 500));
   const periodMs = thousandth(patienceMs * random.between(10, 30));
-  const messages = 3 + random.below(8);
+  const messages = 5 + random.below(15);
   const delayMeanMs = Math.min(run.faults.delayMeanMs, thousandth(patienceMs / 10));
   return {
     ...run,
@@ -143,6 +149,7 @@ function contested(run: SimulationOptions, random: Random): SimulationOptions {
     patienceMs,
     interruptRate: thousandth(random.between(0.2, 0.8)),
     staleRate: random.chance(0.75) ? thousandth(random.between(0.3, 1)) : 0,
+    firewalls: random.below(4),
     faults: {
       ...run.faults,
       delayMinMs: Math.min(run.faults.delayMinMs, delayMeanMs),

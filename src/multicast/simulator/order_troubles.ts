@@ -1,6 +1,6 @@
 /**
  * What goes wrong in a simulated world, as it happens: processes pause, crash, leave and are started
- * again, and links are clogged and cut.
+ * again, links are clogged and cut, and firewalls refuse connections.
  *
  * @module
  */
@@ -63,13 +63,18 @@ export class OrderTroubles {
   /** Decides about members, so that those of other runs don't change what `#random` yields. */
   readonly #changeRandom: Random;
   readonly #struck = new Map<Fault, Struck>();
+  /** The faults that refuse connections now. */
+  readonly #firewalls = new Set<Fault>();
   #restarts: number;
+  /** The next address that nobody has had. */
+  #freePlace: number;
 
   constructor(world: TroubledWorld, random: Random, changeRandom: Random) {
     this.#world = world;
     this.#random = random;
     this.#changeRandom = changeRandom;
     this.#restarts = world.changes.restarts;
+    this.#freePlace = world.options.processes + world.changes.joins;
   }
 
   /** A fault begins. */
@@ -94,7 +99,8 @@ export class OrderTroubles {
         for (const { from, to } of fault.links) world.network.clog(from, to, fault.end);
         return;
       case "partition":
-        world.counts.partitions++;
+        if (fault.end === Infinity) world.counts.oneWay++;
+        else world.counts.partitions++;
         for (const { from, to } of fault.links) world.network.cut(from, to);
         return;
     }
@@ -119,6 +125,20 @@ export class OrderTroubles {
       world.take(event);
     }
     world.scheduleTurn(body.number, world.now());
+  }
+
+  /** From now on, connections over the links of a fault are reset and refused. */
+  reject(fault: Fault): void {
+    const { bodies, watch } = this.#world;
+    this.#firewalls.add(fault);
+    watch.begin(this.#world.now());
+    for (const body of bodies) this.#refuse(body, body.process.group.view?.members ?? []);
+  }
+
+  /** They are accepted again. */
+  unreject(fault: Fault): void {
+    this.#firewalls.delete(fault);
+    this.#world.watch.end(this.#world.now());
   }
 
   /** Cuts a process off from all others for a while, unless the faults are over. */
@@ -155,23 +175,32 @@ export class OrderTroubles {
     for (const { id } of members) {
       if (bodies[id]?.gone) this.#tell(bodies[process]!, bodies[id]);
     }
+    if (this.#firewalls.size > 0) this.#refuse(bodies[process]!, members);
   }
 
-  /** A process learns that another one has ended. */
-  learn({ process, from }: Happening): void {
+  /** Whether the kernel can prove to one process that the other has exited. */
+  shareHost(a: Body, b: Body): boolean {
+    const { hosts } = this.#world.changes;
+    return a.place % hosts === b.place % hosts;
+  }
+
+  /** A process's connection to another is refused, because of a death or a firewall. */
+  learn({ kind, process, from }: Happening): void {
     const { bodies, places, enter, scheduleTurn } = this.#world;
     const now = this.#world.now();
-    const [body, dead] = [bodies[process]!, bodies[from]!];
+    const [body, other] = [bodies[process]!, bodies[from]!];
     // Who was started again answers on the same port, so nothing is certain.
-    if (body.gone || places[dead.place] !== dead) return;
-    if (body.pauses > 0) return enter(now + LATER, { kind: "death", process, from });
-    body.process.end(dead.process.group.self, now / 1000);
+    if (body.gone || places[other.place] !== other) return;
+    if (body.pauses > 0) return enter(now + LATER, { kind, process, from });
+    const { self: member } = other.process.group;
+    if (kind === "death" && this.shareHost(body, other)) body.process.end(member, now / 1000);
+    else body.process.suspect(member, now / 1000);
     scheduleTurn(process, now);
   }
 
   #crash(body: Body): void {
     const world = this.#world;
-    const { restartMaxMs, silentRate, patienceMs } = world.changes;
+    const { restartMaxMs, silentRate, moveRate, patienceMs } = world.changes;
     world.counts.crashed++;
     body.crashed = body.gone = true;
     for (const event of body.waiting) world.drop(event);
@@ -182,16 +211,36 @@ export class OrderTroubles {
     if (this.#restarts === 0) return;
     this.#restarts--;
     const pause = Math.floor(this.#changeRandom.between(0, restartMaxMs * 1000));
-    world.enter(world.now() + pause, { kind: "start", process: body.place });
+    const isMoved = moveRate > 0 && this.#changeRandom.chance(moveRate);
+    if (isMoved) world.counts.moved++;
+    const place = isMoved ? this.#freePlace++ : body.place;
+    world.enter(world.now() + pause, { kind: "start", process: place });
   }
 
   #tell(body: Body, dead: Body): void {
-    const { changes, options: { faults, links }, network, enter } = this.#world;
+    const { changes, network } = this.#world;
     if (changes.patienceMs === null || dead.vanished || body.gone) return;
     if (network.isCut(dead.place, body.place) || network.isCut(body.place, dead.place)) return;
-    const wayMs: Millis = faults.delayMeanMs + (links?.(dead.place, body.place).delayMs ?? 0);
+    this.#notify("death", body, dead);
+  }
+
+  /** Refuses a process's connections to those of these members that are behind a firewall. */
+  #refuse(body: Body, members: readonly Member[]): void {
+    const { bodies, changes, counts } = this.#world;
+    if (changes.patienceMs === null || body.gone) return;
+    const links = [...this.#firewalls].flatMap((fault) => "links" in fault ? fault.links : []);
+    for (const other of members.map(({ id }) => bodies[id]!)) {
+      if (!links.some(({ from, to }) => from === body.place && to === other.place)) continue;
+      if (!other.gone) counts.refused++;
+      this.#notify("refusal", body, other);
+    }
+  }
+
+  #notify(kind: "death" | "refusal", body: Body, other: Body): void {
+    const { options: { faults, links }, enter } = this.#world;
+    const wayMs: Millis = faults.delayMeanMs + (links?.(other.place, body.place).delayMs ?? 0);
     const at = this.#world.now() + Math.round(WAYS_TO_KNOW * wayMs * 1000) + 1;
-    enter(at, { kind: "death", process: body.number, from: dead.number });
+    enter(at, { kind, process: body.number, from: other.number });
   }
 
   /** Aims a fault at the process for which most others wait, if faults do that. */

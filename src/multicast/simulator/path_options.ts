@@ -45,6 +45,8 @@ export interface PathOptions extends Seeded, Omit<Capacity, "queueBytes"> {
   readonly lastsMs: Millis;
   /** How long nothing passes then; 0 for no cut. */
   readonly cutMs: Millis;
+  /** Whether the cut only stops what is sent to the first process. */
+  readonly isCutOneWay: boolean;
   /** How long the second process takes for each datagram. */
   readonly busyMs: Millis;
   readonly makeProcess?: MakeProcess;
@@ -64,6 +66,7 @@ export const PLAIN_PATH: Omit<PathOptions, "seed"> = Object.freeze({
   beside: "nothing",
   lastsMs: usualMs("nothing"),
   cutMs: 0,
+  isCutOneWay: false,
   busyMs: 0,
 });
 

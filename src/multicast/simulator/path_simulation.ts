@@ -166,9 +166,9 @@ export class PathSimulation {
   }
 
   #cut(change: (from: ProcessId, to: ProcessId) => void): void {
-    const { processes } = this.#options;
+    const { processes, isCutOneWay } = this.#options;
     for (let from = 0; from < processes; from++) {
-      for (let to = 0; to < processes; to++) change(from, to);
+      for (let to = 0; to < (isCutOneWay ? 1 : processes); to++) change(from, to);
     }
   }
 

@@ -17,6 +17,7 @@ import {
 
 /** Distinct from the streams the run itself draws from. */
 const STREAM = 4;
+const CUT_STREAM = 5;
 
 /** No path lets through more than this in a run, so that each takes a second or two. */
 const BYTES_MAX = 150_000_000;
@@ -43,6 +44,7 @@ export function drawPath(seed: number, order: Order): PathOptions {
     beside,
     lastsMs,
     cutMs: isOn(0.25) ? 10_000 : 0,
+    isCutOneWay: new Random([seed, CUT_STREAM]).chance(0.5),
   };
   // A receiver that takes a little less than the path, or far less.
   if (beside === "nothing" && isOn(0.2)) {

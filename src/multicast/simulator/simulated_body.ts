@@ -24,6 +24,10 @@ export const HAPPENINGS = {
   leave: 8,
   death: 9,
   review: 10,
+  reject: 11,
+  unreject: 12,
+  refusal: 13,
+  strand: 14,
 } as const;
 
 /** A kind of event. */
@@ -32,9 +36,9 @@ export type HappeningKind = keyof typeof HAPPENINGS;
 /** An event of the world. One shape for all kinds keeps the loop fast. */
 export interface Happening {
   readonly kind: HappeningKind;
-  /** Who takes a turn, leaves, or learns of a death; otherwise a place. */
+  /** Who takes a turn, leaves, or learns of a death or a refusal; otherwise a place. */
   readonly process: ProcessId;
-  /** Where a datagram comes from; or who has died. */
+  /** Where a datagram comes from; or who has died, or seems to have. */
   readonly from: ProcessId;
   readonly sequence: number;
   readonly isDuplicate: boolean;
@@ -67,14 +71,16 @@ export function happening({ kind, process = -1, from = -1, bytes, fault }: Occas
 /** A process and what happens to it. */
 export interface Body {
   readonly number: ProcessId;
-  /** The machine on which it runs; whoever is started again runs on the same. */
+  /** Its address. A process that is started again has the same one, unless it moves. */
   readonly place: number;
   readonly process: SimulatedProcess;
   readonly isSlow: boolean;
   crashed: boolean;
   /** Its whole machine crashed, so nobody is told. */
   vanished: boolean;
-  /** Crashed, complete, or not in the group any more. */
+  /** Behind a fault that never heals, so it needn't finish, and doesn't count towards a quorum. */
+  isStranded: boolean;
+  /** Crashed, stranded, complete, or not in the group any more. */
   ended: boolean;
   /** Nobody answers there any more. */
   gone: boolean;
@@ -88,6 +94,11 @@ export interface Body {
   isDue: boolean;
   /** When its timer fires; Infinity if it isn't set. */
   wakesAt: Micros;
+}
+
+/** Whether a process can take part once the network has healed. */
+export function isReachable({ gone, isStranded }: Body): boolean {
+  return !gone && !isStranded;
 }
 
 /** Garbage on the wire, changed payloads, lost messages: what can't happen in any network. */
@@ -107,7 +118,7 @@ export function defectsOf({ process, crashed, number: p }: Body): string[] {
 
 /** Who left although somebody who stays lacks a message of theirs. */
 export function defectsOfGoodbyes(bodies: readonly Body[]): string[] {
-  const staying = bodies.filter(({ gone, process }) => !gone && process.group.complete);
+  const staying = bodies.filter((body) => isReachable(body) && body.process.group.complete);
   return bodies.flatMap(({ number: p, crashed, process: { group, journal } }) => {
     if (!group.left || crashed) return [];
     const count = countMulticast(journal);
@@ -137,5 +148,5 @@ export function withoutBereaved(
 /** Whether a process looks for a group and knows nobody who could still be in it. */
 export function isLost(p: ProcessId, bodies: readonly Body[]): boolean {
   const { isOutside, waitingFor } = bodies[p]!.process.group;
-  return isOutside && waitingFor.every((other) => bodies[other]!.gone);
+  return isOutside && waitingFor.every((other) => !isReachable(bodies[other]!));
 }

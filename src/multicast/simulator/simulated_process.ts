@@ -169,7 +169,14 @@ export class SimulatedProcess implements LastingOutbox {
     this.#inside = false;
   }
 
-  /** The process of this member has ended. */
+  /** The connection to this member has closed, and a new one was refused. */
+  suspect(member: Member, now: Millis): void {
+    this.#enter(now);
+    this.#group.suspect(member);
+    this.#inside = false;
+  }
+
+  /** The process of this member is proven dead. */
   end(member: Member, now: Millis): void {
     this.#enter(now);
     this.#group.end(member);

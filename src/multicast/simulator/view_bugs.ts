@@ -115,6 +115,20 @@ export const VIEW_BUGS: readonly Bug[] = [
     }),
   },
   {
+    // right:  a refused connection is a suspicion, which only speeds up a majority
+    // here:   it is a proof of death
+    name: "refusal-is-proof",
+    order: "lamport",
+    explanation:
+      "a refused connection is taken as proof of death, so when a firewall rejects two members' " +
+      "connections to each other, each goes on alone",
+    caughtBy: "views",
+    makeGroup: (...parts) => {
+      const group = new LastingGroup(...parts);
+      return withOverrides(group, { suspect: (member) => group.end(member) });
+    },
+  },
+  {
     // right:  a proposal is decided when a majority of the ended view has accepted it
     // here:   when a majority of the next view has
     name: "majority-of-next-view",

@@ -11,7 +11,8 @@ import { isQuorum, type Member } from "../protocol/views/view.ts";
 /** What a process knows of a view that it has begun. */
 type BegunView = Extract<GroupNews, { readonly type: "view" }>;
 
-/** What became of a member. */
+/** What became of a member. It has `ended` only if the others can prove that; a member that they
+ * merely suspect, or can't work with for good, has `vanished`. */
 export type Fate = "lives" | "leaves" | "ended" | "vanished";
 
 /** Watches the views of a world. */
@@ -52,14 +53,17 @@ export class ViewWatch {
    * If the newest view was only begun by processes that are dead now, those of the one before have to
    * decide it again. And whoever wants to leave may leave too few behind.
    */
-  canGoOn(living: readonly ProcessId[], fateOf: (member: Member) => Fate): boolean {
+  canGoOn(
+    living: readonly ProcessId[],
+    fateOf: (member: Member, view: readonly Member[]) => Fate,
+  ): boolean {
     const latest = living.reduce<BegunView | null>((best, p) => {
       const view = this.#current.get(p);
       return view !== undefined && view.number > (best?.number ?? 0) ? view : best;
     }, null);
     if (latest === null) return false;
     return [latest, this.#newest!].every(({ members }) => {
-      const fates = members.map(fateOf);
+      const fates = members.map((member) => fateOf(member, members));
       const count = (fate: Fate) => fates.filter((each) => each === fate).length;
       const [lives, leaves, ended] = [count("lives"), count("leaves"), count("ended")];
       return isQuorum(members.length, lives + leaves, ended) &&

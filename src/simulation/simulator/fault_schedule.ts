@@ -82,7 +82,8 @@ export function chooseSome(size: number, count: number, random: Random): Process
   return processes.slice(0, count);
 }
 
-function cutLinks(mode: PartitionMode, size: number, random: Random): Link[] {
+/** The links between two random sides of `size` processes, which are at least two. */
+export function cutLinks(mode: PartitionMode, size: number, random: Random): Link[] {
   const count = mode === "isolate" ? 1 : 1 + random.below(size - 1);
   const side = new Set(chooseSome(size, count, random));
   const links: Link[] = [];

@@ -115,6 +115,10 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--silent-crashes PERCENT",
     "--interrupt-ballots PERCENT",
     "--stale-ballots PERCENT",
+    "--firewalls N",
+    "--one-way-faults N",
+    "--moves PERCENT",
+    "--hosts N",
     "--aim AIM,...",
     "--gaps N",
     "--positions N",
@@ -143,6 +147,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--datagram BYTES",
     "--time DURATION",
     "--busy DURATION",
+    "--one-way-cut SWITCH",
   ],
   "simulate persistent": [
     ...CAMPAIGN,

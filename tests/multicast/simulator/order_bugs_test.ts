@@ -50,13 +50,14 @@ const CAUGHT_BY_SEED = 300;
 
 /** Where to look first for mistakes that take luck, to save time. */
 const SEEN_ON: ReadonlyMap<string, number> = new Map([
-  ["proposal-ignored", 385],
-  ["proposals-blended", 385],
+  ["proposal-ignored", 24],
+  ["proposals-blended", 24],
+  ["stale-accept", 53],
   ["cut-not-held", 20],
   ["half-message", 61],
-  ["vote-after-restart", 385],
+  ["vote-after-restart", 24],
   ["outsider-delivers", 24],
-  ["accepted-unseen", 469],
+  ["accepted-unseen", 487],
 ]);
 
 /** In so many runs no mistake shows as a crash of the protocol or as garbage. */

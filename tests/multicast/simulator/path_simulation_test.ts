@@ -47,6 +47,14 @@ Deno.test("nothing gets through a cut, and a run goes on after it", () => {
   }
 });
 
+Deno.test("a group recovers from a cut that lets one process send, but not receive", () => {
+  const run = { ...PATH, cutMs: 3000 };
+  const { measures, seconds, traceHash } = simulatePath({ ...run, isCutOneWay: true });
+  assert.notEqual(traceHash, simulatePath(run).traceHash);
+  assert.ok(seconds.slice(-5).every(({ used }) => used > 0.5));
+  assert.ok(measures.recoveredMs! < 3000);
+});
+
 Deno.test("a slow receiver reads one datagram after another, and has room for some", () => {
   const time = new VirtualTime();
   const buffer = new ReceiveBuffer(time, 2);

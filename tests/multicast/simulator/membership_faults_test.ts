@@ -1,0 +1,92 @@
+/** Firewalls, hosts, one-way faults, moves and the faults aimed at ballots, each by itself. */
+
+import assert from "node:assert/strict";
+import { findViolations } from "../../../src/multicast/cli/judge_simulation.ts";
+import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
+import type {
+  SimulationOptions,
+  SimulationResult,
+} from "../../../src/multicast/simulator/order_simulation_options.ts";
+import { ORDER_BUGS } from "../../../src/multicast/simulator/order_bugs.ts";
+import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
+import { CALM } from "./runs.ts";
+
+/** A group that multicasts for longer than its faults last. */
+const BUSY: SimulationOptions = {
+  ...CALM,
+  messages: 10,
+  intervalMinMs: 200,
+  intervalMaxMs: 300,
+  patienceMs: 400,
+};
+
+const SEEDS = [1, 2, 3, 4, 5, 6];
+
+function simulateClean(options: Partial<SimulationOptions>): SimulationResult {
+  const result = simulateOrder({ ...BUSY, ...options });
+  assert.deepEqual(findViolations("lamport", result), []);
+  return result;
+}
+
+function unfinishedOf({ unfinished }: SimulationResult): number[] {
+  return unfinished.map(({ process }) => process);
+}
+
+Deno.test("one of two goes on after a crash on its own host, and waits after one on another", () => {
+  const crash = { processes: 2, crashPlan: [{ process: 1, atMs: 500 }] };
+  assert.deepEqual(unfinishedOf(simulateClean({ ...crash, hosts: 1 })), []);
+  assert.deepEqual(unfinishedOf(simulateClean({ ...crash, hosts: 2 })), [0]);
+});
+
+Deno.test("a restart proves a crash on another host, unless it is at a new address", () => {
+  const restart = { processes: 2, hosts: 3, restarts: 1, faults: { ...NO_FAULTS, crashes: 1 } };
+  assert.deepEqual(unfinishedOf(simulateClean(restart)), []);
+  const moved = simulateClean({ ...restart, moveRate: 1 });
+  assert.equal(moved.faults.moved, 1);
+  assert.equal(moved.unfinished.length, 2);
+});
+
+Deno.test("a majority admits a process that comes back at a new address", () => {
+  const faults = { ...NO_FAULTS, crashes: 1 };
+  const result = simulateClean({ hosts: 4, restarts: 1, moveRate: 1, faults });
+  assert.deepEqual([result.faults.moved, result.run.processes, unfinishedOf(result)], [1, 4, []]);
+});
+
+Deno.test("a firewall splits a group only if a refusal is taken as proof", () => {
+  const firewall = { processes: 2, firewalls: 1 };
+  const result = simulateClean(firewall);
+  assert.ok(result.faults.refused >= 2);
+  assert.deepEqual(unfinishedOf(result), []);
+  const { makeGroup } = ORDER_BUGS.get("refusal-is-proof")!;
+  const violations = findViolations("lamport", simulateOrder({ ...BUSY, ...firewall, makeGroup }));
+  assert.ok(violations.some(({ property }) => property === "views"));
+});
+
+Deno.test("the majority finishes beside a one-way fault that never heals", () => {
+  for (const seed of SEEDS) {
+    const { faults, unfinished } = simulateClean({ seed, processes: 5, oneWayFaults: 1 });
+    assert.equal(faults.oneWay, 1);
+    assert.ok(faults.views > 0 && [1, 2].includes(unfinished.length), `seed ${seed}`);
+  }
+});
+
+Deno.test("liveness is violated if the majority waits for a process behind such a fault", () => {
+  const result = simulateOrder({ ...BUSY, processes: 5, oneWayFaults: 1, patienceMs: 3_600_000 });
+  assert.ok(result.stuck.length >= 3);
+});
+
+Deno.test("interruptions make coordinators compete, and messages arrive in later ballots", () => {
+  const crash = { processes: 5, crashPlan: [{ process: 4, atMs: 100 }], faultPeriodMs: 4000 };
+  const countBallots = ({ ballots }: SimulationResult) =>
+    new Set(
+      ballots.flatMap((event) =>
+        event.kind === "sent" && event.message.news.type === "freeze"
+          ? [event.message.news.ballot]
+          : []
+      ),
+    ).size;
+  assert.equal(countBallots(simulateClean(crash)), 1);
+  const contested = simulateClean({ ...crash, interruptRate: 1, staleRate: 1 });
+  assert.ok(countBallots(contested) > 2);
+  assert.ok(contested.faults.interrupted > 2 && contested.faults.stale > 2);
+});
