@@ -4,7 +4,14 @@
  * @module
  */
 
-import { formatTime, type MemberEvent, type MemberHistory } from "../history/member_history.ts";
+import {
+  formatTime,
+  type MemberEvent,
+  type MemberHistory,
+  type ProcessNumber,
+  type Removed,
+  type ViewInstalled,
+} from "../history/member_history.ts";
 import { CleanLeave } from "./clean_leave.ts";
 import { Durability } from "./durability.ts";
 import { type Checker, ObservedGroup } from "./observed_group.ts";
@@ -56,24 +63,44 @@ class ExactlyOnce implements Checker {
   }
 }
 
-/** A healed group needs no operator while a majority of its latest view is running. */
+/** A healed group needs no operator while a majority of its latest view is running. After a split that
+ * must hold on each side, because either may be the one that goes on. */
 class SelfRecovery implements Checker {
   readonly property = "self-recovery";
+  /** The running members that an operator has declared dead, by view. */
+  readonly #removed = new Map<string, Set<ProcessNumber>>();
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
+    if (event.event === "removed" && event.isWrong) this.#noteRemoval(event, group);
     if (event.event !== "operator-needed") return null;
-    for (const view of group.latestViews.values()) {
-      const alive = view.members.filter((number) => event.reachable.includes(number))
-        .map((number) => group.processes[number]!);
-      const hasState = alive.some((member) =>
-        member.view?.group === view.group && member.view.number === view.number
+    const reachable = event.reachable.map((number) => group.processes[number]!);
+    const views = [...group.latestViews.values()].filter((view) =>
+      group.running.some((process) => process.view !== null && keyOf(process.view) === keyOf(view))
+    );
+    const sides = views.map((view) => {
+      const removed = this.#removed.get(keyOf(view));
+      const alive = reachable.filter(({ number }) =>
+        view.members.includes(number) && !removed?.has(number)
       );
-      if (!hasState || 2 * alive.length <= view.members.length) continue;
-      return `the healed group was still stuck at ${
-        formatTime(event.at)
-      }, although a majority of ` +
-        `view ${view.number} was running: ${alive.map(({ label }) => label).join(", ")}`;
-    }
-    return null;
+      const hasState = alive.some((process) => process.view?.group === view.group);
+      return { view, alive, canGoOn: hasState && 2 * alive.length > view.members.length };
+    });
+    if (sides.length === 0 || sides.some(({ canGoOn }) => !canGoOn)) return null;
+    const { view, alive } = sides[0]!;
+    return `the healed group was still stuck at ${formatTime(event.at)}, although a majority of ` +
+      `view ${view.number} was running: ${alive.map(({ label }) => label).join(", ")}`;
   }
+
+  #noteRemoval({ process, name }: Removed, group: ObservedGroup): void {
+    const { view } = group.processes[process]!;
+    if (view === null) return;
+    const removed = this.#removed.getOrInsertComputed(keyOf(view), () => new Set());
+    for (const member of view.members) {
+      if (group.processes[member]!.name === name) removed.add(member);
+    }
+  }
+}
+
+function keyOf({ group, number }: ViewInstalled): string {
+  return `${group} ${number}`;
 }

@@ -53,6 +53,11 @@ export const MEMBER_LOAD_KNOBS = {
     onOrOff,
     "With a manager: whether a restarted member has its former port",
   ],
+  "--replace": [
+    "isReplacing",
+    onOrOff,
+    "Whether a member declares the unreachable process of its own name dead, as with 'mpcomm member --replace'",
+  ],
   "--order": [
     "order",
     word({ metavar: "ORDER", noun: "total order", known: TOTAL_ORDERS }),

@@ -107,6 +107,8 @@ export interface MemberSimulationOptions extends Seeded {
   readonly addressing: typeof ADDRESSINGS[number];
   /** With a manager: whether a restarted member has its former port. With a file it always has. */
   readonly hasFixedPorts: boolean;
+  /** Whether members are started with `--replace`. */
+  readonly isReplacing: boolean;
   readonly order: typeof TOTAL_ORDERS[number];
   /** How long a member may be silent. */
   readonly failureTimeoutMs: Millis;

@@ -36,7 +36,11 @@ export const REAL_PARTS: MemberParts = {
 /** Turns a group's messages into datagrams and back. */
 export interface DatagramCodec extends StandingOutbox {
   readonly fragmentBytes: (size: number) => number;
-  receive(bytes: Uint8Array, group: ProgramGroup, now: Millis): void;
+  receive(
+    bytes: Uint8Array,
+    group: Pick<ProgramGroup, "receive" | "receiveFrame">,
+    now: Millis,
+  ): void;
 }
 
 /** The class of the codec. It belongs to the host layer, so the caller of a simulation passes it in. */

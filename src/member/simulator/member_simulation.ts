@@ -29,6 +29,7 @@ import type { MemberWorld } from "./member_world.ts";
 import { Recovery, type RecoveryResult } from "./recovery.ts";
 import { SimulatedManager } from "./simulated_manager.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
+import { replacePredecessor } from "./simulated_operator.ts";
 
 /** The labels of random streams. */
 const NETWORK_STREAM = 1;
@@ -76,8 +77,9 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     const random = streamOf(options, NETWORK_STREAM);
     this.network = new MachineNetwork(this.time, options.faults, this.counts, random);
     this.manager = options.discovery === "manager" ? new SimulatedManager(this) : null;
-    this.#deployment = new Deployment(this, ({ program }) => {
-      program.sendWhile(() => this.#recovery?.isLoaded ?? true);
+    this.#deployment = new Deployment(this, (process) => {
+      if (options.isReplacing) replacePredecessor(this, process);
+      process.program.sendWhile(() => this.#recovery?.isLoaded ?? true);
     });
     const injector = new FaultInjector(this, this.#deployment, this.random);
     for (const [count, strike] of injector.plan) this.schedule(count, strike);

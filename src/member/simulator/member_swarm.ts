@@ -46,6 +46,7 @@ export function plainMemberRun(seed: number): MemberSimulationOptions {
     discovery: "file",
     addressing: "ip",
     hasFixedPorts: true,
+    isReplacing: false,
     order: "lamport",
     failureTimeoutMs: 1000,
     leaseMs: 10_000,
@@ -90,7 +91,7 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
     faults: { ...drawNetwork(), ...drawFaults() },
     faultPeriodMs: 1000 * (style === "manager" ? 14 : 5 + random.below(6)),
   };
-  return { ...run, faults: { ...run.faults, slowReads: some(3, 0.15) } };
+  return { ...run, faults: { ...run.faults, slowReads: some(3, 0.15) }, isReplacing: isOn(0.1) };
 
   function drawNetwork(): MemberFaults {
     const isBad = isOn(style === "anything" ? 0.5 : 0.15);

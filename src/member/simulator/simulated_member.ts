@@ -71,12 +71,15 @@ export class SimulatedMember {
   readonly #launch: Launch;
   readonly #socket: Socket;
   readonly #names: NameCache;
+  /** Where the requests of each joiner came from, by its ID. */
+  readonly #joinerSources = new Map<number, Socket>();
   readonly #codec: DatagramCodec;
   readonly #registration: SimulatedRegistration | null;
   /** Each process's clock starts with the process. */
   readonly #startedAt: Millis;
   /** Null until the manager has answered. */
   #group: ProgramGroup | null = null;
+  #contacts: readonly Contact[] = [];
   #listedAt: Millis;
   #timerAt: Millis = Infinity;
   /** What waits for the end of a pause; null if the process isn't paused. */
@@ -189,11 +192,33 @@ export class SimulatedMember {
   /** Passes on a list of contacts. The first one starts the protocol. */
   meet({ contacts, dead, isComplete, listedAt }: ContactList): void {
     this.#group ??= this.#makeGroup();
+    this.#contacts = contacts;
     this.#listedAt = listedAt;
     this.act((group) => {
       for (const contact of dead) group.confirmDead(contact);
       group.meet(contacts, isComplete);
     });
+    // As in `DeathNotices`: a running group needs no proof.
+    if (dead.length === 0 || this.#group.status(this.now).state === "member") return;
+    this.askContacts((other) =>
+      other.act((group) => {
+        for (const { name, host, port } of dead) group.confirmDead({ name, host, port });
+      })
+    );
+  }
+
+  /** Sends a request over TCP to the process at each contact's address, except for its own name. */
+  askContacts(handle: (other: SimulatedMember) => void): void {
+    const { network, processes } = this.#world;
+    for (const { name, host, port } of this.#contacts) {
+      const machine = network.lookUp(host);
+      if (name === this.name || machine === undefined) continue;
+      if (!network.canConnect(this.machine, machine)) continue;
+      const other = processes.findLast((each) =>
+        each.machine === machine && each.contact.port === port
+      );
+      other?.after(1.5 * network.roundTripMs, () => handle(other));
+    }
   }
 
   /** Asks the process to leave, as SIGTERM does. */
@@ -309,6 +334,7 @@ export class SimulatedMember {
         this.#countViewMessage();
         if (this.#viewMessages % ENCODED_EVERY === 0) codec.tell(to, message);
         else this.#send(to, message);
+        if (message.news.type === "inside") this.#copyToJoiner(to, message);
       },
     };
     return parts.makeGroup(
@@ -358,6 +384,15 @@ export class SimulatedMember {
     if (machine !== undefined) network.transmit(this.#socket, machine, port, datagram);
   }
 
+  /** As in `JoinerSources`: a host name may still lead to a joiner's predecessor. */
+  #copyToJoiner({ id }: Member, message: ViewMessage): void {
+    const { options, network } = this.#world;
+    const source = this.#joinerSources.get(id);
+    if (source === undefined || options.addressing !== "name") return;
+    if (this.#group!.members.some((member) => member.id === id)) return;
+    network.transmit(this.#socket, source.machine, source.port, message);
+  }
+
   #receive(datagram: Datagram, from: Socket): void {
     if (this.#deferred !== null) {
       if (this.#deferred.length >= BUFFERED_DATAGRAMS) this.#world.counts.overflowed++;
@@ -366,8 +401,13 @@ export class SimulatedMember {
     }
     this.#names.hear(from, this.now);
     this.act((group) => {
-      if (datagram instanceof Uint8Array) this.#codec.receive(datagram, group, this.now);
-      else group.receive(datagram as ViewMessage, this.now);
+      const receive = (message: ViewMessage, now: Millis) => {
+        if (message.news.type === "join") this.#joinerSources.set(message.from.id, from);
+        return group.receive(message, now);
+      };
+      if (!(datagram instanceof Uint8Array)) return void receive(datagram as ViewMessage, this.now);
+      const receiveFrame = group.receiveFrame.bind(group);
+      this.#codec.receive(datagram, { receive, receiveFrame }, this.now);
     });
   }
 

@@ -1,12 +1,16 @@
 /**
- * An operator who reads `member status` and runs `member remove`.
+ * An operator who reads `member status` and runs `member remove`, or starts members with `--replace`.
  *
  * @module
  */
 
+import type { Millis } from "../../core/protocol/process.ts";
 import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
 import { listedName } from "./simulated_registration.ts";
+
+/** How often a process with `--replace` looks whether its predecessor holds it up. */
+const REPLACE_EVERY_MS: Millis = 500;
 
 /**
  * Which of the awaited names the operator removes.
@@ -59,4 +63,31 @@ export function removeAwaited(
     world.record({ event: "removed", process: stuck.number, name, isWrong });
   }
   return isAccepted;
+}
+
+/** Has a process declare the earlier one of its name dead whenever it waits for that, as `--replace` does. */
+export function replacePredecessor(world: MemberWorld, process: SimulatedMember): void {
+  const { name } = process;
+  const noteRemoval = (at: SimulatedMember) => {
+    const isWrong = world.processes.some((other) =>
+      other !== process && other.name === name && other.isRunning
+    );
+    world.record({ event: "removed", process: at.number, name, isWrong });
+  };
+  const remove = (at: SimulatedMember) =>
+    at.act((group) => {
+      if (group.remove(name, at.now) === "removed") noteRemoval(at);
+    });
+  process.after(REPLACE_EVERY_MS, () => {
+    replacePredecessor(world, process);
+    const status = process.group?.status(process.now);
+    if (status?.state !== "joining") return;
+    const { reason, waitingFor } = status;
+    if (reason !== "namesake" && reason !== "outdated" && !waitingFor.includes(name)) return;
+    remove(process);
+    process.askContacts(remove);
+    const request = { by: "replacement", name: listedName(name) } as const;
+    const outcome = world.manager?.reach(process.machine)?.forget(request, world.time.nowMs);
+    if (outcome === "forgotten") noteRemoval(process);
+  });
 }

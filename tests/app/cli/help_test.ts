@@ -232,6 +232,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--rejecting PERCENT",
     "--removals N",
     "--reorder PERCENT",
+    "--replace SWITCH",
     "--replacements N",
     "--report FILE",
     "--resizes N",
