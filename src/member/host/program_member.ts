@@ -433,6 +433,7 @@ export class ProgramMember implements Program, Requests {
     const finding = isAfterLoss
       ? "the group has run before, but no member has its state any more"
       : "the group isn't running";
+    this.#host!.act((group) => group.refuseBootstrap());
     this.#abort(
       `${finding}, and --bootstrap ${bootstrap} forbids starting it with an empty state; to do ` +
         "that all the same, use --bootstrap always",

@@ -17,7 +17,7 @@ import type {
 } from "../../multicast/protocol/standing/standing_options.ts";
 import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
 import type { GroupFigures } from "../../multicast/protocol/views/group_figures.ts";
-import type { Member } from "../../multicast/protocol/views/view.ts";
+import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import { describeDivergence } from "./divergence.ts";
 import { HEAD_BYTES, kindOf, MessageKind, ownOf, seqOf, writeMessage } from "./program_message.ts";
 import { ReplicaLog, type ReplicaState, type Snapshot } from "./replica_log.ts";
@@ -92,6 +92,7 @@ export class ProgramGroup extends StandingGroup {
   #said = 0;
   #own = 0;
   #isLeaving = false;
+  #hasRefusedBootstrap = false;
 
   /** While this is set, the program's messages stay in the queue. The other members are not affected. */
   isHeld = false;
@@ -185,6 +186,10 @@ export class ProgramGroup extends StandingGroup {
     return Math.max(0, taken) + this.queued;
   }
 
+  override get view(): View | null {
+    return this.#hasRefusedBootstrap ? null : super.view;
+  }
+
   override get figures(): GroupFigures {
     const figures = super.figures;
     return { ...figures, waiting: figures.waiting + this.queued };
@@ -244,6 +249,13 @@ export class ProgramGroup extends StandingGroup {
   fallBehind(isBehind: boolean): void {
     this.#replica.isBehind = isBehind;
     this.#tell(isBehind ? MessageKind.behind : MessageKind.ready);
+  }
+
+  /** Answers the news `bootstrap`: this member stops, and never counts as having been in the view. So its
+   * manager doesn't record that the group has run. */
+  refuseBootstrap(): void {
+    this.#hasRefusedBootstrap = true;
+    this.abandon();
   }
 
   override leave(): void {

@@ -41,6 +41,8 @@ async function failureOf(program: TestProgram): Promise<string> {
 
 ioTest("ready tells a first start from joining, and from a start after total loss", async () => {
   await withManager(async (group) => {
+    await using refusing = await TestProgram.start({ name: "a", group, bootstrap: "never" });
+    assert.match(await failureOf(refusing), /^the group isn't running/); // That is no start.
     await using a = await TestProgram.start({ name: "a", group, bootstrap: "first" });
     await untilReady(a);
     await using b = await TestProgram.start({ name: "b", group, bootstrap: "never" });
