@@ -37,7 +37,11 @@ export class DeathNotices {
   /** Tells these that the local kernel has proved the exit of the `dead`. */
   sendProofs(dead: readonly Contact[], to: readonly Contact[]): void {
     if (dead.length === 0) return;
-    const processes = dead.map(({ name, host, port }) => ({ name, address: { host, port } }));
+    const processes = dead.map(({ name, host, port, id }) => ({
+      name,
+      address: { host, port },
+      id,
+    }));
     const request = { type: "exited", terms: this.#options.terms, processes } as const;
     for (const contact of to) this.#send(contact, request);
   }

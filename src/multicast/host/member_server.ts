@@ -33,7 +33,9 @@ export function answerRequest(
   if (request.type === "remove") {
     return { type: "outcome", outcome: group?.remove(request.name, now) ?? "unknown" };
   }
-  for (const { name, address } of request.processes) group?.confirmDead({ name, ...address });
+  for (const { name, address, id } of request.processes) {
+    group?.confirmDead({ name, ...address, id });
+  }
   return { type: "ok" };
 }
 

@@ -29,7 +29,7 @@ import {
 import { isOwnHost } from "../../core/host/own_addresses.ts";
 import { ownIdentity } from "../../core/host/process_identity.ts";
 import { resolveHost } from "../../core/host/resolve.ts";
-import { isSameAddress } from "../protocol/group_record.ts";
+import { isSameProcess } from "../protocol/group_record.ts";
 import type { View } from "../protocol/views/view.ts";
 import type { Door } from "../../core/host/door.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
@@ -249,12 +249,13 @@ export class StandingRegistration {
     }
   }
 
-  /** Adds to the known deaths, and returns them. A contact with the same name and address is a later
-   * process, which must not be mistaken for the dead one. */
+  /** Adds to the known deaths, and returns them. Without IDs, a contact with the same name and address
+   * is a later process, which must not be mistaken for the dead one. */
   #noteDeaths(dead: readonly LostMember[], contacts: readonly Contact[]): readonly Contact[] {
-    const added = dead.map((entry) => this.#contactOf({ name: entry.name, udp: entry.udp }));
+    const added = dead.map(({ name, udp, id }) => this.#contactOf({ name, udp, id }));
     const all = [...this.#dead, ...added];
-    const isSame = (a: Contact, b: Contact) => a.name === b.name && isSameAddress(a, b);
+    const isSame = (a: Contact, b: Contact) =>
+      isSameProcess({ name: a.name, udp: a, id: a.id }, { name: b.name, udp: b, id: b.id });
     this.#dead = all.filter((one, i) =>
       all.findIndex((other) => isSame(one, other)) === i &&
       !contacts.some((other) => isSame(one, other))

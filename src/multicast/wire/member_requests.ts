@@ -14,6 +14,7 @@ import {
   messages,
   nullable,
   oneOf,
+  optional,
   record,
   text,
 } from "../../core/wire/validation.ts";
@@ -29,8 +30,13 @@ export type MemberRequest =
   | {
     readonly type: "exited";
     readonly terms: number;
-    readonly processes: readonly NamedAddress[];
+    readonly processes: readonly ExitedProcess[];
   };
+
+/** Its `id` as a member tells it from a later process with its name and address. */
+export interface ExitedProcess extends NamedAddress {
+  readonly id?: number | undefined;
+}
 
 /** A process, by its name and the address that it advertises. */
 export interface NamedAddress {
@@ -82,7 +88,10 @@ const count = integer(0, Number.MAX_SAFE_INTEGER);
 export const decodeMemberRequest: (value: unknown) => MemberRequest = messages<MemberRequest>({
   status: {},
   remove: { terms: uint32, name },
-  exited: { terms: uint32, processes: array(record<NamedAddress>({ name, address }), MAX_NAMES) },
+  exited: {
+    terms: uint32,
+    processes: array(record<ExitedProcess>({ name, address, id: optional(count) }), MAX_NAMES),
+  },
 });
 
 /** Types a decoded reply.

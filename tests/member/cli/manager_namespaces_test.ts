@@ -97,6 +97,31 @@ siteTest("after kill -9 of everything, a group starts again without an operator"
   for (const member of [again, c]) await untilView(member, "a", "c");
 });
 
+siteTest(
+  "a member restarted at its forwarded address proves its predecessor dead",
+  async (site) => {
+    await site.manager();
+    const machine = site.machines.all[2]!;
+    const words = ["member", "--manager", site.address, "--group", "g", "--from-now-on", "--name"];
+    const forwarded = ["a", "--listen", "127.0.0.1:7000", "--advertise", "localhost:7000"];
+    const a = site.start(machine, ...words, ...forwarded);
+    // In its own PID namespace, b can't ask the kernel about a.
+    const prefix = [
+      ...machine.prefix,
+      "unshare",
+      "--pid",
+      "--fork",
+      "--mount-proc",
+      "--kill-child",
+    ];
+    const b = site.start({ ...machine, prefix }, ...words, "b");
+    for (const member of [a, b]) await untilView(member, "a", "b");
+    await kill(a);
+    await b.event("cut-off");
+    await untilView(site.start(machine, ...words, ...forwarded), "a", "b");
+  },
+);
+
 siteTest("--fresh lets a group start although the first one can't be reached", async (site) => {
   const manager = await site.manager();
   await untilView(site.member(0, "a"), "a");

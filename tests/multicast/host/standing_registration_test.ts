@@ -143,11 +143,13 @@ ioTest({
     for (let i = 0; i < 2; i++) {
       const { contacts, dead } = await a.read();
       assert.deepEqual(contacts.map(({ name }) => name), ["c", "a"]);
-      assert.deepEqual(dead, [{ name: "b", ...udpOf(2) }]);
+      assert.deepEqual(dead, [{ name: "b", ...udpOf(2), id: 2 }]);
       assert.deepEqual(manager.members().map(({ name }) => name), ["g/c", "g/a"]);
     }
     await register(manager.address, "b", 4, { udp: udpOf(2) });
-    assert.deepEqual((await a.read()).dead, [], "a later process has its name and address");
+    assert.equal((await a.read()).dead.length, 1, "its ID tells it from a later process");
+    await register(manager.address, "b", 5, { udp: udpOf(2), id: undefined });
+    assert.deepEqual((await a.read()).dead, [], "an older member has its name and address");
   },
 });
 

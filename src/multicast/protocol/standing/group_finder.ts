@@ -193,10 +193,11 @@ export class GroupFinder {
     return "removed";
   }
 
-  /** The process with this name and address is proven dead. */
+  /** The process with this name and address, and this ID if there is one, is proven dead. */
   confirmDead(contact: Contact): void {
     const isMeant = (other: Contact) =>
-      other.name === contact.name && hasSameAddress(other, contact);
+      other.name === contact.name && hasSameAddress(other, contact) &&
+      (other.id === undefined || contact.id === undefined || other.id === contact.id);
     // The proof may be late, and about an earlier process at the address of a living member.
     for (const member of this.#group.missed.filter(isMeant)) this.#group.end(member);
     this.#gathering.markDead(this.contacts.filter(isMeant));
