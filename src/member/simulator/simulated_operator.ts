@@ -10,7 +10,7 @@ import type { SimulatedMember } from "./simulated_member.ts";
 import { listedName } from "./simulated_registration.ts";
 
 /** How often a process with `--replace` looks whether its predecessor holds it up. */
-const REPLACE_EVERY_MS: Millis = 500;
+const REPLACE_EVERY_MS: Millis = 250;
 
 /**
  * Which of the awaited names the operator removes.
