@@ -151,6 +151,13 @@ export class Gathering {
     return !this.#isCareful || (this.#areAll && this.absent(here, dead).length === 0);
   }
 
+  /** Whether the manager has lately listed this process, so that others wait for it. */
+  isListed(self: Member, now: Millis): boolean {
+    if (this.#isStatic) return true;
+    const isOwn = ({ id, name }: Contact) => id === undefined ? name === self.name : id === self.id;
+    return now - (this.#listedAt ?? now) < LIST_VALID_MS && this.#contacts.some(isOwn);
+  }
+
   /** Whether one of these was in a later view than the one with this number. */
   isOutdated(view: number, asking: readonly Member[]): boolean {
     return asking.some(({ id }) => this.#viewOf(id) > view);
@@ -169,7 +176,7 @@ export class Gathering {
     if (now - this.#answeredAt < ANSWERED_WITHIN_MS) return null;
     if (this.#isStatic && isFirst) return this.#everybody(self, asking, now);
     if (!this.areAll([self, ...asking])) return null;
-    if (this.#isCareful && !this.#hasBeenInside(self) && !this.#isListed(self, now)) return null;
+    if (this.#isCareful && !this.isListed(self, now)) return null;
     const isAlone = isFirst && this.#contacts.every(({ name }) => name === self.name);
     if (!isAlone && now - this.#since < ANSWERED_WITHIN_MS) return null;
     return asking.some((other) => this.#isBefore(other, self)) ? null : [self];
@@ -220,13 +227,6 @@ export class Gathering {
       (this.#isCareful || now - this.#completeSince < BEGUN_AGAIN_WITHIN_MS);
     if (!isComplete || isUpToOthers) return null;
     return members.every(({ name }) => self.name <= name) ? members : null;
-  }
-
-  /** Whether the manager has lately listed this process, so that others wait for it. */
-  #isListed(self: Member, now: Millis): boolean {
-    if (this.#isStatic) return true;
-    const isOwn = ({ id, name }: Contact) => id === undefined ? name === self.name : id === self.id;
-    return now - (this.#listedAt ?? now) < LIST_VALID_MS && this.#contacts.some(isOwn);
   }
 
   #isHere(contact: Contact, here: readonly Member[]): boolean {

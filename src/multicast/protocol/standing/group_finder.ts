@@ -44,6 +44,10 @@ const NAME_TAKEN_MS: Millis = 3000;
 /** A process with another members file has adopted this one's list by then, if their terms agree. */
 const ADOPTED_WITHIN_MS: Millis = 1000;
 
+/** A joiner gives up its view if its providers have been unreachable for this long. Another joiner that
+ * has received the state has taken over by then. */
+const ORPHANED_MS: Millis = 3000;
+
 /** What a finder needs from the rest of its process. */
 export interface GroupFinderParts {
   readonly outbox: StandingOutbox;
@@ -94,6 +98,8 @@ export class GroupFinder {
   /** When it was last outside, or in a view whose state it has, or got some of that. */
   #settledAt: Millis = -Infinity;
   #statePartCount = 0;
+  /** Since when it has waited for a state that no reachable member has. */
+  #orphanedAt: Millis = Infinity;
   #isRefused = false;
   #now: Millis;
 
@@ -182,7 +188,10 @@ export class GroupFinder {
     const asking = this.#group.asking(now);
     const here = [self, ...minority?.survivors ?? this.#gathering.answering(now), ...asking];
     const members = missed.filter((member) => member.name === name);
-    const contacts = this.#gathering.absent(here).filter((contact) => contact.name === name);
+    // If a process has replaced one of this name, the replacement isn't meant.
+    const isReplaced = this.contacts.some((each) => each.name === name && each.isSuperseded);
+    const contacts = this.#gathering.absent(here)
+      .filter((contact) => contact.name === name && (contact.isSuperseded || !isReplaced));
     for (const member of members) this.#group.end(member);
     this.#gathering.markDead(contacts);
     const wasAwaited = this.#recovery.remove(name, members, here);
@@ -277,7 +286,7 @@ export class GroupFinder {
       isAddressForwarded,
       mayGoOn: (minority) =>
         isCareful &&
-        this.#recovery.mayGoOn(minority, this.#lastView, this.#group.asking(this.#now)),
+        this.#recovery.mayGoOn(minority, this.#lastView, this.#group.asking(this.#now), this.#now),
       ...paths,
     }, this.#lasting);
   }
@@ -312,7 +321,9 @@ export class GroupFinder {
     const isGoingOn = this.#isOutside || view !== null || statePartCount !== this.#statePartCount;
     if (isGoingOn) this.#settledAt = now;
     this.#statePartCount = statePartCount;
+    this.#orphanedAt = this.#group.isOrphaned ? Math.min(this.#orphanedAt, now) : Infinity;
     if (this.#isOutside) return false;
+    if (now - this.#orphanedAt >= ORPHANED_MS) return true;
     if (now - this.#settledAt >= this.#options.toldWithinMs) return true;
     if (!this.#options.isCareful) return this.#group.isForsaken;
     return this.#attendance.cutOff.length > 0 &&
@@ -443,6 +454,7 @@ export class GroupFinder {
       this.#teller.warn(`${from.name} ${this.#difference}`);
     }
     if (!isCareful) return;
+    this.#group.withdraw(from);
     if (news.type === "join") this.#tellInside([from]); // So that it warns too.
     const isAnnouncement = news.type === "inside" && view === 0 && this.#mayAnswer(group, now);
     if (news.type === "join" || isAnnouncement) this.#tellTerms([from], 0);
@@ -504,7 +516,11 @@ export class GroupFinder {
       const isTaken = this.#vouches(from, holder) &&
         this.#nameConflicts.observe(self.id, now) >= NAME_TAKEN_MS;
       if (isTaken) this.#tellTaken();
-      if (!isCareful) return false;
+      // A refusal goes to this process's own address, so it doesn't show that frames would arrive.
+      if (isCareful) {
+        this.#group.receive({ group, view: 0, from, news: { type: "inside", members } }, now);
+      }
+      return false;
     }
     if (positionOf(self, members) !== -1) {
       // It is in the group already. How its view began is told by others, unless it is the first one.

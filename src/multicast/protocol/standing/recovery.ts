@@ -9,6 +9,7 @@
  * @module
  */
 
+import type { Millis } from "../../../core/protocol/process.ts";
 import type { Member } from "../views/view.ts";
 import type { Minority } from "../views/view_parts.ts";
 import type { Gathering } from "./gathering.ts";
@@ -51,11 +52,14 @@ export class Recovery {
   /** Whether the survivors of a view may decide the next one, all others being dead.
    *
    * @param view The number of the view. */
-  mayGoOn(minority: Minority, view: number, asking: readonly Member[]): boolean {
-    const { survivors, dead } = minority;
+  mayGoOn(minority: Minority, view: number, asking: readonly Member[], now: Millis): boolean {
+    const { survivors, dead, deadAfterGap } = minority;
     if (this.#gathering.isOutdated(view, asking)) return false;
     if (survivors.length >= dead.length) return true; // The dead couldn't decide anything alone.
-    return this.#possiblyAhead(minority, asking).length === 0 &&
+    // After a gap, only a fresh list shows whom the dead may have admitted in place of the survivors.
+    const isInformed = deadAfterGap.length === 0 ||
+      survivors.some((survivor) => this.#gathering.isListed(survivor, now));
+    return isInformed && this.#possiblyAhead(minority, asking).length === 0 &&
       this.#gathering.areAll([...survivors, ...asking], dead);
   }
 

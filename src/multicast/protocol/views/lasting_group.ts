@@ -114,6 +114,13 @@ export class LastingGroup {
     return this.#current?.missed ?? [];
   }
 
+  /** Whether it waits for the state, and can't reach any member that had it when the view began. */
+  get isOrphaned(): boolean {
+    if (this.#current === null || this.#current.hasState) return false;
+    const { view: { members, newcomers }, missed } = this.#current;
+    return members.every((member, p) => newcomers.includes(p) || missed.includes(member));
+  }
+
   /** What is left of its view; null while it is outside. */
   get minority(): Minority | null {
     return this.#current?.minority ?? null;
@@ -269,6 +276,11 @@ export class LastingGroup {
   /** Measures the round trips again. */
   measure(now: Millis): void {
     this.#current?.process.measure(now);
+  }
+
+  /** This process has turned to another group, so its request to join no longer counts. */
+  withdraw(joiner: Member): void {
+    this.#newcomers.withdraw(joiner);
   }
 
   /** The process of this member seems to have crashed. A majority needn't wait for its timeout. */

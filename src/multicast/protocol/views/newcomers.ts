@@ -69,6 +69,11 @@ export class Newcomers {
     this.#asking.set(member.id, { member, heard: new Set(heard), askedAt: now });
   }
 
+  /** This process no longer asks to be let in here. */
+  withdraw({ id }: Member): void {
+    this.#asking.delete(id);
+  }
+
   /** The process of this member seems to have crashed. */
   suspect({ id }: Member, current: ViewProcess | null): void {
     this.#suspected.add(id);

@@ -209,7 +209,7 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
     for (;;) {
       for (const { group, isActive, contacts } of this.processes) {
         if (!isActive || group.deadline > this.now) continue;
-        if (group.view === null) group.meet(contacts ?? this.#contacts); // It polls the manager.
+        if (group.isSeeking) group.meet(contacts ?? this.#contacts); // It polls the manager.
         group.tick(this.now);
       }
       if (condition()) return true;
