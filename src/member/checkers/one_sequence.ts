@@ -22,6 +22,9 @@ import {
 } from "../history/member_history.ts";
 import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.ts";
 
+/** A forgotten group may admit a process while another one still has its request to join. */
+const JUST_JOINED_MS: Millis = 1500;
+
 /** Finds splits that nothing excuses. */
 export class OneSequence implements Checker {
   readonly property = "one-sequence";
@@ -32,6 +35,8 @@ export class OneSequence implements Checker {
   readonly #announced = new Map<ProcessNumber, Bootstrapped>();
   /** The groups whose bootstrap has been judged. */
   readonly #judged = new Set<number>();
+  /** When each process installed its latest view. */
+  readonly #viewAt = new Map<ProcessNumber, Millis>();
   /** When the manager lost its state. */
   readonly #resets: Millis[] = [];
   readonly #registrations: { readonly process: ProcessNumber; readonly at: Millis }[] = [];
@@ -41,6 +46,7 @@ export class OneSequence implements Checker {
     if (event.event === "manager-reset") this.#resets.push(event.at);
     if (event.event === "registered") this.#registrations.push(event);
     if (event.event === "bootstrap") this.#announced.set(event.process, event);
+    if (event.event === "view") this.#viewAt.set(event.process, event.at);
     if (this.#wasOperatorWrong) return null;
     if (event.event === "view") return this.#checkBootstrap(event, group);
     if (event.event !== "delivered") return null;
@@ -76,7 +82,13 @@ export class OneSequence implements Checker {
     const others = group.running.filter((other) =>
       other.view !== null && other.view.group !== view.group
     );
-    const known = others.filter((other) => !this.#isForgotten(other, bootstrap, group));
+    const forgotten = others.filter((other) => this.#isForgotten(other, bootstrap, group));
+    const hasJustJoinedForgotten = ({ number, view: own }: ObservedProcess) =>
+      own!.joiners.includes(number) && view.at - this.#viewAt.get(number)! < JUST_JOINED_MS &&
+      forgotten.some((other) => own!.members.includes(other.number));
+    const known = others.filter((other) =>
+      !forgotten.includes(other) && !hasJustJoinedForgotten(other)
+    );
     this.#wasGroupForgotten ||= known.length < others.length;
     const holder = known.find((other) => other.sequence.length > 0 && !group.isExcluded(other));
     if (holder === undefined) return null;

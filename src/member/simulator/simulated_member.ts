@@ -79,7 +79,6 @@ export class SimulatedMember {
   readonly #startedAt: Millis;
   /** Null until the manager has answered. */
   #group: ProgramGroup | null = null;
-  #contacts: readonly Contact[] = [];
   #listedAt: Millis;
   #timerAt: Millis = Infinity;
   /** What waits for the end of a pause; null if the process isn't paused. */
@@ -96,6 +95,8 @@ export class SimulatedMember {
   readonly program: SimulatedProgram;
   /** The last view that it has installed; null until it has the group's state. */
   lastView: View | null = null;
+  /** The latest list of those who may be in the group. */
+  contacts: readonly Contact[] = [];
   isLeaving = false;
   /** Null while it runs. */
   ending: Ending | null = null;
@@ -192,7 +193,7 @@ export class SimulatedMember {
   /** Passes on a list of contacts. The first one starts the protocol. */
   meet({ contacts, dead, isComplete, listedAt }: ContactList): void {
     this.#group ??= this.#makeGroup();
-    this.#contacts = contacts;
+    this.contacts = contacts;
     this.#listedAt = listedAt;
     this.act((group) => {
       for (const contact of dead) group.confirmDead(contact);
@@ -210,7 +211,7 @@ export class SimulatedMember {
   /** Sends a request over TCP to the process at each contact's address, except for its own name. */
   askContacts(handle: (other: SimulatedMember) => void): void {
     const { network, processes } = this.#world;
-    for (const { name, host, port } of this.#contacts) {
+    for (const { name, host, port } of this.contacts) {
       const machine = network.lookUp(host);
       if (name === this.name || machine === undefined) continue;
       if (!network.canConnect(this.machine, machine)) continue;

@@ -50,6 +50,7 @@ export function removeAwaited(
       running.some((other) => holder.hasStaleAddressOf(other) || other.hasStaleAddressOf(holder))
     );
     if (isWrong && judgement !== "careless") continue;
+    if (isRefused(name, reached)) continue;
     for (const process of reached) {
       process.act((group) => {
         if (group.remove(name, process.now) !== "removed") return;
@@ -63,6 +64,30 @@ export function removeAwaited(
     world.record({ event: "removed", process: stuck.number, name, isWrong });
   }
   return isAccepted;
+}
+
+/** Whether `member remove` refuses, as `GroupSurvey` does: a process of that name answers, and isn't just
+ * the successor of one that is missed. */
+function isRefused(name: string, reached: readonly SimulatedMember[]): boolean {
+  const answers = reached.flatMap(({ name, id, group, now, isAddressable }) =>
+    group === null || !isAddressable ? [] : [{ name, id, status: group.status(now) }]
+  );
+  const members = answers.flatMap(({ status }) => status.view?.members ?? []);
+  const hasPredecessor =
+    members.some((member) => member.name === name && answers.every(({ id }) => id !== member.id)) ||
+    answers.some(({ status }) =>
+      status.reason === "outdated" && status.waitingFor.includes(name)
+    ) ||
+    reached.some((process) =>
+      process.contacts.some((contact) =>
+        contact.name === name && contact.id !== undefined &&
+        answers.every(({ id }) => id !== contact.id)
+      )
+    );
+  return answers.some(({ name: other, id, status: { state, reason } }) => {
+    const isJoiner = state === "joining" && members.every((member) => member.id !== id);
+    return other === name && !(isJoiner && (hasPredecessor || reason === "namesake"));
+  });
 }
 
 /** Has a process declare the earlier one of its name dead whenever it waits for that, as `--replace` does. */
