@@ -156,6 +156,7 @@ class Causes {
   readonly #limits: ExchangeLimits;
   /** How many early exchanges it may still start. */
   #early = 0;
+  #peers = 0;
   /** How many retries it may still send, and from when. */
   #retries = 0;
   #retryAt: Millis = Infinity;
@@ -185,9 +186,10 @@ class Causes {
         this.#early = Math.max(this.#early, EARLY_EXCHANGES);
         break;
       case "peer":
+        this.#peers += step.isUp ? 1 : -1;
         if (!step.isUp) break;
-        // An exchange that found no partner may be retried with this one.
-        this.#early = Math.max(this.#early, 1 + this.#limits.retries);
+        // An exchange that found no partner may be retried with the first one.
+        this.#early = Math.max(this.#early, this.#peers === 1 ? 1 + this.#limits.retries : 1);
     }
     return null;
   }

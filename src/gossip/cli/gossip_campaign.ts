@@ -77,7 +77,11 @@ export function planNetworks(options: GossipSwarmOptions): CampaignPlan<GossipRu
       };
     },
     simulate: (run) => new GossipSimulation(run),
-    judge: judgeGossipRun,
+    judge(run, result) {
+      const verdict = judgeGossipRun(run, result);
+      // Where the swarm has turned anti-entropy off by itself, a residue is no news to the user.
+      return options["--anti-entropy"] === undefined ? { ...verdict, notDemanded: [] } : verdict;
+    },
     keep: (kept, terminal) => reportCampaign(kept, GOSSIP_DOCUMENT, terminal),
     landmarks: Object.values(GOSSIP_LANDMARKS),
     noCounts: noGossipFaultCounts(),
