@@ -69,6 +69,16 @@ for (const names of [["a", "b"], ["a", "b", "c"], ["a", "b", "c", "d", "e", "f"]
   });
 }
 
+for (const [deaf, size] of [[1, 5], [5, 5], [1, 4], [4, 4]]) {
+  Deno.test(`member ${deaf} of ${size}, which hears only one other, doesn't block the rest`, () => {
+    const { world, programs } = partitioned(["a", "b", "c", "d", "e"].slice(0, size));
+    world.setFate((from, to) => to === deaf && from !== 3 ? [] : [1]);
+    const healthy = programs.filter(({ self }) => self.port !== deaf);
+    healthy[0]!.say("later");
+    assert.ok(world.runUntil(() => healthy.every(({ list }) => list.length === 1), 10_000));
+  });
+}
+
 Deno.test("a replacement waits for its unreachable predecessor until an operator removes that", () => {
   const { world, partition, programs } = partitioned(["a", "b", "c"], "open");
   const [a, b, c] = programs as [VirtualProgram, VirtualProgram, VirtualProgram];

@@ -271,6 +271,7 @@ export class StandingGroup {
     if (this.left) return;
     this.#tickedAt = now;
     this.#finder.advance(now);
+    if (this.left) return; // The application has abandoned the group during a delivery.
     if (this.#conflict === null) this.#own.multicast(this.#group, now);
     this.#finder.tick(now);
     // The reason can change while the same members are missing.

@@ -30,7 +30,7 @@ export const FIRST_SIGN_MS: Millis = 1000;
 /** How many members watch each. */
 const WATCHERS = 3;
 
-/** Whoever says that it hears nobody is deaf for this many signs of life from then on. */
+/** A member that says that it hears no majority is deaf for this many heartbeats from then on. */
 const DEAF_SIGNS = 3;
 
 /** Whoever is needed is asked for an answer after this share of the patience. */
@@ -106,7 +106,7 @@ export class MemberWatch {
     return this.#signs.some((sign) => sign.isMissed);
   }
 
-  /** Those that this member can't hear itself, or that hear nobody. */
+  /** Those that this member can't hear itself, or that are deaf. */
   get unheard(): ProcessId[] {
     return this.#select(({ isUnheard }) => isUnheard);
   }
@@ -163,7 +163,8 @@ export class MemberWatch {
     this.#isTold = false;
   }
 
-  /** Takes in whom another member misses. If it hears nobody, it might as well be gone. A member in both
+  /** Takes in whom another member misses. If it hears neither this one nor a majority, it might as well be
+   * gone: it would coordinate without ever getting a quorum. A member in both
    * lists is suspected to have crashed; one that is only in `ended` is proven dead. */
   learn(
     from: ProcessId,
@@ -171,10 +172,17 @@ export class MemberWatch {
     ended: readonly ProcessId[],
     now: Millis,
   ): void {
-    const isDeaf = silent.some((p) => !ended.includes(p)) &&
-      this.#signs.every((_, p) => p === from || silent.includes(p) || ended.includes(p));
-    if (isDeaf) this.#signs[from]!.deafUntil = now + DEAF_SIGNS * this.signMs;
-    this.#signs[from]!.isDeaf = isDeaf;
+    const heard = this.#signs.filter((_, p) => !silent.includes(p) && !ended.includes(p)).length;
+    const sender = this.#signs[from]!;
+    const lacksQuorum = silent.includes(this.#self) && 2 * heard <= this.#signs.length;
+    if (!lacksQuorum || now >= sender.deafUntil) sender.lacksQuorumSince = Infinity;
+    if (lacksQuorum) {
+      sender.lacksQuorumSince = Math.min(sender.lacksQuorumSince, now);
+      sender.deafUntil = now + DEAF_SIGNS * this.signMs;
+    }
+    // Both sides of a partition that has just healed say the same, for a moment.
+    const hasLasted = now - sender.lacksQuorumSince >= DEAF_SIGNS * this.signMs;
+    sender.isDeaf = lacksQuorum && (heard === 1 || hasLasted);
     for (const p of silent) if (p !== this.#self) this.#signs[p]!.isReported = true;
     for (const p of ended) {
       if (p === this.#self) continue;
@@ -258,10 +266,10 @@ export class MemberWatch {
     return Math.min(RECENT_SHARE * this.#patienceMs, this.signMs + RECENT_MS);
   }
 
-  /** Whether this member hears nobody, though some may live. */
+  /** Whether this member hears no majority, though more may be alive. */
   get #isDeaf(): boolean {
-    return this.#signs.some(({ isSilent }) => isSilent) &&
-      this.#signs.every(({ isUnheard }, p) => p === this.#self || isUnheard);
+    const heard = this.#signs.filter(({ isUnheard }) => !isUnheard).length;
+    return this.#signs.some(({ isSilent }) => isSilent) && 2 * heard <= this.#signs.length;
   }
 
   #tellMissed(): void {
@@ -314,9 +322,11 @@ class Sign {
   diedInContact = false;
   /** When its last datagram arrived. */
   receivedAt: Millis = -Infinity;
-  /** Whether it hears nobody itself, as far as is known. */
+  /** Whether it hears no majority itself, as far as is known. */
   isDeaf = false;
   deafUntil: Millis = Infinity;
+  /** Since when it has kept saying that it hears no majority. */
+  lacksQuorumSince: Millis = Infinity;
   /** Whether it was asked for something. */
   isExpected = false;
   /** Whether it was asked if it is there, and hasn't answered. */
