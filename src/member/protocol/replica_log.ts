@@ -76,6 +76,9 @@ const RECORD_HEAD_BYTES = 8;
 /** FNV-1a's prime, and another odd number, so that two digests rarely agree by chance. */
 const PRIMES = [0x01000193, 0x9e3779b1] as const;
 
+/** A log of programs that give snapshots is rarely this long. */
+const LONG_BYTES = 64 * 2 ** 20;
+
 const START: Mark = { position: 0, digest: [0, 0], senders: [] };
 
 /** One process's log. */
@@ -249,15 +252,21 @@ export class ReplicaLog {
 
   #append(id: number, message: Uint8Array): void {
     const end = this.#length + RECORD_HEAD_BYTES + message.length;
-    if (end > this.#bytes.length) {
-      const larger = new Uint8Array(Math.max(end, 2 * this.#bytes.length, 4096));
-      larger.set(this.#bytes.subarray(0, this.#length));
-      this.#bytes = larger;
-    }
+    if (end > this.#bytes.length) this.#grow(end);
     writeUint32(this.#bytes, this.#length, id);
     writeUint32(this.#bytes, this.#length + 4, message.length);
     this.#bytes.set(message, this.#length + RECORD_HEAD_BYTES);
     this.#length = end;
+  }
+
+  /** Copying a long log needs twice its memory, so that is done rarely. Unused pages cost nothing. */
+  #grow(neededBytes: number): void {
+    const { length } = this.#bytes;
+    const larger = new Uint8Array(
+      Math.max(neededBytes, (length < LONG_BYTES ? 2 : 10) * length, 4096),
+    );
+    larger.set(this.#bytes.subarray(0, this.#length));
+    this.#bytes = larger;
   }
 }
 
