@@ -21,6 +21,7 @@ const RUNS = "2000";
 /** The campaigns that have a baseline of costs, as words behind `mpcomm simulate`. */
 export const WITH_BASELINE: readonly (readonly string[])[] = [
   ...ORDERS.map((order) => ["order", "--order", order]),
+  ["member"],
   ["persistent"],
   ["tokenring"],
   ["gossip"],

@@ -127,12 +127,14 @@ export class Recovery {
   }
 }
 
-/** Whether all are in one view that has nobody else. */
+/** Whether all are in one view that has nobody else, and none is cut off. */
 function areTogether(processes: readonly SimulatedMember[]): boolean {
   const first = processes[0]?.group?.view;
-  return first?.members.length === processes.length && processes.every(({ group }) => {
-    return group?.view?.group === first.group && group.view.number === first.number;
-  });
+  return first?.members.length === processes.length &&
+    processes.every(({ group, now }) =>
+      group?.view?.group === first.group && group.view.number === first.number &&
+      group.status(now).state === "member"
+    );
 }
 
 function isSplit(processes: readonly SimulatedMember[]): boolean {
