@@ -7,8 +7,8 @@
  *
  * - **Suspicion**: the connection was closed, and the port then refuses a new one. A firewall or a
  *   proxy can do the same to a live member, so this only speeds up the decision of a majority.
- * - **Proof**: the connection has ended, and the local kernel says that the process has exited. Only
- *   members on the same machine get it.
+ * - **Proof**: the connection has ended, and the process's kernel says that it has exited. A member on
+ *   the same machine asks that kernel itself; others get the answer from a process restarted there.
  *
  * A machine that vanishes closes nothing: its connections stay half open for hours. Windows resets
  * the connections of a process that exits. In both cases only heartbeats tell.
@@ -31,7 +31,13 @@ import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
 import { isSame, type Member } from "../protocol/views/view.ts";
-import { decodeHere, decodeWatch, type Here, type Watch } from "../wire/lifeline_messages.ts";
+import {
+  decodeHere,
+  decodeWatch,
+  type Exited,
+  type Here,
+  type Watch,
+} from "../wire/lifeline_messages.ts";
 
 /** A connection that doesn't say what it wants within this time is closed. */
 const FIRST_REQUEST_MS: Millis = 10_000;
@@ -51,7 +57,7 @@ const PROOF_WAIT_MS: Millis = 100;
 export interface LifelinesOptions {
   /** Called when a watched member has closed its connection, and its port refuses a new one. */
   readonly onSuspect: (member: Member) => void;
-  /** Called when the local kernel proves that a watched member's process has exited. */
+  /** Called when its kernel proves that a watched member's process has exited. */
   readonly onExit: (member: Member) => void;
   readonly door?: Door | undefined;
   /** How many members to watch. Each costs a connection; there is no proof about the others.
@@ -138,6 +144,9 @@ export class Lifelines {
 
   /** Answers somebody who watches, once this process is who they mean, and keeps the connection. */
   async hold(connection: TcpConnection, watch: Watch): Promise<void> {
+    if (watch.identity !== undefined && hasExited(watch.identity)) {
+      await connection.send({ type: "exited" } satisfies Exited);
+    }
     this.#watchers.set(connection, watch);
     this.#answer(connection, watch);
     // Whatever else they say must be read, or the connection would be reset in the end.
@@ -180,6 +189,8 @@ class Lifeline {
   /** The member's identity, if the local kernel has shown that process running. An equal scope isn't
    * enough: virtual machines restored from one snapshot have the same boot ID. */
   #localIdentity: ProcessIdentity | null = null;
+  /** The member's identity, on whichever machine it runs. */
+  #identity: ProcessIdentity | undefined;
   /** Stops asking the kernel; null while it isn't being asked. */
   #polling: AbortController | null = null;
 
@@ -227,12 +238,14 @@ class Lifeline {
   async #pollForExit(identity: ProcessIdentity): Promise<void> {
     const { signal } = this.#polling = new AbortController();
     for (let ms = FIRST_RETRY_MS; !signal.aborted; ms = Math.min(2 * ms, MAX_RETRY_MS)) {
-      if (hasExited(identity)) {
-        this.close();
-        return this.#options.onExit(this.member);
-      }
+      if (hasExited(identity)) return this.#reportExit();
       await pause(ms, signal);
     }
+  }
+
+  #reportExit(): void {
+    this.close();
+    this.#options.onExit(this.member);
   }
 
   #stopPolling(): void {
@@ -255,8 +268,14 @@ class Lifeline {
     const close = () => connection.close();
     signal.addEventListener("abort", close);
     try {
-      void connection.send({ type: "watch", group, id } satisfies Watch);
-      const { identity } = decodeHere(await connection.receive());
+      const known = this.#identity && { identity: this.#identity };
+      void connection.send({ type: "watch", group, id, ...known } satisfies Watch);
+      const answer = decodeHere(await connection.receive());
+      if (answer.type === "exited") {
+        if (known !== undefined) this.#reportExit();
+        return "unknown";
+      }
+      const identity = this.#identity = answer.identity;
       this.#stopPolling();
       const isLocal = identity !== undefined && processState(identity) === "running";
       this.#localIdentity = isLocal ? identity : null;

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { type Address, formatAddress, isLoopback } from "../../core/protocol/address.ts";
+import { type Address, formatAddress, isLoopback, unmapHost } from "../../core/protocol/address.ts";
 import type { Millis, Order } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
 import {
@@ -20,6 +20,7 @@ import { resolveHost } from "../../core/host/resolve.ts";
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 import { LOCAL_LIMITS } from "../protocol/limits.ts";
 import { GroupNumbers } from "../protocol/standing/group_numbers.ts";
+import { MemberRoutes } from "../protocol/standing/member_routes.ts";
 import type { StandingGroup } from "../protocol/standing/standing_group.ts";
 import type {
   StandingGroupOptions,
@@ -34,7 +35,6 @@ import { answerProbe, PROBE_BEGINS } from "../wire/probe_datagram.ts";
 import { encodeViewMessage, MAX_MEMBER_HOST } from "../wire/view_messages.ts";
 import { DeathNotices } from "./death_notices.ts";
 import { GroupNetwork, type GroupTraffic } from "./group_network.ts";
-import { JoinerSources } from "./joiner_sources.ts";
 import { Lifelines } from "./lifelines.ts";
 import { type Retry, retryWhileUnavailable } from "./manager_client.ts";
 import {
@@ -127,14 +127,13 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   /** The others who may be in the group. */
   #contacts: readonly Contact[] = [];
   readonly #notices: DeathNotices;
-  readonly #joinerSources = new JoinerSources();
+  #routes!: MemberRoutes;
   /** The source of the datagram that is being received. */
   #source!: Deno.NetAddr;
   #replacing: Promise<void> | undefined;
   readonly #closing = new AbortController();
   #closed: Promise<void> | undefined;
   #hasGroupExisted = false;
-  #addressOf: (member: Member) => Address = (member) => member;
 
   /**
    * Opens the socket, registers if a manager keeps the group, and starts.
@@ -345,12 +344,8 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   ): Promise<void> {
     const { order, door, largerDatagrams = false, link, makeGroup } = this.#options;
     const { contacts } = list;
-    const listed = new Map(
-      kind === "static" ? contacts.map((contact) => [contact.name, contact]) : [],
-    );
-    // Each place may write the addresses differently, so this member's own list decides. Members that
-    // it doesn't list are reached where they advertise.
-    const addressOf = (member: Member): Address => listed.get(member.name) ?? member;
+    const listed = kind === "static" ? contacts : [];
+    const routes = new MemberRoutes(listed);
     // Only processes on this machine reach a loopback address.
     const isLocal = largerDatagrams && link === undefined && isLoopback(self.host);
     const roomIn = (bytes: number) => this.#socket.roomIn(bytes);
@@ -358,12 +353,12 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
       isLocal ? await loopbackDatagramBytes((door?.seal ?? null) !== null) : PATH_DATAGRAM_BYTES,
     );
     const larger = largerDatagrams && !isLocal ? largerDatagramBytes(self.host).map(roomIn) : [];
-    const listHash = listNumber([...listed.keys(), ...termWords(this.#options)]);
+    const listHash = listNumber([...listed.map(({ name }) => name), ...termWords(this.#options)]);
     const network = new GroupNetwork({
       order,
       maxDatagramBytes: datagramBytes,
       send: (to, datagram, isForAll) => {
-        this.#sender.send(addressOf(to), datagram, isForAll);
+        this.#sender.send(routes.addressOf(to), datagram, isForAll);
       },
       hears: (_from, message) => {
         if (message !== null) this.#observe(message, listHash);
@@ -371,7 +366,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
       },
     });
     this.#network = network;
-    this.#addressOf = addressOf;
+    this.#routes = routes;
     const place: Place = {
       self,
       kind,
@@ -440,7 +435,8 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   /** Looks at a message about views before the group does. */
   #observe(message: ViewMessage, list: number): void {
     const { group, news } = message;
-    this.#joinerSources.note(message, this.#source);
+    const { hostname, port } = this.#source;
+    this.#routes.note(message, { host: unmapHost(hostname), port }, this.#view);
     const isOurGroup = news.type === "terms"
       ? news.terms === this.#terms
       : news.type === "inside" && new GroupNumbers(list).includes(group);
@@ -450,8 +446,8 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
 
   #tell(to: Member, message: ViewMessage): void {
     this.#network.tell(to, message);
-    const source = this.#joinerSources.copyTo(to, this.#addressOf(to), message, this.#view);
-    if (source !== undefined) this.#sender.send(source, encodeViewMessage(message));
+    const copy = this.#routes.copyOf(message, to, this.#view);
+    if (copy !== null) this.#sender.send(copy.address, encodeViewMessage(copy.message));
   }
 
   /** Reports a new view to the manager, and connects to its members, so that a crash shows at once. */
@@ -462,7 +458,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     this.#registration?.report(view);
     if (view === null) return this.#lifelines.rest();
     const members = view.members.map((member) => {
-      const { host, port } = this.#addressOf(member);
+      const { host, port } = this.#routes.addressOf(member);
       return { ...member, host, port };
     });
     this.#lifelines.watch(view.group, self, members);

@@ -14,6 +14,8 @@ export interface Watch {
   /** A number that only the group knows: 1 to 2^48 - 1. */
   readonly group: number;
   readonly id: number;
+  /** What the member said in `here`, on an earlier connection. */
+  readonly identity?: ProcessIdentity | undefined;
 }
 
 /** I'm the one. */
@@ -23,10 +25,16 @@ export interface Here {
   readonly identity?: ProcessIdentity | undefined;
 }
 
+/** The process with that identity ran on my machine, and has exited. */
+export interface Exited {
+  readonly type: "exited";
+}
+
 /** The fields of a {@linkcode Watch}. */
 export const watchFields: Shape<Omit<Watch, "type">> = {
   group: integer(1, 2 ** 48 - 1),
   id: integer(0, MAX_SEQ),
+  identity: optional(processIdentity),
 };
 
 /** Types a decoded request.
@@ -37,6 +45,7 @@ export const decodeWatch: (value: unknown) => Watch = messages<Watch>({ watch: w
 /** Types a decoded answer.
  *
  * @throws {TypeError} naming the invalid field. */
-export const decodeHere: (value: unknown) => Here = messages<Here>({
+export const decodeHere: (value: unknown) => Here | Exited = messages<Here | Exited>({
+  exited: {},
   here: { identity: optional(processIdentity) },
 });

@@ -52,6 +52,7 @@ ioTest(`a rejecting firewall doesn't split a group${skipped}`, NEEDS_NAMESPACES,
   await untilView(a, "abc");
   await put(a, "lock for a");
   const minority = await members.untilStatus(({ waitingFor }) => waitingFor.length === 3, two[0]);
+  await Promise.all(group.slice(3).map((member) => member.event("cut-off")));
   await send(d, "lock for d");
   assert.deepEqual([minority.health, minority.waitingFor], ["blocked", ["a", "b", "c"]]);
   assert.equal((await members.status(three[0])).health, "running");
@@ -105,5 +106,49 @@ ioTest(
     assert.match(stdout, /too few are left without process 1 \(p1\)/);
     assert.match(stderr, /process 0 \(p0\) waits for process 1 \(p1\)/);
     assert.equal(code, 1);
+  },
+);
+
+ioTest(
+  `two members with host names recover when the killed one restarts on its machine${skipped}`,
+  NEEDS_NAMESPACES,
+  async () => {
+    using folder = new TemporaryFolder();
+    await using machines = await Machines.create(1);
+    const machine = machines.all[0]!;
+    Deno.writeTextFileSync(`${folder}/members.txt`, "a localhost:7001\nb localhost:7002\n");
+    await using members = new Members(["--members", `${folder}/members.txt`]);
+    const a = members.start("a", [], isolatedOn(machine));
+    const b = members.start("b", [], machine);
+    await Promise.all([a, b].map((member) => untilView(member, "ab")));
+    await put(a, "kept");
+    await members.untilStatus(({ health }) => health === "running", machine);
+    await crash(b);
+    await a.event("cut-off");
+    await untilDelivered(members.start("b", [], machine), "kept");
+  },
+);
+
+ioTest(
+  `a member that moves to another address rejoins before the others' files change${skipped}`,
+  NEEDS_NAMESPACES,
+  async () => {
+    using folder = new TemporaryFolder();
+    await using machines = await Machines.create(4);
+    const { all } = machines;
+    const writeFile = (...hosts: Machine[]) => {
+      const lines = hosts.map(({ address }, i) => `${"abc"[i]} ${address}:7001\n`);
+      Deno.writeTextFileSync(`${folder}/members.txt`, lines.join(""));
+    };
+    writeFile(...all.slice(0, 3));
+    await using members = new Members(["--members", `${folder}/members.txt`]);
+    const group = [..."abc"].map((name, i) => members.start(name, [], all[i]!));
+    await Promise.all(group.map((member) => untilView(member, "abc")));
+    await put(group[0]!, "kept");
+    await crash(group[2]!);
+    writeFile(all[0]!, all[1]!, all[3]!);
+    const moved = members.start("c", [], all[3]!);
+    await put(moved, "moved");
+    assert.deepEqual(delivered(moved), ["kept", "moved"]);
   },
 );

@@ -69,6 +69,16 @@ for (const names of [["a", "b"], ["a", "b", "c"], ["a", "b", "c", "d", "e", "f"]
   });
 }
 
+Deno.test("every member of a minority learns that it is cut off, and from whom", () => {
+  const { world, partition, programs } = partitioned(["a", "b", "c", "d", "e"]);
+  const minority = programs.slice(3);
+  partition.isolate(...minority);
+  world.run(10_000);
+  for (const each of minority) {
+    assert.deepEqual(waiting(each, world), ["unreachable", "a", "b", "c"]);
+  }
+});
+
 for (const [deaf, size] of [[1, 5], [5, 5], [1, 4], [4, 4]]) {
   Deno.test(`member ${deaf} of ${size}, which hears only one other, doesn't block the rest`, () => {
     const { world, programs } = partitioned(["a", "b", "c", "d", "e"].slice(0, size));

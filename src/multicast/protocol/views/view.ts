@@ -88,6 +88,11 @@ export function isSame(a: Member, b: Member): boolean {
   return a.id === b.id && a.life === b.life;
 }
 
+/** Whether a valid host is an IP address rather than a name. */
+export function isIpAddress(host: string): boolean {
+  return /^[\d.]+$|:/.test(host);
+}
+
 /** Whether both are reached at the same host and port. */
 export function hasSameAddress(a: Address, b: Address): boolean {
   return a.host === b.host && a.port === b.port;
@@ -98,8 +103,7 @@ export function hasSameAddress(a: Address, b: Address): boolean {
  * address and port. A host name or a forwarded port can point to a new process while the old one runs.
  */
 export function hasTakenPort(joiner: Member, isForwarded: boolean, earlier: Member): boolean {
-  const isIpAddress = /^[\d.]+$|:/.test(joiner.host);
-  return isIpAddress && !isForwarded && hasSameAddress(joiner, earlier);
+  return isIpAddress(joiner.host) && !isForwarded && hasSameAddress(joiner, earlier);
 }
 
 /** Its position among the members; -1 if it isn't one. */

@@ -400,6 +400,11 @@ export class ViewProcess implements GroupOutbox {
     if (this.#watch.tick(now)) {
       this.process.settle();
       if (this.frozenAt === Infinity) this.#watch.ask(this.process.needed, now);
+      else if (now - this.frozenAt >= HALTED_MS && !this.#succession.isCoordinating) {
+        // The coordinator may lack a quorum. This member only knows once it has tried the missing too.
+        const missed = [...this.view.members.keys()].filter((p) => this.#watch.isMissed(p));
+        this.#watch.ask(missed, now);
+      }
     }
     this.#watch.trackContact(this.frozenAt === Infinity, now);
     this.#beginIfWanted(now);

@@ -1,0 +1,80 @@
+/**
+ * Where to send what is meant for another process of a named group.
+ *
+ * Each site may write the addresses in its members file differently, so a process's own file decides.
+ * Processes that it doesn't list are reached where they advertise. The source addresses of datagrams
+ * correct the file in two cases:
+ *
+ * - A joiner that sends from the very address that it advertises has moved there, and the file is stale.
+ * - A host name may lead to a process's predecessor, or to nobody. A copy of an answer goes to the
+ *   source, so that a joiner learns why it waits, and a second group that there is a first.
+ *
+ * @module
+ */
+
+import type { Address } from "../../../core/protocol/address.ts";
+import { hasSameAddress, isIpAddress, type Member, type View } from "../views/view.ts";
+import { isForwarded, type ViewMessage } from "../views/view_messages.ts";
+import type { Contact } from "./standing_news.ts";
+
+/** How many processes outside the view are remembered: the latest. */
+const MAX_SOURCES = 100;
+
+/** Where a process's latest request to join, or announcement of its group, came from. */
+interface Source {
+  readonly address: Address;
+  readonly isJoiner: boolean;
+  /** Whether it is the address that the process advertises, and has bound itself. */
+  readonly isAdvertised: boolean;
+}
+
+/** One process's routes. */
+export class MemberRoutes {
+  readonly #listed: ReadonlyMap<string, Address>;
+  /** By `id`, the latest last. */
+  readonly #sources = new Map<number, Source>();
+
+  /** @param listed The members file; empty with a manager. */
+  constructor(listed: readonly Contact[]) {
+    this.#listed = new Map(listed.map((contact) => [contact.name, contact]));
+  }
+
+  /** Where to reach a process. */
+  addressOf(member: Member): Address {
+    const listed = this.#listed.get(member.name);
+    return listed === undefined || this.#sources.get(member.id)?.isAdvertised ? member : listed;
+  }
+
+  /** Takes in a message and its datagram's source address. */
+  note({ from, view: number, news }: ViewMessage, address: Address, view: View | null): void {
+    const isJoiner = news.type === "join";
+    if (!isJoiner && !(news.type === "inside" && number === 0)) return;
+    const isAdvertised = isJoiner
+      ? hasSameAddress(address, from) && !isForwarded(from, news.heard)
+      : this.#sources.get(from.id)?.isAdvertised ?? false;
+    this.#sources.delete(from.id);
+    this.#sources.set(from.id, { address, isJoiner, isAdvertised });
+    const outsiders = [...this.#sources.keys()].filter((id) => !isInView(id, view));
+    for (const id of outsiders.slice(0, -MAX_SOURCES)) this.#sources.delete(id);
+  }
+
+  /** A copy of a message to send to the source of its receiver's datagrams; null if none is needed. */
+  copyOf(
+    message: ViewMessage,
+    to: Member,
+    view: View | null,
+  ): { readonly message: ViewMessage; readonly address: Address } | null {
+    const source = this.#sources.get(to.id);
+    if (message.news.type !== "inside" || source === undefined) return null;
+    if (isIpAddress(this.addressOf(to).host) || isInView(to.id, view)) return null;
+    // View 0 isn't an answer, so a joiner isn't admitted while frames wouldn't reach it.
+    return {
+      message: source.isJoiner ? { ...message, view: 0 } : message,
+      address: source.address,
+    };
+  }
+}
+
+function isInView(id: number, view: View | null): boolean {
+  return view?.members.some((member) => member.id === id) ?? false;
+}
