@@ -8,7 +8,7 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Contact } from "../../multicast/protocol/standing/standing_news.ts";
 import type { View } from "../../multicast/protocol/views/view.ts";
-import type { Machine } from "./machine_network.ts";
+import { DOMAIN, type Machine } from "./machine_network.ts";
 import type { MemberWorld } from "./member_world.ts";
 import { SimulatedMember } from "./simulated_member.ts";
 
@@ -131,7 +131,7 @@ export class Deployment {
 
   #contactOf({ name, index, machine }: Slot): Contact {
     const { options: { addressing, discovery, hasFixedPorts }, processes } = this.#world;
-    const hosts = { ip: machine.ip, name: `${name}.example`, forwarded: `192.0.2.${index + 1}` };
+    const hosts = { ip: machine.ip, name: name + DOMAIN, forwarded: `192.0.2.${index + 1}` };
     const isFixed = hasFixedPorts || discovery === "file";
     const port = isFixed ? FIRST_FIXED_PORT + index : FIRST_EPHEMERAL_PORT + processes.length;
     return { name, host: hosts[addressing], port };

@@ -9,6 +9,7 @@ import type { Random } from "../../core/protocol/random.ts";
 import type { PartitionMode } from "../../simulation/simulator/faults.ts";
 import type { View } from "../../multicast/protocol/views/view.ts";
 import type { Deployment } from "./deployment.ts";
+import { closeConnections } from "./liveness_connections.ts";
 import type { Machine } from "./machine_network.ts";
 import type { MemberFaults } from "./member_options.ts";
 import type { MemberWorld } from "./member_world.ts";
@@ -104,7 +105,11 @@ export class FaultInjector {
     this.#world.counts.rejecting++;
     for (const process of running) {
       const isInside = inside.has(process.machine);
-      process.closeConnections(running.filter(({ machine }) => inside.has(machine) !== isInside));
+      closeConnections(
+        this.#world,
+        process,
+        running.filter(({ machine }) => inside.has(machine) !== isInside),
+      );
     }
   }
 
@@ -125,7 +130,7 @@ export class FaultInjector {
     for (const process of this.#some(this.#anyCount())) {
       this.#world.counts.proxyFailures++;
       this.#world.note("loses the proxy that carried its connections", process);
-      process.closeConnections(this.#deployment.running);
+      closeConnections(this.#world, process, this.#deployment.running);
     }
   }
 

@@ -23,10 +23,15 @@ const LOOK_UP_AGAIN_MS: Millis = 2000;
 /** Arrival order is tracked for this many machines. Later ones share their counters. */
 const TRACKED_MACHINES = 16;
 
+/** All host names end with this. */
+export const DOMAIN = ".example";
+
 /** A machine. */
 export class Machine {
   /** Counts machines from 1. */
   readonly number: number;
+  /** Its first IP address, which goes on leading to it. */
+  readonly ip: string;
   /** How often its IP address has changed. */
   addressChanges = 0;
   /** When its link has sent all full datagrams. */
@@ -36,11 +41,7 @@ export class Machine {
 
   constructor(number: number) {
     this.number = number;
-  }
-
-  /** Its first IP address. */
-  get ip(): string {
-    return `10.0.${this.number >> 8}.${this.number & 255}`;
+    this.ip = `10.0.${number >> 8}.${number & 255}`;
   }
 }
 

@@ -5,8 +5,9 @@
  * @module
  */
 
-import { formatAddress } from "../../core/protocol/address.ts";
+import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
+import { MemberRoutes } from "../../multicast/protocol/standing/member_routes.ts";
 import type { Contact, StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
 import type { StandingOutbox } from "../../multicast/protocol/standing/standing_options.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
@@ -15,7 +16,8 @@ import { streamOf } from "../../simulation/simulator/streams.ts";
 import type { Ending, ProcessNumber } from "../history/member_history.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
 import { stateCodec } from "../wire/replica_state.ts";
-import { type Datagram, type Machine, NameCache, type Socket } from "./machine_network.ts";
+import { attestPredecessor, closeConnections } from "./liveness_connections.ts";
+import { type Datagram, DOMAIN, type Machine, NameCache, type Socket } from "./machine_network.ts";
 import type { DatagramCodec } from "./member_parts.ts";
 import type { MemberWorld } from "./member_world.ts";
 import { SimulatedProgram } from "./simulated_program.ts";
@@ -71,8 +73,7 @@ export class SimulatedMember {
   readonly #launch: Launch;
   readonly #socket: Socket;
   readonly #names: NameCache;
-  /** Where the requests of each joiner came from, by its ID. */
-  readonly #joinerSources = new Map<number, Socket>();
+  readonly #routes: MemberRoutes;
   readonly #codec: DatagramCodec;
   readonly #registration: SimulatedRegistration | null;
   /** Each process's clock starts with the process. */
@@ -110,10 +111,11 @@ export class SimulatedMember {
     this.#launch = launch;
     this.#startedAt = this.#listedAt = world.time.nowMs;
     this.#socket = { machine, port: contact.port };
+    this.#routes = new MemberRoutes(file ?? []);
     this.#names = new NameCache(world.network);
     this.#codec = new world.Codec({
       order: world.options.order,
-      send: (to, bytes) => this.#send(to, bytes),
+      send: (to, bytes) => this.#send(this.#routes.addressOf(to), bytes),
     });
     this.number = world.processes.push(this) - 1;
     // IDs are in no order, and the low bits keep them distinct.
@@ -123,6 +125,7 @@ export class SimulatedMember {
     world.record({ event: "started", process: this.number, name: contact.name, address });
     machine.ports.set(contact.port, (datagram, from) => this.#receive(datagram, from));
     this.#registration = world.manager && new SimulatedRegistration(world, world.manager, this);
+    attestPredecessor(world, this);
     if (file === null) return;
     const list = { contacts: file, dead: [], isComplete: true, listedAt: this.#startedAt };
     this.after(0, () => this.meet(list));
@@ -203,7 +206,7 @@ export class SimulatedMember {
     if (dead.length === 0 || this.#group.status(this.now).state === "member") return;
     this.askContacts((other) =>
       other.act((group) => {
-        for (const { name, host, port } of dead) group.confirmDead({ name, host, port });
+        for (const contact of dead) group.confirmDead(contact);
       })
     );
   }
@@ -257,25 +260,8 @@ export class SimulatedMember {
     this.machine.ports.delete(this.contact.port);
     world.record({ event: "ended", process: this.number, how, reason });
     if (how !== "crashed") this.#registration?.close();
-    if (!isSilent) this.closeConnections(world.processes);
+    if (!isSilent) closeConnections(world, this, world.processes);
     this.#launch.onEnd(this);
-  }
-
-  /** Closes the liveness connections that these processes have to this one, and refuses new ones. Only a
-   * process on the same machine can tell whether it has really exited. */
-  closeConnections(watchers: readonly SimulatedMember[]): void {
-    const { network, counts } = this.#world;
-    for (const watcher of watchers) {
-      const member = watcher.group?.members.find(({ id }) => id === this.id);
-      if (watcher === this || member === undefined || !watcher.isRunning) continue;
-      const isLocal = watcher.machine === this.machine;
-      if (!this.isRunning && !network.canConnect(watcher.machine, this.machine)) continue;
-      const isProof = isLocal && !this.isRunning;
-      watcher.after(isLocal ? 1 : 1.5 * network.roundTripMs, () => {
-        counts[isProof ? "proofs" : "suspicions"]++;
-        watcher.act((group) => isProof ? group.end(member) : group.suspect(member));
-      });
-    }
   }
 
   /** Takes in what the protocol tells the program. */
@@ -334,8 +320,9 @@ export class SimulatedMember {
       tell: (to, message) => {
         this.#countViewMessage();
         if (this.#viewMessages % ENCODED_EVERY === 0) codec.tell(to, message);
-        else this.#send(to, message);
-        if (message.news.type === "inside") this.#copyToJoiner(to, message);
+        else this.#send(this.#routes.addressOf(to), message);
+        const copy = this.#routes.copyOf(message, to, this.#group!.view);
+        if (copy !== null) this.#send(copy.address, copy.message);
       },
     };
     return parts.makeGroup(
@@ -375,23 +362,12 @@ export class SimulatedMember {
     else this.#deferred.push(action);
   }
 
-  #send(to: Member, datagram: Datagram): void {
-    const { network, options } = this.#world;
-    // As in `StandingHost`, the process's own members file decides where a name is.
-    const { host, port } = this.file?.find(({ name }) => name === to.name) ?? to;
-    const machine = options.addressing === "name"
+  #send({ host, port }: Address, datagram: Datagram): void {
+    const { network } = this.#world;
+    const machine = host.endsWith(DOMAIN)
       ? this.#names.resolve(host, port, this.now)
       : network.lookUp(host);
     if (machine !== undefined) network.transmit(this.#socket, machine, port, datagram);
-  }
-
-  /** As in `JoinerSources`: a host name may still lead to a joiner's predecessor. */
-  #copyToJoiner({ id }: Member, message: ViewMessage): void {
-    const { options, network } = this.#world;
-    const source = this.#joinerSources.get(id);
-    if (source === undefined || options.addressing !== "name") return;
-    if (this.#group!.members.some((member) => member.id === id)) return;
-    network.transmit(this.#socket, source.machine, source.port, message);
   }
 
   #receive(datagram: Datagram, from: Socket): void {
@@ -403,7 +379,7 @@ export class SimulatedMember {
     this.#names.hear(from, this.now);
     this.act((group) => {
       const receive = (message: ViewMessage, now: Millis) => {
-        if (message.news.type === "join") this.#joinerSources.set(message.from.id, from);
+        this.#routes.note(message, { host: from.machine.ip, port: from.port }, group.view);
         return group.receive(message, now);
       };
       if (!(datagram instanceof Uint8Array)) return void receive(datagram as ViewMessage, this.now);

@@ -174,11 +174,10 @@ export class SimulatedRegistration {
     this.#world.counts.proofs += dead.length;
     const contacts = entries.filter((entry) => !dead.includes(entry))
       .map((entry) => this.#contactOf(entry));
-    // A contact with the same name and address is a later process.
-    this.#dead = [...this.#dead, ...dead.map(({ name, udp }) => this.#contactOf({ name, udp }))]
-      .filter((one) =>
-        !contacts.some((other) => one.name === other.name && isSameAddress(one, other))
-      );
+    this.#dead = [
+      ...this.#dead,
+      ...dead.map(({ name, udp, id }) => this.#contactOf({ name, udp, id })),
+    ];
     const isComplete = this.#manager.upMs >= KNOWS_ALL_AFTER_MS;
     const list = { contacts, dead: this.#dead, isComplete, listedAt: now };
     this.#member.after(this.#world.network.roundTripMs / 2, () => this.#member.meet(list));
