@@ -6,6 +6,7 @@
 
 import { formatTime } from "../../core/history/breach_place.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
+import { findDisruption } from "./judge_majority.ts";
 import { findDelay } from "./judge_pace.ts";
 import type {
   LockAsked,
@@ -28,6 +29,7 @@ const CHECKS = [
   checkExclusion,
   checkFencing,
   checkOneToken,
+  checkMajority,
   checkAlive,
   checkServed,
   checkRotation,
@@ -115,6 +117,11 @@ export function checkOneToken({ events }: RingHistory): RingViolation | null {
 function describeSecond({ node }: TokenArrived, made: TokenArrived): string {
   return `this one first appeared at node ${node}, and the other was made at node ${made.node} at ` +
     formatTime(made.at);
+}
+
+function checkMajority(history: RingHistory): RingViolation | null {
+  const witness = findDisruption(history);
+  return witness === null ? null : { property: "majority", witness };
 }
 
 /** Checks arrivals since all was well, and what nodes know at the end. */

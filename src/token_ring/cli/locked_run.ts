@@ -188,8 +188,8 @@ export class LockedRun {
         this.#obstacle = `${printable(holder)} has it (fence ${fence})`;
         terminal.progress(`Waiting for the lock: ${this.#obstacle}`);
       },
-      quorum: (hasQuorum, reached, machines) => {
-        const obstacle = hasQuorum ? "" : describeMinority(reached, machines);
+      quorum: (hasQuorum, reached, machines, waitsFor) => {
+        const obstacle = hasQuorum ? "" : describeMinority(reached, machines, waitsFor);
         if (obstacle === this.#obstacle || this.#isStarted) return;
         this.#obstacle = obstacle;
         if (hasQuorum) return;

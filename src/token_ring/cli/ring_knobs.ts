@@ -142,6 +142,27 @@ export const RING_FAULT_KNOBS = {
     "How long nobody hears anybody late in the fault period; the first node to be elected after " +
     "that may crash",
   ],
+  "--one-way": [
+    "oneWayMs",
+    spell,
+    "For how long, until the end of the fault period, a minority of the nodes can't send, can't " +
+    "receive, or has lost some of its links",
+  ],
+  "--rejects": [
+    "rejectRate",
+    share,
+    "Share of machines whose firewalls reject datagrams during a cut, as a closed port does",
+  ],
+  "--moves": [
+    "moves",
+    times,
+    "How often a node is restarted at a new address, which the others have to look up",
+  ],
+  "--list-changes": [
+    "listChanges",
+    count(0, 15),
+    "How often machines are added to the machines file or removed, by a rolling restart",
+  ],
   "--link-cuts": [
     "linkCuts",
     count(0, 50),

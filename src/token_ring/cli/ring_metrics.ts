@@ -14,7 +14,7 @@ export const RING_METRICS: Metrics<RingFigures> = {
   mpcomm_ring_machines: gauge("Machines in the file", ({ machines }) => machines),
   mpcomm_ring_members: gauge("Nodes that the token goes to", ({ view }) => view.length),
   mpcomm_ring_quorum: gauge(
-    "1 while most machines answer, so that the lock can be granted",
+    "1 while a majority answers this node, so that it can get the lock",
     ({ hasQuorum }) => hasQuorum === null ? null : Number(hasQuorum),
   ),
   mpcomm_ring_epoch: gauge(

@@ -15,7 +15,7 @@ import { RingClient } from "../host/ring_client.ts";
 import { addressOf, type RingMachine } from "../host/ring_machines.ts";
 import type { RingEvent, RingNode } from "../host/ring_node.ts";
 import { openToStay } from "../host/ring_place.ts";
-import { asUsageError, loadMachines, nextOf, placeOf } from "./machines_file.ts";
+import { asUsageError, listenOf, loadMachines, nextOf, placeOf } from "./machines_file.ts";
 import { RING_METRICS } from "./ring_metrics.ts";
 import type { TokenringOptions } from "./tokenring_command.ts";
 import { describeStatus, TokenringOutput } from "./tokenring_output.ts";
@@ -41,7 +41,15 @@ export async function runTokenring(
   if (place === null) return signals.exitCode(0);
   const { name } = machines[place.self]!;
   using output = new TokenringOutput(terminal, name);
-  const opened = await openNode(options, door, machines, place, output, signals.stop);
+  const listen = await listenOf(options, machines[place.self]!, terminal);
+  const opened = await openNode(
+    { ...options, listen },
+    door,
+    machines,
+    place,
+    output,
+    signals.stop,
+  );
   if (opened === null) return signals.exitCode(0);
   const [node, tell] = opened;
   const session = new TokenringSession(node, output);
@@ -52,7 +60,10 @@ export async function runTokenring(
   using _hint = hintIfAlone(machines, isAlone, terminal);
   try {
     warnIfExposed(node.address.host, door, terminal);
-    warnIfHidden(node.address.host, machines[place.self]!, machines, terminal);
+    // With --listen, a proxy may stand between a loopback address and the others.
+    if (listen === undefined) {
+      warnIfHidden(node.address.host, machines[place.self]!, machines, terminal);
+    }
     output.listening(node.address, machines.length, node.isStarted);
     serve(terminal, door, RING_METRICS, () => node.figures);
     tell((event) => session.follow(event));
@@ -72,7 +83,7 @@ export async function runTokenring(
 /** Opens the node, or returns null if stopped before that. Warnings are told at once, and what else
  * happens before somebody listens is told then. */
 async function openNode(
-  { lease, pace, state }: TokenringOptions,
+  { lease, pace, state, listen, dead }: TokenringOptions,
   door: Door,
   machines: readonly RingMachine[],
   place: Place,
@@ -90,6 +101,8 @@ async function openNode(
     leaseMs: lease,
     paceMs: pace,
     stateFile: state,
+    listen,
+    dead,
     door,
     onEvent: (event: RingEvent) => onEvent(event),
   };
@@ -142,8 +155,9 @@ export async function runTokenringStatus(
   const door = await openDoor(options, terminal);
   const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = placeOf(name, machines, "--name", path);
+  const listen = await listenOf(options, machines[self]!, terminal);
   const client = await RingClient.connect(
-    await addressOf({ machines, self, leaseMs: lease, door }),
+    await addressOf({ machines, self, leaseMs: lease, door, listen }),
   );
   try {
     const status = await client.status();

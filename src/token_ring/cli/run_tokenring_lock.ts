@@ -8,7 +8,7 @@ import { openDoor } from "../../core/cli/secret_option.ts";
 import { CommandError } from "../../core/host/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
 import { LockedRun, type LockedRunEnd } from "./locked_run.ts";
-import { asUsageError, loadMachines, nextOf, placeOf } from "./machines_file.ts";
+import { asUsageError, listenOf, loadMachines, nextOf, placeOf } from "./machines_file.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { TokenringOptions } from "./tokenring_command.ts";
@@ -66,6 +66,8 @@ async function nodeOf(
     leaseMs: lease,
     paceMs: pace,
     stateFile: state,
+    listen: await listenOf(options, machines[self]!, terminal),
+    dead: options.dead,
     door: await openDoor(options, terminal),
     onEvent: (event) => {
       if (event.type === "warning") terminal.warn(event.reason);

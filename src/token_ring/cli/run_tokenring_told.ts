@@ -14,7 +14,7 @@ import { NotLetIn } from "../../core/host/door.ts";
 import { RingClient } from "../host/ring_client.ts";
 import { addressOf, type RingNodeAddress } from "../host/ring_machines.ts";
 import type { RingCommand } from "../host/ring_lock.ts";
-import { loadMachines, placeOf } from "./machines_file.ts";
+import { listenOf, loadMachines, placeOf } from "./machines_file.ts";
 import { EXIT_BUSY, EXIT_TIMEOUT } from "./run_tokenring_lock.ts";
 import type { TokenringOptions } from "./tokenring_command.ts";
 import { describeMinority, TokenringOutput } from "./tokenring_output.ts";
@@ -29,7 +29,10 @@ export async function runTokenringTold(
   const machines = await loadMachines(path, (text) => terminal.warn(text));
   const self = placeOf(name, machines, "--name", path);
   const node = await addressOf({
-    ...{ machines, self, leaseMs: lease },
+    machines,
+    self,
+    leaseMs: lease,
+    listen: await listenOf(options, machines[self]!, terminal),
     door: await openDoor(options, terminal),
   });
   using output = new TokenringOutput(terminal, node.node);
@@ -52,9 +55,10 @@ export async function runTokenringTold(
       output.refuse(command, story);
       stopped.resolve(EXIT_BUSY);
     },
-    quorum(hasQuorum, reached, machines) {
-      obstacle = hasQuorum ? "" : `: ${describeMinority(reached, machines)}`;
-      if (!hasQuorum) terminal.warn(describeMinority(reached, machines));
+    quorum(hasQuorum, reached, machines, waitsFor) {
+      const minority = describeMinority(reached, machines, waitsFor);
+      obstacle = hasQuorum ? "" : `: ${minority}`;
+      if (!hasQuorum) terminal.warn(minority);
     },
   }).then(({ isDone, story, fence }) => {
     terminal.progress("");

@@ -32,7 +32,8 @@ export const command: Command<SimulateTokenringOptions> = {
   usage: ["simulate tokenring [OPTIONS]", "simulate tokenring --bug list"],
   description: [
     "Runs the same nodes as over sockets, but in virtual time, each with its own clock, and " +
-    "with faults drawn from a seed: lost, duplicated and late datagrams, partitions, and " +
+    "with faults drawn from a seed: lost, duplicated and late datagrams, partitions, lasting " +
+    "one-way faults, changes of the machines file, and " +
     "crashes and pauses between any two steps, even of the node that has the lock. Every run " +
     "is judged. While there are faults, no two nodes may ever use the lock at the same time. " +
     "After everything has healed, there must be one token, and every waiting node must get " +

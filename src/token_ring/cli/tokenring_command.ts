@@ -25,7 +25,8 @@ import { serviceOptions } from "../../core/cli/service.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { duration } from "../../core/cli/values/quantities.ts";
 import { anyText } from "../../core/cli/values/value_parser.ts";
-import { name, word } from "../../core/cli/values/words.ts";
+import { listenAddress } from "../../core/cli/values/address.ts";
+import { name, names, word } from "../../core/cli/values/words.ts";
 import { file } from "../../core/cli/values/path.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { wordBeforeSeparator } from "../../core/cli/user_command.ts";
@@ -53,6 +54,18 @@ const parser = merge(
       "The node to pass the token to (default: ask in a terminal, otherwise the next one in " +
         "the file)",
     ),
+    listen: maybe(
+      "--listen",
+      listenAddress(),
+      "The UDP and TCP address to listen on, such as 0.0.0.0:6001 behind NAT or in a container. " +
+        "Give it to lock, status and the other actions too (default: the node's address in the file)",
+    ),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "The address where others reach this node, which must be its address in the file; port 0 " +
+        "stands for the port of --listen (default: the node's address in the file)",
+    ),
     start: toggle(["--start"], "Start the ring: make the token if there is none yet"),
     pace: defaulted(
       "--pace",
@@ -72,6 +85,12 @@ const parser = merge(
       file(),
       "The file that stores the node's last vote (default: below $XDG_STATE_HOME or " +
         "~/.local/state)",
+    ),
+    dead: maybe(
+      "--dead",
+      names(),
+      "After a change of the machines file: don't wait for these machines, which the file no " +
+        "longer lists at the same address. If they still run, two nodes can have the lock",
     ),
     try: toggle(["--try"], "With lock: don't wait if somebody else has the lock"),
     timeout: maybe(
@@ -101,6 +120,10 @@ export const command: Command<TokenringOptions> = {
     "minority reports no quorum, and grants nothing.",
     "The file has lines of NAME HOST:PORT (# begins a comment), or is a JSON object " +
     '{"NAME": "HOST:PORT"}. All nodes need the same machines in it, in any order, and the same --lease.',
+    "To add, remove or move machines, restart the nodes with the new file, together or one by " +
+    "one. A node remembers its previous file, and waits until a majority of those machines runs " +
+    "with the new one; fencing numbers keep growing. Machines that are new to the ring must be " +
+    "a minority of the new file.",
     "Commands, one per line: start (make the token if there is none yet; once, at any node), " +
     "lock, unlock, status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal pass the token " +
     "on and leave the ring. When a script's input on stdin ends, the node keeps running until " +
@@ -148,6 +171,9 @@ export const command: Command<TokenringOptions> = {
     }
     if (action !== undefined && metrics !== undefined) {
       throw new UsageError(`--metrics: can't be used with ${action}, only for a node`);
+    }
+    if (action !== undefined && command.length === 0 && options.dead !== undefined) {
+      throw new UsageError(`--dead: can't be used with ${action}; restart the node with it`);
     }
     if (command.length > 0 && json) {
       throw new UsageError("--json: can't be used with lock -- COMMAND, whose stdout it has");

@@ -45,7 +45,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
       case "holder":
         return this.#holder(event.name, event.fence, isWaiting && event.name === this.self);
       case "quorum":
-        return this.#quorum(event.hasQuorum, event.reached, event.machines);
+        return this.#quorum(event.hasQuorum, event.reached, event.machines, event.waitsFor);
       case "warning":
         this.event({ event: "warning", reason: event.reason });
         return this.terminal.warn(event.reason);
@@ -107,11 +107,12 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     else if (!isUser) this.notice(`${name} has the lock (fence ${fence})`);
   }
 
-  #quorum(hasQuorum: boolean, reached: number, machines: number): void {
+  #quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
     const needed = majority(machines);
     this.event({ event: "quorum", quorum: hasQuorum, reached, needed, machines });
     if (hasQuorum) this.notice(`A majority answers: ${reached} of ${machines} machines`);
-    else this.terminal.warn(describeMinority(reached, machines));
+    // A wait for a change of the list has a warning of its own.
+    else if (waitsFor === undefined) this.terminal.warn(describeMinority(reached, machines));
   }
 
   protected override flush(): void {
@@ -122,13 +123,14 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   }
 }
 
-/** Says that the lock isn't granted to anybody. */
-export function describeMinority(reached: number, machines: number): string {
+/** Says why this node can't get the lock. */
+export function describeMinority(reached: number, machines: number, waitsFor?: string): string {
+  if (waitsFor !== undefined) return `no quorum: ${waitsFor}`;
   const answer = reached === 1 ? "answers" : "answer";
   return `no quorum: only ${reached} of ${machines} machines ${answer}; ${
     majority(machines)
   } are ` +
-    "needed, so nobody is granted the lock";
+    "needed, so this node is not granted the lock";
 }
 
 /** What a node knows, in a sentence. `state` is its user's state, if it has a user. */
@@ -137,6 +139,7 @@ export function describeStatus(status: RingNodeStatus, state: string | null): st
     status;
   const own = state === null ? node : `${node} is ${state}`;
   const refused = describeRefusals(status.refused);
+  if (status.waitsFor !== undefined) return `${own}: ${status.waitsFor}`;
   if (!isStarted) {
     return `${own}: no token is known yet${refused === null ? "" : `; ${refused}`}`;
   }

@@ -150,9 +150,9 @@ export class TokenringSession implements LockListener, RingUser {
     this.#asker?.busy(holder, fence);
   }
 
-  quorum(hasQuorum: boolean, reached: number, machines: number): void {
+  quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
     // The node's own event reports it here.
-    this.#asker?.quorum(hasQuorum, reached, machines);
+    this.#asker?.quorum(hasQuorum, reached, machines, waitsFor);
   }
 
   #unlock(before: RingState, reason = "somebody typed unlock"): void {

@@ -88,6 +88,17 @@ export interface Period {
   readonly until: Millis;
 }
 
+/** The time in which the same links of a minority were cut, and nothing else went wrong. */
+export interface LastingFault extends Period {
+  /** A majority that had all links among itself. */
+  readonly healthy: readonly ProcessId[];
+  /** How long a request there may wait while the lock is free. */
+  readonly waitMs: Millis;
+  /** By node: whether it had two-way contact with a majority, and whether it said so at the end. */
+  readonly hasQuorum: readonly boolean[];
+  readonly reportsQuorum: readonly boolean[];
+}
+
 /** A run. */
 export interface RingHistory {
   readonly nodes: number;
@@ -108,6 +119,8 @@ export interface RingHistory {
   readonly crashes: readonly HolderCrash[];
   /** When nothing had gone wrong for a while. */
   readonly calm: readonly Period[];
+  /** Undefined if the run had none that can be judged. */
+  readonly lasting?: LastingFault;
   /** What each node knew at the end; null for one that wasn't up. */
   readonly knowledge: readonly (RingNodeKnowledge | null)[];
 }
@@ -117,6 +130,7 @@ export const RING_MEANINGS = {
   exclusion: "At most one node uses the lock at a time",
   fencing: "Each grant has a higher fencing number than all earlier ones",
   "one-token": "There is only one token in each epoch",
+  majority: "A connected majority gets the lock whatever links the others have lost",
   // It reaches every node, and all agree on who is in the ring.
   alive: "After the faults end, there is one token, and all nodes agree on it",
   served: "After the faults end, every waiting node gets the lock",

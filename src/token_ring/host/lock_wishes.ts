@@ -97,9 +97,9 @@ export class LockWishes {
     }
   }
 
-  quorum(hasQuorum: boolean, reached: number, machines: number): void {
+  quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
     for (const { listener } of this.#wishes.values()) {
-      this.#news.add(() => listener.quorum(hasQuorum, reached, machines));
+      this.#news.add(() => listener.quorum(hasQuorum, reached, machines, waitsFor));
     }
   }
 }

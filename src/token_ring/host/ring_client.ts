@@ -98,11 +98,12 @@ export class RingClient implements Lockable {
       if (reply === null) throw noAnswer(this.#connection, this.#node);
       if (reply.type === "busy") listener.busy(reply.holder, reply.fence);
       else if (reply.type === "quorum") {
-        listener.quorum(reply.hasQuorum, reply.reached, reply.machines);
+        listener.quorum(reply.hasQuorum, reply.reached, reply.machines, reply.waitsFor);
       } else if (reply.type === "done") {
         // It keeps a lock only for somebody who knows.
         void this.#connection.send({ type: "alive", sentAt: performance.now() });
-        await this.#connection.receive();
+        const isRepeated = await this.#connection.receive() !== undefined;
+        if (reply.willRepeat && !isRepeated) throw noAnswer(this.#connection, this.#node);
         return { isDone: true, story: reply.story, fence: reply.fence };
       } else if (reply.type === "error" || reply.type === "lost") {
         return { isDone: false, story: reply.reason, fence: null };
@@ -253,7 +254,7 @@ class RemoteLock implements LockHandle {
       case "busy":
         return listener?.busy(reply.holder, reply.fence);
       case "quorum":
-        return listener?.quorum(reply.hasQuorum, reply.reached, reply.machines);
+        return listener?.quorum(reply.hasQuorum, reply.reached, reply.machines, reply.waitsFor);
       case "lost":
         this.#listener = null;
         return listener?.lost(reply.reason);

@@ -131,12 +131,12 @@ export class RingControl {
   /** Passes a command from another process on to the node's user. */
   async #serveCommand(connection: TcpConnection, { command }: RingCommandRequest): Promise<void> {
     const end = Promise.withResolvers<RingReply>();
+    const repeat = command === "lock" && { willRepeat: true };
     const takeBack = this.#host.user?.obey(command, {
-      done: (story, fence) => end.resolve({ type: "done", story, fence }),
+      done: (story, fence) => end.resolve({ type: "done", story, fence, ...repeat }),
       refused: (reason) => end.resolve({ type: "error", reason }),
       busy: (holder, fence) => void connection.send({ type: "busy", holder, fence }),
-      quorum: (hasQuorum, reached, machines) =>
-        void connection.send({ type: "quorum", hasQuorum, reached, machines }),
+      quorum: (...quorum) => void connection.send(quorumReply(...quorum)),
     });
     if (takeBack === undefined) {
       end.resolve({ type: "error", reason: "nobody is there to do that" });
@@ -144,8 +144,11 @@ export class RingControl {
     const isConfirmed = next(connection).then((word) => word?.type === "alive");
     const reply = await Promise.race([end.promise, isConfirmed.then(() => null)]);
     if (reply !== null) await connection.send(reply);
-    // Whoever has stopped waiting doesn't know of the lock.
-    if (command === "lock" && reply?.type !== "error" && !await isConfirmed) takeBack?.();
+    if (command !== "lock" || reply?.type === "error") return;
+    // A client that has stopped waiting doesn't know of the lock. But the connection may also have
+    // been reset under a live client, so that one only relies on the lock after a second `done`.
+    if (!await isConfirmed) takeBack?.();
+    else if (reply !== null) await connection.send(reply);
   }
 
   /** Takes tokens from the previous node, over one connection at a time. */
@@ -180,6 +183,15 @@ export class RingControl {
     const differences = this.#host.differsFrom(group, terms);
     return differences === null ? null : `${node} is in another ring: ${differences}`;
   }
+}
+
+function quorumReply(
+  hasQuorum: boolean,
+  reached: number,
+  machines: number,
+  waitsFor?: string,
+): RingReply {
+  return { type: "quorum", hasQuorum, reached, machines, ...(waitsFor && { waitsFor }) };
 }
 
 /** The next request; null if there is no valid one. */
@@ -290,8 +302,8 @@ export class RingControlSession implements LockListener {
     this.#say({ type: "busy", holder, fence });
   }
 
-  quorum(hasQuorum: boolean, reached: number, machines: number): void {
-    this.#say({ type: "quorum", hasQuorum, reached, machines });
+  quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
+    this.#say(quorumReply(hasQuorum, reached, machines, waitsFor));
   }
 
   #say(reply: RingReply): void {

@@ -60,6 +60,8 @@ export interface RingListsPort {
   /** Handles a datagram again. */
   readonly receive: (bytes: Uint8Array, from: Address) => void;
   readonly warn: (reason: string) => void;
+  /** The machine `sender` runs with a list that isn't this ring's. */
+  readonly sawOtherList: (sender: RingMachine, list: readonly RingMachine[]) => void;
 }
 
 /** Encodes and decodes the datagrams of a node, in all lists that it knows. */
@@ -146,7 +148,7 @@ export class RingLists {
     for (const [i, machine] of machines.entries()) stranger.machines[first + i] = machine;
     const list = Array.from({ length: size }, (_, i) => stranger.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
-    if (!stranger.isOther) void this.#judge(group, list, leaseMs, list[number]!.name, from);
+    if (!stranger.isOther) void this.#judge(group, list, leaseMs, list[number]!, from);
     return false;
   }
 
@@ -155,9 +157,10 @@ export class RingLists {
     group: number,
     list: readonly RingMachine[],
     leaseMs: Millis,
-    name: string,
+    sender: RingMachine,
     from: Address,
   ): Promise<void> {
+    const { name } = sender;
     const { machines } = this.#port;
     if ((await identifyRing(list, leaseMs)).group !== group) {
       return void this.#strangers.delete(group);
@@ -165,6 +168,7 @@ export class RingLists {
     const differences = differencesOf({ machines: list, leaseMs }, this.#port);
     if (differences !== null) {
       Object.assign(this.#strangerOf(group), { isOther: true, kept: [] });
+      this.#port.sawOtherList(sender, list);
       return this.#warn(`${name} (${formatAddress(from)}) is in another ring: ${differences}`);
     }
     if (this.knows(group)) return;

@@ -25,8 +25,10 @@ export interface LockListener {
   unanswered?(reason: string): void;
   /** Somebody else has the lock now. Repeated now and then. */
   busy(holder: string, fence: number): void;
-  /** Whether a majority of the machines answers. Without one nobody gets the lock. */
-  quorum(hasQuorum: boolean, reached: number, machines: number): void;
+  /** Whether a majority of the machines answers. Without one this node gets no lock.
+   *
+   * @param waitsFor Why the node takes no part in the ring yet, if that is the cause. */
+  quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void;
 }
 
 /** Hears what becomes of a command from another process. */

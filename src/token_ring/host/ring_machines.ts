@@ -5,11 +5,17 @@
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { MAX_NODES } from "../protocol/messages.ts";
-import { type Address, formatAddress, unmapHost } from "../../core/protocol/address.ts";
+import { type MachineId, MAX_NODES } from "../protocol/messages.ts";
+import {
+  type Address,
+  formatAddress,
+  isUnspecified,
+  unmapHost,
+} from "../../core/protocol/address.ts";
 import type { DatagramSocket } from "../../core/host/datagram_socket.ts";
 import type { Door } from "../../core/host/door.ts";
 import { AddressBook } from "../../core/host/address_book.ts";
+import { isIP } from "../../core/host/resolve.ts";
 import type { RingMachine } from "../wire/ring_lists.ts";
 
 export type { RingMachine };
@@ -38,8 +44,34 @@ export async function identifyRing(
   const list = await hashOf(machines);
   const group = await hash(`${list.toHex()} ${leaseMs}`);
   const number = new DataView(group.buffer).getBigUint64(0) >> 11n; // 53 bits
-  const ring = await hashOf(inCommonForm(machines));
-  return { ring: nameOf(ring), list: nameOf(list), group: Number(number) };
+  return { ring: await ringOf(machines), list: nameOf(list), group: Number(number) };
+}
+
+/** The `ring` of a {@linkcode RingIdentity}. */
+export async function ringOf(machines: readonly RingMachine[]): Promise<string> {
+  return nameOf(await hashOf(inCommonForm(machines)));
+}
+
+/** The machines as `NAME HOST:PORT`, the same in whatever order and spelling they are listed. */
+export function linesOf(machines: readonly RingMachine[]): string[] {
+  return inCommonForm(machines).map(({ name, address }) => `${name} ${formatAddress(address)}`);
+}
+
+/** The name in such a line. */
+export function nameIn(line: string): string {
+  return line.slice(0, line.lastIndexOf(" "));
+}
+
+/** The address in such a line. */
+export function addressIn(line: string): string {
+  return line.slice(line.lastIndexOf(" ") + 1);
+}
+
+/** The ID of the machine in such a line: its 32-bit FNV-1a hash. */
+export function machineIdOf(line: string): MachineId {
+  let hash = 0x811c9dc5;
+  for (const byte of new TextEncoder().encode(line)) hash = Math.imul(hash ^ byte, 0x01000193);
+  return hash >>> 0;
 }
 
 function hashOf(machines: readonly RingMachine[]): Promise<Uint8Array<ArrayBuffer>> {
@@ -88,16 +120,23 @@ export interface RingNodeAddress {
 
 /** Where `self` does. */
 export async function addressOf(
-  { machines, self, leaseMs, door }: {
+  { machines, self, leaseMs, door, listen }: {
     readonly machines: readonly RingMachine[];
     readonly self: ProcessId;
     readonly leaseMs: Millis;
     readonly door?: Door | undefined;
+    readonly listen?: Address | undefined;
   },
 ): Promise<RingNodeAddress> {
-  const { name: node, address } = machines[self]!;
+  const { name: node, address: listed } = machines[self]!;
+  const address = listen === undefined ? listed : reachedLocally(listen);
   const { group } = await identifyRing(machines, leaseMs);
   return { node, address, group, machines, leaseMs, door };
+}
+
+/** Where processes of this machine reach a socket that is bound to this address. */
+function reachedLocally({ host, port }: Address): Address {
+  return { host: isUnspecified(host) ? (host.includes(":") ? "::1" : "127.0.0.1") : host, port };
 }
 
 /** Different in each process of a node; never 0. */
@@ -121,6 +160,8 @@ async function hash(text: string): Promise<Uint8Array<ArrayBuffer>> {
 export class RingDestinations {
   readonly #machines: readonly RingMachine[];
   readonly #book: AddressBook;
+  /** By node, for IP literals: they never change, and a token may go there at each hop. */
+  readonly #fixed: (readonly Deno.NetAddr[] | null)[];
 
   constructor(
     machines: readonly RingMachine[],
@@ -128,11 +169,14 @@ export class RingDestinations {
   ) {
     this.#machines = machines;
     this.#book = new AddressBook(socket);
+    this.#fixed = machines.map(({ address }) =>
+      isIP(address.host) === 0 ? null : this.#book.find(address).addresses
+    );
   }
 
   /** Where to send; nowhere while the name of its host is being looked up. */
   of(node: ProcessId): readonly Deno.NetAddr[] {
-    return this.#book.find(this.#machines[node]!.address).addresses;
+    return this.#fixed[node] ?? this.#book.find(this.#machines[node]!.address).addresses;
   }
 
   /** Whether a machine of the file has this address. */

@@ -1,6 +1,6 @@
 /**
- * What a node of a token ring keeps across restarts: its vote, and whether it may have made
- * promises that a new process doesn't know of.
+ * What a node of a token ring keeps across restarts: its vote, its lists of machines, and whether it
+ * may have made promises that a new process doesn't know of.
  *
  * The file has a few lines and is replaced as a whole: a power failure leaves either the old or the
  * new one.
@@ -10,9 +10,13 @@
 
 import { basename, dirname, join } from "node:path";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { voteWithOtherNumbers } from "../protocol/acceptor.ts";
-import { MAX_EPOCH, MAX_NODES, type Vote } from "../protocol/messages.ts";
+import { MAX_EPOCH, MAX_NODES, MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
+import type { RingMachine } from "../wire/ring_lists.ts";
+import { VoteFileLock } from "./vote_file_lock.ts";
+import { inherit, type Inheritance, isSameRing, MAX_EARLIER, withList } from "./ring_lineage.ts";
 import {
+  array,
+  boolean,
   type Check,
   integer,
   nullable,
@@ -30,7 +34,7 @@ import { unlessTransient } from "../../core/host/transient_error.ts";
 const FORMAT = "mpcomm token ring 1";
 
 /** The longest file that is read, in bytes. */
-const LONGEST_FILE_BYTES = 4096;
+const LONGEST_FILE_BYTES = 1024 * 1024;
 
 /** What is wrong with a node's file, in one line that names it. */
 export class VoteFileError extends Error {
@@ -43,6 +47,12 @@ export interface VoteFileOwner {
   readonly ring: string;
   /** Identifies the list of them in the machines file, and so the numbers of the nodes. */
   readonly list: string;
+  /** Keeps other processes from the file; without it, nothing does. */
+  readonly lock?: VoteFileLock;
+  /** That list. */
+  readonly machines: readonly RingMachine[];
+  /** The `HOST:PORT` that the node has bound. */
+  readonly bound: string;
   /** The node's name. */
   readonly node: string;
   /** Its number in the list. */
@@ -65,10 +75,29 @@ export interface Contents {
   /** When the last process's support has run out, in seconds since the machine started; null if it
    * didn't get to say so, or is still running. */
   readonly supportsUntilSeconds: number | null;
+  /** Earlier versions leave it out. */
+  readonly lists?: StoredLists | undefined;
+}
+
+/** A node's lists of machines, each as lines of `NAME HOST:PORT`. */
+export interface StoredLists {
+  readonly current: readonly string[];
+  /** These three are those of a `ListState`. */
+  readonly previous: readonly (readonly string[])[];
+  readonly floor: number;
+  readonly isUsed: boolean;
+  /** The node's own lines in this list and in earlier ones, the latest first. */
+  readonly own: readonly string[];
+  /** The rings of its earlier lists, the latest first. */
+  readonly earlier: readonly string[];
+  /** The address that it has bound. */
+  readonly bound: string;
 }
 
 /** The longest lease a node may have. */
 export const MAX_LEASE_MS: Millis = 600_000;
+
+const LINE = text(1, 512);
 
 const CONTENTS: Check<Contents> = record<Contents>({
   format: oneOf([FORMAT]),
@@ -79,85 +108,106 @@ const CONTENTS: Check<Contents> = record<Contents>({
   candidate: integer(0, MAX_NODES - 1),
   leaseMs: number(0, MAX_LEASE_MS),
   supportsUntilSeconds: nullable(number(0, Number.MAX_SAFE_INTEGER)),
+  lists: optional(record<StoredLists>({
+    current: array(LINE, MAX_NODES),
+    previous: array(array(LINE, MAX_NODES), MAX_PREVIOUS),
+    floor: integer(0, MAX_EPOCH),
+    isUsed: boolean,
+    own: array(LINE, MAX_PREVIOUS),
+    earlier: array(text(1, 64), MAX_EARLIER),
+    bound: LINE,
+  })),
 });
 
 /** A node's file, while its process runs. */
 export class RingVoteFile {
   readonly path: string;
+  readonly #lock: VoteFileLock | undefined;
   readonly #uptime: typeof Deno.osUptime;
-  #contents: Contents;
+  #contents: Contents & { readonly lists: StoredLists };
 
   /** How long the node may not vote: an earlier process may have promised support. */
   readonly quarantineMs: Millis;
 
+  /** What the user should know about the files that were found; null if nothing. */
+  readonly warning: string | null;
+
   /**
-   * Reads or creates the file, and notes in it that a process has it. Only one at a time may do so;
-   * taking the node's port first ensures that.
+   * Reads or creates the file, and notes in it that a process has it. Only one at a time may do so:
+   * see `VoteFileOwner.lock`. If the file has another list of machines, that is the previous one.
    *
-   * @throws {VoteFileError} in one line that names the file: it belongs to another node or ring, is
-   * damaged, or can't be read or written.
+   * @throws {VoteFileError} in one line that names the file: it belongs to another node, is damaged,
+   * or can't be read or written.
    */
   static async open(
     path: string,
     owner: VoteFileOwner,
     uptime = Deno.osUptime,
   ): Promise<RingVoteFile> {
-    const before = await read(path);
-    if (before !== null) refuseOther(before, owner, path);
-    return new RingVoteFile(path, owner, before === null ? [] : [before], uptime);
+    const before = await readOwn(path, owner);
+    const own = before === null ? [] : [await withList(before, owner)];
+    return new RingVoteFile(path, owner, inherit(owner, own, []), uptime);
   }
 
   /**
    * The same in the usual place. The file's name depends on the list of machines, so if that was
    * changed, the vote is in another file, which is replaced.
    *
-   * @throws {VoteFileError} as {@linkcode open}, and if the environment doesn't tell the place.
+   * @throws {VoteFileError} as {@linkcode open}.
+   * @throws {Error} if the node still runs with the other file.
    */
-  static async openUsual(
-    owner: VoteFileOwner,
-    path: string | null = defaultVotePath(owner.list, owner.node),
-  ): Promise<RingVoteFile> {
-    if (path === null) {
-      throw new VoteFileError("HOME isn't set, so there is no folder for the node's last vote");
+  static async openUsual(owner: VoteFileOwner, path: string): Promise<RingVoteFile> {
+    const before = await readOwn(path, owner);
+    const isFirst = before === null;
+    const own = isFirst ? [] : [await withList(before, owner)];
+    const unrelated: Contents[] = [];
+    const replaced: string[] = [];
+    using locks = new DisposableStack();
+    for (const [otherPath, found] of await othersBeside(path, owner.node)) {
+      const other = isFirst ? await withList(found, owner) : found;
+      if (isSameRing(other, owner)) {
+        locks.use(new VoteFileLock(otherPath, owner.node));
+        own.push(other);
+        replaced.push(otherPath);
+      } else if (isFirst || other.machines === undefined) unrelated.push(other);
     }
-    const before = await read(path);
-    if (before !== null) refuseOther(before, owner, path);
-    const others = await othersBeside(path, owner.node);
-    const same = others.filter(([, { machines }]) => machines === owner.ring);
-    const all = [...(before === null ? [] : [before]), ...same.map(([, contents]) => contents)];
-    // Earlier versions don't say which ring a file is for. A vote that is too high is safe for any.
-    const highest = Math.max(-1, ...all.map(({ epoch }) => epoch));
-    for (const [, other] of others) {
-      const isHigher = other.machines === undefined && other.epoch > highest;
-      if (isHigher) all.push({ ...other, leaseMs: owner.leaseMs });
-    }
-    const file = new RingVoteFile(path, owner, all, Deno.osUptime);
-    for (const [other] of same) remove(other);
+    const file = new RingVoteFile(path, owner, inherit(owner, own, unrelated), Deno.osUptime);
+    for (const other of replaced) remove(other);
     return file;
   }
 
   private constructor(
     path: string,
     owner: VoteFileOwner,
-    before: readonly Contents[],
+    { vote, lists, promised, warning }: Inheritance,
     uptime: typeof Deno.osUptime,
   ) {
+    if (lists.previous.length > MAX_PREVIOUS) {
+      throw new VoteFileError(
+        `${path}: more than ${MAX_PREVIOUS} changes of the machines are unfinished; start the node ` +
+          "with its last machines file, and finish that change first",
+      );
+    }
     this.path = path;
+    this.warning = warning;
+    this.#lock = owner.lock;
     this.#uptime = uptime;
-    const { ring, list, node, self, leaseMs } = owner;
-    this.quarantineMs = Math.max(0, ...before.map((each) => quarantineOf(each, leaseMs, uptime())));
-    const last = before.toSorted((one, other) => other.epoch - one.epoch)[0] ??
-      { ring: list, epoch: 0, candidate: 0 };
+    const { ring, list, node, leaseMs } = owner;
+    this.quarantineMs = Math.max(
+      0,
+      ...promised.map((each) => quarantineOf(each, leaseMs, uptime())),
+    );
     this.#contents = {
       format: FORMAT,
       ring: list,
       machines: ring,
       node,
-      epoch: last.epoch,
-      candidate: (last.ring === list ? last : voteWithOtherNumbers(last, self)).candidate,
+      epoch: vote.epoch,
+      candidate: vote.candidate,
       // If this process is killed while it waits, the next one has to wait as well.
       leaseMs: Math.max(leaseMs, this.quarantineMs),
       supportsUntilSeconds: null,
+      lists,
     };
     makeFolder(path);
     this.#write();
@@ -168,6 +218,11 @@ export class RingVoteFile {
   get vote(): Vote {
     const { epoch, candidate } = this.#contents;
     return { epoch, candidate };
+  }
+
+  /** The node's lists of machines. */
+  get lists(): StoredLists {
+    return this.#contents.lists;
   }
 
   /** Waits until the rest of an earlier process's promise is no longer than this node's lease, which
@@ -190,6 +245,16 @@ export class RingVoteFile {
     this.#write();
   }
 
+  /** Stores that the list is in use, and whether the previous ones are done with.
+   *
+   * @throws {VoteFileError} in one line that names the file. */
+  storeList(floor: number, isComplete: boolean): void {
+    const { lists } = this.#contents;
+    const previous = isComplete ? [] : lists.previous;
+    this.#contents = { ...this.#contents, lists: { ...lists, previous, floor, isUsed: true } };
+    this.#write();
+  }
+
   /** The process ends, and its support in `supportMs`: a later one needn't wait for it.
    *
    * @throws {VoteFileError} in one line that names the file. */
@@ -207,12 +272,24 @@ export class RingVoteFile {
     const draft = join(folder, `.${basename(this.path)}.new`);
     try {
       writeDurably(draft, `${JSON.stringify(this.#contents, null, 2)}\n`);
-      Deno.renameSync(draft, this.path);
+      if (this.#lock === undefined) Deno.renameSync(draft, this.path);
+      else this.#lock.replace(draft, this.path);
       syncFolder(folder);
     } catch (error) {
       throw new VoteFileError(`Cannot write ${this.path}: ${fileReason(error)}`, { cause: error });
     }
   }
+}
+
+/**
+ * Where a node's file is by default.
+ *
+ * @throws {VoteFileError} if the environment doesn't tell.
+ */
+export function usualVotePath(list: string, node: string): string {
+  const path = defaultVotePath(list, node);
+  if (path !== null) return path;
+  throw new VoteFileError("HOME isn't set, so there is no folder for the node's last vote");
 }
 
 /**
@@ -293,16 +370,11 @@ export function parseVoteFile(bytes: Uint8Array): Contents {
   return CONTENTS(JSON.parse(json), "contents");
 }
 
-/** Refuses a file that certainly belongs to somebody else. One of an earlier version doesn't say which
- * ring it is for, only which list, and its vote does no harm in any ring. */
-function refuseOther(before: Contents, { node, ring, list }: VoteFileOwner, path: string): void {
-  if (before.node !== node) throw new VoteFileError(`${path}: it belongs to node ${before.node}`);
-  const isSame = before.ring === list || (before.machines ?? ring) === ring;
-  if (isSame) return;
-  throw new VoteFileError(
-    `${path}: it belongs to ${node} in a ring of other machines, or at other addresses; ` +
-      "name another file for this ring",
-  );
+/** Reads a file that must be this node's. */
+async function readOwn(path: string, { node }: VoteFileOwner): Promise<Contents | null> {
+  const contents = await read(path);
+  if (contents === null || contents.node === node) return contents;
+  throw new VoteFileError(`${path}: it belongs to node ${contents.node}`);
 }
 
 /** The files of a node for other lists of machines, by their paths. */

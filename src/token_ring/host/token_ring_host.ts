@@ -12,7 +12,7 @@ import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
 import type { RingTerms } from "../wire/ring_lists.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
-import type { Address } from "../../core/protocol/address.ts";
+import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import { type DatagramCounts, DatagramSocket } from "../../core/host/datagram_socket.ts";
 import { NewsQueue } from "../../core/host/news_queue.ts";
 import { LockWishes } from "./lock_wishes.ts";
@@ -20,10 +20,12 @@ import { RingAcks } from "./ring_acks.ts";
 import type { Door } from "../../core/host/door.ts";
 import type { Lockable, LockHandle, LockListener } from "./ring_lock.ts";
 import { differencesOf } from "./ring_differences.ts";
+import { ListNames } from "./list_names.ts";
 import { RingLists } from "./ring_lists.ts";
 import { RingTokenLink } from "./ring_token_link.ts";
 import { SleepWatch } from "./sleep_watch.ts";
-import { RingVoteFile } from "./ring_vote_file.ts";
+import { RingVoteFile, usualVotePath } from "./ring_vote_file.ts";
+import { VoteFileLock } from "./vote_file_lock.ts";
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 import {
   identifyRing,
@@ -47,6 +49,10 @@ export interface TokenRingHostOptions {
   readonly paceMs: Millis;
   /** The file of its vote; undefined for the default. */
   readonly stateFile: string | undefined;
+  /** The address to bind; by default its own in the file. */
+  readonly listen?: Address | undefined;
+  /** Names of machines that are gone for good, and are no longer listed with the same address. */
+  readonly dead?: readonly string[] | undefined;
   /** Whether it gives its place to a node that is to stay. */
   readonly isTemporary?: boolean;
   /** Lets in who may take part; everybody by default. */
@@ -67,6 +73,8 @@ export type RingEvent =
     readonly hasQuorum: boolean;
     readonly reached: number;
     readonly machines: number;
+    /** Why the node takes no part in the ring yet, if that is the cause. */
+    readonly waitsFor?: string | undefined;
   }
   /** Who has the lock, if anybody, as far as this node knows. */
   | { readonly type: "holder"; readonly name: string | null; readonly fence: number | null }
@@ -83,6 +91,9 @@ export interface RingFigures extends RingNodeStatus, DatagramCounts {
 /** How often to look whether the machine has slept. */
 const SLEEP_LOOK_MS: Millis = 100;
 
+/** A wait for a change of the list is reported once it has been the same for this long. */
+const WAIT_TOLD_MS: Millis = 1000;
+
 /** A node that takes part until it leaves. */
 export class TokenRingHost implements TokenRingOutbox, Lockable {
   readonly #options: TokenRingHostOptions;
@@ -91,6 +102,10 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   readonly #destinations: RingDestinations;
   readonly #tokenLink: RingTokenLink;
   readonly #voteFile: RingVoteFile;
+  readonly #fileLock: DisposableStack;
+  readonly #names: ListNames;
+  /** What it waits for after a change of the list, since when, and whether the user knows. */
+  #wait: { readonly text: string; readonly since: Millis; isTold: boolean } | null = null;
   readonly #ring: TokenRing;
   readonly #left = Promise.withResolvers<void>();
   readonly #failed = Promise.withResolvers<never>();
@@ -121,21 +136,28 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     const { name, address } = machines[self]!;
     const { ring, list, group } = await identifyRing(machines, leaseMs);
     let host: TokenRingHost | null = null;
-    const socket = await DatagramSocket.open(address, {
+    const socket = await DatagramSocket.open(options.listen ?? address, {
       receive: (bytes, from) => host?.receive(bytes, from),
       endTurn: () => host?.endTurn(),
       needsTurn: () => host?.needsTurn() ?? false,
     }, options.door);
+    const fileLock = new DisposableStack();
     try {
-      const owner = { list, ring, node: name, self, leaseMs };
+      const bound = formatAddress(socket.address);
+      const path = stateFile ?? usualVotePath(list, name);
+      const lock = fileLock.use(new VoteFileLock(path, name));
+      const owner = { list, ring, machines, bound, node: name, self, leaseMs, lock };
       const voteFile = stateFile === undefined
-        ? await RingVoteFile.openUsual(owner)
-        : await RingVoteFile.open(stateFile, owner);
-      await voteFile.untilWithinLease((reason) => options.onEvent({ type: "warning", reason }));
-      host = new this(options, group, socket, voteFile);
+        ? await RingVoteFile.openUsual(owner, path)
+        : await RingVoteFile.open(path, owner);
+      const warn = (reason: string) => options.onEvent({ type: "warning", reason });
+      if (voteFile.warning !== null) warn(voteFile.warning);
+      await voteFile.untilWithinLease(warn);
+      host = new this(options, group, socket, voteFile, fileLock);
       socket.scheduleTurn();
       return host;
     } catch (error) {
+      fileLock.dispose();
       await socket.close();
       throw error;
     }
@@ -146,6 +168,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     group: number,
     socket: DatagramSocket,
     voteFile: RingVoteFile,
+    fileLock: DisposableStack,
   ) {
     const incarnation = newIncarnation();
     const { machines, self, next, leaseMs, paceMs } = options;
@@ -153,6 +176,8 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#options = options;
     this.#socket = socket;
     this.#voteFile = voteFile;
+    this.#fileLock = fileLock;
+    this.#names = new ListNames(machines, voteFile.lists);
     this.#destinations = new RingDestinations(machines, socket);
     this.#lists = new RingLists({
       self,
@@ -171,6 +196,11 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       warn: (reason) => {
         if (!this.#isClosed) this.#tell({ type: "warning", reason });
       },
+      sawOtherList: (sender, list) => {
+        const other = this.#names.learn(sender, list);
+        if (other === null) return;
+        this.#do(() => this.#ring.sawOtherList(other.sender, other.list, this.#now()));
+      },
     });
     this.#tokenLink = new RingTokenLink(this.name, machines, this.#lists, options.door);
     this.#failed.promise.catch(() => {}); // Those who await it are told.
@@ -184,6 +214,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
         paceMs,
         vote,
         isQuarantined: quarantineMs > 0,
+        history: this.#names.history(options.dead ?? []),
       },
       this,
       new Random([incarnation, self]),
@@ -238,6 +269,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   /** Its status. */
   get status(): RingNodeStatus {
     const { isStarted, epoch, sequence, view, hasQuorum } = this.#ring.status;
+    const waitsFor = this.#waitsFor;
     return {
       node: this.name,
       isStarted,
@@ -252,6 +284,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       waiting: this.#wishes.waiting,
       malformed: this.malformed,
       isTemporary: this.#options.isTemporary ?? false,
+      ...(waitsFor && { waitsFor }),
       refused: this.#options.door?.refused,
     };
   }
@@ -297,6 +330,8 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#timer.stop();
     this.#acks.close();
     this.#tokenLink.close();
+    // Before the port is free: the next process needs both.
+    this.#fileLock.dispose();
     await this.#socket.close();
   }
 
@@ -334,6 +369,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       this.#ring.tick(now);
       this.#news.tellAll();
     }
+    this.#followWait(now);
     this.#schedule(now);
   }
 
@@ -346,14 +382,11 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   }
 
   store(vote: Vote): void {
-    if (this.#isClosed) return;
-    try {
-      this.#voteFile.store(vote);
-    } catch (error) {
-      // Anything it says from now on could be forgotten: so be silent.
-      this.#isClosed = true;
-      this.#news.add(() => this.#failed.reject(error));
-    }
+    this.#write(() => this.#voteFile.store(vote));
+  }
+
+  storeList(floor: number, isComplete: boolean): void {
+    this.#write(() => this.#voteFile.storeList(floor, isComplete));
   }
 
   arrived({ epoch, sequence }: Token): void {
@@ -371,8 +404,9 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     // A node heard a moment ago may be about to leave.
     reached = hasQuorum ? Math.max(reached, needed) : Math.min(reached, needed - 1);
     this.#reached = reached;
-    this.#tellLater({ type: "quorum", hasQuorum, reached, machines });
-    this.#wishes.quorum(hasQuorum, reached, machines);
+    const waitsFor = this.#waitsFor;
+    this.#tellLater({ type: "quorum", hasQuorum, reached, machines, waitsFor });
+    this.#wishes.quorum(hasQuorum, reached, machines, waitsFor);
   }
 
   granted(request: LockRequest, fence: number, leaseUntil: Millis): void {
@@ -420,7 +454,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     const { hasQuorum } = this.#ring.status;
     const { machines, self } = this.#options;
     if (!this.#wishes.isWaiting(request)) return;
-    if (hasQuorum === false) listener.quorum(false, this.#reached, machines.length);
+    if (hasQuorum === false) listener.quorum(false, this.#reached, machines.length, this.#waitsFor);
     else if (this.#holder?.node === self) listener.busy(this.name, this.#holder.fence);
   }
 
@@ -436,6 +470,25 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#holder = holder;
     const name = holder === null ? null : this.#nameOf(holder.node);
     this.#tellLater({ type: "holder", name, fence: holder?.fence ?? null });
+  }
+
+  // --- changes of the list
+
+  get #waitsFor(): string | undefined {
+    const { listWait } = this.#ring;
+    return listWait === null ? undefined : this.#names.describe(listWait);
+  }
+
+  /** Tells the user what the node waits for, unless that is over soon. */
+  #followWait(now: Millis): void {
+    const text = this.#waitsFor;
+    if (text !== this.#wait?.text) {
+      this.#wait = text === undefined ? null : { text, since: now, isTold: false };
+    }
+    const wait = this.#wait;
+    if (wait === null || wait.isTold || now < wait.since + WAIT_TOLD_MS) return;
+    wait.isTold = true;
+    this.#tell({ type: "warning", reason: wait.text });
   }
 
   // --- turns
@@ -488,6 +541,17 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     if (message.type === "token" && this.#tokenLink.send(to, message)) return;
     for (const destination of this.#destinations.of(to)) {
       this.#socket.send(this.#lists.of(to).encode(message), destination);
+    }
+  }
+
+  #write(store: () => void): void {
+    if (this.#isClosed) return;
+    try {
+      store();
+    } catch (error) {
+      // Anything it says from now on could be forgotten: so be silent.
+      this.#isClosed = true;
+      this.#news.add(() => this.#failed.reject(error));
     }
   }
 

@@ -71,7 +71,7 @@ export class Acceptor {
     return this.#rules.isDead(epoch, this.#highest);
   }
 
-  /** A token of this epoch exists. */
+  /** A token of this epoch exists, or all below it belong to earlier lists of machines. */
   heard(epoch: number): void {
     this.#highest = Math.max(this.#highest, epoch);
   }

@@ -2,6 +2,10 @@
  * When a node has a new token made, how far that has got, and whether it votes for another
  * candidate.
  *
+ * A vote makes the voter refuse the current token. So a candidate first asks for pre-votes, which
+ * bind nobody (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 9.6): a node that
+ * can't hear a majority, or that alone misses the token, never gets as far as asking for votes.
+ *
  * @module
  */
 
@@ -11,6 +15,7 @@ import type { Acceptor } from "./acceptor.ts";
 import { RING_LANDMARKS } from "./landmarks.ts";
 import {
   MAX_EPOCH,
+  PRE_VOTE_EPOCH,
   type Promised,
   type Refuse,
   type RingMember,
@@ -21,7 +26,8 @@ import type { RingTimes } from "./ring_options.ts";
 
 /** What the candidate must ask all others for. */
 interface Proposal {
-  readonly epoch: number;
+  /** Null for pre-votes. */
+  readonly epoch: number | null;
   /** Don't ask these again. */
   readonly voters: readonly RingMember[];
 }
@@ -79,10 +85,19 @@ export class Campaign {
   }
 }
 
+/** A round of pre-votes. */
+interface PreVote {
+  /** The nodes that would vote. */
+  readonly granted: Set<ProcessId>;
+  /** When to begin another round. */
+  askAt: Millis;
+}
+
 /** Signs of the token, and campaigns when there are none. */
 export class Election {
   readonly #self: ProcessId;
   readonly #votesNeeded: number;
+  readonly #hasPreVote: boolean;
   readonly #times: RingTimes;
   readonly #acceptor: Acceptor;
   readonly #random: Random;
@@ -94,19 +109,20 @@ export class Election {
   /** Whether that was shortened, until the next sign. */
   #isHasty = false;
   #campaign: Campaign | null = null;
-  /** When to check again if a majority answers at all; null if it doesn't check. */
-  #probeAt: Millis | null = null;
+  /** Null while there is a campaign. */
+  #preVote: PreVote | null = null;
   /** A new epoch must be above this. */
   #above = 0;
   #isStarted = false;
-  /** Whether this process has ever seen a sign of a token. */
-  #hasSeenSign = false;
+  /** When the token or its owner was last seen. */
+  #tokenSeenAt: Millis = -Infinity;
 
   constructor(
     options: {
       readonly self: ProcessId;
       readonly votesNeeded: number;
       readonly times: RingTimes;
+      readonly hasPreVote: boolean;
     },
     acceptor: Acceptor,
     random: Random,
@@ -114,6 +130,7 @@ export class Election {
   ) {
     this.#self = options.self;
     this.#votesNeeded = options.votesNeeded;
+    this.#hasPreVote = options.hasPreVote;
     this.#times = options.times;
     this.#acceptor = acceptor;
     this.#random = random;
@@ -128,7 +145,16 @@ export class Election {
 
   /** When `advance` has something to do. */
   get deadline(): Millis {
-    return this.#campaign?.askAt ?? this.#probeAt ?? this.#signAt + this.#patienceMs;
+    return this.#campaign?.askAt ?? this.#preVote?.askAt ?? this.#signAt + this.#patienceMs;
+  }
+
+  /** The answer to a pre-vote: how long until this node would vote; 0 if it would now.
+   *
+   * @param knowsBetter Whether the candidate knows more about the token than this node. */
+  preVoteWaitMs(knowsBetter: boolean, now: Millis): Millis {
+    const freshUntil = knowsBetter ? -Infinity : this.#tokenSeenAt + this.#times.freshMs;
+    if (freshUntil > now) RING_LANDMARKS.preVoteRefused.pass();
+    return Math.max(0, freshUntil - now, this.#acceptor.supportsUntil - now);
   }
 
   /** Why another candidate doesn't get this node's vote; null if it does, now or again.
@@ -155,19 +181,19 @@ export class Election {
     return { promised, waitMs: Math.max(0, supportsUntil - now) };
   }
 
-  /** Asks for a token: at once, if none is known. */
-  start(now: Millis): void {
+  /** Asks for a token: at `at`, if none is known. */
+  start(at: Millis): void {
     // Nodes that know better say so, and nothing is lost.
-    if (!this.#isStarted && !this.#hasSeenSign) this.#hasten(0, now);
+    if (!this.#isStarted && this.#tokenSeenAt === -Infinity) this.#hasten(0, at);
     this.#isStarted = true;
   }
 
   /** The token, or its owner, was seen. */
   sign(now: Millis): void {
     this.#signAt = now;
-    this.#hasSeenSign = true;
+    this.#tokenSeenAt = now;
     this.#campaign = null;
-    this.#probeAt = null;
+    this.#preVote = null;
     if (!this.#isHasty) return;
     this.#isHasty = false;
     this.#patienceMs = this.#drawPatience();
@@ -178,7 +204,7 @@ export class Election {
   voted(now: Millis): void {
     this.#signAt = now;
     this.#campaign = null;
-    this.#probeAt = null;
+    this.#preVote = null;
     this.#hasten(this.#random.between(1, 2) * this.#times.campaignMaxMs, now);
   }
 
@@ -189,43 +215,46 @@ export class Election {
   }
 
   /** A node has voted for us. */
-  promised(from: ProcessId, message: Promised): void {
-    if (message.epoch === this.#campaign?.epoch) this.#campaign.voted(from, message);
+  promised(from: ProcessId, message: Promised, now: Millis): void {
+    const { epoch } = message;
+    if (epoch === this.#campaign?.epoch) this.#campaign.voted(from, message);
+    // An earlier version that hasn't got beyond this epoch takes a pre-vote for a proposal.
+    else if (epoch === PRE_VOTE_EPOCH) this.#preVoted(from, epoch, 0, now);
   }
 
-  /** Vote refused. */
-  refused(epoch: number, promised: number, waitMs: Millis, now: Millis): void {
+  /** A node has refused its vote, or has answered a pre-vote. */
+  refused(from: ProcessId, { epoch, promised, waitMs }: Refuse, now: Millis): void {
+    if (epoch === PRE_VOTE_EPOCH) this.#preVoted(from, promised, waitMs, now);
     const campaign = this.#campaign;
     if (epoch !== campaign?.epoch) return;
     campaign.highest = Math.max(campaign.highest, promised);
     if (waitMs > 0) campaign.askAt = Math.min(campaign.askAt, this.#soonAfter(now + waitMs));
   }
 
-  /** Takes the next step if it is due. Returns what to ask the others, or null for nothing.
-   *
-   * @param isHeard Whether a majority of the machines answers. */
-  advance(
-    last: TokenAge,
-    viewNumber: number,
-    isHeard: boolean,
-    now: Millis,
-  ): Proposal | null {
-    const isAnswered = this.#probeAt !== null && isHeard;
-    if (!isAnswered && now < this.deadline) return null;
+  /** Takes the next step if it is due. Returns what to ask the others, or null for nothing. */
+  advance(last: TokenAge, viewNumber: number, now: Millis): Proposal | null {
+    const hasPreVotes = this.#preVote !== null &&
+      this.#preVote.granted.size + 1 >= this.#votesNeeded;
+    if (!hasPreVotes && now < this.deadline) return null;
     this.#isHasty = true;
     let campaign = this.#campaign;
     if (campaign === null || this.#isOutdated(campaign)) {
       if (campaign !== null) RING_LANDMARKS.overtaken.pass();
       this.#above = Math.max(
-        ...[this.#above, this.#acceptor.highest],
-        ...[campaign?.epoch ?? 0, campaign?.highest ?? 0],
+        this.#above,
+        this.#acceptor.highest,
+        campaign?.epoch ?? 0,
+        campaign?.highest ?? 0,
       );
-      if (!isHeard && this.#above > 0) return this.#probe(this.#above, now);
-      this.#probeAt = null;
+      this.#campaign = null;
+      this.#preVote = null;
       if (this.#above >= MAX_EPOCH) {
-        this.#patienceMs = Infinity; // No more tokens: a new ring needs new files.
+        this.#patienceMs = Infinity; // No more tokens: the state files must be removed.
         return null;
       }
+      // Before the first epoch there is no token to disturb.
+      const needsPreVotes = this.#hasPreVote && this.#votesNeeded > 1 && this.#above > 0;
+      if (needsPreVotes && !hasPreVotes) return this.#askForPreVotes(now);
       campaign = new Campaign(this.#above + 1, last, viewNumber, now);
       this.#campaign = campaign;
     }
@@ -241,9 +270,8 @@ export class Election {
   /**
    * The new token, once there are enough votes; null before.
    *
-   * The candidate votes last, when its vote decides: a candidate that nobody hears would otherwise
-   * refuse the token the others have (the disruptive servers of Ongaro, Consensus: Bridging Theory
-   * and Practice, 2014, section 9.6).
+   * The candidate votes last, when its vote decides: one that loses would otherwise refuse the
+   * token that the others have.
    */
   result(now: Millis): Victory | null {
     const campaign = this.#campaign;
@@ -258,7 +286,7 @@ export class Election {
   /** Someone has voted for another candidate or in a higher epoch, so this one may be impossible to
    * win. */
   #isOutdated({ epoch, highest }: Campaign): boolean {
-    return highest >= epoch || this.#acceptor.highest > epoch;
+    return highest >= epoch || this.#acceptor.highest >= epoch;
   }
 
   /** Campaigns after this time if there is no sign. */
@@ -273,13 +301,23 @@ export class Election {
     return at + this.#random.between(0.05, 1) * this.#times.campaignMinMs;
   }
 
-  /** Nothing can be won yet. Asking for a past epoch shows when that changes, without using up a
-   * new one. */
-  #probe(epoch: number, now: Millis): Proposal {
-    RING_LANDMARKS.unheard.pass();
-    this.#campaign = null;
-    this.#probeAt = now + this.#pauseMs();
-    return { epoch, voters: [] };
+  /** Begins a round of pre-votes, once this node could vote itself. */
+  #askForPreVotes(now: Millis): Proposal | null {
+    const { supportsUntil } = this.#acceptor;
+    if (now < supportsUntil) {
+      this.#hasten(this.#soonAfter(supportsUntil) - now, now);
+      return null;
+    }
+    this.#preVote = { granted: new Set(), askAt: now + this.#pauseMs() };
+    return { epoch: null, voters: [] };
+  }
+
+  #preVoted(from: ProcessId, promised: number, waitMs: Millis, now: Millis): void {
+    const preVote = this.#preVote;
+    if (preVote === null) return;
+    this.#above = Math.max(this.#above, promised);
+    if (waitMs === 0) preVote.granted.add(from);
+    else preVote.askAt = Math.min(preVote.askAt, this.#soonAfter(now + waitMs));
   }
 
   #pauseMs(): Millis {

@@ -14,6 +14,8 @@ export const RING_LANDMARKS = {
   tokenMisaddressed: new Landmark("a token came that was meant for an earlier process"),
   tokenUnanswered: new Landmark("a member never acknowledged the token"),
   deafPassedOver: new Landmark("the order changed because a member couldn't be reached"),
+  unreachableRemoved: new Landmark("a member was removed because it couldn't be reached"),
+  steppedDown: new Landmark("a node without a quorum passed the token on and left the view"),
   diedInUse: new Landmark("a token was replaced while the lock was still in use"),
   epochUsedUp: new Landmark("a token had no grants left"),
   // The lock.
@@ -25,7 +27,10 @@ export const RING_LANDMARKS = {
   outdatedRefused: new Landmark("a candidate was refused by a node that knew more"),
   supporterRefused: new Landmark("a candidate was refused because of a lease"),
   overtaken: new Landmark("a candidate gave up its epoch for a higher one"),
-  unheard: new Landmark("a candidate only looked if a majority answers"),
+  preVoteRefused: new Landmark("a pre-vote was refused because the token was seen lately"),
+  // Lists of machines.
+  changeCompleted: new Landmark("a node ended its wait after a change of the list"),
+  changeJoined: new Landmark("a node found that the others had completed a change of the list"),
   // Members.
   replaced: new Landmark("a member was replaced by its machine's next process"),
   leftUnnoticed: new Landmark("a node left before anybody had noticed"),

@@ -1,6 +1,6 @@
 /**
- * What a node knows of all machines: which process runs on each, what it wants, when it was last
- * heard, and which are in the ring. The owner of the token decides that.
+ * What a node knows of all machines: which process runs on each, what it wants, and which are in the
+ * ring. The owner of the token decides that.
  *
  * @module
  */
@@ -9,6 +9,7 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { RING_LANDMARKS } from "./landmarks.ts";
 import type { RingMember, RingView, Token } from "./messages.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
+import type { Reachability } from "./reachability.ts";
 import type { RingTimes, TokenRingOptions } from "./ring_options.ts";
 import { includes, inRingOrder, NO_VIEW, successor, withFirst } from "./ring_view.ts";
 
@@ -17,11 +18,8 @@ interface Machine {
   /** 0 if it was never heard from. */
   incarnation: number;
   next: ProcessId | null;
-  heardAt: Millis;
-  /** When it last answered, so it hears us. */
-  answeredAt: Millis;
-  /** It didn't take the token from us, and hasn't answered us since. */
-  isDeaf: boolean;
+  /** It was unreachable when its turn last came here, and was moved back in the view. */
+  wasPassedOver: boolean;
   /** It has said that it is in no view. */
   isNew: boolean;
   /** The incarnation that has left; 0 if none has. */
@@ -31,7 +29,7 @@ interface Machine {
 }
 
 /** The next member, and the view it gets with the token. */
-interface NextHop {
+export interface NextHop {
   readonly view: RingView;
   /** Null if there is no other. */
   readonly to: RingMember | null;
@@ -43,6 +41,7 @@ export class Membership {
   readonly #incarnation: number;
   readonly #outbox: TokenRingOutbox;
   readonly #times: RingTimes;
+  readonly #reachability: Reachability;
   readonly #machines: Machine[];
   #view: RingView = NO_VIEW;
   /** Of the token that brought the view: partitions may number views alike. */
@@ -51,7 +50,13 @@ export class Membership {
   #isChanged = false;
 
   /** Nobody was heard yet. */
-  constructor(options: TokenRingOptions, outbox: TokenRingOutbox, times: RingTimes) {
+  constructor(
+    options: TokenRingOptions,
+    outbox: TokenRingOutbox,
+    times: RingTimes,
+    reachability: Reachability,
+  ) {
+    this.#reachability = reachability;
     this.#self = options.self;
     this.#incarnation = options.incarnation;
     this.#outbox = outbox;
@@ -59,9 +64,7 @@ export class Membership {
     this.#machines = Array.from({ length: options.size }, () => ({
       incarnation: 0,
       next: null,
-      heardAt: -Infinity,
-      answeredAt: -Infinity,
-      isDeaf: false,
+      wasPassedOver: false,
       isNew: false,
       gone: 0,
       waitsUntil: -Infinity,
@@ -70,33 +73,23 @@ export class Membership {
 
   // --- what machines say
 
-  /** Something came from this node. */
-  heard(node: ProcessId, now: Millis): void {
-    this.#machines[node]!.heardAt = now;
-  }
-
   /** It says which process it is. */
   met(node: ProcessId, incarnation: number, next: ProcessId | null): void {
     const machine = this.#machines[node]!;
     machine.next = next;
     if (machine.incarnation === incarnation) return;
     if (machine.incarnation !== 0) RING_LANDMARKS.replaced.pass();
+    this.#reachability.reset(node);
     machine.incarnation = incarnation;
     machine.waitsUntil = -Infinity;
     this.#isChanged = true;
   }
 
   /** It has answered us. */
-  answered(node: ProcessId, now: Millis): void {
+  answered(node: ProcessId): void {
     const machine = this.#machines[node]!;
-    machine.answeredAt = now;
-    machine.isDeaf = false;
+    machine.wasPassedOver = false;
     if (machine.isNew) this.#isChanged = true;
-  }
-
-  /** It didn't take the token from us. */
-  missed(node: ProcessId): void {
-    this.#machines[node]!.isDeaf = true;
   }
 
   /** It knows of no view that it is in. */
@@ -116,13 +109,6 @@ export class Membership {
   /** It waits for the token. */
   wants(node: ProcessId, now: Millis): void {
     this.#machines[node]!.waitsUntil = now + this.#times.waitingMs;
-  }
-
-  /** How many others have been heard since `since`. */
-  heardSince(since: Millis): number {
-    let count = 0;
-    for (const { heardAt } of this.#machines) if (heardAt >= since) count++;
-    return count;
   }
 
   // --- who waits
@@ -195,16 +181,44 @@ export class Membership {
     return view;
   }
 
-  /** Where a token goes from here. */
+  /** Where a token goes from here, if all members can be reached.
+   *
+   * @param isLeaving Whether this node removes itself from the view. */
   nextHop(token: Token, isLeaving: boolean, now: Millis): NextHop {
     const view = isLeaving ? this.#nextView(token, isLeaving, now) : token.view;
-    const to = successor(token.view, this.#self, view);
-    if (to === null || !this.#machines[to.node]!.isDeaf) return { view, to };
-    // Others may reach a member that we can't: put it after one of them.
-    const changed = withFirst(view, this.#self, ({ node }) => !this.#machines[node]!.isDeaf);
-    if (changed === null) return { view, to };
-    RING_LANDMARKS.deafPassedOver.pass();
-    return { view: changed, to: successor(changed, this.#self) };
+    return { view, to: successor(token.view, this.#self, view) };
+  }
+
+  /** The hop to the first member that isn't unreachable; to nobody if there is none. */
+  detour(token: Token, view: RingView): NextHop {
+    const isReachable = ({ node }: RingMember) => !this.#reachability.isUnreachable(node);
+    const first = successor(token.view, this.#self, view);
+    // A node that has left the view goes on from its place in the previous one.
+    const place = view.members.findIndex(({ node }) => node === first?.node);
+    const others = [...view.members.slice(place), ...view.members.slice(0, place)]
+      .filter(({ node }) => node !== this.#self);
+    return { view, to: others.find(isReachable) ?? null };
+  }
+
+  /**
+   * The view in which the token gets past unreachable members to `to`.
+   *
+   * Others may reach a member that this node can't, so one that waits for the token is moved behind
+   * `to`. If that didn't help last time, or if it doesn't wait, it is removed, and has to join again.
+   */
+  bypass(view: RingView, to: RingMember, now: Millis): RingView {
+    const removed = new Set<ProcessId>();
+    let member = successor(view, this.#self)!;
+    for (; member.node !== to.node; member = successor(view, member.node)!) {
+      const machine = this.#machines[member.node]!;
+      machine.wasPassedOver = !machine.wasPassedOver && machine.waitsUntil > now;
+      if (machine.wasPassedOver) RING_LANDMARKS.deafPassedOver.pass();
+      else removed.add(member.node);
+    }
+    if (removed.size > 0) RING_LANDMARKS.unreachableRemoved.pass();
+    const members = view.members.filter(({ node }) => !removed.has(node));
+    const rest = { number: view.number, members };
+    return withFirst(rest, this.#self, ({ node }) => node === to.node)!;
   }
 
   /** The next view of a token that is here: the same one if nothing has changed. */
@@ -229,8 +243,8 @@ export class Membership {
    * can't hear us would lose the token. */
   #newcomers(since: Millis): RingMember[] {
     const members: RingMember[] = [];
-    for (const [node, { incarnation, next, isNew, answeredAt, gone }] of this.#machines.entries()) {
-      if (isNew && answeredAt >= since && incarnation !== gone) {
+    for (const [node, { incarnation, next, isNew, gone }] of this.#machines.entries()) {
+      if (isNew && this.#reachability.answeredAt(node) >= since && incarnation !== gone) {
         members.push({ node, incarnation, next });
       }
     }

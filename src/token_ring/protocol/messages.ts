@@ -54,6 +54,25 @@ export interface Vote {
   readonly candidate: ProcessId;
 }
 
+/** Identifies a machine across lists, by its name and address. */
+export type MachineId = number;
+
+/** The machines of a machines file. */
+export type MachineList = readonly MachineId[];
+
+/** The most previous lists of a node, and the most IDs that it has had. */
+export const MAX_PREVIOUS = 16;
+
+/** What a node keeps across restarts about its lists of machines: see `list_change.ts`. */
+export interface ListState<List = MachineList> {
+  /** Lists that it has used, and that may still be able to grant the lock. */
+  readonly previous: readonly List[];
+  /** All epochs that it knows of from other lists are below this. */
+  readonly floor: number;
+  /** Whether it has voted, supported a token or reported with its current list. */
+  readonly isUsed: boolean;
+}
+
 /** Here is the token. Only this incarnation of the receiver may take it. */
 export interface TokenMessage {
   readonly type: "token";
@@ -106,7 +125,7 @@ export interface Support {
   readonly isLease: boolean;
 }
 
-/** May I make the token of this epoch? */
+/** May I make the token of this epoch? Or a pre-vote: see {@linkcode preVote}. */
 export interface Propose {
   readonly type: "propose";
   readonly epoch: number;
@@ -146,6 +165,27 @@ export interface Refuse {
   readonly waitMs: Millis;
 }
 
+/** I take no part in the ring yet: please report. */
+export interface ListQuery {
+  readonly type: "query";
+  readonly incarnation: number;
+  /** Whether the sender has previous lists. */
+  readonly isChanging: boolean;
+}
+
+/** I have this list, and no token of another list has my support any more. */
+export interface ListReport {
+  readonly type: "report";
+  /** The incarnation that has asked. */
+  readonly to: number;
+  readonly floor: number;
+  /** Whether the sender takes part in the ring, and knows that it has been started. */
+  readonly isEstablished: boolean;
+  /** The sender's ID in this list and in earlier ones. */
+  readonly ids: readonly MachineId[];
+  readonly previous: readonly MachineList[];
+}
+
 /** Every message that nodes exchange. */
 export type RingMessage =
   | TokenMessage
@@ -158,7 +198,25 @@ export type RingMessage =
   | Support
   | Propose
   | Promised
-  | Refuse;
+  | Refuse
+  | ListQuery
+  | ListReport;
+
+/** The epoch that a pre-vote names. */
+export const PRE_VOTE_EPOCH = 1;
+
+/** Asks whether the receiver would vote, without getting its vote. It is a proposal for an epoch
+ * that is over, so every version answers it with `refuse`, whose `waitMs` is 0 for yes. It also
+ * serves as a probe. */
+export function preVote(incarnation: number, last: TokenAge): Propose {
+  const known = last.epoch >= PRE_VOTE_EPOCH ? last : { epoch: PRE_VOTE_EPOCH, sequence: 0 };
+  return { type: "propose", epoch: PRE_VOTE_EPOCH, incarnation, last: known };
+}
+
+/** Whether the sender itself knows that the epoch is over. */
+export function isPreVote({ epoch, last }: Propose): boolean {
+  return epoch <= last.epoch;
+}
 
 /** Grows with every grant; never restarts. */
 export function fenceOf({ epoch, grants }: Pick<Token, "epoch" | "grants">): number {

@@ -17,11 +17,15 @@ export interface TokenRingOutbox {
   send(to: ProcessId, message: RingMessage): void;
   /** Must be durable before anything sent after it leaves. */
   store(vote: Vote): void;
+  /** The same for the state of the list: it is in use, with this floor.
+   *
+   * @param isComplete Whether the previous lists are done with. */
+  storeList(floor: number, isComplete: boolean): void;
   /** The token has come. */
   arrived(token: Token): void;
   /** The members have changed. */
   viewed(view: RingView): void;
-  /** Whether a majority of the machines can be reached. `reached` includes this one. */
+  /** Whether a majority of the machines answers this node. `reached` includes this one. */
   quorum(hasQuorum: boolean, reached: number): void;
   /** The request has the lock until `leaseUntil`, unless extended. Whatever uses it must have ended
    * by then. */

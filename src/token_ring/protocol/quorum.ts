@@ -1,90 +1,151 @@
 /**
- * Whether a majority of the machines can be reached, as far as a node can tell.
+ * Whether a node has two-way contact with a majority of the machines, and so could get the lock.
  *
- * It can only tell that one can't once the others have had time to answer, either a sign that the
- * token is here or a request for votes.
+ * This is Raft's CheckQuorum (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 6.2),
+ * for every node, since each one gets the token in turn. A check begins with any request to the
+ * others, and succeeds when a majority has answered. A node that has had nothing to ask for a while
+ * sends probes.
  *
  * @module
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { RING_LANDMARKS } from "./landmarks.ts";
-import type { Membership } from "./membership.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
-import { majorityOf, type RingTimes } from "./ring_options.ts";
+import type { Reachability } from "./reachability.ts";
+import { majorityOf, type RingTimes, type TokenRingOptions } from "./ring_options.ts";
+
+/** A check fails after this many retries. The first check has more, because the other nodes may be
+ * starting as well. */
+const RETRIES = 6;
+const FIRST_RETRIES = 10;
+
+/** Probes go to half of the ring. In larger rings than this they are rarer, so that a node's traffic
+ * doesn't grow with the ring. */
+const SMALL_RING = 8;
 
 /** The majority, as a node sees it. */
 export class Quorum {
   readonly #outbox: TokenRingOutbox;
   readonly #times: RingTimes;
-  readonly #membership: Membership;
+  readonly #reachability: Reachability;
+  readonly #probe: (node: ProcessId, now: Millis) => void;
+  readonly #others: readonly ProcessId[];
+  /** How many others must answer. */
   readonly #needed: number;
+  readonly #intervalMs: Millis;
   #isReached: boolean | null = null;
-  /** Since when it has asked for votes without a majority answering; null if it isn't asking. */
-  #askedSince: Millis | null = null;
-  /** When all machines were first told that the token is here; null if not yet. */
-  #toldSince: Millis | null = null;
+  /** Answers count from then on; null between checks. */
+  #since: Millis | null = null;
+  #retries = 0;
+  #deadline: Millis = Infinity;
 
-  /** Nothing is known yet. */
-  constructor(outbox: TokenRingOutbox, times: RingTimes, membership: Membership, size: number) {
+  /** @param probe Asks a machine for an answer, unless it was asked a moment ago. */
+  constructor(
+    { self, size }: TokenRingOptions,
+    outbox: TokenRingOutbox,
+    times: RingTimes,
+    reachability: Reachability,
+    probe: (node: ProcessId, now: Millis) => void,
+  ) {
     this.#outbox = outbox;
     this.#times = times;
-    this.#membership = membership;
-    this.#needed = majorityOf(size);
+    this.#reachability = reachability;
+    this.#probe = probe;
+    this.#others = Array.from({ length: size }, (_, node) => node).filter((node) => node !== self);
+    this.#needed = majorityOf(size) - 1;
+    this.#intervalMs = times.quorumMs * Math.max(1, size / SMALL_RING);
   }
 
-  /** Whether a majority can be reached; null if that isn't known. */
+  /** Whether a majority answers; null if that isn't known. */
   get isReached(): boolean | null {
     return this.#isReached;
   }
 
-  /** Whether a majority was heard lately. */
-  isHeard(now: Millis): boolean {
-    return this.#isHeardSince(now - this.#times.quorumMs);
+  /** Whether it is waiting for answers. */
+  get isChecking(): boolean {
+    return this.#since !== null;
   }
 
-  /** The token exists, here or elsewhere: no new one is needed. */
-  tokenSeen(): void {
-    this.#askedSince = null;
+  /** When `tick` has something to do. */
+  get deadline(): Millis {
+    return this.#deadline;
   }
 
-  /** The token has come here. */
-  tokenCame(): void {
-    this.#askedSince = null;
-    this.#toldSince = null;
+  /** The ring is known to have been started: checks begin, unless they have already. */
+  begin(now: Millis): void {
+    if (this.#deadline === Infinity) this.#deadline = now;
   }
 
-  /** All machines are told that the token is here. */
-  told(now: Millis): void {
-    this.#toldSince ??= now;
-    this.answered(now);
+  /** All other machines, but for `except`, are sent a message that they must answer. */
+  askedAll(now: Millis, except: readonly ProcessId[] = []): void {
+    for (const node of this.#others) {
+      if (!except.includes(node)) this.#reachability.asked(node, now);
+    }
+    this.#open(now);
   }
 
-  /** A machine that was told has answered. */
-  answered(now: Millis): void {
-    const since = this.#toldSince ?? now;
-    const isReached = this.#isHeardSince(since);
-    if (isReached || now - since >= this.#times.answerMs) this.set(isReached, now);
-    if (now - since >= this.#times.quorumMs) this.#toldSince = now;
+  /** A machine has answered. */
+  answered(node: ProcessId, now: Millis): void {
+    this.#reachability.answered(node, now);
+    this.#conclude(now);
   }
 
-  /** Votes are requested. Nodes that refuse may still answer, and wait for leases to end. */
-  asked(now: Millis): void {
-    this.#askedSince ??= now;
-    const isLong = now - this.#askedSince >= this.#times.quorumMs;
-    if (isLong && !this.isHeard(now)) this.set(false, now);
+  /** Begins a check, or repeats its requests. */
+  tick(now: Millis): void {
+    if (now < this.#deadline) return;
+    if (this.#since !== null) return this.#retry(this.#since, now);
+    const answeredAt = (node: ProcessId) => Math.max(-Number.MAX_VALUE, this.#answeredAt(node));
+    const latestFirst = this.#others.toSorted((one, other) => answeredAt(other) - answeredAt(one));
+    const asked = this.#isReached === true ? latestFirst.slice(0, this.#needed) : latestFirst;
+    for (const node of asked) this.#probe(node, now);
+    this.#open(now);
   }
 
-  /** Sets what is known from elsewhere or otherwise. */
-  set(isReached: boolean, now: Millis): void {
-    if (isReached) this.#askedSince = null;
+  /** The node takes no part in the ring, so it can't get the lock whoever answers. */
+  suspend(now: Millis): void {
+    this.#since = null;
+    this.#deadline = Infinity;
+    this.#set(false, now);
+  }
+
+  #set(isReached: boolean, now: Millis): void {
     if (isReached === this.#isReached) return;
     if (!isReached) RING_LANDMARKS.majorityLost.pass();
     this.#isReached = isReached;
-    this.#outbox.quorum(isReached, 1 + this.#membership.heardSince(now - this.#times.quorumMs));
+    const since = isReached ? now - this.#times.quorumMs : this.#since ?? now;
+    this.#outbox.quorum(isReached, 1 + this.#reachability.answeredSince(since));
   }
 
-  #isHeardSince(since: Millis): boolean {
-    return 1 + this.#membership.heardSince(since) >= this.#needed;
+  #open(now: Millis): void {
+    if (this.#since !== null) return;
+    this.#since = now;
+    this.#retries = 0;
+    this.#deadline = now + this.#times.retryMs;
+    this.#conclude(now);
+  }
+
+  #retry(since: Millis, now: Millis): void {
+    this.#deadline = now + this.#times.retryMs;
+    if (++this.#retries >= (this.#isReached === null ? FIRST_RETRIES : RETRIES)) {
+      this.#set(false, now);
+      // Answers that are far apart don't add up to a majority.
+      since = this.#since = now;
+      this.#retries = 0;
+    }
+    for (const node of this.#others) if (this.#answeredAt(node) < since) this.#probe(node, now);
+  }
+
+  #conclude(now: Millis): void {
+    if (this.#since === null || this.#reachability.answeredSince(this.#since) < this.#needed) {
+      return;
+    }
+    this.#since = null;
+    this.#deadline = now + this.#intervalMs;
+    this.#set(true, now);
+  }
+
+  #answeredAt(node: ProcessId): Millis {
+    return this.#reachability.answeredAt(node);
   }
 }

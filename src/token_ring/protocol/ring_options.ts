@@ -6,7 +6,15 @@
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { RingView, Vote } from "./messages.ts";
+import type { ListState, MachineId, RingView, Vote } from "./messages.ts";
+
+/** What a node knows of its lists of machines when it starts. */
+export interface ListHistory extends ListState {
+  /** Its own ID in the current list, and in earlier ones. */
+  readonly ids: readonly MachineId[];
+  /** Machines of previous lists that an operator has declared dead. */
+  readonly dead: readonly MachineId[];
+}
 
 /** How a node takes part. Lease and pace must be the same on all nodes. */
 export interface TokenRingOptions {
@@ -27,6 +35,8 @@ export interface TokenRingOptions {
   readonly vote: Vote;
   /** Whether a previous process may have promised support in the last `leaseMs`. */
   readonly isQuarantined: boolean;
+  /** Omit it if the list of machines never changes. */
+  readonly history?: ListHistory;
   /** After this many grants, a new epoch begins; `GRANTS_PER_EPOCH` by default, and never
    * more. */
   readonly grantsPerEpoch?: number;
@@ -44,7 +54,7 @@ export interface TokenRingStatus {
   readonly owner: ProcessId | null;
   /** The current grant's fencing number there; null if none is known. */
   readonly fence: number | null;
-  /** Whether a majority can be reached; null if unknown. */
+  /** Whether a majority answers this node, so that it could get the lock; null if unknown. */
   readonly hasQuorum: boolean | null;
   /** How many requests wait here. */
   readonly waiting: number;
@@ -93,12 +103,15 @@ export function ringTimes(leaseMs: Millis) {
     /** Candidates pause between these two times before trying again. */
     campaignMinMs: leaseMs / 10,
     campaignMaxMs: leaseMs * 0.3,
-    /** A majority must have been heard within this time. */
+    /** A node checks this often that a majority answers it. */
     quorumMs: leaseMs,
-    /** All have had time to answer by then. */
-    answerMs: leaseMs * 0.3,
+    /** A machine that hasn't answered is asked again after this time. */
+    retryMs: leaseMs / 10,
     /** A leaving node is gone after this time, whether the others have noticed or not. */
     leaveMs: leaseMs * 0.6,
+    /** A node that has never voted makes no token this soon after its start, so that it can hear of
+     * a ring that runs with another list. */
+    firstStartMs: 80,
     /** Pauses between repeated `want` and `hello`. */
     wantFirstMs: 50,
     wantLastMs: 400,
@@ -111,7 +124,7 @@ export function ringTimes(leaseMs: Millis) {
   };
 }
 
-/** The rules that safety rests on. A simulated mistake replaces one of them. */
+/** The rules that safety and progress rest on. A simulated mistake replaces one of them. */
 export interface RingRules {
   /** How many votes make a token. */
   votesNeeded(nodes: number): number;
@@ -120,6 +133,13 @@ export interface RingRules {
   /** What to do if the next member doesn't acknowledge the token: have a new one made, or send it
    * to the member after. */
   readonly afterSilence: "campaign" | "skip";
+  /** Whether a candidate needs a majority of pre-votes, and can delay a voter's own campaign only
+   * once in each epoch. */
+  readonly hasPreVote: boolean;
+  /** Whether a node that no majority answers gives up the token. */
+  readonly hasCheckQuorum: boolean;
+  /** Whether the token is only passed to a member that answers. */
+  readonly checksSuccessor: boolean;
 }
 
 /** More than half of the machines: any two majorities share a machine. */
@@ -132,4 +152,7 @@ export const RING_RULES: RingRules = {
   votesNeeded: majorityOf,
   isDead: (epoch, highest) => epoch < highest,
   afterSilence: "campaign",
+  hasPreVote: true,
+  hasCheckQuorum: true,
+  checksSuccessor: true,
 };

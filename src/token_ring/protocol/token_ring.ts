@@ -6,8 +6,8 @@
  * majority of all machines has voted for, and its owner uses the lock only while it also has a
  * lease from a majority. The rules are in `acceptor.ts` and `lease.ts`.
  *
- * - Getters: `deadline`, `status`.
- * - Network input: `receive`.
+ * - Getters: `deadline`, `status`, `listWait`.
+ * - Network input: `receive`, `sawOtherList`.
  * - User commands: `start`, `lock`, `unlock`, `leave`.
  * - Time: `tick` when the deadline is reached, `slept` when the clock stood still.
  *
@@ -22,23 +22,30 @@ import { Acceptor } from "./acceptor.ts";
 import { Announcements } from "./announcements.ts";
 import { Election } from "./election.ts";
 import { RING_LANDMARKS } from "./landmarks.ts";
+import { ListChange, type ListWait } from "./list_change.ts";
 import { LockGrants } from "./lock_grants.ts";
-import { Membership } from "./membership.ts";
-import type {
-  Hello,
-  Propose,
-  Refuse,
-  Renew,
-  RingMessage,
-  Support,
-  Token,
-  TokenAge,
-  TokenMessage,
-  Want,
+import { Membership, type NextHop } from "./membership.ts";
+import {
+  type Hello,
+  isPreVote,
+  type MachineId,
+  type MachineList,
+  PRE_VOTE_EPOCH,
+  preVote,
+  type Propose,
+  type Refuse,
+  type Renew,
+  type RingMessage,
+  type Support,
+  type Token,
+  type TokenAge,
+  type TokenMessage,
+  type Want,
 } from "./messages.ts";
 import { broadcast, type LockRequest, type TokenRingOutbox } from "./outbox.ts";
 import { Owner } from "./owner.ts";
 import { Quorum } from "./quorum.ts";
+import { Reachability } from "./reachability.ts";
 import {
   RING_RULES,
   type RingRules,
@@ -59,11 +66,21 @@ export class TokenRing {
   readonly #acceptor: Acceptor;
   readonly #election: Election;
   readonly #membership: Membership;
+  readonly #reachability: Reachability;
   readonly #quorum: Quorum;
   readonly #location: TokenLocation;
   readonly #grants: LockGrants;
   readonly #announcements: Announcements;
   readonly #owner: Owner;
+  readonly #change: ListChange;
+  /** It makes no token before then. */
+  readonly #startsFrom: Millis;
+  /** Whether it waits for a change of the list. */
+  #isWaiting = false;
+  /** When it reports that it has no quorum because of that. */
+  #waitToldAt: Millis = Infinity;
+  /** When the last message came. */
+  #heardAt: Millis;
   /** When it goes even if unnoticed; null if it stays. */
   #leaveBy: Millis | null = null;
   #isGone = false;
@@ -83,34 +100,56 @@ export class TokenRing {
     this.#outbox = outbox;
     this.#rules = rules;
     this.#times = times;
+    this.#heardAt = now;
     this.#acceptor = new Acceptor(leaseMs, vote, isQuarantined, now, rules);
-    this.#election = new Election({ self, votesNeeded, times }, this.#acceptor, random, now);
-    this.#membership = new Membership(options, outbox, times);
-    this.#quorum = new Quorum(outbox, times, this.#membership, size);
+    this.#election = new Election(
+      { self, votesNeeded, times, hasPreVote: rules.hasPreVote },
+      this.#acceptor,
+      random,
+      now,
+    );
+    const probe = (node: ProcessId, now: Millis) => this.#probe(node, now);
+    this.#reachability = new Reachability(size, times.retryMs);
+    this.#membership = new Membership(options, outbox, times, this.#reachability);
+    this.#quorum = new Quorum(options, outbox, times, this.#reachability, probe);
     this.#location = new TokenLocation(self);
     this.#grants = new LockGrants(options, outbox, times.leaseNeededMs);
     this.#announcements = new Announcements(times, now);
-    this.#owner = new Owner(
-      options,
-      outbox,
+    this.#owner = new Owner(options, outbox, {
       times,
-      this.#acceptor,
-      this.#location,
-      this.#grants,
-      this.#membership,
-      this.#quorum,
-    );
+      rules,
+      acceptor: this.#acceptor,
+      location: this.#location,
+      grants: this.#grants,
+      membership: this.#membership,
+      reachability: this.#reachability,
+      quorum: this.#quorum,
+      probe,
+    });
+    this.#change = new ListChange(options, outbox, now);
+    this.#acceptor.heard(this.#change.floor);
+    const isNew = options.history !== undefined && vote.epoch === 0 && size > 1;
+    // Nodes that are started together must not all ask for votes at the same moment.
+    this.#startsFrom = isNew ? now + random.between(1, 2) * times.firstStartMs : now;
+    if (vote.epoch > 0) this.#quorum.begin(now);
   }
 
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
     if (this.#isGone) return Infinity;
+    if (this.#change.wait !== null) return this.#change.deadline;
     const { here, handover } = this.#location;
-    const deadline = Math.min(this.#leaveBy ?? Infinity, this.#grants.deadline);
+    const deadline = Math.min(
+      this.#leaveBy ?? Infinity,
+      this.#grants.deadline,
+      this.#quorum.deadline,
+    );
     if (here !== null) return Math.min(deadline, this.#owner.deadline);
+    const tokenAt = handover?.deadline ?? (this.#mayCampaign ? this.#election.deadline : Infinity);
+    if (this.#owner.isSteppingDown) return Math.min(deadline, tokenAt);
     return Math.min(
       deadline,
-      handover?.deadline ?? (this.#mayCampaign ? this.#election.deadline : Infinity),
+      tokenAt,
       this.#isStarted ? this.#announcements.wantAt : Infinity,
       this.#membership.isMember || this.#isLeaving ? Infinity : this.#announcements.helloAt,
     );
@@ -130,8 +169,15 @@ export class TokenRing {
     };
   }
 
+  /** Why it takes no part in the ring yet; null if it does. */
+  get listWait(): ListWait | null {
+    return this.#change.wait;
+  }
+
   get #isStarted(): boolean {
-    return this.#election.isStarted || this.#acceptor.highest > 0;
+    // A floor alone may come from another ring on this machine.
+    return this.#election.isStarted || this.#acceptor.vote.epoch > 0 ||
+      this.#location.last.epoch > 0;
   }
 
   get #isLeaving(): boolean {
@@ -146,7 +192,7 @@ export class TokenRing {
 
   /** Asks for a token. Does nothing if there is one already. */
   start(now: Millis): void {
-    this.#election.start(now);
+    this.#election.start(Math.max(now, this.#startsFrom));
     this.#work(now);
   }
 
@@ -195,13 +241,24 @@ export class TokenRing {
   /** Handles a well-formed datagram. */
   receive(from: ProcessId, message: RingMessage, now: Millis): void {
     if (this.#isGone) return;
-    this.#membership.heard(from, now);
+    this.#heardAt = now;
+    if (this.#change.wait !== null && !this.#isForWaiting(message)) {
+      if (message.type === "hello") this.#change.greeted(from);
+      return;
+    }
     switch (message.type) {
+      case "query":
+        this.#change.queried(from, message, now);
+        break;
+      case "report":
+        this.#change.reported(from, message, now);
+        break;
       case "token":
         this.#receiveToken(from, message, now);
         break;
       case "ack":
-        this.#membership.answered(from, now);
+        this.#answered(from, now);
+        if (!this.#acceptor.isDead(message.epoch)) this.#election.sign(now);
         this.#noticed(message, now);
         break;
       case "hello":
@@ -224,14 +281,27 @@ export class TokenRing {
         break;
       case "promise":
         if ((message.candidate ?? this.#options.self) !== this.#options.self) return;
-        this.#membership.answered(from, now);
+        this.#answered(from, now);
         this.#membership.met(from, message.incarnation, message.next);
-        this.#election.promised(from, message);
+        this.#election.promised(from, message, now);
         break;
       case "refuse":
-        this.#receiveRefuse(message, now);
+        this.#receiveRefuse(from, message, now);
     }
     this.#work(now);
+  }
+
+  /** The machine `sender` runs with another list, which has machines in common with this one. */
+  sawOtherList(sender: MachineId, list: MachineList, now: Millis): void {
+    if (this.#isGone) return;
+    this.#change.sawOtherList(sender, list, now);
+    this.#work(now);
+  }
+
+  /** Whether a node that waits for a change of the list handles this message. */
+  #isForWaiting({ type }: RingMessage): boolean {
+    return type === "query" || type === "report" ||
+      (type === "renew" && this.#change.yieldsToToken);
   }
 
   #receiveToken(from: ProcessId, { to, token }: TokenMessage, now: Millis): void {
@@ -241,11 +311,43 @@ export class TokenRing {
       RING_LANDMARKS.tokenOutdated.pass();
       return this.#refuseDead(from, epoch);
     }
-    if (this.#location.isNews(token)) this.#take(token, now);
-    else RING_LANDMARKS.tokenRepeated.pass();
+    if (this.#location.isNews(token)) {
+      this.#handedOver(token);
+      this.#take(token, now);
+    } else RING_LANDMARKS.tokenRepeated.pass();
     // Move on before acknowledging: nodes that wait for it come first.
     this.#work(now);
     this.#outbox.send(from, { type: "ack", epoch, sequence });
+  }
+
+  /** If this is a later state of the token in transit from here, its receiver hears this node. */
+  #handedOver({ epoch, sequence }: TokenAge): void {
+    const { handover } = this.#location;
+    if (handover?.token.epoch === epoch && sequence >= handover.token.sequence) {
+      this.#reachability.reset(handover.to.node);
+    }
+  }
+
+  #answered(from: ProcessId, now: Millis): void {
+    this.#membership.answered(from);
+    this.#quorum.answered(from, now);
+  }
+
+  /** Asks a machine for an answer, unless it was asked a moment ago. */
+  #probe(node: ProcessId, now: Millis): void {
+    if (now < this.#reachability.retryAt(node)) return;
+    this.#reachability.asked(node, now);
+    if (this.#isBackingOff(now)) return;
+    this.#outbox.send(node, preVote(this.#options.incarnation, this.#location.last));
+  }
+
+  /** An earlier version that has voted for this node in the first epoch takes each pre-vote for another
+   * proposal, and puts off its own campaign. So a node that hears nothing sends none in every second
+   * lease. */
+  #isBackingOff(now: Millis): boolean {
+    const silentLeases = Math.floor((now - this.#heardAt) / this.#options.leaseMs);
+    return this.#acceptor.highest <= PRE_VOTE_EPOCH && silentLeases % 2 === 1 &&
+      this.#rules.hasPreVote;
   }
 
   #receiveWant(from: ProcessId, message: Want, now: Millis): void {
@@ -262,13 +364,25 @@ export class TokenRing {
   #greeted(from: ProcessId, { incarnation, next }: Hello | Want, now: Millis): void {
     this.#membership.met(from, incarnation, next);
     this.#membership.greeted(from);
+    // It may be in the view soon, and must not be removed for what it missed while it was away.
+    if (this.#quorum.isChecking || this.#reachability.isSuspected(from, now)) {
+      this.#probe(from, now);
+    }
     this.#owner.answer(from, now);
   }
 
   #receiveRenew(from: ProcessId, message: Renew, now: Millis): void {
-    const { epoch, incarnation, sentAt, isLease } = message;
+    const { epoch, incarnation, sentAt } = message;
     if (this.#acceptor.isDead(epoch)) return this.#refuseDead(from, epoch);
-    if (!this.#location.isOutdated(message)) this.#heardSign(from, message, now);
+    this.#change.establish();
+    // An owner that no majority answers must not keep the others from replacing its token. Earlier
+    // versions go on giving signs.
+    const isUseless = !message.hasQuorum && message.fence === null && this.#rules.hasCheckQuorum;
+    const isLease = message.isLease && !isUseless;
+    if (!this.#location.isOutdated(message)) {
+      if (!isUseless) this.#election.sign(now);
+      this.#heardSign(from, message, now);
+    }
     if (isLease) this.#acceptor.support(epoch, false, now);
     this.#outbox.send(from, { type: "support", epoch, incarnation, sentAt, isLease });
   }
@@ -280,34 +394,37 @@ export class TokenRing {
 
   /** The token exists. */
   #heardSign(from: ProcessId, message: Renew, now: Millis): void {
-    const { epoch, view, fence, hasQuorum } = message;
+    const { epoch, view, fence } = message;
     this.#noticed(message, now);
     const isOther = this.#membership.adopt(view, epoch);
     const isOut = !this.#membership.isMember && this.#location.here === null;
     if (isOther && isOut && this.#isLeaving) this.#go();
     this.#owner.signs.heard(now);
     this.#location.ownedBy(from, fence);
-    if (this.#location.here === null) this.#quorum.set(hasQuorum, now);
     if (fence !== null && this.#grants.isWanted) this.#outbox.busy(from, fence);
   }
 
   #receiveSupport(from: ProcessId, message: Support, now: Millis): void {
     const { incarnation, sentAt } = message;
     if (incarnation !== this.#options.incarnation || sentAt > now || this.#isLeaving) return;
-    this.#membership.answered(from, now);
-    this.#owner.supported(from, message, now);
+    this.#answered(from, now);
+    this.#owner.supported(from, message);
   }
 
   /** A candidate asks for a vote. */
-  #receivePropose(from: ProcessId, { epoch, last: theirs }: Propose, now: Millis): void {
+  #receivePropose(from: ProcessId, message: Propose, now: Millis): void {
+    if (isPreVote(message)) return this.#answerPreVote(from, message, now);
+    const { epoch, last: theirs } = message;
     const { last } = this.#location;
     const isOutdated = this.#location.isOutdated(theirs);
     const refusal = this.#election.refusal(from, epoch, isOutdated, now);
     if (refusal !== null) return this.#outbox.send(from, { type: "refuse", epoch, ...refusal });
     const hasVoted = epoch <= this.#acceptor.vote.epoch;
+    this.#change.use();
     if (hasVoted) RING_LANDMARKS.votedAgain.pass();
     else this.#outbox.store(this.#acceptor.cast(epoch, from, now));
-    this.#election.voted(now);
+    // A candidate that can't hear the vote asks for ever, and would keep this node from campaigning.
+    if (!hasVoted || !this.#rules.hasPreVote) this.#election.voted(now);
     const { incarnation, next } = this.#options;
     const { number: viewNumber } = this.#membership.view;
     const promise = { candidate: from, epoch, incarnation, next, last, viewNumber };
@@ -315,8 +432,16 @@ export class TokenRing {
     this.#dropDead(now);
   }
 
-  #receiveRefuse({ epoch, promised, waitMs }: Refuse, now: Millis): void {
-    this.#election.refused(epoch, promised, waitMs, now);
+  #answerPreVote(from: ProcessId, { epoch, last }: Propose, now: Millis): void {
+    const knowsBetter = from === this.#location.owner || this.#location.isNews(last);
+    const waitMs = this.#election.preVoteWaitMs(knowsBetter, now);
+    this.#outbox.send(from, { type: "refuse", epoch, promised: this.#acceptor.highest, waitMs });
+  }
+
+  #receiveRefuse(from: ProcessId, message: Refuse, now: Millis): void {
+    const { epoch, promised } = message;
+    this.#answered(from, now);
+    this.#election.refused(from, message, now);
     if (epoch !== this.#location.epoch || !this.#rules.isDead(epoch, promised)) return;
     // One machine is enough to stop the token. A new one is made soon, once this one is out of use.
     this.#election.challenged(promised, now);
@@ -327,9 +452,8 @@ export class TokenRing {
   /** Someone knows of this token: it has arrived, and its owner was alive. */
   #noticed({ epoch, sequence }: TokenAge, now: Millis): void {
     if (this.#acceptor.isDead(epoch)) return;
-    this.#quorum.tokenSeen();
+    this.#quorum.begin(now);
     this.#acceptor.heard(epoch);
-    this.#election.sign(now);
     const hasArrived = this.#location.seen({ epoch, sequence });
     if (hasArrived && this.#isLeaving) this.#go();
     this.#dropDead(now);
@@ -340,7 +464,10 @@ export class TokenRing {
   /** Does everything that is due. */
   #work(now: Millis): void {
     if (this.#isGone) return;
+    if (this.#change.wait !== null && !this.#waitForList(now)) return;
+    if (this.#isWaiting) this.#endWait(now);
     this.#grants.expire(now);
+    this.#quorum.tick(now);
     this.#dropDead(now);
     if (this.#location.here !== null) this.#use(now);
     if (this.#location.handover !== null) this.#pursue(this.#location.handover, now);
@@ -351,22 +478,45 @@ export class TokenRing {
     this.#go();
   }
 
+  /** Returns whether the wait is over. */
+  #waitForList(now: Millis): boolean {
+    // Most changes are over within a lease or two.
+    if (!this.#isWaiting) this.#waitToldAt = now + 2 * this.#options.leaseMs;
+    this.#isWaiting = true;
+    this.#change.tick(now);
+    if (this.#change.wait === null) return true;
+    if (now >= this.#waitToldAt) this.#quorum.suspend(now);
+    return false;
+  }
+
+  #endWait(now: Millis): void {
+    const { floor } = this.#change;
+    this.#isWaiting = false;
+    this.#acceptor.heard(floor);
+    // The ring goes on by itself. A node that has just seen the token waits for the next sign.
+    if (floor > 0) this.#election.start(now);
+    if (this.#isStarted) this.#quorum.begin(now);
+  }
+
   /** The token has come, or was made here. */
   #take(token: Token, now: Millis): void {
+    this.#change.establish();
     this.#announcements.satisfied();
+    this.#quorum.begin(now);
     this.#election.sign(now);
     this.#owner.take(token, now);
   }
 
   #use(now: Millis): void {
-    const token = this.#owner.use(this.#isLeaving, now);
-    if (token === null) this.#dropDead(now); // Its epoch may be used up.
-    else this.#pass(token, now);
+    const hop = this.#owner.use(this.#isLeaving, now);
+    if (hop !== null) return this.#pass(hop, now);
+    if (!this.#owner.isSteppingDown) this.#election.sign(now);
+    this.#dropDead(now); // Its epoch may be used up.
   }
 
   /** Passes the token on; without others it comes back at once. */
-  #pass(token: Token, now: Millis): void {
-    const back = this.#owner.pass(token, this.#isLeaving, now);
+  #pass(hop: NextHop, now: Millis): void {
+    const back = this.#owner.pass(hop, now);
     if (back === null) {
       const doOthersWait = this.#location.handover!.token.waiting.length > 0;
       this.#election.sign(now);
@@ -402,25 +552,26 @@ export class TokenRing {
     const { self, incarnation, next } = this.#options;
     const { last } = this.#location;
     const viewNumber = this.#membership.view.number;
-    const proposal = this.#election.advance(last, viewNumber, this.#quorum.isHeard(now), now);
+    const proposal = this.#election.advance(last, viewNumber, now);
     if (proposal !== null) {
-      const { epoch, voters } = proposal;
-      this.#broadcast(
-        { type: "propose", epoch, incarnation, last },
-        voters.map(({ node }) => node),
-      );
-      this.#quorum.asked(now);
+      const { epoch } = proposal;
+      const voters = proposal.voters.map(({ node }) => node);
+      const message: Propose = epoch === null
+        ? preVote(incarnation, last)
+        : { type: "propose", epoch, incarnation, last };
+      if (!this.#isBackingOff(now)) this.#broadcast(message, voters);
+      this.#quorum.askedAll(now, voters);
     }
     const victory = this.#election.result(now);
     if (victory === null) return;
     const { vote, campaign: { epoch, sequence, viewNumber: number, voters } } = victory;
+    this.#change.use();
     this.#outbox.store(vote);
     // All voters are in the view, and the token continues from where the last one was seen.
     const members = inRingOrder([...voters, { node: self, incarnation, next }]);
     const waiting = this.#membership.waitingAmong(voters, false, now);
     const view = { number: number + 1, members };
     this.#take({ epoch, sequence: sequence + 1, grants: 0, view, waiting }, now);
-    this.#quorum.set(true, now);
     this.#owner.signs.hasten(now);
     this.#use(now);
   }
@@ -439,9 +590,9 @@ export class TokenRing {
     if (isDoomed) this.#election.challenged(epoch, now);
   }
 
-  /** Repeats announcements until they are heard. */
+  /** Repeats announcements until they are heard. A node without a quorum doesn't ask for the token. */
   #announce(now: Millis): void {
-    if (this.#location.here !== null || this.#isGone) return;
+    if (this.#location.here !== null || this.#isGone || this.#owner.isSteppingDown) return;
     const { incarnation, next } = this.#options;
     if (!this.#grants.isWanted) this.#announcements.satisfied();
     else if (now >= this.#announcements.wantAt && this.#isStarted) {

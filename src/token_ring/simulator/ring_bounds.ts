@@ -51,11 +51,12 @@ export function ringBounds(
   };
 }
 
-/** Whether the network delays nothing by itself, and a majority stays if one node goes. */
-function isGood({ nodes, leaseMs, faults }: RingSimulationOptions): boolean {
-  const { lossRate, reorderRate, echoRate, lateMaxMs, delayMeanMs } = faults;
+/** Whether the network delays nothing by itself, the list of machines stays the same, and a majority
+ * stays if one node goes. */
+export function isGood({ nodes, leaseMs, faults }: RingSimulationOptions): boolean {
+  const { lossRate, reorderRate, echoRate, lateMaxMs, delayMeanMs, listChanges } = faults;
   const isFast = FAST * (delayMeanMs + lateMaxMs) < leaseMs;
-  return nodes >= 3 && isFast && lossRate + reorderRate + echoRate === 0;
+  return nodes >= 3 && isFast && lossRate + reorderRate + echoRate + listChanges === 0;
 }
 
 /** The crash of a node that had the token, or was about to make it. */

@@ -208,6 +208,89 @@ const BUGS: readonly RingBug[] = [
       granted: (request, fence, until) => granted(request, fence % GRANTS_PER_EPOCH, until),
     })),
   },
+  {
+    // right:  a candidate asks for votes once a majority says that it would vote
+    // here:   it asks at once, and each request makes a voter wait for it again
+    name: "no-pre-vote",
+    explanation:
+      "a candidate gets votes although it can't hear them, and its voters wait for it each time " +
+      "it asks again, so a node that can send but not receive stops the lock",
+    caughtBy: "majority",
+    makeRing: withRules({ hasPreVote: false }),
+  },
+  {
+    // right:  a node that no majority answers gives up the token
+    // here:   it keeps the token, and goes on asking for a lease
+    name: "no-check-quorum",
+    explanation:
+      "a node keeps the token although no majority answers it, so one that can send but not " +
+      "receive keeps the others from making a new token",
+    caughtBy: "majority",
+    makeRing: withRules({ hasCheckQuorum: false }),
+  },
+  {
+    // right:  the token goes to the next member that answers
+    // here:   the token goes to the next member
+    name: "token-to-deaf",
+    explanation:
+      "the token is passed to the next member even if that doesn't answer, so it is lost again " +
+      "and again over the same broken link",
+    caughtBy: "majority",
+    makeRing: withRules({ checksSuccessor: false }),
+  },
+  {
+    // right:  a node has a quorum if a majority answers it
+    // here:   a node has a quorum if the token's owner says that it has one
+    name: "one-way-quorum",
+    explanation:
+      "a node takes the quorum of the token's owner for its own, so one that nobody hears " +
+      "reports that it could get the lock",
+    caughtBy: "majority",
+    makeRing: (...node) => new Listener(...node),
+  },
+  {
+    // right:  a rejected datagram is a lost one
+    // here:   a machine that rejects a datagram is dead, and needn't agree
+    name: "rejected-means-dead",
+    explanation:
+      "a machine whose port rejects datagrams is taken for dead and left out of the majority, so " +
+      "both sides of a rejecting firewall grant the lock",
+    caughtBy: "exclusion",
+    makeRing: (...node) => new Undertaker(...node),
+  },
+  {
+    // right:  with a new list: wait until a majority of the previous one has it too
+    // here:   with a new list: take part at once
+    name: "previous-list-ignored",
+    explanation:
+      "a node with a new machines file doesn't wait for a majority of the previous one, so " +
+      "during a rolling change each list has a holder",
+    caughtBy: "exclusion",
+    makeRing: withChangedList(({ history }) => ({ history: { ...history!, previous: [] } })),
+  },
+  {
+    // right:  with a new list: epochs go on above those of the previous one
+    // here:   with a new list: epochs begin again
+    name: "new-list-forgets-epochs",
+    explanation:
+      "a node with a new machines file forgets its votes, so fencing numbers start again when a " +
+      "machine is added or removed",
+    caughtBy: "fencing",
+    makeRing: withChangedList(({ history }) => ({
+      vote: { epoch: 0, candidate: 0 },
+      history: { ...history!, floor: 0 },
+    })),
+  },
+  {
+    // right:  report from the new list once the support of the old one's token has expired
+    // here:   report at once
+    name: "new-list-forgets-support",
+    explanation:
+      "a node with a new machines file doesn't wait until its support of the previous holder " +
+      "has expired, so the new list grants the lock while that holder's lease lasts",
+    caughtBy: "exclusion",
+    makeRing: withChangedList(() => ({ isQuarantined: false })),
+  },
 ];
 
 /** The mistakes in a token ring, by name. */
@@ -219,6 +302,16 @@ const FOREVER_MS = 1e12;
 /** The real protocol, other rules. */
 function withRules(rules: Partial<RingRules>): RingMaker {
   return (...node) => new TokenRing(...node, { ...RING_RULES, ...rules });
+}
+
+/** The real protocol, with other options if the node has a previous list. */
+function withChangedList(
+  change: (options: TokenRingOptions) => Partial<TokenRingOptions>,
+): RingMaker {
+  return (options, ...world) => {
+    const isChanged = (options.history?.previous.length ?? 0) > 0;
+    return new TokenRing(isChanged ? { ...options, ...change(options) } : options, ...world);
+  };
 }
 
 /** The real protocol, but the host hears something else. */
@@ -286,6 +379,30 @@ class Heir extends MistakenRing {
   override receive(from: ProcessId, message: RingMessage, now: Millis): void {
     const to = this.options.incarnation;
     super.receive(from, message.type === "token" ? { ...message, to } : message, now);
+  }
+}
+
+class Listener extends TokenRing {
+  #ownerHasQuorum = false;
+
+  override get status(): TokenRingStatus {
+    const status = super.status;
+    return this.#ownerHasQuorum ? { ...status, hasQuorum: true } : status;
+  }
+
+  override receive(from: ProcessId, message: RingMessage, now: Millis): void {
+    if (message.type === "renew") this.#ownerHasQuorum = message.hasQuorum;
+    super.receive(from, message, now);
+  }
+}
+
+/** Answers in the name of the machines that it takes for dead. */
+class Undertaker extends TokenRing {
+  rejected(to: ProcessId, message: RingMessage, now: Millis): void {
+    if (message.type === "renew") {
+      const { epoch, incarnation, sentAt, isLease } = message;
+      this.receive(to, { type: "support", epoch, incarnation, sentAt, isLease }, now);
+    }
   }
 }
 

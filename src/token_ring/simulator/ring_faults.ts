@@ -32,6 +32,14 @@ export interface RingFaults extends MachineFaults {
   /** How long nobody hears anybody, late in the fault period. In most runs the first node that is
    * elected then crashes. */
   readonly outageMs: Millis;
+  /** For how long before the healing a minority can't send, can't receive, or has lost some links. */
+  readonly oneWayMs: Millis;
+  /** The share of machines whose firewalls reject what a cut keeps from them, as a closed port does. */
+  readonly rejectRate: number;
+  /** How often a node is restarted at a new address, which each of the others has to look up. */
+  readonly moves: number;
+  /** How often machines are added to the file or removed, by a rolling restart. */
+  readonly listChanges: number;
 }
 
 /** A good network, good machines, good clocks. */
@@ -45,6 +53,10 @@ export const NO_RING_FAULTS: RingFaults = Object.freeze({
   sleeps: 0,
   echoRate: 0,
   outageMs: 0,
+  oneWayMs: 0,
+  rejectRate: 0,
+  moves: 0,
+  listChanges: 0,
 });
 
 /** Counts of all that can happen in a run, good and bad, initially zero. */
@@ -59,6 +71,14 @@ export function noRingFaultCounts() {
     pausedHolding: 0,
     /** Nodes that were struck at a chosen moment. */
     ambushed: 0,
+    /** Faults of a minority that lasted until the healing. */
+    lastingFaults: 0,
+    /** Datagrams whose senders were told that nobody listens. */
+    rejected: 0,
+    /** Nodes that came back at a new address. */
+    moved: 0,
+    /** Changes of the machines file. */
+    listChanges: 0,
     /** Machines that slept. */
     slept: 0,
     /** Datagrams that arrived again much later. */

@@ -8,12 +8,19 @@
  * @module
  */
 
-import type { RingEvent, RingHistory, TokenArrived } from "../history/ring_history.ts";
+import type {
+  LastingFault,
+  RingEvent,
+  RingHistory,
+  TokenArrived,
+} from "../history/ring_history.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { chooseSome } from "../../simulation/simulator/fault_schedule.ts";
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
 import { RingAmbushes } from "./ring_ambushes.ts";
+import { RingLastingFault } from "./ring_lasting_fault.ts";
+import { RingListChanges } from "./ring_list_changes.ts";
 import { RingTroubles } from "./ring_troubles.ts";
 import { calmPeriods, judgedCrashes, ringBounds, type TokenCrash } from "./ring_bounds.ts";
 import { ringCosts } from "./ring_costs.ts";
@@ -21,7 +28,7 @@ import type { Costs } from "../../simulation/simulator/costs.ts";
 import { noRingFaultCounts, type RingFaultCounts } from "./ring_faults.ts";
 import type { RingSimulationOptions } from "./ring_simulation_options.ts";
 import { SimulatedLockUser } from "./simulated_lock_user.ts";
-import { type RingParcel, SimulatedRingNode } from "./simulated_ring_node.ts";
+import { FILES, type RingParcel, SimulatedRingNode } from "./simulated_ring_node.ts";
 import {
   type Untimed,
   type WorldResult,
@@ -39,10 +46,8 @@ const STREAM = {
   files: 7,
   echoes: 8,
   stranger: 9,
+  firewalls: 10,
 } as const;
-
-/** How many machines files there are; all list the same machines. */
-const FILES = 4;
 
 const LIST_MAX_MS: Millis = 300;
 
@@ -78,14 +83,20 @@ export interface RingSimulationResult extends WorldResult {
 /** The world shared by its machines. */
 export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
   readonly counts = noRingFaultCounts();
-  /** Machines in the sequence of each file; the first has that of their numbers here. */
-  readonly files: readonly (readonly ProcessId[])[];
+  /** Machines in the sequence of each file; the first has that of their numbers here. Those
+   * beyond `FILES` list only some. */
+  readonly files: (readonly ProcessId[])[];
   /** Faults that are told what nodes do. */
   readonly ambushes: RingAmbushes;
   readonly #network: SimulatedNetwork;
   readonly #nodes: SimulatedRingNode[] = [];
   readonly #events: RingEvent[] = [];
   readonly #starters: ReadonlySet<ProcessId>;
+  /** The machines whose firewalls reject. */
+  readonly #rejecting: ReadonlySet<ProcessId>;
+  readonly #listChanges: RingListChanges;
+  readonly #lastingFault: RingLastingFault;
+  #lasting: LastingFault | null = null;
   readonly #epochs = new Set<number>();
   readonly #arrivals: ArrivalOrder;
   readonly #echoes: Random;
@@ -129,18 +140,25 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
         onDefect: (what) => this.defect(what),
       },
     });
+    const firewalls = streamOf(options, STREAM.firewalls);
+    const { rejectRate } = faults;
+    this.#rejecting = new Set(all.filter(() => rejectRate > 0 && firewalls.chance(rejectRate)));
     this.#starters = new Set(chooseSome(nodes, Math.min(starters, nodes), this.random));
     const late = new Set(chooseSome(nodes, Math.min(lateNodes, nodes), this.random));
     for (let node = 0; node < nodes; node++) {
       this.#addNode(node);
       const startMs = late.has(node) ? this.random.between(0, faultPeriodMs) : 0;
-      this.time.after(startMs, () => this.#start(node));
+      this.time.after(startMs, () => this.start(node));
       if (late.has(node)) this.spans.begin("late", node);
     }
     const troubles = new RingTroubles(this, this.#nodes, this.#network, this.random);
     this.ambushes = new RingAmbushes(this, this.#nodes, troubles, this.random);
     troubles.schedule();
     this.ambushes.schedule();
+    this.#lastingFault = new RingLastingFault(this, this.#nodes, troubles, this.random);
+    this.#lastingFault.schedule();
+    this.#listChanges = new RingListChanges(this, this.#nodes, troubles, this.random);
+    this.#listChanges.schedule(this.#starters);
     this.time.after(faultPeriodMs, () => this.#heal());
   }
 
@@ -180,6 +198,15 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
     });
   }
 
+  /** Whether a datagram that is sent now is rejected. A firewall's answer looks like that of a machine
+   * on which no process runs. */
+  isRejected(from: ProcessId, to: ProcessId): boolean {
+    if (!this.#rejecting.has(to)) return false;
+    const isRejected = this.#network.isCut(from, to) || !this.#nodes[to]!.isRunning;
+    if (isRejected) this.counts.rejected++;
+    return isRejected;
+  }
+
   /** The same datagram may come again much later. */
   #echo(from: ProcessId, to: ProcessId, parcel: RingParcel): void {
     const { faults: { echoRate }, leaseMs } = this.options;
@@ -211,6 +238,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
       bounds: ringBounds(options, this.#slowestMs, processes),
       crashes: judgedCrashes(this.#tokenCrashes, this.spans.all, options),
       calm: calmPeriods(this.spans.all, options),
+      ...(this.#lasting !== null && { lasting: this.#lasting }),
       knowledge: this.#nodes.map(({ knowledge }) => knowledge),
     };
     const datagrams = this.#sentUntil - this.#sentBefore;
@@ -250,12 +278,15 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
     this.#nodes.push(node);
   }
 
-  #start(self: ProcessId): void {
+  /** Starts a process on a machine, unless one runs there or its file doesn't list it. */
+  start(self: ProcessId): void {
     const node = this.#nodes[self]!;
     node.start();
     if (!this.#starters.has(self)) return;
     const { startMaxMs } = this.options;
-    this.time.after(this.random.between(0, startMaxMs), () => node.startRing());
+    this.time.after(this.random.between(0, startMaxMs), () => {
+      if (this.#listChanges.mayStart(node)) node.startRing();
+    });
   }
 
   /** The process that has the token, or makes it, is about to crash.
@@ -270,18 +301,20 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
     const { downMaxMs } = this.options.faults;
     this.ambushes.ended(self);
     if (this.ambushes.isLost(self)) return;
-    this.time.after(this.random.between(0, downMaxMs), () => this.#start(self));
+    this.time.after(this.random.between(0, downMaxMs), () => this.start(self));
   }
 
   // --- the end
 
   #heal(): void {
     const { recoveryMs, loadMs } = this.options;
+    this.#lasting = this.#lastingFault.outcome();
     this.isHealed = true;
     this.#network.heal();
     for (const node of this.#nodes) {
       node.heal();
-      this.#start(node.self);
+      this.#listChanges.finish(node);
+      this.start(node.self);
     }
     this.time.after(recoveryMs, () => {
       this.#settledAt = this.time.nowMs;

@@ -4,8 +4,9 @@
  * @module
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
+import type { RingMessage } from "../protocol/messages.ts";
 import type { TokenRingOutbox } from "../protocol/outbox.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
 import type { RingFaults } from "./ring_faults.ts";
@@ -17,7 +18,13 @@ export type RingMaker = (
   outbox: TokenRingOutbox,
   random: Random,
   now: Millis,
-) => TokenRing;
+) => SimulatedRing;
+
+/** A node as the simulator calls it. */
+export interface SimulatedRing extends TokenRing {
+  /** A message was rejected by a closed port or a firewall. The real node has no such input. */
+  rejected?(to: ProcessId, message: RingMessage, now: Millis): void;
+}
 
 /** A run. */
 export interface RingSimulationOptions {

@@ -31,14 +31,18 @@ export const RING_LIVENESS_MS: Millis = 120_000;
  * - `patchy`: nodes come and go, and each sees another part of the network.
  * - `siege`: the lock's user keeps just enough supporters, and loses one of them.
  * - `ambush`: nodes are struck at the worst moment.
+ * - `lasting`: a minority loses links for good, mostly in one direction.
+ * - `changing`: machines are added and removed, while others are cut off.
  * - `calm`: the token is lost, while everything else is well. */
 const STYLES = [
-  ["anything", 0.38],
-  ["overrun", 0.1],
-  ["patchy", 0.08],
-  ["siege", 0.2],
-  ["ambush", 0.17],
-  ["calm", 0.07],
+  ["anything", 0.28],
+  ["overrun", 0.08],
+  ["patchy", 0.06],
+  ["siege", 0.17],
+  ["ambush", 0.15],
+  ["lasting", 0.09],
+  ["changing", 0.11],
+  ["calm", 0.06],
 ] as const;
 
 type Style = typeof STYLES[number][0];
@@ -60,7 +64,8 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const leaseMs = isOn() ? 1500 : 500 + random.below(2500);
   const style = drawStyle(random);
-  const isUsedLong = style === "overrun" || style === "patchy" || style === "siege";
+  const isUsedLong = style === "overrun" || style === "patchy" || style === "siege" ||
+    (style === "changing" && isOn());
   const isBusy = isUsedLong || (style !== "calm" && isOn(0.2));
   const nodes = drawNodes();
   const faults = drawFaults();
@@ -71,7 +76,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     paceMs: isOn(0.7) ? 1000 : between(20, 1000),
     starters: isOn() ? 1 : 1 + random.below(nodes),
     startMaxMs: isOn(0.5) ? 0 : between(0, 500),
-    lateNodes: style !== "calm" && isOn(0.3) ? random.below(nodes) : 0,
+    lateNodes: style !== "calm" && style !== "lasting" && isOn(0.3) ? random.below(nodes) : 0,
     wishRate: isOn(0.3) ? 0.5 : 0,
     users: isOn() ? 1 : isOn(0.9) ? 1 + random.below(3) : 10 + random.below(20),
     pauseMinMs: 0,
@@ -81,9 +86,9 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     longHoldMaxMs: 2 * leaseMs,
     giveUpRate: isOn() ? 0.2 : 0,
     patienceMaxMs: between(1, 1000),
-    grantsPerEpoch: isOn(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
+    grantsPerEpoch: style !== "lasting" && isOn(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
     faults,
-    faultPeriodMs: drawPeriodLeases(faults) * leaseMs + faults.outageMs,
+    faultPeriodMs: drawPeriodLeases(faults) * leaseMs + faults.outageMs + faults.oneWayMs,
     recoveryMs: RECOVERY_LEASES * leaseMs,
     loadMs: between(300, 1500),
     livenessMs: RING_LIVENESS_MS,
@@ -100,8 +105,11 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       case "ambush":
         return isOn(0.8) ? 3 : 5;
       case "overrun":
+      case "lasting":
       case "calm":
         return 3 + random.below(3);
+      case "changing":
+        return 3 + random.below(4);
       case "anything":
         return 2 + random.below(isOn(0.2) ? 7 : 4);
     }
@@ -116,6 +124,10 @@ export function drawRingRun(seed: number): RingSimulationOptions {
         return 20;
       case "overrun":
         return 12;
+      case "lasting":
+        return 2;
+      case "changing":
+        return 24;
       case "calm":
         return outageMs > 0 ? 5 + SETBACK_LEASES : 30;
       case "anything":
@@ -144,6 +156,22 @@ export function drawRingRun(seed: number): RingSimulationOptions {
           ...drawFast(),
           ambushes: 5 + random.below(8),
           sleeps: isOn(0.3) ? 1 + random.below(4) : 0,
+          echoRate: isOn(0.3) ? between(0, 0.3) : 0,
+          downMaxMs: between(1, leaseMs / 5),
+        };
+      case "lasting":
+        return {
+          ...drawFast(),
+          oneWayMs: (17 + random.below(10)) * leaseMs,
+          rejectRate: isOn(0.5) ? between(0.5, 1) : 0,
+        };
+      case "changing":
+        return {
+          ...drawFast(),
+          listChanges: 3 + random.below(12),
+          holderCuts: random.below(4),
+          holderCrashes: random.below(4),
+          linkCuts: random.below(10),
           echoRate: isOn(0.3) ? between(0, 0.3) : 0,
           downMaxMs: between(1, leaseMs / 5),
         };
@@ -189,6 +217,10 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       leaves: some(4),
       driftRate: isOn() ? MAX_DRIFT : 0,
       lateMaxMs: isOn(0.3) ? between(0, 20) : 0,
+      oneWayMs: isOn(0.1) ? between(1, 8) * leaseMs : 0,
+      rejectRate: isOn(0.5) ? between(0, 1) : 0,
+      moves: isOn(0.3) ? 1 + random.below(3) : 0,
+      listChanges: isOn(0.2) ? 1 + random.below(4) : 0,
     };
   }
 
@@ -213,6 +245,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       holderPauses: random.below(3),
       sleeps: isOn(0.3) ? 1 + random.below(4) : 0,
       driftRate: MAX_DRIFT,
+      rejectRate: isOn(0.5) ? 1 : 0,
     };
   }
 }

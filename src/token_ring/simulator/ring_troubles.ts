@@ -20,6 +20,9 @@ import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 /** A crash or pause happens within this many steps. */
 const STRIKE_STEPS = 12;
 
+/** The longest time until a node has looked up the new address of a silent one. */
+const LOOK_UP_MAX_MS: Millis = 4000;
+
 /** What happens to a cut-off node. `late`: it is mute, after hearing the others late for a
  * while. */
 const CUT_MODES = ["both", "deaf", "mute", "late"] as const;
@@ -60,6 +63,7 @@ export class RingTroubles {
     this.times(faults.linkCuts, () => this.#cutLink());
     this.times(faults.leaves, () => this.leave(this.#any()));
     this.times(faults.sleeps, () => this.#sleep(this.holder()));
+    this.times(faults.moves, () => this.#move(this.#any()));
   }
 
   /** Schedules so many at random times of the fault period. */
@@ -116,6 +120,18 @@ export class RingTroubles {
     if (node.isAsleep || !node.isUp) return;
     const { pauseMaxMs } = this.#world.options.faults;
     node.sleep(this.#random.between(0, pauseMaxMs), this.#random.chance(0.7));
+  }
+
+  /** Restarts a node at a new address. It reaches the others at once, but each of them sends to the
+   * old address for a while. */
+  #move(self: ProcessId): void {
+    const node = this.#nodes[self]!;
+    if (!node.isUp || node.isAsleep) return;
+    this.#world.counts.moved++;
+    node.crash(0);
+    for (const { to: other } of this.linksFrom(self)) {
+      this.cutFor([{ from: other, to: self }], this.#random.between(0, LOOK_UP_MAX_MS));
+    }
   }
 
   /** Tells a node to leave. */

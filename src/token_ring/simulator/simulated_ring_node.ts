@@ -11,7 +11,13 @@
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { SimulatedMachine } from "../../simulation/simulator/simulated_machine.ts";
-import { GRANTS_PER_EPOCH, type RingMessage, type Vote } from "../protocol/messages.ts";
+import { afterListChange } from "../protocol/list_change.ts";
+import {
+  GRANTS_PER_EPOCH,
+  type ListState,
+  type RingMessage,
+  type Vote,
+} from "../protocol/messages.ts";
 import type { LockRequest, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingNodeKnowledge } from "../history/ring_history.ts";
@@ -19,9 +25,12 @@ import { voteWithOtherNumbers } from "../protocol/acceptor.ts";
 import { groupOf } from "../wire/ring_datagrams.ts";
 import { RingLanguages } from "../wire/ring_languages.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
-import type { RingMaker } from "./ring_simulation_options.ts";
+import type { RingMaker, SimulatedRing } from "./ring_simulation_options.ts";
 import type { RingSimulation } from "./ring_simulation.ts";
 import type { SimulatedLockUser } from "./simulated_lock_user.ts";
+
+/** How many machines files there are that list all machines. */
+export const FILES = 4;
 
 /** One datagram in so many is written and read as over a socket, which takes longer than all the
  * rest. That is enough to see that nothing is sent that can't be read. */
@@ -33,23 +42,33 @@ const FALL_ASLEEP_MS: Millis = 0.01;
 /** The others are taken to have this size. */
 const USUAL_BYTES = 60;
 
-/** A datagram on its way: its bytes, or what they would say. */
-export type RingParcel = Uint8Array | RingDatagram;
+/** A datagram on its way: its bytes, or what they would say in the numbers of a file. */
+export type RingParcel = Uint8Array | (RingDatagram & { readonly file: number });
 
 /** What a process keeps over restarts. */
 interface Disk {
   vote: Vote;
   /** The machines file whose numbers it uses. */
   file: number;
+  lists: ListState;
   /** On the machine's clock; Infinity while a process runs, and after one has crashed. */
   supportsUntil: Millis;
 }
 
 /** A machine. */
-export class SimulatedRingNode extends SimulatedMachine<TokenRing, RingSimulation> {
+export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimulation> {
   readonly #next: ProcessId | null;
   #languages: RingLanguages;
-  readonly #disk: Disk = { vote: { epoch: 0, candidate: 0 }, file: 0, supportsUntil: -Infinity };
+  readonly #disk: Disk = {
+    vote: { epoch: 0, candidate: 0 },
+    file: 0,
+    lists: { previous: [], floor: 0, isUsed: false },
+    supportsUntil: -Infinity,
+  };
+  /** The machines file of its next process, but for the order. */
+  nextFile = 0;
+  /** The files whose nodes its process knows to be in another ring. */
+  #otherFiles = new Set<number>();
   /** The users of the lock here. */
   readonly users: SimulatedLockUser[] = [];
   #incarnation = 0;
@@ -84,26 +103,38 @@ export class SimulatedRingNode extends SimulatedMachine<TokenRing, RingSimulatio
   get knowledge(): RingNodeKnowledge | null {
     if (this.process === null) return null;
     const { epoch, view, hasQuorum } = this.process.node.status;
-    const members = view.members.map(({ node }) => this.#file[node]!);
+    const members = view.members.map(({ node }) => this.machines[node]!);
     return { epoch, view: view.number, members, isCutOff: hasQuorum === false };
   }
 
   /** Whether it has the token, as far as it knows. */
   get isOwner(): boolean {
     const owner = this.process?.node.status.owner ?? null;
-    return owner !== null && this.#file[owner] === this.self;
+    return owner !== null && this.machines[owner] === this.self;
+  }
+
+  /** Whether a process runs, leaving or not. */
+  get isRunning(): boolean {
+    return this.process !== null;
+  }
+
+  /** Whether it has never taken part in the ring. */
+  get isNew(): boolean {
+    const { isUsed, previous } = this.#disk.lists;
+    return !isUsed && previous.length === 0;
   }
 
   /** The machines in its machines file. Their places there are their numbers for the process. */
-  get #file(): readonly ProcessId[] {
+  get machines(): readonly ProcessId[] {
     return this.world.files[this.#disk.file]!;
   }
 
   /** Starts a process, if none runs. */
   start(): void {
+    const { options, counts, files, spans } = this.world;
     if (this.process !== null) return;
-    const { options, counts } = this.world;
-    const { nodes: size, leaseMs, paceMs } = options;
+    if (!files[this.nextFile]!.includes(this.self)) return spans.begin("late", this.self);
+    const { leaseMs, paceMs } = options;
     const makeRing: RingMaker = options.makeRing ?? ((...ring) => new TokenRing(...ring));
     const isQuarantined = this.clock.now < this.#disk.supportsUntil;
     if (isQuarantined) counts.quarantined++;
@@ -111,13 +142,20 @@ export class SimulatedRingNode extends SimulatedMachine<TokenRing, RingSimulatio
     const incarnation = 1 + this.random.below(0xffff_fffe);
     this.#incarnation = incarnation;
     this.#openFile();
-    const self = this.#file.indexOf(this.self);
-    const next = this.#next === null ? null : this.#file.indexOf(this.#next);
-    const { vote } = this.#disk;
+    const self = this.machines.indexOf(this.self);
+    const wished = this.#next === null ? -1 : this.machines.indexOf(this.#next);
     const { world } = this;
     const node = makeRing(
       {
-        ...{ self, size, incarnation, next, leaseMs, paceMs, vote, isQuarantined },
+        self,
+        size: this.machines.length,
+        incarnation,
+        next: wished < 0 ? null : wished,
+        leaseMs,
+        paceMs,
+        vote: this.#disk.vote,
+        isQuarantined,
+        history: { ...this.#disk.lists, ids: [this.self], dead: [] },
         get grantsPerEpoch() {
           return world.isHealed ? GRANTS_PER_EPOCH : options.grantsPerEpoch;
         },
@@ -131,19 +169,27 @@ export class SimulatedRingNode extends SimulatedMachine<TokenRing, RingSimulatio
     this.setTimer();
   }
 
-  /** Opens the machines file, whose sequence the user may have changed. */
+  /** Opens the machines file, whose order or machines the user may have changed. */
   #openFile(): void {
     const { options: { otherFileRate }, files } = this.world;
-    const isOther = otherFileRate > 0 && this.random.chance(otherFileRate);
-    const file = isOther ? 1 + this.random.below(files.length - 1) : 0;
+    const isOther = this.nextFile === 0 && otherFileRate > 0 && this.random.chance(otherFileRate);
+    const file = isOther ? 1 + this.random.below(FILES - 1) : this.nextFile;
     const self = files[file]!.indexOf(this.self);
     if (file !== this.#disk.file) this.#disk.vote = voteWithOtherNumbers(this.#disk.vote, self);
+    if (!isSameList(file, this.#disk.file)) {
+      const { lists, vote } = this.#disk;
+      const isNewList = (list: readonly ProcessId[]) =>
+        list.length === files[file]!.length && list.every((one) => files[file]!.includes(one));
+      this.#disk.lists = afterListChange({ ...lists, vote }, this.machines, isNewList);
+    }
     this.#disk.file = file;
+    this.#otherFiles = new Set();
     this.#languages = this.#languagesOf(file, self);
   }
 
   #languagesOf(file: number, self: ProcessId): RingLanguages {
-    const { nodes: size, faults } = this.world.options;
+    const { options: { faults }, files } = this.world;
+    const size = files[file]!.length;
     return new RingLanguages({ group: file, self, size, isSealed: faults.strangerRate > 0 });
   }
 
@@ -244,6 +290,8 @@ export class SimulatedRingNode extends SimulatedMachine<TokenRing, RingSimulatio
     const isWritten = parcel instanceof Uint8Array;
     if (!this.hasRoom(isWritten ? parcel.length : USUAL_BYTES)) return;
     this.enter((ring, now) => {
+      const file = isWritten ? groupOf(parcel) : parcel.file;
+      if (!isSameList(file, this.#disk.file)) return this.#meetOtherRing(from.self, file);
       const reading = isWritten ? this.#languages.decode(parcel) : parcel;
       if (reading === "malformed") this.world.defect("a datagram is malformed");
       else if (reading === "other ring") this.#askFor(from, parcel as Uint8Array);
@@ -254,15 +302,28 @@ export class SimulatedRingNode extends SimulatedMachine<TokenRing, RingSimulatio
     });
   }
 
+  /** Learns that a node runs with other machines. */
+  #meetOtherRing(sender: ProcessId, file: number): void {
+    const { time, files, listMaxMs } = this.world;
+    const known = this.#otherFiles;
+    if (known.has(file)) return;
+    known.add(file);
+    time.after(this.random.between(0, listMaxMs), () => {
+      if (known !== this.#otherFiles) return; // It has ended.
+      this.enter((ring, now) => ring.sawOtherList(sender, files[file]!, now));
+    });
+  }
+
   /** Learns what another node's file lists. A datagram can be read then if it used that. */
   #askFor(other: SimulatedRingNode, bytes: Uint8Array): void {
     const languages = this.#languages;
     this.world.time.after(this.random.between(0, this.world.listMaxMs), () => {
       if (languages !== this.#languages) return; // It has ended.
       const { file: group } = other.#disk;
+      if (!isSameList(group, this.#disk.file)) return;
       if (!languages.knows(group)) {
-        const numbers = this.#file.map((machine) => other.#file.indexOf(machine));
-        languages.learn(group, numbers, this.#file.indexOf(other.self));
+        const numbers = this.machines.map((machine) => other.machines.indexOf(machine));
+        languages.learn(group, numbers, this.machines.indexOf(other.self));
       }
       if (languages.knows(groupOf(bytes))) this.receive(bytes, other);
     });
@@ -302,15 +363,21 @@ export class SimulatedRingNode extends SimulatedMachine<TokenRing, RingSimulatio
     return {
       send: (to, message) =>
         step(() => {
-          world.transmit(self, this.#file[to]!, this.#write(to, message));
-          if (message.type === "promise") world.ambushes.reached("vote", this, this.#file[to]!);
+          world.transmit(self, this.machines[to]!, this.#write(to, message));
+          if (world.isRejected(self, this.machines[to]!)) this.#reject(to, message);
+          if (message.type === "promise") world.ambushes.reached("vote", this, this.machines[to]!);
           if (message.type === "renew" && message.isLease) this.#asked(message.fence !== null);
         }),
       store: (vote) =>
         step(() => {
           this.#disk.vote = vote;
-          const candidate = this.#file[vote.candidate]!;
+          const candidate = this.machines[vote.candidate]!;
           world.ambushes.reached(candidate === self ? "victory" : "vote", this, candidate);
+        }),
+      storeList: (floor, isComplete) =>
+        step(() => {
+          const previous = isComplete ? [] : this.#disk.lists.previous;
+          this.#disk.lists = { previous, floor, isUsed: true };
         }),
       arrived: ({ epoch, sequence }) =>
         step(() => {
@@ -335,11 +402,21 @@ export class SimulatedRingNode extends SimulatedMachine<TokenRing, RingSimulatio
     };
   }
 
+  #reject(to: ProcessId, message: RingMessage): void {
+    const { process, world: { time, options } } = this;
+    if (process?.node.rejected === undefined) return;
+    time.after(2 * options.faults.delayMeanMs, () => {
+      if (this.process === process) this.enter((ring, now) => ring.rejected!(to, message, now));
+    });
+  }
+
   /** Where all files have the same numbers, most datagrams needn't be written. */
   #write(to: ProcessId, message: RingMessage): RingParcel {
     const mayDiffer = this.world.options.otherFileRate > 0;
-    if (!mayDiffer && ++this.#sent % WRITTEN_EVERY !== 0) return { from: this.self, message };
-    return this.#languages.of(to).encode(message);
+    if (mayDiffer || ++this.#sent % WRITTEN_EVERY === 0) {
+      return this.#languages.of(to).encode(message);
+    }
+    return { from: this.machines.indexOf(this.self), message, file: this.#disk.file };
   }
 
   /** Does one thing the process wants done, unless something has struck before. */
@@ -378,4 +455,9 @@ export class SimulatedRingNode extends SimulatedMachine<TokenRing, RingSimulatio
     this.#strike = null;
     this.#stalled = [];
   }
+}
+
+/** Whether two files list the same machines. */
+function isSameList(one: number, other: number): boolean {
+  return one === other || (one < FILES && other < FILES);
 }

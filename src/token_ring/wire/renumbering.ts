@@ -48,6 +48,8 @@ export class Renumbering {
       case "support":
       case "propose":
       case "refuse":
+      case "query":
+      case "report":
         return message;
     }
   }

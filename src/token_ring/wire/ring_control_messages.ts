@@ -119,6 +119,8 @@ export interface RingNodeStatus {
   readonly isTemporary?: boolean | undefined;
   /** Whether it understands `command`. */
   readonly takesCommands?: boolean | undefined;
+  /** Why it takes no part in the ring yet, after a change of the machines file. */
+  readonly waitsFor?: string | undefined;
   /** What it hasn't let in. */
   readonly refused?: Refusals | undefined;
 }
@@ -143,11 +145,19 @@ export type RingReply =
     readonly hasQuorum: boolean;
     readonly reached: number;
     readonly machines: number;
+    /** As in the status. */
+    readonly waitsFor?: string | undefined;
   }
   /** The answer to `status`. */
   | ({ readonly type: "status" } & RingNodeStatus)
   /** The command is done; the fencing number is that of a lock. */
-  | { readonly type: "done"; readonly story: string; readonly fence: number | null }
+  | {
+    readonly type: "done";
+    readonly story: string;
+    readonly fence: number | null;
+    /** Whether the node answers the client's confirmation of a lock with another `done`. */
+    readonly willRepeat?: boolean | undefined;
+  }
   /** The request is refused. */
   | { readonly type: "error"; readonly reason: string };
 
@@ -191,7 +201,7 @@ export const decodeRingReply: (value: unknown) => RingReply = messages<RingReply
   lost: { reason },
   unlocked: {},
   busy: { holder: name, fence },
-  quorum: { hasQuorum: boolean, reached: machines, machines },
+  quorum: { hasQuorum: boolean, reached: machines, machines, waitsFor: optional(reason) },
   status: {
     node: name,
     isStarted: boolean,
@@ -207,8 +217,9 @@ export const decodeRingReply: (value: unknown) => RingReply = messages<RingReply
     malformed: count,
     isTemporary: optional(boolean),
     takesCommands: optional(boolean),
+    waitsFor: optional(reason),
     refused: refusals,
   },
-  done: { story: reason, fence: nullable(fence) },
+  done: { story: reason, fence: nullable(fence), willRepeat: optional(boolean) },
   error: { reason },
 });

@@ -22,6 +22,7 @@ import {
   GRANTS_PER_EPOCH,
   MAX_EPOCH,
   MAX_NODES,
+  MAX_PREVIOUS,
   type RingMember,
   type RingMessage,
   type RingView,
@@ -62,6 +63,8 @@ export const RingDatagramKind = {
   propose: 23,
   promise: 24,
   refuse: 25,
+  query: 27,
+  report: 28,
 } as const satisfies Readonly<Record<RingMessage["type"], number>>;
 
 /** The highest incarnation number. */
@@ -189,6 +192,7 @@ const count = integer(0, Number.MAX_SAFE_INTEGER);
 const clock = number(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 /** 0 means before the first epoch. */
 const epochOrNone = integer(0, MAX_EPOCH);
+const machineId = integer(0, 0xffff_ffff);
 const last = new Tuple<TokenAge>({ epoch: epochOrNone, sequence: count });
 
 /** What follows the header in a ring of this size: no node beyond it may be named. */
@@ -240,6 +244,14 @@ function bodiesFor(
       ? { ...promise, candidate: node }
       : promise as MessageFields<RingMessage>["promise"],
     refuse: { epoch, promised: epochOrNone, waitMs: number(0, MAX_WAIT_MS) },
+    query: { incarnation, isChanging: boolean },
+    report: {
+      to: incarnation,
+      floor: epochOrNone,
+      isEstablished: boolean,
+      ids: array(machineId, MAX_PREVIOUS),
+      previous: array(array(machineId, MAX_NODES), MAX_PREVIOUS),
+    },
   });
 }
 

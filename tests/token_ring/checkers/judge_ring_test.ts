@@ -341,3 +341,22 @@ Deno.test("the checkers agree with plain ones on random histories", () => {
     assert.ok(count > runs / 20 && count < 0.95 * runs, JSON.stringify(counts));
   }
 });
+
+Deno.test("under a lasting fault, the majority is served, keeps its token, and all know their quorum", () => {
+  const hasQuorum = [true, true, false];
+  const fault = { since: 100, until: 800, healthy: [0, 1], waitMs: 200, hasQuorum };
+  const witness = (story: Story, reportsQuorum = hasQuorum) =>
+    judgeRing(story.history({ lasting: { ...fault, reportsQuorum } }))
+      .find(({ property }) => property === "majority")?.witness ?? "none";
+  // Time before the period doesn't count, nor time in which the lock is used, nor the minority.
+  const served = new Story().ask(0, 0, 1).ask(0, 1, 2).ask(0, 2, 3)
+    .grant(250, 1, 1).end(600, 1).grant(640, 2, 2).end(650, 2);
+  assert.equal(witness(served), "none");
+  assert.match(witness(new Story().ask(500, 1, 1)), /^node 1 asked .* the lock was free/);
+  assert.match(
+    witness(new Story().arrive(0, 0, 1).arrive(300, 1, 2, 2)),
+    /^the token was replaced/,
+  );
+  assert.match(witness(served, [true, true, true]), /node 2 reported a quorum/);
+  assert.match(witness(served, [true, false, false]), /node 1 reported no quorum/);
+});

@@ -135,6 +135,6 @@ Deno.test("tokens that come fast are printed together, none is lost, and all bef
 Deno.test("a minority is told in a sentence", () => {
   assert.equal(
     describeMinority(2, 5),
-    "no quorum: only 2 of 5 machines answer; 3 are needed, so nobody is granted the lock",
+    "no quorum: only 2 of 5 machines answer; 3 are needed, so this node is not granted the lock",
   );
 });

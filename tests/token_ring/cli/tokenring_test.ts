@@ -74,7 +74,9 @@ ioTest("a minority says so, and gives the lock to nobody", async () => {
   const { reached, needed, machines } = await a.event("quorum", (event) => !event.quorum);
   assert.ok(Number(reached) < 3);
   assert.deepEqual({ needed, machines }, { needed: 3, machines: 5 });
-  await a.complaint(/no quorum: only \d of 5 machines answers?; 3 are needed, so nobody is /);
+  await a.complaint(
+    /no quorum: only \d of 5 machines answers?; 3 are needed, so this node is not /,
+  );
   await ask(a, "lock");
   const command = ["touch", `${ring.folder}/never`];
   const tried = await ring.runLockedHere("a", ["--try"], command);

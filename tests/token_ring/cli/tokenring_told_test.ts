@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { TcpServer } from "../../../src/core/host/tcp_server.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
+import { freePort } from "../../free_ports.ts";
 import { Ring } from "./rings.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -86,4 +87,37 @@ ioTest("a node that isn't there, or doesn't know how, is told of with what to do
     /^1 .*a runs an earlier version of mpcomm: type unlock in its own terminal$/,
   );
   await server.close();
+});
+
+ioTest(
+  "a lock doesn't count if the connection ends before the node has got the confirmation",
+  async () => {
+    await using ring = Ring.of("a");
+    const port = Number(ring.addresses[0]!.split(":")[1]);
+    const rest = { node: "a", isStarted: true, epoch: 1, value: 1, view: ["a"], hasQuorum: true };
+    const counts = { reached: 1, machines: 1, waiting: 0, malformed: 0, takesCommands: true };
+    const server = await TcpServer.listen({ host: "127.0.0.1", port }, async (connection) => {
+      const { type } = await connection.receive() as { type: string };
+      await connection.send(
+        type === "status"
+          ? { type, ...rest, ...counts, holder: null, fence: null }
+          : { type: "done", story: "", fence: 1, willRepeat: true },
+      );
+    });
+    assert.match((await tell(ring, "a", "lock")).join(" "), /^1 .*No answer from the node/);
+    await server.close();
+  },
+);
+
+ioTest("a node listens where --listen says, and --advertise must agree with the file", async () => {
+  await using ring = Ring.of("a");
+  const listen = ["--listen", `127.0.0.1:${freePort()}`];
+  const a = ring.start("a", "--start", ...listen, "--advertise", ring.addresses[0]!);
+  assert.equal((await a.event("listening")).address, listen[1]);
+  assert.deepEqual(await tell(ring, "a", "lock", ...listen), [0, "locked"]);
+  for (const wrong of [["--advertise", "127.0.0.2:0"], ["--listen", "127.0.0.1:0"]]) {
+    const [code, complaint] = await tell(ring, "a", ...wrong);
+    assert.equal(code, 2);
+    assert.ok(complaint.includes(`${wrong[0]}: `), complaint);
+  }
 });

@@ -21,6 +21,7 @@ const MACHINES: RingMachine[] = NAMES.map((name, i) => ({
 /** A node that knows only its own list, on a network without delays. */
 class Node {
   readonly warnings: string[] = [];
+  readonly otherLists: [sender: string, size: number][] = [];
   readonly heard: { readonly from: string; readonly message: RingMessage }[] = [];
   readonly #news = new News(() => `${this.name} heard ${this.heard.length}`);
   /** How many datagrams about lists it has sent. */
@@ -49,6 +50,7 @@ class Node {
         all.get(host)?.receive(bytes, address);
       },
       receive: (bytes, from) => node.receive(bytes, from),
+      sawOtherList: (sender, list) => node.otherLists.push([sender.name, list.length]),
       warn: (reason) => {
         node.warnings.push(reason);
         node.#news.tell();
@@ -142,6 +144,7 @@ Deno.test("a node of another ring is told apart, by both, with what differs", as
     assert.ok(warning.startsWith("ben (10.0.0.2:7001) is in another ring: "), warning);
     assert.ok(warning.includes(toAda), warning);
     assert.ok((await ben.warned()).includes(toBen), ben.warnings[0]);
+    assert.deepEqual(ada.otherLists, [["ben", machines.length]]);
     for (let i = 0; i < 9; i++) ben.say(RING_MESSAGES.hello, ada);
     assert.deepEqual([ada.warnings.length, ben.warnings.length, ada.heard.length], [1, 1, 0]);
   }

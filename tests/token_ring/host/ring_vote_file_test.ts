@@ -6,17 +6,40 @@ import {
   VoteFileError,
   type VoteFileOwner,
 } from "../../../src/token_ring/host/ring_vote_file.ts";
+import { identifyRing } from "../../../src/token_ring/host/ring_machines.ts";
+import { VoteFileLock } from "../../../src/token_ring/host/vote_file_lock.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { denoDir } from "../../deno_dir.ts";
 
-const OWNER = {
-  ...{ ring: "0123456789abcdef", list: "00112233aabbccdd", node: "a", self: 1, leaseMs: 1500 },
-};
+/** Node a, whose file has these lines. */
+async function ownerOf(...lines: string[]): Promise<VoteFileOwner> {
+  const machines = lines.map((line) => {
+    const [name, port] = line.split(" ") as [string, string];
+    return { name, address: { host: "10.0.0.1", port: Number(port) } };
+  });
+  const { ring, list } = await identifyRing(machines, 1500);
+  const self = machines.findIndex(({ name }) => name === "a");
+  const bound = `10.0.0.1:${machines[self]!.address.port}`;
+  return { ring, list, machines, bound, node: "a", self, leaseMs: 1500 };
+}
+
+const OWNER = await ownerOf("b 2", "a 1", "c 3");
+const FIVE = await ownerOf("a 1", "d 4", "b 2", "c 3", "e 5");
+const THREE_LINES = ["a 10.0.0.1:1", "b 10.0.0.1:2", "c 10.0.0.1:3"];
 
 /** Where a node's votes are: in a folder that isn't there yet. */
 class VotePlace extends TemporaryFolder {
   readonly path: string = `${this}/deep/vote.json`;
+
+  /** Where a node's file is if this is the usual place. */
+  usualPath({ list, node }: VoteFileOwner): string {
+    return `${this}/deep/${list}-${node}.json`;
+  }
+
+  async openUsual(owner: VoteFileOwner): Promise<RingVoteFile> {
+    return await RingVoteFile.openUsual(owner, this.usualPath(owner));
+  }
 }
 
 ioTest("the first process of a node has voted for nobody, and owes nobody anything", async () => {
@@ -88,17 +111,13 @@ ioTest(
   },
 );
 
-ioTest("the file of another node or ring is refused, and left as it is", async () => {
+ioTest("the file of another node is refused, and left as it is", async () => {
   using place = new VotePlace();
   (await RingVoteFile.open(place.path, OWNER)).store({ epoch: 7, candidate: 1 });
   const before = await Deno.readTextFile(place.path);
   await assert.rejects(
     RingVoteFile.open(place.path, { ...OWNER, node: "b" }),
     new VoteFileError(`${place.path}: it belongs to node a`),
-  );
-  await assert.rejects(
-    RingVoteFile.open(place.path, { ...OWNER, ring: "fedcba9876543210", list: "ffeeddccbbaa9988" }),
-    /vote\.json: it belongs to a in a ring of other machines, or at other addresses; name another file/,
   );
   assert.equal(await Deno.readTextFile(place.path), before);
 });
@@ -148,7 +167,7 @@ function releasedFile(ring: string, epoch: number, candidate: number): string {
 }
 
 /** The same machines in another sequence. */
-const REORDERED = { ...OWNER, list: "99887766554433aa", self: 0 };
+const REORDERED = await ownerOf("a 1", "c 3", "b 2");
 
 ioTest("a vote counts in another sequence of the machines, but for nobody there", async () => {
   using place = new VotePlace();
@@ -183,7 +202,7 @@ ioTest("in the usual place a vote is found by its ring, and there is one file fo
   assert.deepEqual(files(), [`${REORDERED.list}-a.json`]);
 
   // The same node name in other rings, and other nodes.
-  const other = { ...OWNER, ring: "aaaaaaaaaaaaaaaa", list: "bbbbbbbbbbbbbbbb" };
+  const other = await ownerOf("a 11", "b 12", "c 13");
   assert.equal((await open(other)).vote.epoch, 0);
   assert.equal((await open({ ...OWNER, node: "b-a" })).vote.epoch, 0);
   assert.equal(files().length, 3);
@@ -196,6 +215,83 @@ ioTest("in the usual place a vote is found by its ring, and there is one file fo
   assert.equal((await open(OWNER)).vote.epoch, 9);
   assert.equal(files().length, 4);
 });
+
+ioTest("with other machines, a node remembers its vote and its previous list", async () => {
+  const changes = [
+    FIVE,
+    await ownerOf("b 2", "a 1"),
+    await ownerOf("a 1"),
+    await ownerOf("a 11", "b 2", "c 3"),
+    { ...await ownerOf("a 11", "b 12", "c 13"), bound: OWNER.bound },
+  ];
+  for (const owner of changes) {
+    for (const isUsual of [true, false]) {
+      using place = new VotePlace();
+      const open = (owner: VoteFileOwner) =>
+        isUsual ? place.openUsual(owner) : RingVoteFile.open(place.path, owner);
+      const first = await open(OWNER);
+      first.storeList(0, false);
+      first.store({ epoch: 7, candidate: 2 });
+      await open(owner);
+      const { vote, lists, quarantineMs } = await open(owner);
+      assert.deepEqual([vote.epoch, lists.floor, quarantineMs], [7, 8, 1500]);
+      assert.deepEqual(lists.previous, [THREE_LINES]);
+      assert.ok(lists.own.includes(THREE_LINES[0]!));
+      (await open(owner)).storeList(20, true);
+      const done = (await open(owner)).lists;
+      assert.deepEqual([done.previous, done.floor], [[], 20]);
+      const back = (await open(OWNER)).lists;
+      assert.deepEqual([back.previous, back.floor], [[done.current], 20]);
+    }
+  }
+});
+
+ioTest("a list that the node has never used is forgotten", async () => {
+  using place = new VotePlace();
+  (await place.openUsual(OWNER)).storeList(0, false);
+  await place.openUsual(await ownerOf("a 1", "x 8", "y 9"));
+  assert.deepEqual((await place.openUsual(FIVE)).lists.previous, [THREE_LINES]);
+  assert.deepEqual((await place.openUsual(OWNER)).lists.previous, []);
+});
+
+ioTest("a ring at other addresses is a separate one, whose numbers begin higher", async () => {
+  using place = new VotePlace();
+  const first = await place.openUsual(OWNER);
+  first.storeList(0, false);
+  first.store({ epoch: 7, candidate: 2 });
+  const other = await place.openUsual(await ownerOf("a 11", "b 12", "c 13"));
+  assert.deepEqual([other.lists.previous, other.lists.floor, other.quarantineMs], [[], 8, 0]);
+  other.store({ epoch: 30, candidate: 0 });
+  const again = await place.openUsual(OWNER);
+  assert.deepEqual([again.vote, again.lists.floor], [{ epoch: 7, candidate: 2 }, 0]);
+});
+
+ioTest("the file of a node that still runs with its previous list isn't taken over", async () => {
+  using place = new VotePlace();
+  await place.openUsual(OWNER);
+  const moved = await ownerOf("a 11", "b 2", "c 3");
+  {
+    using _running = new VoteFileLock(place.usualPath(OWNER), "a");
+    await assert.rejects(place.openUsual(moved), /a runs already at another address/);
+  }
+  await place.openUsual(moved);
+});
+
+ioTest(
+  "a file of ac5d6a40 opens with other machines, and its list is found if they were added",
+  async () => {
+    const released = { ...JSON.parse(releasedFile(OWNER.list, 5, 2)), machines: OWNER.ring };
+    for (const owner of [FIVE, await ownerOf("a 1", "b 2")]) {
+      using place = new VotePlace();
+      await Deno.mkdir(`${place}/deep`);
+      await Deno.writeTextFile(place.usualPath(OWNER), JSON.stringify(released));
+      const { lists, warning } = await place.openUsual(owner);
+      assert.equal(lists.floor, 6);
+      assert.deepEqual(lists.previous, owner === FIVE ? [THREE_LINES] : []);
+      assert.equal(warning !== null, owner !== FIVE);
+    }
+  },
+);
 
 ioTest("the usual place is below the folder for the state of programs", () => {
   const path = defaultVotePath("0123", "a:b");

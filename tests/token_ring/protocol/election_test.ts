@@ -2,7 +2,11 @@ import assert from "node:assert/strict";
 import { Random } from "../../../src/core/protocol/random.ts";
 import { Acceptor } from "../../../src/token_ring/protocol/acceptor.ts";
 import { Campaign, Election } from "../../../src/token_ring/protocol/election.ts";
-import { MAX_EPOCH, type Promised } from "../../../src/token_ring/protocol/messages.ts";
+import {
+  MAX_EPOCH,
+  type Promised,
+  type Refuse,
+} from "../../../src/token_ring/protocol/messages.ts";
 import { ringTimes } from "../../../src/token_ring/protocol/ring_options.ts";
 
 const LEASE_MS = 1000;
@@ -12,7 +16,7 @@ const NOTHING = { epoch: 0, sequence: 0 };
 /** Node 0 of five, at its first start unless it has voted. */
 function election(epoch = 0, seed = 1): { election: Election; acceptor: Acceptor } {
   const acceptor = new Acceptor(LEASE_MS, { epoch, candidate: 0 }, false, 0);
-  const options = { self: 0, votesNeeded: 3, times };
+  const options = { self: 0, votesNeeded: 3, times, hasPreVote: true };
   return { election: new Election(options, acceptor, new Random(seed), 0), acceptor };
 }
 
@@ -20,7 +24,7 @@ function election(epoch = 0, seed = 1): { election: Election; acceptor: Acceptor
 function candidate(): Election {
   const { election: one } = election();
   one.start(0);
-  assert.equal(one.advance(NOTHING, 0, true, 0)?.epoch, 1);
+  assert.equal(one.advance(NOTHING, 0, 0)?.epoch, 1);
   return one;
 }
 
@@ -28,17 +32,57 @@ function promise(epoch: number, incarnation = 1, last = NOTHING, viewNumber = 0)
   return { type: "promise", epoch, incarnation, next: null, last, viewNumber };
 }
 
+function refusal(epoch: number, promised: number, waitMs: number): Refuse {
+  return { type: "refuse", epoch, promised, waitMs };
+}
+
+/** Has a node ask for pre-votes, and get them. Returns the epoch that it then proposes. */
+function proposed(one: Election, now: number): number | null | undefined {
+  assert.equal(one.advance(NOTHING, 0, now)?.epoch, null);
+  for (const node of [1, 2]) one.refused(node, refusal(1, 0, 0), now);
+  return one.advance(NOTHING, 0, now)?.epoch;
+}
+
+Deno.test("without a majority of pre-votes, a node asks for no votes", () => {
+  const { election: one } = election(4);
+  for (let round = 0; round < 3; round++) {
+    const now = one.deadline;
+    assert.equal(one.advance(NOTHING, 0, now)?.epoch, null);
+    // Pre-votes of different rounds don't add up.
+    one.refused(1 + round, refusal(1, 4, 0), now);
+    one.refused(4, refusal(1, 4, 500), now);
+    assert.equal(one.advance(NOTHING, 0, now), null);
+  }
+});
+
+Deno.test("the answers to a pre-vote tell the candidate which epoch to ask for", () => {
+  const { election: one } = election(4);
+  const now = one.deadline;
+  one.advance(NOTHING, 0, now);
+  one.refused(1, refusal(1, 8, 0), now);
+  one.promised(2, promise(1), now);
+  assert.equal(one.advance(NOTHING, 0, now)?.epoch, 9);
+});
+
+Deno.test("a node that has just seen the token gives a pre-vote only to one that knows better", () => {
+  const { election: one } = election(4);
+  one.sign(100);
+  assert.equal(one.preVoteWaitMs(false, 100), times.freshMs);
+  assert.equal(one.preVoteWaitMs(true, 100), 0);
+  assert.equal(one.preVoteWaitMs(false, 100 + times.freshMs), 0);
+});
+
 Deno.test("who is started where no token is known campaigns at once, in the first epoch", () => {
   const { election: one } = election();
   one.start(50);
   assert.equal(one.deadline, 50);
-  assert.equal(one.advance(NOTHING, 0, true, 50)?.epoch, 1);
+  assert.equal(one.advance(NOTHING, 0, 50)?.epoch, 1);
 });
 
 Deno.test("who knows of an earlier epoch, and has seen no sign of it, campaigns at once in the next", () => {
   const { election: one } = election(4);
   one.start(50);
-  assert.equal(one.advance(NOTHING, 0, true, 50)?.epoch, 5);
+  assert.equal(proposed(one, 50), 5);
 });
 
 Deno.test("who has seen a sign of the token waits for the next one, started or not", () => {
@@ -46,7 +90,7 @@ Deno.test("who has seen a sign of the token waits for the next one, started or n
   one.sign(10);
   one.start(50);
   assert.ok(one.deadline >= 10 + times.lossMs && one.deadline <= 10 + 1.25 * times.lossMs);
-  assert.equal(one.advance(NOTHING, 0, true, 10 + times.lossMs - 1), null);
+  assert.equal(one.advance(NOTHING, 0, 10 + times.lossMs - 1), null);
 });
 
 Deno.test("each sign of the token puts a campaign off, and nodes wait for different times", () => {
@@ -72,37 +116,37 @@ Deno.test("while a sign is fresh, a candidate that knows less gets no vote", () 
 Deno.test("the candidate's own vote is cast last, when it decides", () => {
   const { election: one, acceptor } = election();
   one.start(0);
-  const epoch = one.advance(NOTHING, 0, true, 0)!.epoch;
-  one.promised(1, promise(epoch));
+  const epoch = one.advance(NOTHING, 0, 0)!.epoch!;
+  one.promised(1, promise(epoch), 1);
   assert.equal(one.result(1), null);
   assert.equal(acceptor.vote.epoch, 0, "it has not voted, and refuses no token");
-  one.promised(2, promise(epoch));
+  one.promised(2, promise(epoch), 1);
   assert.deepEqual(one.result(2)?.vote, { epoch, candidate: 0 });
   assert.deepEqual(acceptor.vote, { epoch, candidate: 0 });
 });
 
 Deno.test("a vote for another epoch, or twice by one node, makes no majority", () => {
   const one = candidate();
-  one.promised(1, promise(1));
-  one.promised(1, promise(1));
-  one.promised(2, promise(2));
+  one.promised(1, promise(1), 1);
+  one.promised(1, promise(1), 1);
+  one.promised(2, promise(2), 1);
   assert.equal(one.result(1), null);
 });
 
 Deno.test("votes that came before a sign of the token don't count after it", () => {
   const one = candidate();
-  one.promised(1, promise(1));
+  one.promised(1, promise(1), 1);
   one.sign(1);
-  one.promised(2, promise(1));
-  one.promised(3, promise(1));
+  one.promised(2, promise(1), 1);
+  one.promised(3, promise(1), 1);
   assert.equal(one.result(2), null);
 });
 
 Deno.test("no token is made without the candidate's own vote, which a restart remembers", () => {
   const { election: one, acceptor } = election(4);
   const at = one.deadline;
-  assert.equal(one.advance(NOTHING, 0, true, at)?.epoch, 5);
-  for (const node of [1, 2, 3, 4]) one.promised(node, promise(5));
+  assert.equal(proposed(one, at), 5);
+  for (const node of [1, 2, 3, 4]) one.promised(node, promise(5), 1);
   // It supports a token of epoch 4 by now: a process after it would ask for votes in 5 again.
   acceptor.support(4, false, at + 1);
   const result = one.result(at + 1);
@@ -111,12 +155,12 @@ Deno.test("no token is made without the candidate's own vote, which a restart re
 
 Deno.test("the same epoch is asked for again, after pauses, and only of those who haven't voted", () => {
   const one = candidate();
-  one.promised(3, promise(1, 77));
+  one.promised(3, promise(1, 77), 1);
   const pauses: number[] = [];
   let last = 0;
   for (let i = 0; i < 10; i++) {
     const now = one.deadline;
-    const proposal = one.advance(NOTHING, 0, true, now)!;
+    const proposal = one.advance(NOTHING, 0, now)!;
     assert.equal(proposal.epoch, 1);
     assert.deepEqual(proposal.voters, [{ node: 3, incarnation: 77, next: null }]);
     pauses.push(now - last);
@@ -128,41 +172,41 @@ Deno.test("the same epoch is asked for again, after pauses, and only of those wh
 
 Deno.test("before its time comes it asks nobody", () => {
   const one = candidate();
-  assert.equal(one.advance(NOTHING, 0, true, one.deadline - 1), null);
+  assert.equal(one.advance(NOTHING, 0, one.deadline - 1), null);
 });
 
 Deno.test("who is told of a higher epoch asks for one above that", () => {
   const one = candidate();
-  one.refused(1, 6, 0, 1);
-  assert.equal(one.advance(NOTHING, 0, true, one.deadline)?.epoch, 7);
+  one.refused(1, refusal(1, 6, 0), 1);
+  assert.equal(proposed(one, one.deadline), 7);
 });
 
 Deno.test("who is told how long a supporter waits asks then, and not later than it would have", () => {
   const one = candidate();
   const planned = one.deadline;
-  one.refused(1, 0, 5, 2);
+  one.refused(1, refusal(1, 0, 5), 2);
   assert.ok(one.deadline > 2 && one.deadline <= planned);
   const soon = one.deadline;
-  one.refused(1, 0, 5000, 2);
+  one.refused(1, refusal(1, 0, 5000), 2);
   assert.equal(one.deadline, soon);
 });
 
 Deno.test("a refusal of another epoch changes nothing", () => {
   const one = candidate();
   const planned = one.deadline;
-  one.refused(2, 99, 1, 1);
+  one.refused(1, refusal(2, 99, 1), 1);
   assert.equal(one.deadline, planned);
-  assert.equal(one.advance(NOTHING, 0, true, planned)?.epoch, 1);
+  assert.equal(one.advance(NOTHING, 0, planned)?.epoch, 1);
 });
 
 Deno.test("who supports a token doesn't campaign until that has run out", () => {
   const { election: one, acceptor } = election(4);
   const now = one.deadline;
   acceptor.support(4, false, now - 10);
-  assert.equal(one.advance(NOTHING, 0, true, now), null);
+  assert.equal(one.advance(NOTHING, 0, now), null);
   // Not just then, when all others might do so.
   assert.ok(one.deadline > now - 10 + LEASE_MS && one.deadline <= now - 10 + LEASE_MS * 1.1);
-  assert.equal(one.advance(NOTHING, 0, true, one.deadline)?.epoch, 5);
+  assert.equal(proposed(one, one.deadline), 5);
 });
 
 Deno.test("a token that is known to be dead is made again at once, above the epoch that killed it", () => {
@@ -170,7 +214,7 @@ Deno.test("a token that is known to be dead is made again at once, above the epo
   one.sign(100);
   one.challenged(9, 150);
   assert.equal(one.deadline, 150);
-  assert.equal(one.advance(NOTHING, 0, true, 150)?.epoch, 10);
+  assert.equal(proposed(one, 150), 10);
 });
 
 Deno.test("who has voted for somebody gives him time, less than the token would have", () => {
@@ -185,9 +229,9 @@ Deno.test("who has voted for somebody gives him time, less than the token would 
 
 Deno.test("after the last epoch there are no more, and no deadline", () => {
   const { election: last } = election(MAX_EPOCH - 1);
-  assert.equal(last.advance(NOTHING, 0, true, last.deadline)?.epoch, MAX_EPOCH);
+  assert.equal(proposed(last, last.deadline), MAX_EPOCH);
   const { election: over } = election(MAX_EPOCH);
-  assert.equal(over.advance(NOTHING, 0, true, over.deadline), null);
+  assert.equal(over.advance(NOTHING, 0, over.deadline), null);
   assert.equal(over.deadline, Infinity);
 });
 

@@ -33,6 +33,7 @@ function lockAtNode(): { grants: LockGrants; told: unknown[][] } {
   const outbox: TokenRingOutbox = {
     send: tell("send"),
     store: tell("store"),
+    storeList: tell("storeList"),
     arrived: tell("arrived"),
     viewed: tell("viewed"),
     quorum: tell("quorum"),

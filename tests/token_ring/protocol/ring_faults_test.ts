@@ -85,11 +85,89 @@ Deno.test("a node that can send and hears nothing doesn't disturb the others", (
   }
 });
 
+Deno.test("whenever one of three stops receiving, the other two go on", () => {
+  for (let seed = 1; seed <= 30; seed++) {
+    const ring = startedRing(3, 1000, { seed });
+    const deaf = seed % 3;
+    ring.run(seed * 100);
+    cut(ring, (_from, to) => to === deaf);
+    // With a request, it would keep the token and ask for a lease for ever.
+    if (seed % 2 === 0) ring.lock(deaf, 1);
+    ring.run(seed % 5 * 400);
+    assertServed(ring, ring.running.filter((node) => node !== deaf), 2 * REPAIR_MS);
+  }
+});
+
+Deno.test("a candidate of an earlier version that hears nothing delays the others only once", () => {
+  const ring = startedRing(3);
+  ring.kill(0);
+  const last = { epoch: 1, sequence: 1e6 };
+  const request = ring.lock(1, 1);
+  for (let i = 0; i < 2 * REPAIR_MS / 200; i++) {
+    for (const node of [1, 2]) {
+      ring.forge(0, node, { type: "propose", epoch: 2, incarnation: 1, last });
+    }
+    ring.run(200);
+  }
+  assert.ok(ring.isGranted(1, request));
+});
+
+Deno.test("an owner of an earlier version that nobody answers doesn't keep the lock from others", () => {
+  const ring = startedRing(3);
+  const { view } = ring.ring(0).status;
+  ring.kill(0);
+  const request = ring.lock(1, 1);
+  for (let sentAt = 0; sentAt < REPAIR_MS; sentAt += 100) {
+    const state = { epoch: 1, sequence: 1e6, view, incarnation: 1, sentAt };
+    for (const node of [1, 2]) {
+      ring.forge(0, node, {
+        type: "renew",
+        ...state,
+        isLease: true,
+        fence: null,
+        hasQuorum: false,
+      });
+    }
+    ring.run(100);
+  }
+  assert.ok(ring.isGranted(1, request));
+});
+
+Deno.test("a resting token isn't passed to a node that has stopped answering", () => {
+  const ring = startedRing(3, 1000);
+  ring.runUntil(() => ring.of("arrived").at(-1)!.node === 1);
+  ring.runUntil(() => ring.of("arrived").at(-1)!.node === 0);
+  cut(ring, (_from, to) => to === 1);
+  ring.run(10_000);
+  assert.equal(epochsOf(ring).length, 1);
+  assert.deepEqual(ring.members(0), [0, 2]);
+});
+
+Deno.test("a node has a quorum only while a majority answers it, wherever the token is", () => {
+  const faults: Record<string, (from: ProcessId, to: ProcessId) => boolean> = {
+    mute: (from) => from === 2,
+    deaf: (_from, to) => to === 2,
+    "only the holder answers": (from, to) => from === 2 && to !== 0,
+  };
+  for (const [name, isCut] of Object.entries(faults)) {
+    const ring = startedRing(5);
+    hold(ring, 0);
+    const quorums = () => ring.running.map((node) => ring.ring(node).status.hasQuorum);
+    cut(ring, isCut);
+    ring.run(2 * LEASE_MS);
+    assert.deepEqual(quorums(), [true, true, false, true, true], name);
+    heal(ring);
+    ring.run(LEASE_MS / 5);
+    assert.deepEqual(quorums(), [true, true, true, true, true], name);
+    assert.deepEqual(ring.of("lost"), [], name);
+  }
+});
+
 Deno.test("a newcomer that can send and hears nothing isn't taken into the view", () => {
   const ring = new VirtualRing({ size: 5, paceMs: 100, absent: [3] });
+  cut(ring, (_from, to) => to === 3);
   ring.start(0);
   ring.runUntil(() => ring.members(4).length === 4);
-  cut(ring, (_from, to) => to === 3);
   ring.boot(3);
   ring.lock(3);
   ring.run(20_000);

@@ -10,7 +10,9 @@ for (const size of [1, 2, 5, 20, 64]) {
     ring.run(20_000);
     const perSecond = (ring.datagrams - before) / 20;
     // A hop and its acknowledgement, and two or three times a sign that all the others answer.
-    const bound = 2 + 3 * 2 * (size - 1);
+    const tokenTraffic = 2 + 3 * 2 * (size - 1);
+    // In each lease, a node probes half of the ring, or fewer than five nodes on average.
+    const bound = tokenTraffic + size * 2 * Math.min(size >> 1, 4) / 1.5;
     assert.ok(perSecond <= bound, `${perSecond} datagrams a second`);
     assert.equal(epochsOf(ring).length, 1);
   });

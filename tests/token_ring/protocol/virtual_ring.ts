@@ -266,6 +266,7 @@ export class VirtualRing extends VirtualWorld {
     return {
       send: (to, message) => this.#send(node, to, message),
       store: (vote) => tell({ type: "stored", vote }),
+      storeList: () => {}, // The list never changes here.
       arrived: (token) => tell({ type: "arrived", token }),
       viewed: (view) => tell({ type: "viewed", view }),
       quorum: (hasQuorum, reached) => tell({ type: "quorum", hasQuorum, reached }),

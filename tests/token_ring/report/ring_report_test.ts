@@ -154,7 +154,7 @@ Deno.test("what never came to pass has no time, and faults come along", () => {
 
 Deno.test("each property that is checked has a meaning, in the order of the verdicts", () => {
   assert.deepEqual(Object.keys(RING_MEANINGS), [
-    ...["exclusion", "fencing", "one-token", "alive", "served", "rotation", "pace"],
+    ...["exclusion", "fencing", "one-token", "majority", "alive", "served", "rotation", "pace"],
     "liveness",
   ]);
 });

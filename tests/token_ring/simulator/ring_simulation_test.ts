@@ -149,6 +149,7 @@ Deno.test("who is elected after an outage crashes, and the repair of that is jud
 
 const TWO_TOKENS = /^in epoch \d+ token \d+ came to node \d/;
 const TWO_HOLDERS = /^node \d got the lock at .* while node \d used it until/;
+const HELD_UP = /although the lock was free|^the token was replaced at/;
 const LOWER_FENCE =
   /^node \d got the lock with fencing number [\d,]+ at .* after node \d had got it/;
 
@@ -173,6 +174,14 @@ RING.testMistakes(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRi
   "lease-without-drift": { witness: TWO_HOLDERS },
   "lease-after-sleep": { witness: LOWER_FENCE },
   "fence-restarts": { witness: LOWER_FENCE },
+  "no-pre-vote": { from: 220, witness: HELD_UP },
+  "no-check-quorum": { from: 280, witness: HELD_UP },
+  "token-to-deaf": { witness: HELD_UP },
+  "one-way-quorum": { witness: /^at .* node \d reported a quorum, although/ },
+  "rejected-means-dead": { from: 65, witness: TWO_HOLDERS },
+  "previous-list-ignored": { witness: TWO_HOLDERS },
+  "new-list-forgets-epochs": { witness: LOWER_FENCE },
+  "new-list-forgets-support": { witness: TWO_HOLDERS },
 });
 
 const FOUND: readonly FoundRun<RingSimulationOptions>[] = [

@@ -58,4 +58,13 @@ export const RING_MESSAGES = {
     viewNumber: 4,
   },
   refuse: { type: "refuse", epoch: 3, promised: 4, waitMs: 812.5 },
+  query: { type: "query", incarnation: 11, isChanging: true },
+  report: {
+    type: "report",
+    to: 11,
+    floor: 5,
+    isEstablished: false,
+    ids: [4_000_000_000, 7],
+    previous: [[7, 8, 9], [7]],
+  },
 } as const satisfies { readonly [Type in RingMessage["type"]]: RingMessage };

@@ -60,7 +60,7 @@ export const blocks = [
       "partitions",
       "order, tokenring and gossip: --partitions, --partition-max, --partition-mode, which is " +
       "symmetric, one-way or isolate. tokenring and gossip: --link-cuts. tokenring: --holder-cuts, " +
-      "--outage. persistent: --cuts, --cut-max",
+      "--outage, --one-way, --rejects. persistent: --cuts, --cut-max",
     ],
     ["pauses", "all: --pauses, --pause-max"],
     [
@@ -71,8 +71,8 @@ export const blocks = [
     [
       "crashes",
       "order: --crashes, --restarts, --silent-crashes. persistent: --coordinator-crashes, --participant-crashes, " +
-      "--down-max. tokenring and gossip: --crashes, --down-max. tokenring: --holder-crashes. gossip: " +
-      "--outages, --gone, --moves",
+      "--down-max. tokenring and gossip: --crashes, --down-max, --moves. tokenring: " +
+      "--holder-crashes, --list-changes. gossip: --outages, --gone",
     ],
     ["slow processes", "order: --slow, --slow-delay, --buffer"],
     [

@@ -1,0 +1,71 @@
+/**
+ * Judges a token ring under a lasting fault that leaves a majority of its machines connected.
+ *
+ * @module
+ */
+
+import { formatTime } from "../../core/history/breach_place.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+import type { LastingFault, LockAsked, RingEvent, RingHistory } from "../history/ring_history.ts";
+
+/** How the minority has held up the majority, or which node is wrong about its quorum; null if all was
+ * well, or if the run had no such fault. */
+export function findDisruption({ events, lasting }: RingHistory): string | null {
+  if (lasting === undefined) return null;
+  return findBlocked(events, lasting) ?? findLostToken(events, lasting) ??
+    findWrongQuorum(lasting);
+}
+
+/** A request at the majority that waits too long while the lock is free. */
+function findBlocked(events: readonly RingEvent[], fault: LastingFault): string | null {
+  const { since, until, healthy, waitMs } = fault;
+  const waiting = new Map<number, { readonly asked: LockAsked; idleMs: Millis }>();
+  const uses = new Set<number>();
+  let countedTo = since;
+  const countTo = (at: Millis) => {
+    const idleMs = uses.size === 0 ? Math.max(0, at - countedTo) : 0;
+    countedTo = Math.max(countedTo, at);
+    for (const wait of waiting.values()) {
+      wait.idleMs += idleMs;
+      if (wait.idleMs <= waitMs) continue;
+      return `node ${wait.asked.node} asked for the lock at ${formatTime(wait.asked.at)} and was ` +
+        `still waiting at ${formatTime(at)}, although the lock was free and nodes ` +
+        `${healthy.toSorted((one, other) => one - other).join(", ")} reached each other`;
+    }
+    return null;
+  };
+  for (const event of events) {
+    if (event.at > until) break;
+    if (event.event === "arrived") continue;
+    const witness = countTo(event.at);
+    if (witness !== null) return witness;
+    if (event.event !== "asked") waiting.delete(event.request);
+    else if (healthy.includes(event.node)) waiting.set(event.request, { asked: event, idleMs: 0 });
+    if (event.event === "granted") uses.add(event.request);
+    if (event.event === "ended") uses.delete(event.request);
+  }
+  return countTo(until);
+}
+
+/** By now every node knows which members answer it, so no token is passed over a broken link. */
+function findLostToken(
+  events: readonly RingEvent[],
+  { since, until }: LastingFault,
+): string | null {
+  let epoch = 0;
+  for (const event of events) {
+    if (event.event !== "arrived" || event.epoch <= epoch || event.at > until) continue;
+    epoch = event.epoch;
+    if (event.at <= since) continue;
+    return `the token was replaced at ${formatTime(event.at)}, although the same links had been ` +
+      "cut long before";
+  }
+  return null;
+}
+
+function findWrongQuorum({ until, hasQuorum, reportsQuorum }: LastingFault): string | null {
+  const node = hasQuorum.findIndex((has, node) => has !== reportsQuorum[node]);
+  if (node < 0) return null;
+  return `at ${formatTime(until)} node ${node} reported ${hasQuorum[node] ? "no" : "a"} quorum, ` +
+    `although it had long had ${hasQuorum[node] ? "" : "no "}two-way contact with a majority`;
+}

@@ -1,0 +1,153 @@
+/**
+ * What a node inherits from the state files that its earlier processes have left, perhaps with other
+ * lists of machines.
+ *
+ * @module
+ */
+
+import { voteWithOtherNumbers } from "../protocol/acceptor.ts";
+import { afterListChange } from "../protocol/list_change.ts";
+import { MAX_EPOCH, MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
+import type { RingMachine } from "../wire/ring_lists.ts";
+import { addressIn, linesOf, nameIn, ringOf } from "./ring_machines.ts";
+import type { Contents, StoredLists, VoteFileOwner } from "./ring_vote_file.ts";
+
+/** How many earlier rings a file names. */
+export const MAX_EARLIER = 32;
+
+/** How many lists are tried to find that of a file from an earlier version. That covers all additions
+ * up to 11 machines, and those of one or two machines up to 45. */
+const MAX_GUESSES = 1024;
+
+/** What a new process begins with. */
+export interface Inheritance {
+  readonly vote: Vote;
+  readonly lists: StoredLists;
+  /** The files whose processes may have promised support that it must honor. */
+  readonly promised: readonly Contents[];
+  readonly warning: string | null;
+}
+
+/** Whether a file of a node with the same name is that node's in the same ring, perhaps with another
+ * list. Separate rings never share an address. */
+export function isSameRing({ machines, lists }: Contents, owner: VoteFileOwner): boolean {
+  if (machines === owner.ring) return true;
+  if (lists === undefined) return false;
+  const addresses = new Set(linesOf(owner.machines).map(addressIn));
+  return lists.earlier.includes(owner.ring) || lists.bound === owner.bound ||
+    lists.current.some((line) => addresses.has(addressIn(line)));
+}
+
+/** Adds the list to a file of an earlier version, which has only a hash of it. That succeeds if the
+ * owner's list is the same, or has only gained machines. */
+export async function withList(contents: Contents, owner: VoteFileOwner): Promise<Contents> {
+  if (contents.lists !== undefined) return contents;
+  const ring = contents.ring === owner.list ? owner.ring : contents.machines;
+  if (ring === undefined) return contents;
+  for (const machines of sublists(owner.machines, owner.node).take(MAX_GUESSES)) {
+    if (await ringOf(machines) !== ring) continue;
+    const lists = { ...firstLists(owner), current: linesOf(machines), isUsed: true };
+    return { ...contents, machines: ring, lists };
+  }
+  return contents;
+}
+
+/**
+ * Merges the files.
+ *
+ * @param own The node's files in this ring, with any list.
+ * @param unrelated Files of a node with the same name that may or may not be from this ring. A floor
+ * that is too high does no harm, so they all count for that.
+ */
+export function inherit(
+  owner: VoteFileOwner,
+  own: readonly Contents[],
+  unrelated: readonly Contents[],
+): Inheritance {
+  // The first version doesn't say which ring a file is for. A vote that is too high is safe for any.
+  const highest = Math.max(-1, ...own.map(({ epoch }) => epoch));
+  const votes = [
+    ...own,
+    ...unrelated.filter(({ machines, epoch }) => machines === undefined && epoch > highest)
+      .map((other) => ({ ...other, leaseMs: owner.leaseMs })),
+  ];
+  const others = own.length === 0 ? unrelated.filter(({ machines }) => machines !== undefined) : [];
+  let lists = firstLists(owner);
+  for (const file of own) lists = merged(lists, listsAfter(file, owner));
+  for (const file of others) lists = { ...lists, floor: Math.max(lists.floor, floorAfter(file)) };
+  const last = votes.toSorted((one, other) => other.epoch - one.epoch)[0] ??
+    { ring: owner.list, epoch: 0, candidate: 0 };
+  const { epoch, candidate } = last.ring === owner.list
+    ? last
+    : voteWithOtherNumbers(last, owner.self);
+  const unknown = [...own, ...others].filter((file) => hasUnknownList(file, owner));
+  return {
+    vote: { epoch, candidate },
+    lists,
+    promised: [...votes, ...unknown.map((other) => ({ ...other, leaseMs: owner.leaseMs }))],
+    warning: unknown.length === 0 ? null : unknownListWarning(owner.node),
+  };
+}
+
+function unknownListWarning(node: string): string {
+  return `${node} has been in a ring of other machines under an earlier version of mpcomm, which ` +
+    "didn't store the list. Fencing numbers continue above that ring's as far as this node knows " +
+    "them. If this ring replaces that one, make sure that none of its nodes runs any more";
+}
+
+function hasUnknownList({ lists, machines }: Contents, { ring }: VoteFileOwner): boolean {
+  return lists === undefined && machines !== undefined && machines !== ring;
+}
+
+function floorAfter({ epoch, lists }: Contents): number {
+  return Math.min(MAX_EPOCH, Math.max(lists?.floor ?? 0, epoch === 0 ? 0 : epoch + 1));
+}
+
+function firstLists({ machines, node, bound }: VoteFileOwner): StoredLists {
+  const current = linesOf(machines);
+  const own = current.filter((line) => nameIn(line) === node);
+  return { current, previous: [], floor: 0, isUsed: false, own, earlier: [], bound };
+}
+
+/** The lists of a file, once the node has the owner's list. */
+function listsAfter(file: Contents, owner: VoteFileOwner): StoredLists {
+  const first = firstLists(owner);
+  const { lists, machines } = file;
+  if (lists === undefined) {
+    return { ...first, isUsed: true, floor: hasUnknownList(file, owner) ? floorAfter(file) : 0 };
+  }
+  if (machines === owner.ring) return lists;
+  const isNewList = (list: readonly string[]) => list.join("\n") === first.current.join("\n");
+  const state = afterListChange({ ...lists, vote: file }, lists.current, isNewList);
+  return { ...lists, ...state, earlier: [machines ?? file.ring, ...lists.earlier] };
+}
+
+/** `one`, with all that `other` remembers. */
+function merged(one: StoredLists, other: StoredLists): StoredLists {
+  const previous = [...one.previous, ...other.previous];
+  return {
+    current: one.current,
+    previous: [...new Map(previous.map((list) => [list.join("\n"), list])).values()],
+    floor: Math.max(one.floor, other.floor),
+    isUsed: one.isUsed || other.isUsed,
+    own: [...new Set([...one.own, ...other.own])].slice(0, MAX_PREVIOUS),
+    earlier: [...new Set([...one.earlier, ...other.earlier])].slice(0, MAX_EARLIER),
+    bound: one.bound,
+  };
+}
+
+/** The lists of some of these machines that contain `node`, the longest first. */
+function* sublists(machines: readonly RingMachine[], node: string): Generator<RingMachine[]> {
+  const own = machines.filter(({ name }) => name === node);
+  const others = machines.filter(({ name }) => name !== node);
+  for (let removed = 0; removed <= others.length; removed++) {
+    for (const rest of without(others, removed, others.length)) yield [...own, ...rest];
+  }
+}
+
+/** All ways to remove `count` of the items before `end`. Later ones go first: machines are mostly
+ * added at the end. */
+function* without<T>(items: readonly T[], count: number, end: number): Generator<readonly T[]> {
+  if (count === 0) return yield items;
+  for (let i = end - 1; i >= count - 1; i--) yield* without(items.toSpliced(i, 1), count - 1, i);
+}

@@ -1,0 +1,117 @@
+/**
+ * An operator who adds machines to a simulated token ring and removes some, one restart at a time,
+ * and doesn't wait for one change to finish before the next. In the end the file lists all machines.
+ *
+ * The operator keeps the one rule that the protocol needs: machines that have never taken part don't
+ * start a ring that they are a majority of.
+ *
+ * @module
+ */
+
+import type { ProcessId } from "../../core/protocol/process.ts";
+import type { Random } from "../../core/protocol/random.ts";
+import { chooseSome } from "../../simulation/simulator/fault_schedule.ts";
+import { majorityOf } from "../protocol/ring_options.ts";
+import type { RingSimulation } from "./ring_simulation.ts";
+import type { RingTroubles } from "./ring_troubles.ts";
+import type { SimulatedRingNode } from "./simulated_ring_node.ts";
+
+/** The longest time from a change of the file to the restart of a node, in leases. */
+const ROLLING_LEASES = 6;
+
+/** Changes the machines file. */
+export class RingListChanges {
+  readonly #world: RingSimulation;
+  readonly #nodes: readonly SimulatedRingNode[];
+  readonly #troubles: RingTroubles;
+  readonly #random: Random;
+  /** The files so far, as indexes into the world's. */
+  readonly #used: number[] = [];
+  /** The share of changes that leave out the stragglers. */
+  #unfinishedRate = 0;
+  /** A majority of the first file, which can go on with it for as long as it isn't restarted. */
+  #stragglers: ReadonlySet<ProcessId> = new Set();
+
+  constructor(
+    world: RingSimulation,
+    nodes: readonly SimulatedRingNode[],
+    troubles: RingTroubles,
+    random: Random,
+  ) {
+    this.#world = world;
+    this.#nodes = nodes;
+    this.#troubles = troubles;
+    this.#random = random;
+  }
+
+  /** Chooses the first file, which lists at least the starters, and schedules the changes. */
+  schedule(starters: ReadonlySet<ProcessId>): void {
+    const { listChanges } = this.#world.options.faults;
+    if (listChanges === 0) return;
+    const first = this.#fileOf([...new Set([...starters, ...this.#drawMachines()])]);
+    for (const node of this.#nodes) node.nextFile = first;
+    this.#unfinishedRate = this.#random.chance(0.4) ? 0.9 : 0.1;
+    const machines = this.#world.files[first]!;
+    this.#stragglers = new Set(machines.slice(0, majorityOf(machines.length)));
+    this.#troubles.times(listChanges, () => this.#change());
+  }
+
+  /** Whether the user of a machine may type `start`. */
+  mayStart(node: SimulatedRingNode): boolean {
+    const isFirstFile = this.#used.length === 0 || node.nextFile === this.#used[0];
+    return isFirstFile || !node.isNew || this.#isSafe(this.#world.files[node.nextFile]!) ||
+      this.#nodes.every(({ isNew }) => isNew);
+  }
+
+  /** Gives a machine the file that lists all, and ends its process if that has another. */
+  finish(node: SimulatedRingNode): void {
+    node.nextFile = 0;
+    if (node.machines.length < this.#nodes.length) node.crash(0);
+  }
+
+  #change(): void {
+    const { time, options: { leaseMs }, files, counts } = this.#world;
+    const machines = this.#random.chance(0.3)
+      ? files[this.#used[this.#random.below(this.#used.length)]!]!
+      : this.#drawMachines();
+    if (!this.#isSafe(machines)) return;
+    counts.listChanges++;
+    const file = this.#fileOf(machines);
+    const rollingMs = this.#random.between(0, ROLLING_LEASES * leaseMs);
+    const isUnfinished = this.#random.chance(this.#unfinishedRate);
+    for (const node of this.#nodes) {
+      // A machine that is removed is often forgotten, and goes on with its old file.
+      if (!machines.includes(node.self) && this.#random.chance(0.7)) continue;
+      if (isUnfinished && this.#stragglers.has(node.self)) continue;
+      time.after(this.#random.between(0, rollingMs), () => this.#restart(node, file));
+    }
+  }
+
+  #restart(node: SimulatedRingNode, file: number): void {
+    if (this.#world.isHealed || node.nextFile === file) return;
+    node.nextFile = file;
+    if (!node.isUp) this.#world.start(node.self);
+    else if (this.#random.chance(0.5)) this.#troubles.leave(node.self);
+    else node.crash(0);
+  }
+
+  #isSafe(machines: readonly ProcessId[]): boolean {
+    const newMachines = machines.filter((machine) => this.#nodes[machine]!.isNew);
+    return newMachines.length < majorityOf(machines.length);
+  }
+
+  #drawMachines(): ProcessId[] {
+    const { length } = this.#nodes;
+    return chooseSome(length, 1 + this.#random.below(length), this.#random);
+  }
+
+  /** The world's file with these machines, which is added if there is none. */
+  #fileOf(machines: readonly ProcessId[]): number {
+    const { files } = this.#world;
+    const sorted = machines.toSorted((one, other) => one - other);
+    const known = files.findIndex((file) => file.join() === sorted.join());
+    const file = known >= 0 ? known : files.push(sorted) - 1;
+    this.#used.push(file);
+    return file;
+  }
+}

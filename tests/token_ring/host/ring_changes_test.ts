@@ -1,0 +1,133 @@
+import assert from "node:assert/strict";
+import type { RingMachine } from "../../../src/token_ring/host/ring_machines.ts";
+import { RingNode, type TokenRingHostOptions } from "../../../src/token_ring/host/ring_node.ts";
+import { freePort } from "../../free_ports.ts";
+import { News } from "../../news.ts";
+import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
+
+/** Nodes with one-letter names, whose machines files change. */
+class Machines implements AsyncDisposable {
+  readonly #folder = new TemporaryFolder();
+  readonly #addresses = new Map<string, RingMachine["address"]>();
+  readonly nodes = new Map<string, RingNode>();
+  readonly #warnings: string[] = [];
+  readonly #news = new News(() => `The warnings were: ${this.#warnings.join("\n")}`);
+
+  /** Starts or restarts each of `names` with a file that lists `list`. */
+  async run(names: string, list: string, more: Partial<TokenRingHostOptions> = {}): Promise<void> {
+    const machines = [...list].map((name) => ({ name, address: this.addressOf(name) }));
+    await this.stop(names);
+    for (const name of names) {
+      const node = await RingNode.open({
+        machines,
+        self: list.indexOf(name),
+        next: null,
+        leaseMs: 500,
+        paceMs: 20,
+        stateFile: `${this.#folder}/${name}.json`,
+        onEvent: (event) => {
+          if (event.type === "warning") this.#warnings.push(`${name}: ${event.reason}`);
+          this.#news.tell();
+        },
+        ...more,
+      });
+      this.nodes.set(name, node);
+      node.start();
+    }
+  }
+
+  async stop(names: string): Promise<void> {
+    await Promise.all([...names].map((name) => this.nodes.get(name)?.leave()));
+  }
+
+  addressOf(name: string): RingMachine["address"] {
+    if (!this.#addresses.has(name)) this.move(name);
+    return this.#addresses.get(name)!;
+  }
+
+  move(name: string): void {
+    this.#addresses.set(name, { host: "127.0.0.1", port: freePort() });
+  }
+
+  /** Takes the lock at a node and releases it. Returns the fencing number. */
+  async fence(name: string): Promise<number> {
+    const { promise, resolve, reject } = Promise.withResolvers<number>();
+    const ignore = () => {};
+    const handle = this.nodes.get(name)!.lock({
+      granted: resolve,
+      refused: reject,
+      extended: ignore,
+      lost: ignore,
+      busy: ignore,
+      quorum: ignore,
+    });
+    const fence = await promise;
+    await handle.unlock();
+    return fence;
+  }
+
+  async warns(pattern: RegExp): Promise<void> {
+    await this.#news.until(`${pattern}`, () => this.#warnings.some((each) => pattern.test(each)));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.nodes.values().map((node) => node.close()));
+    this.#folder[Symbol.dispose]();
+  }
+}
+
+ioTest("in a rolling change from three machines to five, one list grants at a time", async () => {
+  await using machines = new Machines();
+  await machines.run("abc", "abc");
+  await Promise.all([..."abc"].map((name) => machines.fence(name)));
+  await machines.run("cde", "abcde");
+  const late = machines.fence("d");
+  await machines.warns(/^c: the machines file has changed.* waiting for 1 of a, b to run with/);
+  assert.match(machines.nodes.get("d")!.status.waitsFor!, /waiting for c to finish the change/);
+  const before = await machines.fence("a");
+  assert.equal(machines.nodes.get("d")!.figures.grants, 0);
+  await machines.run("b", "abcde");
+  assert.ok(await late > before);
+});
+
+ioTest("fencing numbers grow on when machines are removed, reordered and moved", async () => {
+  await using machines = new Machines();
+  let last = 0;
+  for (const list of ["abcd", "cba", "ab"]) {
+    await machines.stop("abcd");
+    for (const name of list) machines.move(name);
+    await machines.run(list, list);
+    const fences = await Promise.all([...list].map((name) => machines.fence(name)));
+    assert.ok(Math.min(...fences) > last, `${fences} after ${last}`);
+    last = Math.max(...fences);
+  }
+});
+
+ioTest(
+  "without a majority of the previous list, a node goes on once the others are declared dead",
+  async () => {
+    await using machines = new Machines();
+    await machines.run("abc", "abc");
+    await machines.fence("a");
+    await machines.stop("a");
+    const before = await machines.fence("b");
+    await machines.stop("bc");
+    await machines.run("a", "a");
+    await machines.warns(/^a: .* waiting for 1 of b, c .* --dead/);
+    await machines.run("a", "a", { dead: ["b", "c"] });
+    assert.ok(await machines.fence("a") > before);
+  },
+);
+
+ioTest("a second process can't be the same node by listening at another address", async () => {
+  await using machines = new Machines();
+  await machines.run("a", "a");
+  const first = machines.nodes.get("a")!;
+  machines.nodes.delete("a");
+  const listen = { host: "127.0.0.1", port: freePort() };
+  await assert.rejects(machines.run("a", "a", { listen }), /a runs already at another address/);
+  await first.leave();
+  await machines.run("a", "a", { listen });
+  assert.deepEqual(machines.nodes.get("a")!.address, listen);
+});

@@ -1,0 +1,116 @@
+import assert from "node:assert/strict";
+import { DEAD_EPOCHS, ListChange } from "../../../src/token_ring/protocol/list_change.ts";
+import type { ListReport, RingMessage } from "../../../src/token_ring/protocol/messages.ts";
+import type { TokenRingOutbox } from "../../../src/token_ring/protocol/outbox.ts";
+import type { ListHistory } from "../../../src/token_ring/protocol/ring_options.ts";
+
+const LEASE_MS = 1000;
+const INCARNATION = 77;
+const THREE = [0, 1, 2];
+
+/** Node 0 of five. Each machine's ID is its number. */
+function node(history: Partial<ListHistory>, isQuarantined = false) {
+  const said: (RingMessage | [floor: number, isComplete: boolean])[] = [];
+  const outbox: Partial<TokenRingOutbox> = {
+    send: (_to, message) => void said.push(message),
+    storeList: (floor, isComplete) => void said.push([floor, isComplete]),
+  };
+  const options = {
+    self: 0,
+    size: 5,
+    incarnation: INCARNATION,
+    next: null,
+    leaseMs: LEASE_MS,
+    paceMs: 100,
+    vote: { epoch: 0, candidate: 0 },
+    isQuarantined,
+    history: { ids: [0], previous: [], floor: 0, isUsed: false, dead: [], ...history },
+  };
+  const change = new ListChange(options, outbox as TokenRingOutbox, 0);
+  const report = (from: number, fields: Partial<ListReport> = {}) => {
+    const usual = { to: INCARNATION, floor: 0, isEstablished: false, ids: [from], previous: [] };
+    change.reported(from, { type: "report", ...usual, ...fields }, 1);
+  };
+  return { change, said, report };
+}
+
+Deno.test("a node waits for a majority of its previous list, and takes the highest floor", () => {
+  const { change, said, report } = node({ previous: [THREE], floor: 4 });
+  for (const newcomer of [3, 4]) report(newcomer);
+  assert.deepEqual(change.wait, { reason: "previous-list", missing: [1, 2], needed: 1 });
+  report(1, { previous: [THREE], floor: 9 });
+  assert.deepEqual([change.wait, said], [null, [[9, true]]]);
+});
+
+Deno.test("a report to an earlier process doesn't count, nor one of a new machine with an old name", () => {
+  const { change, report } = node({ previous: [THREE] });
+  report(1, { to: INCARNATION - 1 });
+  report(2, { ids: [102] });
+  assert.notEqual(change.wait, null);
+  report(2, { ids: [102, 2] });
+  assert.equal(change.wait, null);
+});
+
+Deno.test("a node counts only once its own previous lists have majorities", () => {
+  const { change, report } = node({ previous: [THREE] });
+  report(1, { previous: [[1, 4, 9], THREE] });
+  assert.deepEqual(change.wait, { reason: "other-nodes", nodes: [1] });
+  report(4);
+  assert.equal(change.wait, null);
+});
+
+Deno.test("a late node joins a ring that a majority runs, but doesn't trust fewer", () => {
+  const { change, report } = node({ previous: [[0, 8, 9]] });
+  for (const other of [1, 2]) report(other, { isEstablished: true, floor: 6 });
+  assert.notEqual(change.wait, null);
+  report(3, { isEstablished: true });
+  assert.deepEqual([change.wait, change.floor], [null, 6]);
+});
+
+Deno.test("a node neither reports nor goes on while an earlier process's support may last", () => {
+  const { change, said, report } = node({ previous: [THREE] }, true);
+  const query = { type: "query", incarnation: 5, isChanging: true } as const;
+  report(1);
+  change.queried(1, query, LEASE_MS - 1);
+  assert.deepEqual([change.wait, said], [{ reason: "other-nodes", nodes: [] }, []]);
+  change.queried(1, query, LEASE_MS);
+  // It stores that it has used the list before anybody relies on that.
+  assert.deepEqual(said.map((each) => "type" in each ? each.type : each), [
+    [0, false],
+    "report",
+    [0, true],
+  ]);
+});
+
+Deno.test("dead machines count after a lease, and the ring skips the epochs that they may have had", () => {
+  const { change } = node({ previous: [THREE], floor: 4, dead: [1, 2] });
+  change.tick(0);
+  assert.notEqual(change.wait, null);
+  change.tick(LEASE_MS);
+  assert.deepEqual([change.wait, change.floor], [null, 4 + DEAD_EPOCHS]);
+});
+
+Deno.test("a new machine that hears of a change waits until a node has completed it", () => {
+  const { change, report } = node({});
+  change.queried(1, { type: "query", incarnation: 5, isChanging: true }, 0);
+  report(2);
+  assert.deepEqual(change.wait, { reason: "other-nodes", nodes: [1] });
+  report(1, { isEstablished: true, floor: 6 });
+  assert.deepEqual([change.wait, change.floor], [null, 6]);
+});
+
+Deno.test("a new machine waits while another list that it has heard of could have a majority", () => {
+  const { change, report } = node({});
+  change.sawOtherList(3, [0, 1, 2, 3], 0);
+  assert.deepEqual(change.wait, { reason: "other-list", missing: [1, 2, 3] });
+  report(1);
+  assert.equal(change.wait, null);
+});
+
+Deno.test("a node of a running ring ignores other lists", () => {
+  const { change } = node({});
+  change.establish();
+  change.sawOtherList(8, [0, 8, 9], 0);
+  change.queried(1, { type: "query", incarnation: 5, isChanging: true }, 0);
+  assert.equal(change.wait, null);
+});
