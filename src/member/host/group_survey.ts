@@ -125,7 +125,10 @@ export class GroupSurvey {
       if (finding.kind === "unknown") {
         return `A process answers at ${where}, the address of ${name}: ${finding.detail}`;
       }
-      if (finding.kind === "answered" && !this.#isSuccessor(finding)) {
+      // A member may itself wait for an earlier process of its name.
+      const isMeant = finding.kind === "answered" && !this.#isSuccessor(finding) &&
+        !finding.status.waitingFor.includes(name);
+      if (isMeant) {
         return `${name} is running at ${where}: stop it instead`;
       }
     }

@@ -56,6 +56,8 @@ export interface Losses {
   readonly undelivered: number;
   /** Whether it has delivered messages of its own that the others may lack. */
   readonly hasUnconfirmed: boolean;
+  /** Whether its group had given way to another, which may lack what it has delivered. */
+  readonly isUnmerged: boolean;
   /** The joiners that wanted the state, of which it has the only copy. */
   readonly joiners: readonly string[];
   /** The members that would have had to confirm that they keep the state. */
@@ -64,12 +66,13 @@ export interface Losses {
 
 /** Says in one line why a leave has failed; null if nothing was lost. */
 export function describeLosses(losses: Losses): string | null {
-  const { undelivered, hasUnconfirmed, joiners, unreachable } = losses;
+  const { undelivered, hasUnconfirmed, isUnmerged, joiners, unreachable } = losses;
   const parts: string[] = [];
   if (undelivered > 0) {
     const messages = undelivered === 1 ? "message was" : `${undelivered} messages were`;
     parts.push(`its last ${messages} not delivered, and may be lost`);
   } else if (hasUnconfirmed) parts.push("the other members may lack its last messages");
+  if (isUnmerged) parts.push("it was in a second group of this name, whose messages may be lost");
   if (joiners.length > 0) {
     parts.push(
       `the group's state is lost, because ${joiners.join(", ")} didn't receive it in time`,

@@ -29,7 +29,7 @@ import { Gathering } from "./gathering.ts";
 import { GroupNumbers } from "./group_numbers.ts";
 import type { Removal } from "./group_status.ts";
 import { Recovery } from "./recovery.ts";
-import { CUT_OFF_ANSWERS_MS, giveWayAfterMs, isSmaller, type Side } from "./split_brain.ts";
+import { giveWayAfterMs, isSmaller, type Side } from "./split_brain.ts";
 import type { Awaited, Contact } from "./standing_news.ts";
 import type { StandingGroupOptions, StandingOutbox } from "./standing_options.ts";
 import type { StandingTeller } from "./standing_teller.ts";
@@ -154,7 +154,8 @@ export class GroupFinder {
 
   /** Whether it is the member that looks for another group. */
   get isFirst(): boolean {
-    return this.#members.length > 0 && isSame(this.#members[0]!, this.#group.self);
+    const first = this.#members.find((member) => !this.#attendance.cutOff.includes(member));
+    return first !== undefined && isSame(first, this.#group.self);
   }
 
   /** Those of this group, with the counts of earlier ones. */
@@ -226,6 +227,7 @@ export class GroupFinder {
     if (news.type === "terms") this.#receiveTerms(message, news, now);
     else if (!this.#numbers.includes(group)) this.#receiveForeign(message, now);
     if (news.type === "terms" || !this.#numbers.includes(group)) return true;
+    this.#numbers.confirm(now);
     if (news.type === "join") return this.#receiveJoin(message, isForwarded(from, news.heard), now);
     if (news.type === "inside" && !this.#isForGroup(message, news.members, now)) return true;
     return this.#group.receive(message, now);
@@ -357,7 +359,6 @@ export class GroupFinder {
   /** Shows those who may be in another group who is in this one. It is about no view of theirs, and no
    * answer: they may not be heard here. */
   #lookElsewhere(): void {
-    if (this.#isWithoutQuorum) return;
     const members = this.#members;
     for (const other of this.#gathering.others(members)) {
       this.#say(other, 0, { type: "inside", members });
@@ -372,7 +373,7 @@ export class GroupFinder {
     const isGivingUp = isFirst && this.#parts.isDone();
     const mayFound = !isGivingUp && (this.#mayFound || asking.length > 0) &&
       this.#recovery.awaitedOutside(asking).names.length === 0;
-    if (this.#lastView === 0 && !this.#gathering.isAnswered(now)) this.#numbers.reset();
+    if (this.#lastView === 0) this.#numbers.expire(now);
     this.#gathering.note(self, this.#lastView);
     const founders = mayFound ? this.#gathering.founders(self, asking, isFirst, now) : null;
     if (founders !== null) {
@@ -410,7 +411,8 @@ export class GroupFinder {
     const holder = this.#members.find((member) => this.#isNameConflict(from, isForwarded, member));
     if (holder !== undefined && !this.#releaseName(holder)) return this.#refuse(from, holder, now);
     group.receive({ ...message, group: isAny ? 0 : wanted }, now);
-    if (isNew) this.#say(from, 0, { type: "join", heard: [] });
+    const heard = this.#options.isAddressForwarded ? [group.self.id] : [];
+    if (isNew) this.#say(from, 0, { type: "join", heard });
     return true;
   }
 
@@ -447,7 +449,7 @@ export class GroupFinder {
   }
 
   /** Takes in a message from a process with another list. */
-  #receiveForeign({ group, from, view, news }: ViewMessage, now: Millis): void {
+  #receiveForeign({ from, view, news }: ViewMessage, now: Millis): void {
     const { isCareful } = this.#options;
     const isMismatch = !isCareful || this.#mismatches.observe(from.id, now) >= ADOPTED_WITHIN_MS;
     if (isMismatch && this.contacts.some(({ name }) => name === from.name)) {
@@ -456,7 +458,7 @@ export class GroupFinder {
     if (!isCareful) return;
     this.#group.withdraw(from);
     if (news.type === "join") this.#tellInside([from]); // So that it warns too.
-    const isAnnouncement = news.type === "inside" && view === 0 && this.#mayAnswer(group, now);
+    const isAnnouncement = news.type === "inside" && view === 0;
     if (news.type === "join" || isAnnouncement) this.#tellTerms([from], 0);
   }
 
@@ -468,12 +470,20 @@ export class GroupFinder {
     if (terms !== this.#options.terms || this.#numbers.includes(group)) return;
     this.#mismatches.end(from.id);
     const current = this.#group.view;
-    if (current !== null) {
-      if (view === 0 && this.#mayAnswer(group, now)) this.#tellTerms(members, current.number);
+    if (GroupNumbers.isAny(group)) {
+      // The sender is outside too. The one that was in the later view will begin the group.
+      const isAhead = (view - this.#lastView || this.#numbers.any - group) > 0;
+      if (this.#isOutside && isAhead && !this.#gathering.isAnswered(now)) {
+        this.#numbers.adopt(group, now);
+        this.#forget(this.#group.self);
+        this.#ask([]);
+      }
+    } else if (current !== null) {
+      if (view === 0) this.#tellTerms(members, current.number);
       this.#confront(current, { group, members }, now);
     } else if (this.#isOutside && !this.#gathering.isAnswered(now)) {
       this.isMerging ||= this.#lastView > 0;
-      this.#numbers.adopt(group);
+      this.#numbers.adopt(group, now);
       this.#gathering.hear(from, members, false, now);
       this.#noteSuccessors(members);
       this.#forget(this.#group.self);
@@ -497,7 +507,7 @@ export class GroupFinder {
       return true;
     }
     // Only an announcement is answered, or two groups would answer each other for ever.
-    const mayAnswer = isSameGroup ? !this.#isWithoutQuorum : this.#mayAnswer(group, now);
+    const mayAnswer = !isSameGroup || !this.#isWithoutQuorum;
     if (view === 0 && mayAnswer) this.#tellInside(this.#options.isCareful ? members : [from]);
     if (isSameGroup && view < current.number && !this.#isWithoutQuorum) return true;
     this.#confront(current, { group, members }, now);
@@ -515,7 +525,8 @@ export class GroupFinder {
     else {
       const isTaken = this.#vouches(from, holder) &&
         this.#nameConflicts.observe(self.id, now) >= NAME_TAKEN_MS;
-      if (isTaken) this.#tellTaken();
+      // A process that has given way can't wait: its program still acts on the other side's history.
+      if (isTaken || (this.isMerging && this.#parts.hasHistory())) this.#tellTaken();
       // A refusal goes to this process's own address, so it doesn't show that frames would arrive.
       if (isCareful) {
         this.#group.receive({ group, view: 0, from, news: { type: "inside", members } }, now);
@@ -534,11 +545,6 @@ export class GroupFinder {
     return true;
   }
 
-  /** Whether to answer the announcement of the other group with this number. */
-  #mayAnswer(group: number, now: Millis): boolean {
-    return !this.#isWithoutQuorum || this.#rivals.observe(group, now) < CUT_OFF_ANSWERS_MS;
-  }
-
   /** There is another group of this name, and one is enough. */
   #confront(own: View, other: Side, now: Millis): void {
     if (!this.#options.isCareful) {
@@ -548,11 +554,11 @@ export class GroupFinder {
     const names = other.members.map(({ name }) => name).join(", ");
     this.#teller.warn(`${names} formed a second group of this name; one of the two will give way`);
     const hasHistory = this.#parts.hasHistory();
-    const isLoser = this.#isWithoutQuorum || isSmaller(own, other);
-    if (this.#rivals.observe(other.group, now) < giveWayAfterMs(isLoser, hasHistory)) return;
+    const rank = this.#isWithoutQuorum ? "no quorum" : isSmaller(own, other) ? "smaller" : "larger";
+    if (this.#rivals.observe(other.group, now) < giveWayAfterMs(rank, hasHistory)) return;
     if (!hasHistory) this.#lastView = 0;
     this.isMerging = true;
-    this.#numbers.adopt(other.group);
+    this.#numbers.adopt(other.group, now);
     this.#change(other.members, now);
     this.#gathering.hear(other.members[0]!, other.members, false, now);
   }
@@ -569,17 +575,24 @@ export class GroupFinder {
     this.#isRefused = true;
     const { noun } = this.#options;
     const advice = this.#parts.hasHistory()
-      ? "this process was replaced while it was cut off, and the group may lack what it delivered since"
+      ? "the two ran on different sides of a partition, and the group may lack all that this one " +
+        "delivered there"
       : "choose another name";
     this.#teller.warn(`${this.#group.self.name} is already in the ${noun}; ${advice}`, true);
   }
 
-  /** Tells processes with another members file who is in this group. They answer unless `view` is set. */
+  /** Tells processes with another members file who is in this group. They answer unless `view` is set. A former
+   * member names itself and its last view. */
   #tellTerms(to: readonly Member[], view: number): void {
     const { terms, kind } = this.#options;
-    const members = this.#members;
-    if (terms === undefined || kind !== "static" || members.length === 0) return;
-    for (const other of to) this.#say(other, view, { type: "terms", terms, members });
+    if (terms === undefined || kind !== "static" || this.#lastView === 0) return;
+    const isInside = this.#members.length > 0;
+    const news = {
+      type: "terms",
+      terms,
+      members: isInside ? this.#members : [this.#group.self],
+    } as const;
+    for (const other of to) this.#say(other, isInside ? view : this.#lastView, news);
   }
 
   #tellInside(to: readonly Member[]): void {

@@ -5,18 +5,28 @@
  * @module
  */
 
+import type { Millis } from "../../../core/protocol/process.ts";
 import type { Random } from "../../../core/protocol/random.ts";
 
 const GROUPS_OF_LIST = 2 ** 24;
+
+/** An adopted list is given up once no message of it has come for this long. */
+const ADOPTED_MS: Millis = 2000;
 
 /** The numbers of one list's groups. */
 export class GroupNumbers {
   readonly #own: number;
   #list: number;
+  #confirmedAt: Millis = -Infinity;
 
   /** @param list 1 to 2^24 - 1. */
   constructor(list: number) {
     this.#own = this.#list = list;
+  }
+
+  /** Whether this number stands for any group of its list. */
+  static isAny(group: number): boolean {
+    return group % GROUPS_OF_LIST === 0;
   }
 
   /** Stands for any group of the list. */
@@ -30,13 +40,19 @@ export class GroupNumbers {
   }
 
   /** Uses the list of this group from now on. */
-  adopt(group: number): void {
+  adopt(group: number, now: Millis): void {
+    this.confirm(now);
     this.#list = Math.floor(group / GROUPS_OF_LIST);
   }
 
-  /** Uses the process's own list again. */
-  reset(): void {
-    this.#list = this.#own;
+  /** A message of the list has come. */
+  confirm(now: Millis): void {
+    this.#confirmedAt = now;
+  }
+
+  /** Returns to the process's own list if no other process uses the adopted one. */
+  expire(now: Millis): void {
+    if (now - this.#confirmedAt >= ADOPTED_MS) this.#list = this.#own;
   }
 
   /** A number for a new one. */

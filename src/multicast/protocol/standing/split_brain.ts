@@ -5,13 +5,10 @@
  * a group of programs it loses what only that side has delivered, so a side that has delivered nothing
  * goes first. Released versions can't say whether they have, so the sides take turns by time:
  *
- * | this side             | it is the smaller one | it is the larger one |
- * | --------------------- | --------------------- | -------------------- |
- * | has delivered nothing | at once               | after 1.5 s          |
- * | has delivered         | after 3.5 s           | never                |
- *
- * A side without a quorum counts as the smaller one. It hides from the other before that one's last turn,
- * so a working group with a history never gives way to it.
+ * | this side             | has no quorum | is the smaller one | is the larger one |
+ * | --------------------- | ------------- | ------------------ | ----------------- |
+ * | has delivered nothing | at once       | at once            | after 1.5 s       |
+ * | has delivered         | after 2.5 s   | after 3.5 s        | never             |
  *
  * @module
  */
@@ -21,10 +18,8 @@ import type { View } from "../views/view.ts";
 
 /** Groups announce themselves once a second, so each turn is at least one announcement after the last. */
 const EMPTY_WINNER_MS: Millis = 1500;
-const LOSER_MS: Millis = 3500;
-
-/** A side without a quorum answers the other one for this long. */
-export const CUT_OFF_ANSWERS_MS: Millis = 2500;
+const NO_QUORUM_MS: Millis = 2500;
+const SMALLER_MS: Millis = 3500;
 
 /** One of the two groups. */
 export type Side = Pick<View, "group" | "members">;
@@ -37,7 +32,11 @@ export function isSmaller(own: Side, other: Side): boolean {
 }
 
 /** How long a group of programs must have seen the other one before it gives way. */
-export function giveWayAfterMs(isLoser: boolean, hasDelivered: boolean): Millis {
-  if (isLoser) return hasDelivered ? LOSER_MS : 0;
-  return hasDelivered ? Infinity : EMPTY_WINNER_MS;
+export function giveWayAfterMs(
+  rank: "no quorum" | "smaller" | "larger",
+  hasDelivered: boolean,
+): Millis {
+  if (rank === "larger") return hasDelivered ? Infinity : EMPTY_WINNER_MS;
+  if (!hasDelivered) return 0;
+  return rank === "smaller" ? SMALLER_MS : NO_QUORUM_MS;
 }

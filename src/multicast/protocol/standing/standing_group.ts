@@ -104,6 +104,7 @@ export class StandingGroup {
     return describeLosses({
       undelivered: this.undelivered,
       hasUnconfirmed: !this.#group.isSettled || this.#finder.hasUnconfirmed,
+      isUnmerged: this.#finder.isMerging && this.#application.hasHistory,
       joiners: isHolder && isLast ? [...new Set([...this.#receivers, ...asking])] : [],
       unreachable: isHolder && !left ? others : [],
     });
@@ -319,8 +320,12 @@ export class StandingGroup {
   /** Keeps track of the joiners until one of them has the state. */
   #noteReceivers(): void {
     const { view, isProviding, hasProvided } = this.#group;
-    if (isProviding) this.#receivers = view!.newcomers.map((p) => view!.members[p]!.name);
-    else if (hasProvided) this.#receivers = [];
+    if (view === null) return;
+    const isNew = (_: Member, p: number) => view.newcomers.includes(p);
+    const isReceiver = (member: Member, p: number) =>
+      this.#receivers.includes(member.name) && (hasProvided || !isNew(member, p));
+    if (isProviding) this.#receivers = view.members.filter(isNew).map(({ name }) => name);
+    else if (view.members.some(isReceiver)) this.#receivers = [];
   }
 
   /** Whether it has to rejoin before it knows that the others have its messages. */
@@ -373,7 +378,14 @@ export class StandingGroup {
 
   #follow({ number, members, left }: GroupNews & { type: "view" }): void {
     const lost = left.filter(({ why }) => why !== "left").map(({ member }) => member.name);
-    if (this.#options.isCareful && 2 * lost.length > this.#attendance.members.length) {
+    // Only in Lamport's order does a delivery wait for more than half of the members.
+    const { isCareful, order } = this.#options;
+    const { length: size } = this.#attendance.members;
+    const isHalfEnough = order === "lamport" || size === 2;
+    if (
+      isCareful &&
+      (2 * lost.length > size || (2 * lost.length === size && size > 0 && !isHalfEnough))
+    ) {
       const reason = `the group goes on without a majority: if ${lost.join(", ")} delivered ` +
         "messages while out of contact, those are lost";
       this.#teller.tell({ type: "warning", reason, isMinority: true });

@@ -131,12 +131,9 @@ export class LastingGroup {
     return this.view !== null && !this.#current!.isProvided;
   }
 
-  /** Whether another member is known to have the state: it was in the view before, or has received it. */
+  /** Whether its state transfers in this view are complete. A view change abandons them. */
   get hasProvided(): boolean {
-    const { view } = this;
-    if (view === null) return false;
-    const isTransferred = this.#current!.isOpen && this.#current!.isProvided;
-    return view.members.length - (isTransferred ? 0 : view.newcomers.length) > 1;
+    return this.#current !== null && this.#current.isOpen && this.#current.isProvided;
   }
 
   /** Whether the others have, or will have, all messages of this process. */

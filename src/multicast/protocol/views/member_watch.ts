@@ -45,6 +45,9 @@ const LATE_MS: Millis = 20;
 /** A member that is heard this long after it seemed to crash is alive. */
 const REFUTED_AFTER_MS: Millis = 1000;
 
+/** A proof is withdrawn after this many such datagrams: an operator can remove a living member. */
+const REFUTING_DATAGRAMS = 5;
+
 /** A crash is recent for this share of the failure timeout, so the others can't have timed this member
  * out before it; and for at most `RECENT_MS` after the heartbeat that was due. */
 const RECENT_SHARE = 0.8;
@@ -187,6 +190,8 @@ export class MemberWatch {
     for (const p of ended) {
       if (p === this.#self) continue;
       const sign = this.#signs[p]!;
+      // Two members could otherwise keep a false report alive by repeating it to each other.
+      if (sign.wasRefuted && now - sign.receivedAt < this.#patienceMs) continue;
       if (silent.includes(p)) sign.suspectedAt = Math.min(sign.suspectedAt, now);
       else sign.isDead = true;
     }
@@ -307,6 +312,9 @@ export class MemberWatch {
 class Sign {
   #heardAt: Millis;
   #isNew = true;
+  /** When it was first heard after its proven death; and how often since the grace period. */
+  #heardDeadAt: Millis = Infinity;
+  #heardDeadCount = 0;
   /** The usual time between two signs, and its spread (Jacobson 1988, as for round trips). */
   #usualMs: Millis = 0;
   #spreadMs: Millis = 0;
@@ -318,6 +326,8 @@ class Sign {
   /** Since when it seems to have crashed; Infinity if it doesn't. */
   suspectedAt: Millis = Infinity;
   isDead = false;
+  /** Whether it has turned out to be alive after a report of its crash. */
+  wasRefuted = false;
   /** Whether it was proven dead before this member had lost contact with the group. */
   diedInContact = false;
   /** When its last datagram arrived. */
@@ -362,10 +372,19 @@ class Sign {
   }
 
   refute(patienceMs: Millis, now: Millis): void {
-    // A crashed process's last datagrams may arrive after the suspicion, but not this late.
-    if (now - this.suspectedAt >= Math.min(patienceMs, REFUTED_AFTER_MS)) {
-      this.suspectedAt = Infinity;
+    if (!this.hasEnded) return;
+    // A crashed process's last datagrams may arrive after the report, but not this late.
+    const graceMs = Math.min(patienceMs, REFUTED_AFTER_MS);
+    if (now - this.suspectedAt >= graceMs) this.suspectedAt = Infinity;
+    if (this.isDead) {
+      this.#heardDeadAt = Math.min(this.#heardDeadAt, now);
+      if (now - this.#heardDeadAt >= graceMs) this.#heardDeadCount++;
+      if (this.#heardDeadCount < REFUTING_DATAGRAMS) return;
+      this.isDead = this.diedInContact = false;
+      this.#heardDeadAt = Infinity;
+      this.#heardDeadCount = 0;
     }
+    this.wasRefuted ||= !this.hasEnded;
   }
 
   /** Expects an answer from now on if it has been silent for this long. */
