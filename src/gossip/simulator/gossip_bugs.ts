@@ -206,6 +206,16 @@ const BUGS: readonly GossipBug[] = [
     makeNode: (...node) => new ForgetsFirewall(...node),
   },
   {
+    // right:  halfway through a suspicion, a node asks the others to fetch the suspect's answer
+    // here:   it waits for the news
+    name: "suspects-alone",
+    explanation:
+      "a node doesn't ask others about its suspect, so where only one node reaches both, the " +
+      "suspect's objection may come too late",
+    caughtBy: "reachable",
+    makeNode: neverSending((message) => message.type === "ping-request" && message.probe === 0),
+  },
+  {
     // right:  a contact is sought at the address that the machines file has now
     // here:   the file is read once
     name: "keeps-seed-address",
@@ -233,12 +243,7 @@ const BUGS: readonly GossipBug[] = [
       "a node never replies with its own digest, so an exchange repairs only one side, and only " +
       "as much as fits into one message",
     caughtBy: "exchanges",
-    makeNode: (options, outbox, ...world) => {
-      const send: GossipOutbox["send"] = (address, message) => {
-        if (message.type !== "digest" || message.isQuestion) outbox.send(address, message);
-      };
-      return new GossipNode(options, { ...outbox, send }, ...world);
-    },
+    makeNode: neverSending((message) => message.type === "digest" && !message.isQuestion),
   },
   {
     // right:  exchanges come at the interval that was set
@@ -269,6 +274,16 @@ function withRules(rules: Partial<GossipRules>): GossipMaker {
 function sending(change: (message: GossipMessage) => GossipMessage): GossipMaker {
   return (options, outbox, ...world) => {
     const send: GossipOutbox["send"] = (address, message) => outbox.send(address, change(message));
+    return new GossipNode(options, { ...outbox, send }, ...world);
+  };
+}
+
+/** The real protocol, without some of its outgoing messages. */
+function neverSending(isDropped: (message: GossipMessage) => boolean): GossipMaker {
+  return (options, outbox, ...world) => {
+    const send: GossipOutbox["send"] = (address, message) => {
+      if (!isDropped(message)) outbox.send(address, message);
+    };
     return new GossipNode(options, { ...outbox, send }, ...world);
   };
 }

@@ -211,8 +211,9 @@ GOSSIP.testMistakes(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ ma
   },
   "believes-reports": { witness: /although others reached it/, from: 20 },
   "forgets-firewall": { witness: /for the second time; .* a firewall that rejects TCP/, from: 110 },
+  "suspects-alone": { witness: /although others reached it/, from: 146 },
   "keeps-seed-address": { witness: /^at the end, node \d+ did not see node \d+/, from: 70 },
-  "forgets-seed-move": { witness: /^at the end, node \d+ did not see node \d+/ },
+  "forgets-seed-move": { witness: /^at the end, node \d+ did not see node \d+/, from: 60 },
   "never-asks-back": { witness: /didn't ask for the rumors that its partner had and it lacked$/ },
   "rare-exchanges": { witness: /hadn't started the exchange that was due .* at its interval$/ },
 });
