@@ -18,6 +18,14 @@ import {
 } from "../history/member_history.ts";
 import type { Checker, ObservedGroup, Sequence } from "./observed_group.ts";
 
+/** A loss, and the report that would excuse it. */
+interface PendingLoss {
+  readonly process: ProcessNumber;
+  readonly at: Millis;
+  readonly witness: string;
+  readonly unless: "minority" | "failed";
+}
+
 /** Finds delivered messages that were undone silently. */
 export class Durability implements Checker {
   readonly property = "durability";
@@ -31,18 +39,24 @@ export class Durability implements Checker {
   #reportedAt: Millis = -Infinity;
   /** What each process has delivered, leaving aside a state transfer in progress. */
   readonly #delivered = new Map<ProcessNumber, Sequence>();
-  /** Processes whose state lacks what they had delivered, with the witness unless they stop now. */
-  readonly #rolledBack = new Map<ProcessNumber, { at: Millis; witness: string }>();
+  /** Losses that are violations unless their process reports them at the same moment. */
+  #pending: PendingLoss[] = [];
 
   check(event: MemberEvent, group: ObservedGroup, fork: Sequence | null): string | null {
-    for (const { at, witness } of this.#rolledBack.values()) if (event.at > at) return witness;
+    const [overdue] = this.#pending.filter(({ at }) => event.at > at);
+    if (overdue !== undefined) return overdue.witness;
     this.#noteReport(event);
     this.#noteRollback(event, group);
-    return fork === null ? null : this.#checkFork(fork, group, event.at);
+    const witness = fork && this.#checkFork(fork, group, event.at);
+    // The last messages of a view are delivered just before the warning about the next one.
+    if (witness !== null) {
+      this.#pending.push({ process: fork!.deliveredBy, at: event.at, witness, unless: "minority" });
+    }
+    return null;
   }
 
   finish(): string | null {
-    return [...this.#rolledBack.values()][0]?.witness ?? null;
+    return this.#pending[0]?.witness ?? null;
   }
 
   #noteReport(event: MemberEvent): void {
@@ -57,6 +71,7 @@ export class Durability implements Checker {
         this.#removing.add(event.process);
         break;
       case "minority":
+        this.#excuse(event.process, "minority");
         this.#reportedAt = event.at;
         break;
       case "view":
@@ -64,15 +79,21 @@ export class Durability implements Checker {
         if (this.#removing.delete(event.process)) this.#reportedAt = event.at;
         break;
       case "ended":
+        if (event.how === "failed") this.#excuse(event.process, "failed");
         if (this.#removing.delete(event.process) || event.how === "leave-failed") {
           this.#reportedAt = event.at;
         }
     }
   }
 
+  #excuse(process: ProcessNumber, report: PendingLoss["unless"]): void {
+    this.#pending = this.#pending.filter((loss) =>
+      loss.process !== process || loss.unless !== report
+    );
+  }
+
   /** A state transfer replays a snapshot and a log, and is complete with the view that follows. */
   #noteRollback(event: MemberEvent, group: ObservedGroup): void {
-    if (event.event === "ended" && event.how === "failed") this.#rolledBack.delete(event.process);
     if (event.event !== "delivered" && event.event !== "view") return;
     const { sequence, label } = group.processes[event.process]!;
     const before = this.#delivered.get(event.process);
@@ -82,7 +103,7 @@ export class Durability implements Checker {
       const witness =
         `at ${formatTime(event.at)}, ${label} went on without an error with a state ` +
         `that lacks m${before.message} at position ${before.length}, where it had delivered it`;
-      this.#rolledBack.set(event.process, { at: event.at, witness });
+      this.#pending.push({ process: event.process, at: event.at, witness, unless: "failed" });
     }
   }
 

@@ -88,8 +88,12 @@ export class Recovery {
   /** The running processes whose addresses the others have, from the manager or from their files. */
   #reachable(): SimulatedMember[] {
     const { running, current } = this.#deployment;
+    const isListed = (process: SimulatedMember) =>
+      current.includes(process) ||
+      current.some(({ file }) => file?.some(({ name }) => name === process.name) ?? true);
     return running.filter((process) =>
-      process.isAddressable && !current.some((other) => other.hasStaleAddressOf(process))
+      process.isAddressable && isListed(process) &&
+      !current.some((other) => other.hasStaleAddressOf(process))
     );
   }
 

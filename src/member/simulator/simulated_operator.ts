@@ -39,9 +39,8 @@ export function removeAwaited(
 ): boolean {
   const { processes, network, manager, time } = world;
   const running = processes.filter(({ isRunning }) => isRunning);
-  const reached = running.filter(({ machine, isPaused }) =>
-    !isPaused && network.canConnect(stuck.machine, machine)
-  );
+  const connected = running.filter(({ machine }) => network.canConnect(stuck.machine, machine));
+  const reached = connected.filter(({ isPaused }) => !isPaused);
   let isAccepted = false;
   for (const name of awaitedBy(stuck)) {
     const holders = running.filter((process) => process.name === name && process.lastView !== null);
@@ -50,7 +49,7 @@ export function removeAwaited(
       running.some((other) => holder.hasStaleAddressOf(other) || other.hasStaleAddressOf(holder))
     );
     if (isWrong && judgement !== "careless") continue;
-    if (isRefused(name, reached)) continue;
+    if (isRefused(name, connected)) continue;
     for (const process of reached) {
       process.act((group) => {
         if (group.remove(name, process.now) !== "removed") return;
@@ -68,7 +67,12 @@ export function removeAwaited(
 
 /** Whether `member remove` refuses, as `GroupSurvey` does: a process of that name answers, and isn't just
  * the successor of one that is missed. */
-function isRefused(name: string, reached: readonly SimulatedMember[]): boolean {
+function isRefused(name: string, connected: readonly SimulatedMember[]): boolean {
+  const reached = connected.filter(({ isPaused }) => !isPaused);
+  // A paused process's kernel still accepts the connection.
+  if (connected.some((each) => each.name === name && each.isPaused && each.isAddressable)) {
+    return true;
+  }
   const answers = reached.flatMap(({ name, id, group, now, isAddressable }) =>
     group === null || !isAddressable ? [] : [{ name, id, status: group.status(now) }]
   );
@@ -84,7 +88,8 @@ function isRefused(name: string, reached: readonly SimulatedMember[]): boolean {
         answers.every(({ id }) => id !== contact.id)
       )
     );
-  return answers.some(({ name: other, id, status: { state, reason } }) => {
+  return answers.some(({ name: other, id, status: { state, reason, waitingFor } }) => {
+    if (waitingFor.includes(other)) return false;
     const isJoiner = state === "joining" && members.every((member) => member.id !== id);
     return other === name && !(isJoiner && (hasPredecessor || reason === "namesake"));
   });

@@ -116,6 +116,24 @@ Deno.test("an outdated member may continue only after a removal or a warning", (
   assert.deepEqual(continued(withOutdatedMember().add(removal)), []);
 });
 
+Deno.test("a warning may follow the loss at the same moment, but not later", () => {
+  const warnedAfter = (ms: number) => {
+    const history = withOutdatedMember().deliver(3, 0);
+    history.now += ms - 1;
+    return history.add({ event: "minority", process: 0 }).violated;
+  };
+  assert.deepEqual(warnedAfter(0), []);
+  assert.deepEqual(warnedAfter(1), ["durability"]);
+});
+
+Deno.test("an excluded process may outlive its group, but not go on beside the next one", () => {
+  const outlived = () =>
+    new HistoryWriter().view(1, 2, [1, 2]).end("left", 1, 2).start("b")
+      .bootstrap(3, 2, [3], ["a", "b"]).deliver(2, 3);
+  assert.deepEqual(outlived().violated, []);
+  assert.deepEqual(outlived().deliver(3, 0).violated, ["one-sequence"]);
+});
+
 Deno.test("a warning doesn't excuse the loss of what follows a later agreement", () => {
   const history = new HistoryWriter().add({ event: "minority", process: 0 }).deliver(2, 0, 1, 2)
     .deliver(3, 1, 2).end("crashed", 1, 2).deliver(4, 0);
