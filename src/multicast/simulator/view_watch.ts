@@ -6,7 +6,7 @@
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import type { GroupNews } from "../protocol/views/lasting_group.ts";
-import { isQuorum, type Member } from "../protocol/views/view.ts";
+import type { Member } from "../protocol/views/view.ts";
 
 /** What a process knows of a view that it has begun. */
 type BegunView = Extract<GroupNews, { readonly type: "view" }>;
@@ -14,6 +14,12 @@ type BegunView = Extract<GroupNews, { readonly type: "view" }>;
 /** What became of a member. It has `ended` only if the others can prove that; a member that they
  * merely suspect, or can't work with for good, has `vanished`. */
 export type Fate = "lives" | "leaves" | "ended" | "vanished";
+
+/** Whether this many survivors must go on: a majority, or one of two whose partner is proven dead. It
+ * doesn't use the protocol's `isQuorum`, or a bug there would lower the expectation too. */
+function mustGoOn(size: number, survivors: number, dead: number): boolean {
+  return 2 * survivors > size || (size === 2 && survivors === 1 && dead === 1);
+}
 
 /** Watches the views of a world. */
 export class ViewWatch {
@@ -66,8 +72,8 @@ export class ViewWatch {
       const fates = members.map((member) => fateOf(member, members));
       const count = (fate: Fate) => fates.filter((each) => each === fate).length;
       const [lives, leaves, ended] = [count("lives"), count("leaves"), count("ended")];
-      return isQuorum(members.length, lives + leaves, ended) &&
-        (lives === 0 || isQuorum(members.length - leaves, lives, ended));
+      return mustGoOn(members.length, lives + leaves, ended) &&
+        (lives === 0 || mustGoOn(members.length - leaves, lives, ended));
     });
   }
 }
