@@ -118,6 +118,10 @@ class Conversation implements Application {
     return { own, again };
   }
 
+  describeUnmerged(): never {
+    throw new Error("A chat has no history");
+  }
+
   news(news: StandingNews): void {
     this.#outbox.news(news);
     if (news.type !== "view") return;

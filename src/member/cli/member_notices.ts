@@ -88,7 +88,7 @@ function describeWaiting(
   self: string,
 ): string {
   const list = nameList(names);
-  if (reason === "namesake") return describeNamesake(self);
+  if (reason === "name-conflict") return describeNameConflict(self);
   if (reason === "outdated") {
     return `Waiting for ${list}, who may have delivered messages that this member lacks; ` +
       removal(names);
@@ -111,7 +111,7 @@ function describeCutOff(
   switch (reason) {
     case "admission":
       return `${cutOff}: the group has gone on without this member, which asks to rejoin`;
-    case "namesake":
+    case "name-conflict":
       return `${cutOff}, and one of those names is asking to join again: the earlier process may ` +
         `still be alive; ${removal(from)}`;
     case "outdated":
@@ -121,7 +121,7 @@ function describeCutOff(
   }
 }
 
-function describeNamesake(self: string): string {
+function describeNameConflict(self: string): string {
   return `Waiting for an earlier process named ${self}, which can't be reached and may be alive; ` +
     `${SEE_STATUS}, and if it is dead, run mpcomm member remove ${self}, or start this one with ` +
     "--replace";

@@ -119,7 +119,7 @@ function describeWait({ reason, waitingFor, name }: StatusReply): string {
       return "";
     case "unreachable":
       return `waits for ${names}: unreachable`;
-    case "namesake":
+    case "name-conflict":
       return `waits for an earlier ${printable(name)}, which may still run`;
     case "outdated":
       return `waits for ${names}: may have delivered more`;

@@ -98,7 +98,7 @@ interface NoStateOptions {
 export type GroupStart = "joined" | "first" | "after-loss";
 
 /** Why a member waits. Later versions may have more reasons. */
-export type WaitReason = "unreachable" | "namesake" | "outdated" | "admission";
+export type WaitReason = "unreachable" | "name-conflict" | "outdated" | "admission";
 
 /** What happens in a group. Later versions may have more types. */
 export type GroupEvent =

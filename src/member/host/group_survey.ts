@@ -101,7 +101,7 @@ export class GroupSurvey {
   }
 
   /** The processes that the group waits for, and can't reach. Members know better than joiners: a
-   * joiner waits for a removed namesake until the view changes. */
+   * joiner waits for a removed member of its name until the view changes. */
   get missing(): string[] {
     const members = this.answered.filter(({ status }) => status.view !== null);
     const names = (members.length > 0 ? members : this.answered)
@@ -119,8 +119,8 @@ export class GroupSurvey {
 
   /** Why the process of this name must not be declared dead; null if it may be. */
   objectionToRemoving(name: string): string | null {
-    const namesakes = this.findings.filter((finding) => finding.name === name);
-    for (const finding of namesakes) {
+    const sameName = this.findings.filter((finding) => finding.name === name);
+    for (const finding of sameName) {
       const where = formatAddress(finding.address);
       if (finding.kind === "unknown") {
         return `A process answers at ${where}, the address of ${name}: ${finding.detail}`;
@@ -132,7 +132,7 @@ export class GroupSurvey {
         return `${name} is running at ${where}: stop it instead`;
       }
     }
-    if (namesakes.length === 0 && !this.missing.includes(name)) {
+    if (sameName.length === 0 && !this.missing.includes(name)) {
       return `The group has no member called ${name}`;
     }
     const running = this.#running;
@@ -154,7 +154,7 @@ export class GroupSurvey {
       status.view?.members.some((member) => member.id === id)
     );
     if (state !== "joining" || isInView) return false;
-    return reason === "namesake" || this.withSilentMember(name).length > 0 ||
+    return reason === "name-conflict" || this.withSilentMember(name).length > 0 ||
       this.findings.some((other) => other.name === name && other.kind === "unreachable") ||
       this.answered.some(({ status }) =>
         status.reason === "outdated" && status.waitingFor.includes(name)
@@ -199,14 +199,14 @@ async function probe(target: Target, { ask, title }: SurveyOptions): Promise<Fin
 
 /** Adds a finding, unless it is a known process at another of its addresses. */
 function add(findings: Finding[], finding: Finding, isFromFile: boolean): void {
-  const namesakes = findings.filter(({ name }) => name === finding.name);
-  const unanswered = isFromFile ? namesakes.find(({ kind }) => kind !== "answered") : undefined;
+  const sameName = findings.filter(({ name }) => name === finding.name);
+  const unanswered = isFromFile ? sameName.find(({ kind }) => kind !== "answered") : undefined;
   if (finding.kind !== "answered") {
     if (unanswered === undefined) findings.push(finding);
     return;
   }
   const { id } = finding.status;
-  if (namesakes.some((other) => other.kind === "answered" && other.status.id === id)) return;
+  if (sameName.some((other) => other.kind === "answered" && other.status.id === id)) return;
   if (unanswered?.kind === "unreachable") findings[findings.indexOf(unanswered)] = finding;
   else findings.push(finding);
 }

@@ -22,15 +22,23 @@ export interface Divergence {
 
 /** Says in one line why the member stops. */
 export function describeDivergence({ missing }: Divergence): string {
-  const ranges = missing.slice(0, MAX_NAMED).map(({ name, first, last }) =>
-    first === last ? `message ${first} of ${name}` : `messages ${first} to ${last} of ${name}`
-  );
-  if (missing.length > MAX_NAMED) {
-    ranges.push(`messages of ${missing.length - MAX_NAMED} more senders`);
-  }
   const difference = missing.length === 0
     ? "it has delivered the same messages in another order"
-    : `delivered only here: ${ranges.join(", ")}`;
-  return `the group was split, and this member stops because the other side lacks part of its ` +
+    : `delivered only here: ${listRanges(missing)}`;
+  return "the group was split, and this member stops because the other side lacks part of its " +
     `history; ${difference}. Start it again to take over the group's state`;
+}
+
+/** The same for a member that the other side didn't admit, so that the two couldn't be compared. */
+export function describeUnmerged(delivered: readonly MessageRange[]): string {
+  return "the group was split, and this member stops because the other side didn't admit it; " +
+    `that side may lack what was delivered here: ${listRanges(delivered)}`;
+}
+
+function listRanges(ranges: readonly MessageRange[]): string {
+  const named = ranges.slice(0, MAX_NAMED).map(({ name, first, last }) =>
+    first === last ? `message ${first} of ${name}` : `messages ${first} to ${last} of ${name}`
+  );
+  const rest = ranges.length - named.length;
+  return [...named, ...rest > 0 ? [`messages of ${rest} more senders`] : []].join(", ");
 }

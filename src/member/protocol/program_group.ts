@@ -18,7 +18,7 @@ import type {
 import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
 import type { GroupFigures } from "../../multicast/protocol/views/group_figures.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
-import { describeDivergence } from "./divergence.ts";
+import { describeDivergence, describeUnmerged } from "./divergence.ts";
 import { HEAD_BYTES, kindOf, MessageKind, ownOf, seqOf, writeMessage } from "./program_message.ts";
 import { ReplicaLog, type ReplicaState, type Snapshot } from "./replica_log.ts";
 
@@ -430,6 +430,11 @@ class Replica implements Application {
     for (const { sender, message } of missed) this.#hear(sender, message);
     this.#shorten();
     return { own: seq, again: lacking };
+  }
+
+  describeUnmerged(): string {
+    this.hasConflict = true; // The process leaves, so its program's messages must stay queued.
+    return describeUnmerged(this.#log.ranges);
   }
 
   news(news: StandingNews): void {

@@ -8,7 +8,7 @@
  */
 
 import type { Member } from "../../multicast/protocol/views/view.ts";
-import type { Divergence } from "./divergence.ts";
+import type { Divergence, MessageRange } from "./divergence.ts";
 import { kindOf, ownOf, seqOf } from "./program_message.ts";
 
 /** What has been delivered of one process. */
@@ -119,6 +119,12 @@ export class ReplicaLog {
   /** Whether it keeps messages for joiners, and a program has sent any. */
   get hasHistory(): boolean {
     return this.#isKept && this.#senders.values().some(({ own }) => own > 0);
+  }
+
+  /** All messages of programs that the sequence has. */
+  get ranges(): MessageRange[] {
+    return [...this.#senders.values()].filter(({ own }) => own > 0)
+      .map(({ name, own }) => ({ name, first: 1, last: own }));
   }
 
   /** The number of the latest message of this process's program. */

@@ -91,7 +91,7 @@ function isRefused(name: string, connected: readonly SimulatedMember[]): boolean
   return answers.some(({ name: other, id, status: { state, reason, waitingFor } }) => {
     if (waitingFor.includes(other)) return false;
     const isJoiner = state === "joining" && members.every((member) => member.id !== id);
-    return other === name && !(isJoiner && (hasPredecessor || reason === "namesake"));
+    return other === name && !(isJoiner && (hasPredecessor || reason === "name-conflict"));
   });
 }
 
@@ -113,7 +113,7 @@ export function replacePredecessor(world: MemberWorld, process: SimulatedMember)
     const status = process.group?.status(process.now);
     if (status?.state !== "joining") return;
     const { reason, waitingFor } = status;
-    if (reason !== "namesake" && reason !== "outdated" && !waitingFor.includes(name)) return;
+    if (reason !== "name-conflict" && reason !== "outdated" && !waitingFor.includes(name)) return;
     remove(process);
     process.askContacts(remove);
     const request = { by: "replacement", name: listedName(name) } as const;

@@ -410,7 +410,8 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     const { signal } = this.#closing;
     while (!signal.aborted) {
       const { state, reason, waitingFor } = this.#group!.status(performance.now());
-      const isHeldUp = reason === "namesake" || reason === "outdated" || waitingFor.includes(name);
+      const isHeldUp = reason === "name-conflict" || reason === "outdated" ||
+        waitingFor.includes(name);
       if (state === "joining" && isHeldUp) {
         this.act((group) => group.remove(name, performance.now()));
         this.#notices.sendRemoval(name, this.#contacts);

@@ -110,7 +110,7 @@ export const decodeMemberReply: (value: unknown) => MemberReply = messages<Membe
       members: array(record<ViewEntry>({ name, id: uint32, address }), MAX_NAMES),
     })),
     waitingFor: array(name, MAX_NAMES),
-    reason: nullable(oneOf(["unreachable", "namesake", "outdated", "admission"])),
+    reason: nullable(oneOf(["unreachable", "name-conflict", "outdated", "admission"])),
     joiners: array(name, MAX_NAMES),
     position: nullable(count),
   },

@@ -170,7 +170,7 @@ ioTest("on a terminal, member remove asks first", { ignore: !await hasTerminal()
   await put(a!, "after");
 });
 
-ioTest("a namesake waits for its predecessor, unless it is told to replace it", async () => {
+ioTest("a replacement waits for its predecessor, unless it is told to replace it", async () => {
   await using members = new Members();
   await members.startManager(LOCALHOST);
   const [a, b, c] = ["a", "b", "c"].map((name) => members.start(name));
@@ -184,7 +184,7 @@ ioTest("a namesake waits for its predecessor, unless it is told to replace it", 
   const newC = members.start("c", ["--replace"]);
   const { health } = await members.untilStatus(({ waitingFor, members }) =>
     waitingFor.join() === "b" &&
-    members.some(({ name, reason }) => name === "b" && reason === "namesake")
+    members.some(({ name, reason }) => name === "b" && reason === "name-conflict")
   );
   assert.equal(health, "blocked");
   assert.deepEqual(newB.events("view"), []);

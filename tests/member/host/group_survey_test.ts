@@ -66,7 +66,7 @@ Deno.test("a member with another address in the file than in the view is listed 
   assert.deepEqual(rows(found), ["a1 answered", "b2 answered", "c13 unreachable"]);
 });
 
-Deno.test("a waiting namesake doesn't hide its unreachable predecessor", async () => {
+Deno.test("a waiting replacement doesn't hide its unreachable predecessor", async () => {
   const found = await survey("a1 b4", {
     1: status("a1", {
       state: "cut-off",
@@ -74,7 +74,7 @@ Deno.test("a waiting namesake doesn't hide its unreachable predecessor", async (
       waitingFor: ["b", "c"],
       reason: "unreachable",
     }),
-    4: status("b4", { state: "joining", waitingFor: ["b"], reason: "namesake" }),
+    4: status("b4", { state: "joining", waitingFor: ["b"], reason: "name-conflict" }),
   });
   assert.deepEqual(rows(found), ["a1 answered", "b4 answered", "b2 unreachable", "c3 unreachable"]);
   assert.deepEqual([found.health, found.missing, found.joiners], ["blocked", ["b", "c"], ["b"]]);

@@ -98,7 +98,7 @@ Deno.test("a replacement waits for its unreachable predecessor until an operator
   a.say("lock for a");
   world.run(30_000);
   assert.deepEqual(a.list, []);
-  assert.deepEqual(waiting(replacements[0]!, world), ["namesake", "b"]);
+  assert.deepEqual(waiting(replacements[0]!, world), ["name-conflict", "b"]);
   assert.ok(replacements.every(({ told }) => !told.some(({ type }) => type === "warning")));
   for (const each of [b, c]) world.kill(each);
   assert.deepEqual(world.remove("b", [a]), ["removed"]);
@@ -200,6 +200,17 @@ for (const order of ["lamport", "fifo"] as const) {
     assert.deepEqual(old[1]!.list, ["from a", "later"]);
   });
 }
+
+Deno.test("a side that has given way and isn't admitted stops, and says what it had delivered", () => {
+  const { world, old, fresh, heal } = twoGroups(["a", "b"], ["c"]);
+  old[0]!.say("from a");
+  fresh[0]!.say("from c");
+  world.run(100);
+  heal();
+  world.setFate((from, to) => from === old[1]!.self.port && to === fresh[0]!.self.port ? [] : [1]);
+  assert.ok(world.runUntil(() => fresh[0]!.group.left, 8000));
+  assert.match(failureOf(fresh[0]!)!, /didn't admit it.*: message 1 of c$/);
+});
 
 Deno.test("a working group doesn't give way to a larger one that has lost its quorum", () => {
   const { world, old, fresh, heal } = twoGroups(["a", "b", "c", "d"], ["e"]);

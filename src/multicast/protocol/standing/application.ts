@@ -31,6 +31,9 @@ export interface Application {
    *
    * @param isMerge Whether this process comes from another group of the same name. */
   restore(state: Uint8Array, isMerge: boolean): Restored | null;
+  /** Says in one line what may be lost if this process stops without having compared its history with
+   * that of the group to which its own has given way. Only called if it has a history. */
+  describeUnmerged(): string;
   /** Tells the user. */
   news(news: StandingNews): void;
 }

@@ -190,7 +190,7 @@ export class Gathering {
     if (!this.#isStatic && !this.#isCareful) return NOBODY;
     const names = [...new Set(this.absent([self, ...asking]).map(({ name }) => name))];
     if (names.length > 0) {
-      return { names, reason: names.includes(self.name) ? "namesake" : "unreachable" };
+      return { names, reason: names.includes(self.name) ? "name-conflict" : "unreachable" };
     }
     // A former member has to begin the group, and may itself be waiting.
     const former = asking.filter((other) =>
@@ -207,7 +207,7 @@ export class Gathering {
     const insiders = this.#insiders.map(({ name }) => name);
     const answered = this.answering(now).map(({ name }) => name);
     if (this.#insiders.some(({ id, name }) => name === self.name && id !== self.id)) {
-      return { names: [self.name], answered, reason: "namesake" };
+      return { names: [self.name], answered, reason: "name-conflict" };
     }
     const silent = insiders.filter((name) => !answered.includes(name));
     if (silent.length > 0) return { names: silent, answered, reason: "unreachable" };

@@ -15,19 +15,13 @@ import {
 } from "../views/group_figures.ts";
 import { type GroupNews, LastingGroup, type LastingOutbox } from "../views/lasting_group.ts";
 import { PATIENCE_MS } from "../views/member_watch.ts";
-import {
-  hasSameAddress,
-  hasTakenPort,
-  isSame,
-  type Member,
-  positionOf,
-  type View,
-} from "../views/view.ts";
+import { hasSameAddress, isSame, type Member, positionOf, type View } from "../views/view.ts";
 import { isForwarded, type ViewMessage, type ViewNews } from "../views/view_messages.ts";
 import type { Attendance } from "./attendance.ts";
 import { Gathering } from "./gathering.ts";
 import { GroupNumbers } from "./group_numbers.ts";
 import type { Removal } from "./group_status.ts";
+import { NameConflicts } from "./name_conflicts.ts";
 import { Recovery } from "./recovery.ts";
 import { giveWayAfterMs, isSmaller, type Side } from "./split_brain.ts";
 import type { Awaited, Contact } from "./standing_news.ts";
@@ -38,8 +32,9 @@ import { Streaks } from "./streaks.ts";
 /** How often the first member of a group looks for another one. */
 const LOOK_AROUND_MS: Millis = 1000;
 
-/** A name is taken if its member is still there after another process has asked for it for this long. */
-const NAME_TAKEN_MS: Millis = 3000;
+/** A member that has given way to a second group stops if that one hasn't admitted it by then. Its program
+ * would otherwise go on acting on a history that has lost. */
+const MERGED_WITHIN_MS: Millis = 2500;
 
 /** A process with another members file has adopted this one's list by then, if their terms agree. */
 const ADOPTED_WITHIN_MS: Millis = 1000;
@@ -61,6 +56,8 @@ export interface GroupFinderParts {
   isDone(): boolean;
   /** Whether the process has delivered something that would be lost with its state. */
   hasHistory(): boolean;
+  /** The process has given way to a second group, which doesn't admit it. */
+  failMerge(): void;
 }
 
 /** Finds a group for one process, as often as that is needed. */
@@ -90,7 +87,7 @@ export class GroupFinder {
   /** Whether nobody can be in the group that this process looks for, unless they say so. */
   #mayFound = true;
   /** Those who ask for a member's name; this process may be one of them. */
-  readonly #nameConflicts = new Streaks();
+  readonly #nameConflicts: NameConflicts;
   /** The processes that mean another group by the same name. */
   readonly #mismatches = new Streaks();
   /** The other groups of this name, by their numbers. */
@@ -100,6 +97,8 @@ export class GroupFinder {
   #statePartCount = 0;
   /** Since when it has waited for a state that no reachable member has. */
   #orphanedAt: Millis = Infinity;
+  /** Since when another group has answered it, after its own has given way. */
+  #mergingAt: Millis = Infinity;
   #isRefused = false;
   #now: Millis;
 
@@ -117,6 +116,7 @@ export class GroupFinder {
     this.#attendance = parts.attendance;
     this.#now = now;
     this.#gathering = new Gathering({ isStatic: kind === "static", isCareful }, now);
+    this.#nameConflicts = new NameConflicts(isCareful);
     this.#recovery = new Recovery(this.#gathering);
     this.#numbers = new GroupNumbers(options.list);
     this.#lasting = {
@@ -247,6 +247,7 @@ export class GroupFinder {
     if (this.#options.isCareful) this.#lastView = this.#group.view?.number ?? this.#lastView;
     if (this.#isForsaken(now)) this.#change(this.#laterMembers(now), now);
     if (this.#isLeftOut) this.#startOver();
+    this.#watchMerge(now);
     if (this.#isOutside) this.#gather(now);
     else if (this.isFirst && this.#lookAround.due(now)) this.#lookElsewhere();
   }
@@ -365,6 +366,14 @@ export class GroupFinder {
     }
   }
 
+  #watchMerge(now: Millis): void {
+    const isWaiting = this.isMerging && this.#isOutside && this.#gathering.isAnswered(now);
+    this.#mergingAt = isWaiting ? Math.min(this.#mergingAt, now) : Infinity;
+    if (now - this.#mergingAt >= MERGED_WITHIN_MS && this.#parts.hasHistory()) {
+      this.#parts.failMerge();
+    }
+  }
+
   /** Begins a group, if that is up to this process. */
   #gather(now: Millis): void {
     const { self } = this.#group;
@@ -408,19 +417,12 @@ export class GroupFinder {
       this.#tellInside([from]); // Perhaps there is no other group any more.
       return true;
     }
-    const holder = this.#members.find((member) => this.#isNameConflict(from, isForwarded, member));
+    const holder = this.#nameConflicts.holder(from, isForwarded, this.#members);
     if (holder !== undefined && !this.#releaseName(holder)) return this.#refuse(from, holder, now);
     group.receive({ ...message, group: isAny ? 0 : wanted }, now);
     const heard = this.#options.isAddressForwarded ? [group.self.id] : [];
     if (isNew) this.#say(from, 0, { type: "join", heard });
     return true;
-  }
-
-  /** Whether a joiner has the name of another process, which may still be alive. */
-  #isNameConflict(joiner: Member, isForwarded: boolean, other: Member): boolean {
-    if (joiner.name !== other.name || joiner.id === other.id) return false;
-    if (!this.#options.isCareful) return !hasSameAddress(joiner, other);
-    return !hasTakenPort(joiner, isForwarded, other);
   }
 
   /** Returns whether a joiner may have this member's name. A chat gives up a member that it is cut off
@@ -435,17 +437,10 @@ export class GroupFinder {
   /** Shows a process that its name is taken. */
   #refuse(from: Member, holder: Member, now: Millis): boolean {
     this.#tellInside([{ ...from, name: "" }]); // A list has the other one's address for this name.
-    const isTaken = this.#nameConflicts.observe(from.id, now) >= NAME_TAKEN_MS;
-    if (isTaken && this.#vouches(this.#group.self, holder)) {
+    if (this.#nameConflicts.refuse(from, holder, this.#group.self, now)) {
       this.#teller.warn(`somebody else called ${from.name} tried to join, and was refused`);
     }
     return true;
-  }
-
-  /** Whether a member's word shows that the holder of a name is alive. In a group of programs only the
-   * holder's own does, because a dead member stays in a view that has no quorum. */
-  #vouches(member: Member, holder: Member): boolean {
-    return !this.#options.isCareful || member.id === holder.id;
   }
 
   /** Takes in a message from a process with another list. */
@@ -520,13 +515,10 @@ export class GroupFinder {
     const { isCareful, isAddressForwarded = false } = this.#options;
     this.#gathering.hear(from, members, view > 0, now);
     if (view >= this.#lastView) this.#noteSuccessors(members);
-    const holder = members.find((member) => this.#isNameConflict(self, isAddressForwarded, member));
-    if (holder === undefined) this.#nameConflicts.end(self.id);
+    const holder = this.#nameConflicts.holder(self, isAddressForwarded, members);
+    if (holder === undefined) this.#nameConflicts.end(self);
     else {
-      const isTaken = this.#vouches(from, holder) &&
-        this.#nameConflicts.observe(self.id, now) >= NAME_TAKEN_MS;
-      // A process that has given way can't wait: its program still acts on the other side's history.
-      if (isTaken || (this.isMerging && this.#parts.hasHistory())) this.#tellTaken();
+      if (this.#nameConflicts.refuse(self, holder, from, now)) this.#tellTaken();
       // A refusal goes to this process's own address, so it doesn't show that frames would arrive.
       if (isCareful) {
         this.#group.receive({ group, view: 0, from, news: { type: "inside", members } }, now);
@@ -575,8 +567,7 @@ export class GroupFinder {
     this.#isRefused = true;
     const { noun } = this.#options;
     const advice = this.#parts.hasHistory()
-      ? "the two ran on different sides of a partition, and the group may lack all that this one " +
-        "delivered there"
+      ? "it replaced this process during a partition, and may lack what this one delivered there"
       : "choose another name";
     this.#teller.warn(`${this.#group.self.name} is already in the ${noun}; ${advice}`, true);
   }

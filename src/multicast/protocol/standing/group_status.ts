@@ -10,11 +10,11 @@ import type { Member } from "../views/view.ts";
  * Why a process can't make progress.
  *
  * - `unreachable`: the processes that it waits for don't answer, and may be alive.
- * - `namesake`: an earlier process with its own name is still a member.
+ * - `name-conflict`: an earlier process with its own name is still a member.
  * - `outdated`: the processes that it waits for may have delivered messages that it lacks.
  * - `admission`: they answer, but haven't admitted it yet.
  */
-export type WaitReason = "unreachable" | "namesake" | "outdated" | "admission";
+export type WaitReason = "unreachable" | "name-conflict" | "outdated" | "admission";
 
 /** A process's state in its group. */
 export interface GroupStatus {

@@ -80,6 +80,7 @@ export class StandingGroup {
       forgotten: () => this.#own.startOver(),
       isDone: () => this.#farewell.hasBegun && this.underWay === 0,
       hasHistory: () => application.hasHistory,
+      failMerge: () => this.#stop(application.describeUnmerged()),
     }, now);
   }
 
@@ -163,11 +164,6 @@ export class StandingGroup {
     return this.members.length <= 1 || this.#attendance.cutOff.length > 0;
   }
 
-  /** Unused: a refused connection proves nothing. */
-  doubted(_now: Millis): readonly Contact[] {
-    return [];
-  }
-
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
   get deadline(): Millis {
     if (this.left) return Infinity;
@@ -184,9 +180,6 @@ export class StandingGroup {
     const { paths } = this.#group;
     return this.#attendance.presences(this.self, contacts, this.#group.asking(now), paths);
   }
-
-  /** Unused: a refused connection proves nothing. */
-  vacate(_contact: Contact, _now: Millis): void {}
 
   /** Its state in the group, for an operator. */
   status(now: Millis): GroupStatus {
@@ -351,14 +344,17 @@ export class StandingGroup {
   #restore(bytes: Uint8Array): void {
     const restored = this.#application.restore(bytes, this.#finder.isMerging);
     if (restored === null) return;
-    if (restored.conflict !== undefined) {
-      this.#conflict = restored.conflict;
-      this.#teller.isMuted = true;
-      return this.#farewell.begin();
-    }
+    if (restored.conflict !== undefined) return this.#stop(restored.conflict);
     // Two groups may have become one. Everybody says there what the others lack.
     this.#own.repeat(restored.again);
     this.#own.settle(restored.own);
+  }
+
+  /** Leaves the group, and then reports that its history conflicts with the group's. */
+  #stop(conflict: string): void {
+    this.#conflict ??= conflict;
+    this.#teller.isMuted = true;
+    this.#farewell.begin();
   }
 
   #hear(news: GroupNews): void {
