@@ -28,6 +28,31 @@ const TESTS: Record<string, readonly [file: string, name: string]> = {
     "joins the first",
   ],
   "a group: two groups of one name have both delivered": [SPLIT, "the smaller stops"],
+  "a ring: the holder crashes": [
+    "token_ring/cli/tokenring_faults_test.ts",
+    "kill -9 of the holder",
+  ],
+  "a ring: a firewall drops or rejects, in one direction or both": [
+    "token_ring/cli/tokenring_namespaces_test.ts",
+    "rejects all input",
+  ],
+  "a ring: most machines are unreachable": [
+    "token_ring/cli/tokenring_test.ts",
+    "a minority says so",
+  ],
+  "a ring: all nodes stop": ["token_ring/protocol/ring_start_test.ts", "whose nodes all ended"],
+  "a ring: a node returns under its host name at a new address": [
+    "token_ring/cli/tokenring_namespaces_test.ts",
+    "has a new IP address",
+  ],
+  "a ring: the machines file changes": [
+    "token_ring/host/ring_changes_test.ts",
+    "in a rolling change",
+  ],
+  "a ring: most machines are gone for good": [
+    "token_ring/host/ring_changes_test.ts",
+    "declared dead",
+  ],
 };
 
 function read(path: string): Promise<string> {

@@ -65,8 +65,8 @@ export const blocks = [
     ["pauses", "all: --pauses, --pause-max"],
     [
       "the worst moment",
-      "order: --aim. tokenring: --ambushes and --sieges strike who has just voted, or whom the " +
-      "lock depends on. persistent: --relapses, soon after a restart",
+      "order: --aim. tokenring: --ambushes and --sieges, at voters and supporters. " +
+      "persistent: --relapses, soon after a restart",
     ],
     [
       "crashes",
