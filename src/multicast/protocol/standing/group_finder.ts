@@ -227,7 +227,8 @@ export class GroupFinder {
     if (news.type === "terms") this.#receiveTerms(message, news, now);
     else if (!this.#numbers.includes(group)) this.#receiveForeign(message, now);
     if (news.type === "terms" || !this.#numbers.includes(group)) return true;
-    this.#numbers.confirm(now);
+    // Joiners without a state must not keep each other on the list of a group that has ended.
+    if (news.type !== "join" || message.view > 0) this.#numbers.confirm(now);
     if (news.type === "join") return this.#receiveJoin(message, isForwarded(from, news.heard), now);
     if (news.type === "inside" && !this.#isForGroup(message, news.members, now)) return true;
     return this.#group.receive(message, now);
@@ -270,6 +271,7 @@ export class GroupFinder {
     if (news.type === "outside") {
       this.#isOutside = true;
       this.#isLeftOut = this.#options.isCareful;
+      this.isMerging ||= this.#rivals.isAnyRunning(this.#now);
       this.#noteSuccessors(this.#group.successors);
     }
     this.#parts.inside.news(news);

@@ -10,7 +10,7 @@ import type { Random } from "../../../core/protocol/random.ts";
 
 const GROUPS_OF_LIST = 2 ** 24;
 
-/** An adopted list is given up once no message of it has come for this long. */
+/** An adopted list is given up once it hasn't been confirmed for this long. */
 const ADOPTED_MS: Millis = 2000;
 
 /** The numbers of one list's groups. */
@@ -45,12 +45,12 @@ export class GroupNumbers {
     this.#list = Math.floor(group / GROUPS_OF_LIST);
   }
 
-  /** A message of the list has come. */
+  /** A process that has the group's state uses the list. */
   confirm(now: Millis): void {
     this.#confirmedAt = now;
   }
 
-  /** Returns to the process's own list if no other process uses the adopted one. */
+  /** Returns to the process's own list if the adopted one isn't confirmed any more. */
   expire(now: Millis): void {
     if (now - this.#confirmedAt >= ADOPTED_MS) this.#list = this.#own;
   }

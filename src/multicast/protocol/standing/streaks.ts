@@ -26,6 +26,11 @@ export class Streaks {
     return now - since;
   }
 
+  /** Whether any condition has been observed lately. */
+  isAnyRunning(now: Millis): boolean {
+    return this.#streaks.values().some(({ lastAt }) => now - lastAt <= MAX_GAP_MS);
+  }
+
   /** The condition no longer holds. */
   end(key: number): void {
     this.#streaks.delete(key);
