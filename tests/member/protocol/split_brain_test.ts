@@ -225,6 +225,19 @@ Deno.test("a working group doesn't give way to a larger one that has lost its qu
   assert.deepEqual([fresh[0]!.group.left, fresh[0]!.list], [false, ["from e"]]);
 });
 
+Deno.test("nor does it if that one can send but not receive", () => {
+  const { world, old, fresh, heal } = twoGroups(["a", "b", "c", "d"], ["e", "f"]);
+  old[0]!.say("from a");
+  fresh[0]!.say("from e");
+  world.run(100);
+  for (const each of old.slice(1)) each.isStopped = true;
+  world.run(5000);
+  heal();
+  world.setFate((_from, to) => to === old[0]!.self.port ? [] : [1]);
+  world.run(20_000);
+  assert.ok(fresh.every(({ group }) => group.status(world.now).state === "member"));
+});
+
 Deno.test("members that suspect each other on a working network don't flood it with ballots", () => {
   const { world, programs } = partitioned(["a", "b", "c", "d", "e"]);
   const before = world.datagrams;

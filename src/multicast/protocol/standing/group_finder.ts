@@ -262,6 +262,12 @@ export class GroupFinder {
     return this.#options.isCareful && this.#attendance.cutOff.length > 0;
   }
 
+  /** The members that it names to another group. Without a quorum that is only itself, so that a working
+   * group doesn't give way to one that merely has a larger view. */
+  get #side(): readonly Member[] {
+    return this.#isWithoutQuorum && this.#members.length > 0 ? [this.#group.self] : this.#members;
+  }
+
   #hear(news: GroupNews): void {
     if (news.type === "view") {
       this.#mayFound = this.isMerging = this.hasUnconfirmed = false;
@@ -362,8 +368,8 @@ export class GroupFinder {
   /** Shows those who may be in another group who is in this one. It is about no view of theirs, and no
    * answer: they may not be heard here. */
   #lookElsewhere(): void {
-    const members = this.#members;
-    for (const other of this.#gathering.others(members)) {
+    const members = this.#side;
+    for (const other of this.#gathering.others(this.#members)) {
       this.#say(other, 0, { type: "inside", members });
     }
   }
@@ -505,7 +511,11 @@ export class GroupFinder {
     }
     // Only an announcement is answered, or two groups would answer each other for ever.
     const mayAnswer = !isSameGroup || !this.#isWithoutQuorum;
-    if (view === 0 && mayAnswer) this.#tellInside(this.#options.isCareful ? members : [from]);
+    if (view === 0 && mayAnswer) {
+      for (const other of this.#options.isCareful ? members : [from]) {
+        this.#say(other, current.number, { type: "inside", members: this.#side });
+      }
+    }
     if (isSameGroup && view < current.number && !this.#isWithoutQuorum) return true;
     this.#confront(current, { group, members }, now);
     return false;
@@ -515,6 +525,9 @@ export class GroupFinder {
   #hearGroup({ group, view, from }: ViewMessage, members: readonly Member[], now: Millis): boolean {
     const { self } = this.#group;
     const { isCareful, isAddressForwarded = false } = this.#options;
+    // The announcement of a group without a quorum says less than its answers do.
+    const isAnswering = this.#gathering.answering(now).some(({ id }) => id === from.id);
+    if (isCareful && view === 0 && isAnswering) return true;
     this.#gathering.hear(from, members, view > 0, now);
     if (view >= this.#lastView) this.#noteSuccessors(members);
     const holder = this.#nameConflicts.holder(self, isAddressForwarded, members);
@@ -583,7 +596,7 @@ export class GroupFinder {
     const news = {
       type: "terms",
       terms,
-      members: isInside ? this.#members : [this.#group.self],
+      members: isInside ? this.#side : [this.#group.self],
     } as const;
     for (const other of to) this.#say(other, isInside ? view : this.#lastView, news);
   }
