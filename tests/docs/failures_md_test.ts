@@ -28,6 +28,26 @@ const TESTS: Record<string, readonly [file: string, name: string]> = {
     "joins the first",
   ],
   "a group: two groups of one name have both delivered": [SPLIT, "the smaller stops"],
+  "a group: a member returns under its host name at a new address": [
+    "app/cli/host_names_namespaces_test.ts",
+    "rejoins under its host name at a new address",
+  ],
+  "a group: the manager is down": [
+    "member/host/readiness_test.ts",
+    "started before its manager joins later",
+  ],
+  "a group: the manager restarts and can't reach the group": [
+    "member/cli/manager_namespaces_test.ts",
+    "lets no second group start",
+  ],
+  "a group: a joiner's program loads slowly": [
+    "member/host/readiness_test.ts",
+    "doesn't wait for a joiner's program",
+  ],
+  "a group: a program gives no snapshots": [
+    "member/host/readiness_test.ts",
+    "gives no snapshots warns",
+  ],
   "a ring: the holder crashes": [
     "token_ring/cli/tokenring_faults_test.ts",
     "kill -9 of the holder",
@@ -52,6 +72,14 @@ const TESTS: Record<string, readonly [file: string, name: string]> = {
   "a ring: most machines are gone for good": [
     "token_ring/host/ring_changes_test.ts",
     "declared dead",
+  ],
+  "gossip: a firewall rejects between some nodes": [
+    "gossip/cli/gossip_changes_namespaces_test.ts",
+    "only unreachable nodes reported down",
+  ],
+  "gossip: a node returns under its host name at a new address": [
+    "gossip/cli/gossip_changes_namespaces_test.ts",
+    "host name has a new IP address",
   ],
 };
 
