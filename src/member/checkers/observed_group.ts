@@ -70,6 +70,8 @@ export interface ObservedProcess {
   /** For witnesses, such as `b#4`. */
   readonly label: string;
   readonly startedAt: Millis;
+  /** The names in its members file; null with a manager. */
+  readonly listed: readonly string[] | null;
   /** Its program's state. */
   sequence: Sequence;
   /** Its latest view; null until it has the group's state. */
@@ -108,6 +110,7 @@ export class ObservedGroup {
           name: event.name,
           label: `${event.name}#${event.process}`,
           startedAt: event.at,
+          listed: event.listed,
           sequence: this.#empty,
           view: null,
           isLeaving: false,

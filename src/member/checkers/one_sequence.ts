@@ -17,6 +17,7 @@ import {
   formatTime,
   type MemberEvent,
   type ProcessNumber,
+  type Removed,
   SPLIT_DETECTED_WITHIN_MS,
   type ViewInstalled,
 } from "../history/member_history.ts";
@@ -42,7 +43,9 @@ export class OneSequence implements Checker {
   readonly #registrations: { readonly process: ProcessNumber; readonly at: Millis }[] = [];
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
-    if (event.event === "removed") this.#wasOperatorWrong ||= event.isWrong;
+    if (event.event === "removed") {
+      this.#wasOperatorWrong ||= event.isWrong || isBlind(event, group);
+    }
     if (event.event === "manager-reset") this.#resets.push(event.at);
     if (event.event === "registered") this.#registrations.push(event);
     if (event.event === "bootstrap") this.#announced.set(event.process, event);
@@ -82,7 +85,7 @@ export class OneSequence implements Checker {
     const others = group.running.filter((other) =>
       other.view !== null && other.view.group !== view.group
     );
-    const forgotten = others.filter((other) => this.#isForgotten(other, bootstrap, group));
+    const forgotten = others.filter((other) => this.#isForgotten(other, bootstrap, view, group));
     const hasJustJoinedForgotten = ({ number, view: own }: ObservedProcess) =>
       own!.joiners.includes(number) && view.at - this.#viewAt.get(number)! < JUST_JOINED_MS &&
       forgotten.some((other) => own!.members.includes(other.number));
@@ -100,21 +103,34 @@ export class OneSequence implements Checker {
   /** Whether nothing could tell the bootstrapping process of this one. */
   #isForgotten(
     { number, name, startedAt }: ObservedProcess,
-    { listed, listedAt }: Bootstrapped,
+    { process, listedAt }: Bootstrapped,
+    { members }: ViewInstalled,
     group: ObservedGroup,
   ): boolean {
+    const { listed } = group.processes[process]!;
     if (listed !== null) {
       const isReplaced = group.processes.some((other) =>
-        other.name === name && other.number > number
+        other.name === name && (other.number > number || members.includes(other.number))
       );
       return isReplaced || !listed.includes(name);
     }
     const resetAt = this.#resets.findLast((at) => at <= listedAt);
     if (resetAt === undefined || resetAt < startedAt) return false;
-    return !this.#registrations.some(({ process, at }) =>
-      process === number && at >= resetAt && at <= listedAt
+    return !this.#registrations.some((each) =>
+      each.process === number && each.at >= resetAt && each.at <= listedAt
     );
   }
+}
+
+/** Whether the group has gone on with a member that this process can't know of, because it was added to
+ * the members file later. Removing all the members that it does know revives an outdated view. */
+function isBlind({ process }: Removed, group: ObservedGroup): boolean {
+  const remover = group.processes[process]!;
+  const { listed, view } = remover;
+  if (listed === null || view === null || !group.isExcluded(remover)) return false;
+  return group.running.some((other) =>
+    other.view !== null && !listed.includes(other.name) && !view.members.includes(other.number)
+  );
 }
 
 /** Finds splits that last although both sides can talk to each other. */

@@ -32,9 +32,7 @@ export interface ViewInstalled {
 export interface Bootstrapped {
   readonly event: "bootstrap";
   readonly process: ProcessNumber;
-  /** The names in its members file; null with a manager. */
-  readonly listed: readonly string[] | null;
-  /** When it read that file, or when the manager made the last list that it got. */
+  /** When it read its members file, or when the manager made the last list that it got. */
   readonly listedAt: Millis;
 }
 
@@ -62,6 +60,8 @@ export type UntimedEvent =
     readonly process: ProcessNumber;
     readonly name: string;
     readonly address: string;
+    /** The names in its members file; null with a manager. */
+    readonly listed: readonly string[] | null;
   }
   | {
     readonly event: "sent" | "delivered";

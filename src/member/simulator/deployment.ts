@@ -209,7 +209,8 @@ export class Deployment {
     if (!process?.isRunning) return isRetired;
     if (process.isLeaving) return false;
     if (process.group?.status(process.now).state === "member") return true;
-    // It can't get ready while another member has its former address.
-    return outdated.some((other) => other.hasStaleAddressOf(process));
+    // It may never get ready while an old file has its former address, or its own file another member's.
+    return outdated.some((other) => other.hasStaleAddressOf(process)) ||
+      this.current.some((other) => process.hasStaleAddressOf(other));
   }
 }

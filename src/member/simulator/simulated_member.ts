@@ -122,7 +122,8 @@ export class SimulatedMember {
     this.id = world.processRandom.below(2 ** 16) * 2 ** 16 + this.number + 1;
     this.program = new SimulatedProgram(world, this);
     const address = `${formatAddress(contact)} on machine ${machine.number}`;
-    world.record({ event: "started", process: this.number, name: contact.name, address });
+    const listed = file?.map(({ name }) => name) ?? null;
+    world.record({ event: "started", process: this.number, name: contact.name, address, listed });
     machine.ports.set(contact.port, (datagram, from) => this.#receive(datagram, from));
     this.#registration = world.manager && new SimulatedRegistration(world, world.manager, this);
     attestPredecessor(world, this);
@@ -272,10 +273,8 @@ export class SimulatedMember {
       case "view":
         this.#isViewAnnounced = true;
         return this.recordView();
-      case "bootstrap": {
-        const listed = this.file?.map(({ name }) => name) ?? null;
-        return world.record({ event: "bootstrap", process, listed, listedAt: this.#listedAt });
-      }
+      case "bootstrap":
+        return world.record({ event: "bootstrap", process, listedAt: this.#listedAt });
       case "failed":
         this.#failure = news.reason;
         return;

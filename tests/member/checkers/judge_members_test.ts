@@ -21,7 +21,7 @@ class HistoryWriter {
 
   constructor() {
     for (const name of ["a", "b", "c"]) this.start(name);
-    for (const process of [0, 1, 2]) this.bootstrap(process, 1, [0, 1, 2], ["a", "b", "c"]);
+    for (const process of [0, 1, 2]) this.bootstrap(process, 1, [0, 1, 2]);
     this.deliver(1, 0, 1, 2);
   }
 
@@ -34,12 +34,12 @@ class HistoryWriter {
     return this;
   }
 
-  start(name: string): this {
-    return this.add({ event: "started", process: this.#processes++, name, address: "" });
+  start(name: string, listed: string[] | null = ["a", "b", "c"]): this {
+    return this.add({ event: "started", process: this.#processes++, name, address: "", listed });
   }
 
-  bootstrap(process: number, group: number, members: number[], listed: string[] | null): this {
-    this.add({ event: "bootstrap", process, listed, listedAt: this.now });
+  bootstrap(process: number, group: number, members: number[]): this {
+    this.add({ event: "bootstrap", process, listedAt: this.now });
     return this.add({ event: "view", process, group, number: 1, members, joiners: [] });
   }
 
@@ -80,6 +80,16 @@ Deno.test("two running members that diverge are a split, whoever warned or was r
   assert.deepEqual(history.deliver(3, 0).violated, ["one-sequence"]);
 });
 
+Deno.test("a removal excuses a split only with members that the survivor's file lacks", () => {
+  const revived = (name: string) =>
+    new HistoryWriter().view(1, 2, [1, 2]).end("left", 2).start(name).view(1, 3, [1, 3], [3])
+      .add({ event: "restored", process: 3, sequence: [1] }).view(3, 3, [1, 3], [3])
+      .deliver(2, 1, 3).end("crashed", 1)
+      .add({ event: "removed", process: 0, name: "b", isWrong: false }).deliver(3, 0).violated;
+  assert.deepEqual(revived("d"), []);
+  assert.deepEqual(revived("c"), ["one-sequence"]);
+});
+
 Deno.test("a split after a wrong removal must end soon after both sides can talk", () => {
   const split = () =>
     new HistoryWriter().add({ event: "removed", process: 0, name: "b", isWrong: true })
@@ -91,15 +101,15 @@ Deno.test("a split after a wrong removal must end soon after both sides can talk
 
 Deno.test("a bootstrap beside a running member is a split, unless its name was taken over", () => {
   const beside = (name: string) => new HistoryWriter().end("crashed", 1, 2).start(name);
-  assert.deepEqual(beside("b").bootstrap(3, 2, [3], ["a", "b"]).violated, ["one-sequence"]);
-  assert.deepEqual(beside("a").bootstrap(3, 2, [3], ["a"]).deliver(2, 3).violated, []);
+  assert.deepEqual(beside("b").bootstrap(3, 2, [3]).violated, ["one-sequence"]);
+  assert.deepEqual(beside("a").bootstrap(3, 2, [3]).deliver(2, 3).violated, []);
 });
 
 Deno.test("only a manager that lost its state, and hasn't heard the group since, excuses a second", () => {
   const second = (...events: UntimedEvent[]) => {
-    const history = new HistoryWriter().start("d");
+    const history = new HistoryWriter().start("d", null);
     for (const event of events) history.add(event);
-    return history.bootstrap(3, 2, [3], null).deliver(2, 3).violated;
+    return history.bootstrap(3, 2, [3]).deliver(2, 3).violated;
   };
   assert.deepEqual(second(), ["one-sequence"]);
   assert.deepEqual(second({ event: "manager-reset" }), []);
@@ -129,7 +139,7 @@ Deno.test("a warning may follow the loss at the same moment, but not later", () 
 Deno.test("an excluded process may outlive its group, but not go on beside the next one", () => {
   const outlived = () =>
     new HistoryWriter().view(1, 2, [1, 2]).end("left", 1, 2).start("b")
-      .bootstrap(3, 2, [3], ["a", "b"]).deliver(2, 3);
+      .bootstrap(3, 2, [3]).deliver(2, 3);
   assert.deepEqual(outlived().violated, []);
   assert.deepEqual(outlived().deliver(3, 0).violated, ["one-sequence"]);
 });
@@ -142,7 +152,7 @@ Deno.test("a warning doesn't excuse the loss of what follows a later agreement",
 
 Deno.test("a start with empty state after a total loss must be announced", () => {
   const lost = () => new HistoryWriter().end("crashed", 0, 1, 2).start("a");
-  assert.deepEqual(lost().bootstrap(3, 2, [3], ["a"]).deliver(2, 3).violated, []);
+  assert.deepEqual(lost().bootstrap(3, 2, [3]).deliver(2, 3).violated, []);
   assert.deepEqual(lost().view(3, 2, [3]).deliver(2, 3).violated, ["durability"]);
 });
 
