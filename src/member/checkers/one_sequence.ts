@@ -133,7 +133,8 @@ function isBlind({ process }: Removed, group: ObservedGroup): boolean {
   );
 }
 
-/** Finds splits that last although both sides can talk to each other. */
+/** Finds splits that last although both sides can talk to each other. If neither has a quorum, both deliver
+ * nothing and wait for an operator. */
 export class SplitDetection implements Checker {
   readonly property = "split-detection";
   /** When each inspection since then has found a split; Infinity if the last one found none. */
@@ -141,7 +142,7 @@ export class SplitDetection implements Checker {
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
     if (event.event !== "inspected") return null;
-    const pair = divergingPair(event.reachable.map((number) => group.processes[number]!));
+    const pair = divergingPair(event.reachable.map((number) => group.processes[number]!), group);
     this.#splitSince = pair === null ? Infinity : Math.min(this.#splitSince, event.at);
     if (pair === null || event.at - this.#splitSince < SPLIT_DETECTED_WITHIN_MS) return null;
     return `${pair[0].label} and ${pair[1].label} had delivered diverging sequences and could ` +
@@ -152,8 +153,12 @@ export class SplitDetection implements Checker {
 
 function divergingPair(
   processes: readonly ObservedProcess[],
+  group: ObservedGroup,
 ): readonly [ObservedProcess, ObservedProcess] | null {
-  for (const one of processes) {
+  const hasQuorum = ({ view }: ObservedProcess) =>
+    2 * group.running.filter(({ number }) => view?.members.includes(number)).length >
+      (view?.members.length ?? 0);
+  for (const one of processes.filter(hasQuorum)) {
     const other = processes.find(({ sequence }) => sequence.divergesFrom(one.sequence));
     if (other !== undefined) return [one, other];
   }

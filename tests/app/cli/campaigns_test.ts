@@ -9,6 +9,8 @@ import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { planNetworks } from "../../../src/gossip/cli/gossip_campaign.ts";
 import { command as gossip } from "../../../src/gossip/cli/simulate_gossip_command.ts";
+import { planMembers } from "../../../src/member/cli/member_campaign.ts";
+import { command as member } from "../../../src/member/cli/simulate_member_command.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
 import { command as order } from "../../../src/multicast/cli/simulate_order_command.ts";
 import { planMulticasts } from "../../../src/persistent/cli/persistent_campaign.ts";
@@ -53,6 +55,10 @@ async function check<Run extends FinishedRun>(
 
 ioTest("everything still happens to ordered multicast", async () => {
   await check(await OrderPlan.from(parseOptions(order, SWARM)), 500, []);
+});
+
+ioTest("everything still happens to groups of programs", async () => {
+  await check(planMembers(parseOptions(member, SWARM)), 400, []);
 });
 
 ioTest("everything still happens to persistent multicast", async () => {

@@ -96,6 +96,8 @@ Deno.test("a split after a wrong removal must end soon after both sides can talk
       .deliver(2, 1, 2).deliver(3, 0).inspect(0, 0, 1, 2);
   assert.deepEqual(split().end("failed", 0).inspect(20_000, 1, 2).violated, []);
   assert.deepEqual(split().inspect(20_000, 1, 2).violated, []);
+  const withoutQuorums = split().view(0, 2, [0, 2]).view(1, 2, [1, 2]).end("crashed", 2);
+  assert.deepEqual(withoutQuorums.inspect(20_000, 0, 1).violated, []);
   assert.deepEqual(split().inspect(20_000, 0, 1, 2).violated, ["split-detection"]);
 });
 
