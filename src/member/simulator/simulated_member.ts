@@ -233,8 +233,8 @@ export class SimulatedMember {
     this.#world.record({ event: "leaving", process: this.number });
     this.after(0, () => {
       if (this.#group === null) return this.end("left");
-      if (this.#group.isHandingOver) this.#world.counts.leftMidTransfer++;
       this.act((group) => group.leave());
+      if (this.#group.isHandingOver) this.#world.counts.leftMidTransfer++;
       this.after(LEAVE_WITHIN_MS, () => this.end("leave-failed", "it took too long"));
     });
   }
