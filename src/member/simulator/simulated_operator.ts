@@ -15,7 +15,7 @@ const REPLACE_EVERY_MS: Millis = 250;
 /**
  * Which of the awaited names the operator removes.
  *
- * - `careful`: those of which no running process has the group's state.
+ * - `careful`: those whose running processes, if any, can be reached and have no state yet.
  * - `careless`: all, which is wrong if a member is only cut off.
  * - `healed`: all whose running processes can talk to everybody, so that members can tell them from dead
  *   ones.
@@ -43,8 +43,10 @@ export function removeAwaited(
   const reached = connected.filter(({ isPaused }) => !isPaused);
   let isAccepted = false;
   for (const name of awaitedBy(stuck)) {
-    const holders = running.filter((process) => process.name === name && process.lastView !== null);
-    const isWrong = holders.some((holder) =>
+    const alive = running.filter((process) =>
+      process.name === name && (process.lastView !== null || !connected.includes(process))
+    );
+    const isWrong = alive.some((holder) =>
       judgement !== "healed" ||
       running.some((other) => holder.hasStaleAddressOf(other) || other.hasStaleAddressOf(holder))
     );
