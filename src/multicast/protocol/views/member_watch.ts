@@ -279,13 +279,17 @@ export class MemberWatch {
 
   #tellMissed(): void {
     this.#isTold = true;
+    // A deaf member may never be able to refute its suspicions. It reports them as silence, to the
+    // suspects too: they may hear it, and would wait for its answers.
+    const isDeaf = this.#isDeaf;
+    const isGone = (sign: Sign) => isDeaf ? sign.isDead : sign.hasEnded;
     const news: ViewNews = {
       type: "missed",
       silent: this.#select(({ isSilent, hasEnded, isDead }) => (isSilent || hasEnded) && !isDead),
-      ended: this.#select(({ hasEnded }) => hasEnded),
+      ended: this.#select(isGone),
     };
-    for (const [p, { hasEnded }] of this.#signs.entries()) {
-      if (p !== this.#self && !hasEnded) this.#tell(p, news);
+    for (const [p, sign] of this.#signs.entries()) {
+      if (p !== this.#self && !isGone(sign)) this.#tell(p, news);
     }
   }
 

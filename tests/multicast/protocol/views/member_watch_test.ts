@@ -26,3 +26,18 @@ Deno.test("whoever has slept doesn't miss others before they can be heard", () =
   watch.tick(5900);
   assert.ok(!watch.isUnheard(1));
 });
+
+Deno.test("a member that suspects everybody and hears nobody is excluded by those who hear it", () => {
+  const hearer = new MemberWatch(1, [0, 0, 0], 1000, () => {}, 0);
+  let now = 0;
+  const deaf = new MemberWatch(0, [0, 0, 0], 1000, (to, news) => {
+    if (to !== 1) return;
+    hearer.hear(0, now);
+    if (news.type === "missed") hearer.learn(0, news.silent, news.ended, now);
+  }, 0);
+  deaf.suspect(1, now);
+  deaf.suspect(2, now);
+  for (; now <= 2000; now += 10) deaf.tick(now);
+  assert.ok(hearer.isUnheard(0));
+  assert.ok(!hearer.hasEnded(2));
+});
