@@ -129,6 +129,7 @@ function withChanges(run: SimulationOptions, random: Random): SimulationOptions 
     hosts: isOn(0.4) ? 1 : isOn(0.3) ? 2 : MAX_HOSTS,
     moveRate: isOn(0.4) ? 0.5 : 0,
     firewalls: isOn(0.25) ? 1 + random.below(2) : 0,
+    oneWayFaults: isOn(0.1) ? 1 : 0,
     faults: { ...run.faults, crashes },
     faultPeriodMs: periodMs,
   };

@@ -29,7 +29,7 @@ Deno.test("each kind of fault is on in some runs and off in others", () => {
 });
 
 Deno.test("each fault that is aimed at membership is on in some runs", () => {
-  const knobs = ["firewalls", "moveRate", "interruptRate", "staleRate"] as const;
+  const knobs = ["firewalls", "oneWayFaults", "moveRate", "interruptRate", "staleRate"] as const;
   for (const knob of knobs) {
     const share = RUNS.filter((run) => run[knob]! > 0).length / RUNS.length;
     assert.ok(share > 0.03 && share < 0.5, `${knob}: ${share}`);
