@@ -22,10 +22,24 @@ export function stateFolder(): string | null {
  * the new contents. */
 export function replaceDurably(path: string, contents: string): void {
   const folder = dirname(path);
-  const draft = join(folder, `.${basename(path)}.new`);
-  writeDurably(draft, contents);
-  Deno.renameSync(draft, path);
+  // Several processes may write one file at the same time.
+  const draft = join(folder, `.${basename(path)}.${crypto.randomUUID()}.new`);
+  try {
+    writeDurably(draft, contents);
+    Deno.renameSync(draft, path);
+  } catch (error) {
+    removeDraft(draft);
+    throw error;
+  }
   syncFolder(folder);
+}
+
+function removeDraft(path: string): void {
+  try {
+    Deno.removeSync(path);
+  } catch {
+    // It wasn't created, and the caller reports why.
+  }
 }
 
 function writeDurably(path: string, contents: string): void {

@@ -364,6 +364,7 @@ export class ProgramMember implements Program, Requests {
         host.act((group) => this.#early.moveTo(group));
         this.#options.onBegin?.(this);
       },
+      onFellowBootstrap: () => this.#witnessBootstrap(),
       onTrouble: (reason) => {
         this.#warn(reason);
         this.#warned.resolve();
@@ -438,6 +439,13 @@ export class ProgramMember implements Program, Requests {
       `${finding}, and --bootstrap ${bootstrap} forbids starting it with an empty state; to do ` +
         "that all the same, use --bootstrap always",
     );
+  }
+
+  /** Another member starts the group with an empty state, which this one is about to join. */
+  #witnessBootstrap(): void {
+    if (!this.#options.hasRunBefore && !this.#host?.hasGroupExisted) return;
+    this.#readiness.start = "after-loss";
+    this.#options.onBootstrap?.("after-loss");
   }
 
   /** Updates what depends on the program's backlog: readiness and backpressure. */

@@ -18,6 +18,7 @@ import type { LinkSpec } from "../../core/host/links/link_spec.ts";
 import { pause, waitAtMost } from "../../core/host/pause.ts";
 import { resolveHost } from "../../core/host/resolve.ts";
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
+import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
 import { LOCAL_LIMITS } from "../protocol/limits.ts";
 import { GroupNumbers } from "../protocol/standing/group_numbers.ts";
 import { MemberRoutes } from "../protocol/standing/member_routes.ts";
@@ -102,6 +103,8 @@ export interface StandingHostOptions<Group extends StandingGroup> extends Addres
   readonly onTrouble: (reason: string) => void;
   /** Called once this process asks to be let in. */
   readonly onBegin?: (contacts: readonly Contact[], host: StandingHost<Group>) => void;
+  /** Called when a process that was waiting together with this one starts the group, with an empty state. */
+  readonly onFellowBootstrap?: () => void;
   /** Called at the end of each turn. */
   readonly onTurn?: (group: Group) => void;
   /** Takes in what may not be for today's groups; returns whether it wasn't. */
@@ -134,6 +137,10 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   readonly #closing = new AbortController();
   #closed: Promise<void> | undefined;
   #hasGroupExisted = false;
+  /** The `id` of each process that has asked to join while this one was in no group yet. */
+  readonly #fellowJoiners = new Set<number>();
+  /** The one of them that has started the group; 0 for none. */
+  #founder = 0;
 
   /**
    * Opens the socket, registers if a manager keeps the group, and starts.
@@ -438,10 +445,18 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     const { group, news } = message;
     const { hostname, port } = this.#source;
     this.#routes.note(message, { host: unmapHost(hostname), port }, this.#view);
+    const isWaiting = this.#view === null && this.#fellowJoiners.size < MAX_GROUP_SIZE;
+    if (news.type === "join" && isWaiting) this.#fellowJoiners.add(message.from.id);
     const isOurGroup = news.type === "terms"
       ? news.terms === this.#terms
       : news.type === "inside" && new GroupNumbers(list).includes(group);
     if (!isOurGroup || !("members" in news)) return;
+    const isLoneFounder = message.view === 1 && news.members.length === 1;
+    if (isLoneFounder && this.#fellowJoiners.delete(message.from.id)) {
+      this.#options.onFellowBootstrap?.();
+      this.#founder = message.from.id;
+    }
+    if (message.from.id === this.#founder && message.view <= 1) return; // It may still refuse to start.
     this.#hasGroupExisted ||= news.members.every(({ id }) => id !== this.#id);
   }
 

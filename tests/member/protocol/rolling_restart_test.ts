@@ -115,6 +115,22 @@ for (const [before, after] of [["ab", "abc"], ["abc", "ab"], ["abc", "acd"]] as 
   });
 }
 
+for (const after of ["a", "ac"]) {
+  Deno.test(`a member whose new file ${after} lists no running member finds the group all the same`, () => {
+    const world = new VirtualPrograms();
+    const [a, b] = ["a", "b"].map((name) => startWithFile(world, name, "ab"));
+    assert.ok(world.runUntil(() => areTogether(a!, b!)));
+    a!.say("kept");
+    a!.leave();
+    assert.ok(world.runUntil(() => a!.group.left));
+    world.run(1234);
+    const fresh = [...after].map((name) => startWithFile(world, name, after));
+    assert.ok(world.runUntil(() => areTogether(b!, ...fresh), 5000));
+    assert.ok(fresh.every(({ told }) => told.every(({ type }) => type !== "bootstrap")));
+    for (const { list } of fresh) assert.deepEqual(list, ["kept"]);
+  });
+}
+
 Deno.test("a joiner with another file and other terms is not admitted, and is told why", () => {
   const world = new VirtualPrograms();
   const group = ["a", "b"].map((name) => startWithFile(world, name, "ab"));

@@ -56,7 +56,7 @@ export interface Losses {
   readonly undelivered: number;
   /** Whether it has delivered messages of its own that the others may lack. */
   readonly hasUnconfirmed: boolean;
-  /** Whether its group had given way to another, which may lack what it has delivered. */
+  /** Whether a second group of its name goes on, which may lack what it has delivered. */
   readonly isUnmerged: boolean;
   /** The joiners that wanted the state, of which it has the only copy. */
   readonly joiners: readonly string[];
@@ -72,7 +72,9 @@ export function describeLosses(losses: Losses): string | null {
     const messages = undelivered === 1 ? "message was" : `${undelivered} messages were`;
     parts.push(`its last ${messages} not delivered, and may be lost`);
   } else if (hasUnconfirmed) parts.push("the other members may lack its last messages");
-  if (isUnmerged) parts.push("it was in a second group of this name, whose messages may be lost");
+  if (isUnmerged) {
+    parts.push("a second group of this name goes on, and may lack the messages of this one");
+  }
   if (joiners.length > 0) {
     parts.push(
       `the group's state is lost, because ${joiners.join(", ")} didn't receive it in time`,

@@ -29,6 +29,10 @@ const BEGUN_AGAIN_WITHIN_MS: Millis = 2000;
  * again. */
 const MAX_NOTED = 1000;
 
+/** A running group with another members file has reached the processes that it lists by then, and they
+ * have withdrawn their requests. */
+const ANNOUNCED_WITHIN_MS: Millis = 400;
+
 /** A manager's list is read twice a second while it matters. An older one may lack a running group. */
 const LIST_VALID_MS: Millis = 1500;
 
@@ -226,6 +230,7 @@ export class Gathering {
     const isUpToOthers = members.some((member) => this.#hasBeenInside(member)) &&
       (this.#isCareful || now - this.#completeSince < BEGUN_AGAIN_WITHIN_MS);
     if (!isComplete || isUpToOthers) return null;
+    if (this.#isCareful && now - this.#completeSince < ANNOUNCED_WITHIN_MS) return null;
     return members.every(({ name }) => self.name <= name) ? members : null;
   }
 

@@ -32,6 +32,10 @@ import { Streaks } from "./streaks.ts";
 /** How often the first member of a group looks for another one. */
 const LOOK_AROUND_MS: Millis = 1000;
 
+/** The same in a group of programs from a file. A member that restarts with another file may list no
+ * running member, and must hear of the group before it starts an empty one. */
+const ANNOUNCE_MS: Millis = 150;
+
 /** A member that has given way to a second group stops if that one hasn't admitted it by then. Its program
  * would otherwise go on acting on a history that has lost. */
 const MERGED_WITHIN_MS: Millis = 2500;
@@ -70,7 +74,7 @@ export class GroupFinder {
   readonly #gathering: Gathering;
   readonly #recovery: Recovery;
   readonly #numbers: GroupNumbers;
-  readonly #lookAround = new Repeat(LOOK_AROUND_MS, LOOK_AROUND_MS);
+  readonly #lookAround: Repeat;
   #group: LastingGroup;
   /** What this process has done in earlier groups. */
   #before: GroupCounts = NO_FIGURES;
@@ -116,6 +120,8 @@ export class GroupFinder {
     this.#attendance = parts.attendance;
     this.#now = now;
     this.#gathering = new Gathering({ isStatic: kind === "static", isCareful }, now);
+    const lookMs = isCareful && kind === "static" ? ANNOUNCE_MS : LOOK_AROUND_MS;
+    this.#lookAround = new Repeat(lookMs, lookMs);
     this.#nameConflicts = new NameConflicts(isCareful);
     this.#recovery = new Recovery(this.#gathering);
     this.#numbers = new GroupNumbers(options.list);
@@ -150,6 +156,11 @@ export class GroupFinder {
   /** Whether somebody else has its name, so that nobody will let it in. */
   get isRefused(): boolean {
     return this.#isRefused;
+  }
+
+  /** Whether it has lately seen a second group of its name. */
+  get isSplit(): boolean {
+    return this.#rivals.isAnyRunning(this.#now);
   }
 
   /** Whether it is the member that looks for another group. */
@@ -277,7 +288,7 @@ export class GroupFinder {
     if (news.type === "outside") {
       this.#isOutside = true;
       this.#isLeftOut = this.#options.isCareful;
-      this.isMerging ||= this.#rivals.isAnyRunning(this.#now);
+      this.isMerging ||= this.isSplit;
       this.#noteSuccessors(this.#group.successors);
     }
     this.#parts.inside.news(news);
@@ -428,8 +439,7 @@ export class GroupFinder {
     const holder = this.#nameConflicts.holder(from, isForwarded, this.#members);
     if (holder !== undefined && !this.#releaseName(holder)) return this.#refuse(from, holder, now);
     group.receive({ ...message, group: isAny ? 0 : wanted }, now);
-    const heard = this.#options.isAddressForwarded ? [group.self.id] : [];
-    if (isNew) this.#say(from, 0, { type: "join", heard });
+    if (isNew) this.#sayJoin(from);
     return true;
   }
 
@@ -463,6 +473,8 @@ export class GroupFinder {
     if (news.type === "join") this.#tellInside([from]); // So that it warns too.
     const isAnnouncement = news.type === "inside" && view === 0;
     if (news.type === "join" || isAnnouncement) this.#tellTerms([from], 0);
+    // The sender's file lists this process. A request to join gets the terms of its group.
+    if (isAnnouncement && this.#isOutside) this.#sayJoin(from);
   }
 
   /** Takes in who is in a group with another members file. If all else agrees, it is this process's
@@ -606,6 +618,11 @@ export class GroupFinder {
     if (view === null) return;
     const { number, members } = view;
     for (const other of to) this.#say(other, number, { type: "inside", members });
+  }
+
+  #sayJoin(to: Member): void {
+    const heard = this.#options.isAddressForwarded ? [this.#group.self.id] : [];
+    this.#say(to, 0, { type: "join", heard });
   }
 
   #say(to: Member, view: number, news: ViewNews): void {

@@ -3,9 +3,11 @@
  *
  * Each site may write the addresses in its members file differently, so a process's own file decides.
  * Processes that it doesn't list are reached where they advertise. The source addresses of datagrams
- * correct the file in two cases:
+ * correct the file in three cases:
  *
  * - A joiner that sends from the very address that it advertises has moved there, and the file is stale.
+ * - A member that doesn't answer a joiner at its listed address is asked where it advertises, too. If it
+ *   answers from there, it hasn't moved to the listed address yet.
  * - A host name may lead to a process's predecessor, or to nobody. A copy of an answer goes to the
  *   source, so that a joiner learns why it waits, and a second group that there is a first.
  *
@@ -19,6 +21,9 @@ import type { Contact } from "./standing_news.ts";
 
 /** How many processes outside the view are remembered: the latest. */
 const MAX_SOURCES = 100;
+
+/** A member is also asked at its advertised address after this many unanswered requests: about a second. */
+const UNANSWERED_JOINS = 6;
 
 /** Where a process's latest request to join, or announcement of its group, came from. */
 interface Source {
@@ -34,6 +39,9 @@ export class MemberRoutes {
   /** By `id`, the latest last. */
   readonly #sources = new Map<number, Source>();
 
+  /** How many requests to join each member has left unanswered, by `id`. */
+  readonly #unanswered = new Map<number, number>();
+
   /** @param listed The members file; empty with a manager. */
   constructor(listed: readonly Contact[]) {
     this.#listed = new Map(listed.map((contact) => [contact.name, contact]));
@@ -48,22 +56,27 @@ export class MemberRoutes {
   /** Takes in a message and its datagram's source address. */
   note({ from, view: number, news }: ViewMessage, address: Address, view: View | null): void {
     const isJoiner = news.type === "join";
-    if (!isJoiner && !(news.type === "inside" && number === 0)) return;
+    const isFound = news.type === "inside" && hasSameAddress(address, from) &&
+      (this.#unanswered.get(from.id) ?? 0) > UNANSWERED_JOINS;
+    if (!isJoiner && !isFound && !(news.type === "inside" && number === 0)) return;
     const isAdvertised = isJoiner
       ? hasSameAddress(address, from) && !isForwarded(from, news.heard)
-      : this.#sources.get(from.id)?.isAdvertised ?? false;
+      : isFound || (this.#sources.get(from.id)?.isAdvertised ?? false);
     this.#sources.delete(from.id);
     this.#sources.set(from.id, { address, isJoiner, isAdvertised });
     const outsiders = [...this.#sources.keys()].filter((id) => !isInView(id, view));
     for (const id of outsiders.slice(0, -MAX_SOURCES)) this.#sources.delete(id);
   }
 
-  /** A copy of a message to send to the source of its receiver's datagrams; null if none is needed. */
+  /** A copy of a message to send to another address of its receiver; null if none is needed. */
   copyOf(
     message: ViewMessage,
     to: Member,
     view: View | null,
   ): { readonly message: ViewMessage; readonly address: Address } | null {
+    if (message.news.type === "join") {
+      return this.#isSilentAtListed(to, message.news.heard) ? { message, address: to } : null;
+    }
     const source = this.#sources.get(to.id);
     if (message.news.type !== "inside" || source === undefined) return null;
     if (isIpAddress(this.addressOf(to).host) || isInView(to.id, view)) return null;
@@ -72,6 +85,18 @@ export class MemberRoutes {
       message: source.isJoiner ? { ...message, view: 0 } : message,
       address: source.address,
     };
+  }
+
+  /** Counts a request to join, and returns whether the member has ignored too many at its listed address. */
+  #isSilentAtListed(member: Member, heard: readonly number[]): boolean {
+    if (heard.includes(member.id) || hasSameAddress(this.addressOf(member), member)) {
+      this.#unanswered.delete(member.id);
+      return false;
+    }
+    if (this.#unanswered.size > MAX_SOURCES) this.#unanswered.clear();
+    const count = (this.#unanswered.get(member.id) ?? 0) + 1;
+    this.#unanswered.set(member.id, count);
+    return count > UNANSWERED_JOINS;
   }
 }
 

@@ -105,7 +105,8 @@ export class StandingGroup {
     return describeLosses({
       undelivered: this.undelivered,
       hasUnconfirmed: !this.#group.isSettled || this.#finder.hasUnconfirmed,
-      isUnmerged: this.#finder.isMerging && this.#application.hasHistory,
+      isUnmerged: (this.#finder.isMerging && this.#application.hasHistory) ||
+        (this.#finder.isSplit && isHolder && isLast),
       joiners: isHolder && isLast ? [...new Set([...this.#receivers, ...asking])] : [],
       unreachable: isHolder && !left ? others : [],
     });

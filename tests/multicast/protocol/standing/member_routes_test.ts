@@ -53,3 +53,15 @@ Deno.test("a joiner that sends from the address that it advertises is reached th
   assert.equal(hostAfter(join(moved), "198.51.100.7"), listed.host, "behind NAT");
   assert.equal(hostAfter(join(moved, [moved.id]), "192.0.2.2"), listed.host, "behind a proxy");
 });
+
+Deno.test("a member that is silent at its listed address is asked where it advertises", () => {
+  const member = { ...OLD, host: "192.0.2.1" };
+  const routes = new MemberRoutes([{ name: "b", host: "192.0.2.2", port: 7000 }]);
+  const answer = { ...INSIDE, from: member };
+  routes.note(answer, source(member.host), null);
+  assert.equal(routes.addressOf(member).host, "192.0.2.2", "a proxy may be listed");
+  const copies = Array.from({ length: 7 }, () => routes.copyOf(join(NEW), member, null));
+  assert.deepEqual(copies.map((copy) => copy?.address.host).filter(Boolean), [member.host]);
+  routes.note(answer, source(member.host), null);
+  assert.equal(routes.addressOf(member).host, member.host);
+});
