@@ -315,11 +315,16 @@ export class StandingGroup {
   #noteReceivers(): void {
     const { view, isProviding, hasProvided } = this.#group;
     if (view === null) return;
-    const isNew = (_: Member, p: number) => view.newcomers.includes(p);
-    const isReceiver = (member: Member, p: number) =>
-      this.#receivers.includes(member.name) && (hasProvided || !isNew(member, p));
-    if (isProviding) this.#receivers = view.members.filter(isNew).map(({ name }) => name);
-    else if (view.members.some(isReceiver)) this.#receivers = [];
+    const joiners = view.newcomers.map((p) => view.members[p]!)
+      .filter(({ id }) => id !== this.self.id).map(({ name }) => name);
+    const hasState = ({ name }: Member) =>
+      this.#receivers.includes(name) && !joiners.includes(name);
+    // Only the provider sees a transfer end. The others learn of it with the next view.
+    const isProvider = view.members[0]!.id === this.self.id;
+    if (isProviding || (!isProvider && joiners.length > 0)) this.#receivers = joiners;
+    else if ((hasProvided && joiners.length > 0) || view.members.some(hasState)) {
+      this.#receivers = [];
+    }
   }
 
   /** Whether it has to rejoin before it knows that the others have its messages. */
@@ -388,6 +393,10 @@ export class StandingGroup {
       this.#teller.tell({ type: "warning", reason, isMinority: true });
     }
     this.#attendance.cutOff = [];
+    // A joiner that has said goodbye doesn't want the state any more.
+    this.#receivers = this.#receivers.filter((name) =>
+      !left.some(({ member, why }) => member.name === name && why === "left")
+    );
     const changes = this.#attendance.follow(members, left);
     const names = members.map(({ name }) => name);
     this.#teller.waiting({ names: [] });
