@@ -63,4 +63,5 @@ export const ILLUSTRATIONS: readonly Exception[] = [
   },
   { start: '{"time":', reason: "docs/operation.md: what a log collector gets" },
   { start: "mpcomm lab: tokyo: ", reason: "docs/inventory.md: what may go wrong on hosts" },
+  { start: "the machines file has changed", reason: "docs/tokenring.md: a warning, abridged" },
 ];
