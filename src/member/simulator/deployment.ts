@@ -198,7 +198,9 @@ export class Deployment {
       this.#isRolling = outdated.length > 0;
       if (!this.#isRolling) return;
       // A process without the state has nothing to hand over.
-      for (const process of outdated) if (process.lastView === null) process.leave();
+      for (const process of outdated) {
+        if (!process.group?.view && process.program.sequence.length === 0) process.leave();
+      }
       if (this.#slots.every((slot) => this.#isReady(slot, outdated))) outdated[0]!.leave();
       this.#roll();
     });

@@ -58,6 +58,8 @@ const FOUND: Readonly<Record<string, string>> = {
     "--seed 14704 --peers 5 --per-machine 4 --discovery manager --interval 0ms-3.569179s " +
     "--delay-min 27.626ms --delay-mean 47.768ms --partitions 2 --side-crashes 29% " +
     "--link-cuts 2 --proxy-failures 2 --leaves 1 --down-max 545.353ms --fault-period 6s",
+  "both members with the state leave while their joiner is cut off":
+    "--seed 16907 --log 110 --state 16000 --transfer-faults 3 --fault-period 5s",
   "joiners have adopted the list of a group that has ended":
     "--seed 21711 --peers 2 --addresses name --link-cuts 3 --address-changes 2 " +
     "--crashes 2 --silent-crashes 47.6% --leaves 1 --resizes 1 --manager-restarts 1 " +
