@@ -23,6 +23,8 @@ const MAX_GUESSES = 1024;
 export interface Inheritance {
   readonly vote: Vote;
   readonly lists: StoredLists;
+  /** Above the epochs in files of other rings that `lists.floor` doesn't cover; 0 if there are none. */
+  readonly otherFloor: number;
   /** The files whose processes may have promised support that it must honor. */
   readonly promised: readonly Contents[];
   readonly warning: string | null;
@@ -36,6 +38,13 @@ export function isSameRing({ machines, lists }: Contents, owner: VoteFileOwner):
   const addresses = new Set(linesOf(owner.machines).map(addressIn));
   return lists.earlier.includes(owner.ring) || lists.bound === owner.bound ||
     lists.current.some((line) => addresses.has(addressIn(line)));
+}
+
+/** Whether the file is from a node, of any name, that had the owner's address. */
+export function isSameAddress({ lists }: Contents, owner: VoteFileOwner): boolean {
+  const address = addressIn(linesOf([owner.machines[owner.self]!])[0]!);
+  return lists?.bound === owner.bound ||
+    (lists?.own.some((line) => addressIn(line) === address) ?? false);
 }
 
 /** Adds the list to a file of an earlier version, which has only a hash of it. That succeeds if the
@@ -58,11 +67,13 @@ export async function withList(contents: Contents, owner: VoteFileOwner): Promis
  * @param own The node's files in this ring, with any list.
  * @param unrelated Files of a node with the same name that may or may not be from this ring. A floor
  * that is too high does no harm, so they all count for that.
+ * @param predecessors Files of nodes with other names that had this node's address.
  */
 export function inherit(
   owner: VoteFileOwner,
   own: readonly Contents[],
   unrelated: readonly Contents[],
+  predecessors: readonly Contents[] = [],
 ): Inheritance {
   // The first version doesn't say which ring a file is for. A vote that is too high is safe for any.
   const highest = Math.max(-1, ...own.map(({ epoch }) => epoch));
@@ -74,7 +85,12 @@ export function inherit(
   const others = own.length === 0 ? unrelated.filter(({ machines }) => machines !== undefined) : [];
   let lists = firstLists(owner);
   for (const file of own) lists = merged(lists, listsAfter(file, owner));
-  for (const file of others) lists = { ...lists, floor: Math.max(lists.floor, floorAfter(file)) };
+  const otherFloor = Math.max(0, ...[...unrelated, ...predecessors].map(floorAfter));
+  // Later, a higher floor would end the token of a running ring at each restart of this node.
+  if (own.length === 0) {
+    const floors = [...others, ...predecessors].map(floorAfter);
+    lists = { ...lists, floor: Math.max(lists.floor, ...floors) };
+  }
   const last = votes.toSorted((one, other) => other.epoch - one.epoch)[0] ??
     { ring: owner.list, epoch: 0, candidate: 0 };
   const { epoch, candidate } = last.ring === owner.list
@@ -84,6 +100,7 @@ export function inherit(
   return {
     vote: { epoch, candidate },
     lists,
+    otherFloor: own.length === 0 ? 0 : otherFloor,
     promised: [...votes, ...unknown.map((other) => ({ ...other, leaseMs: owner.leaseMs }))],
     warning: unknown.length === 0 ? null : unknownListWarning(owner.node),
   };

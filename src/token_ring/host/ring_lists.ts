@@ -25,6 +25,13 @@ import { identifyRing, type RingDestinations } from "./ring_machines.ts";
 /** How often to ask for the same list. */
 const ASK_AGAIN_MS: Millis = 300;
 
+/** How often to tell our list to a node of another ring. A restart takes longer than this, so the first
+ * datagram of a new process is answered. */
+const TELL_AGAIN_MS: Millis = 50;
+
+/** The most senders that are remembered for each list. */
+const MAX_SENDERS = 128;
+
 /** A node that hasn't told its list after this many questions runs a version that can't. */
 const MAX_QUESTIONS = 4;
 
@@ -42,6 +49,8 @@ interface Stranger {
   questions: number;
   /** Datagrams that can be read once the list is known. */
   kept: Uint8Array[];
+  /** Who has used it, by address, and when each was last told our list. */
+  readonly senders: Map<string, { readonly address: Address; toldAt: Millis }>;
   /** All of it was heard, and it isn't a list of this ring. */
   isOther: boolean;
 }
@@ -102,7 +111,13 @@ export class RingLists {
   #meet(bytes: Uint8Array, from: Address): void {
     const stranger = this.#strangerOf(groupOf(bytes));
     const now = performance.now();
-    if (stranger.isOther) return;
+    const { senders } = stranger;
+    const key = formatAddress(from);
+    if (!senders.has(key)) {
+      if (senders.size >= MAX_SENDERS) senders.delete(senders.keys().next().value!);
+      senders.set(key, { address: from, toldAt: -Infinity });
+    }
+    if (stranger.isOther) return this.#tellOtherRing(senders.get(key)!);
     if (stranger.kept.push(bytes.slice()) > MAX_KEPT) stranger.kept.shift();
     if (now < stranger.askedAt + ASK_AGAIN_MS) return;
     stranger.askedAt = now;
@@ -117,12 +132,21 @@ export class RingLists {
     this.#tell(stranger.questions === 1 ? [{ first: 0, machines: [] }] : parts, true, from);
   }
 
+  /** Each process of another ring must hear of this one, or new machines could make a second token. */
+  #tellOtherRing(sender: { readonly address: Address; toldAt: Millis }): void {
+    const now = performance.now();
+    if (now < sender.toldAt + TELL_AGAIN_MS) return;
+    sender.toldAt = now;
+    this.#tell(partsOf(this.#port.machines), false, sender.address);
+  }
+
   #strangerOf(group: number): Stranger {
     const known = this.#strangers.get(group);
     if (known !== undefined) return known;
     const [oldest] = this.#strangers.keys();
     if (this.#strangers.size >= MAX_STRANGERS) this.#strangers.delete(oldest!);
-    const stranger = { machines: [], askedAt: -Infinity, questions: 0, kept: [], isOther: false };
+    const stranger: Stranger = {
+machines: [], askedAt: -Infinity, questions: 0, kept: [], senders: new Map(), isOther: false };
     this.#strangers.set(group, stranger);
     return stranger;
   }
@@ -145,10 +169,14 @@ export class RingLists {
     from: Address,
   ): boolean {
     const stranger = this.#strangerOf(group);
-    for (const [i, machine] of machines.entries()) stranger.machines[first + i] = machine;
+    // A list that has been checked against its number stays as it is.
+    if (!stranger.isOther) {
+      for (const [i, machine] of machines.entries()) stranger.machines[first + i] = machine;
+    }
     const list = Array.from({ length: size }, (_, i) => stranger.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
-    if (!stranger.isOther) void this.#judge(group, list, leaseMs, list[number]!, from);
+    if (stranger.isOther) this.#port.sawOtherList(list[number]!, list);
+    else void this.#judge(group, list, leaseMs, list[number]!, from);
     return false;
   }
 
@@ -167,7 +195,11 @@ export class RingLists {
     }
     const differences = differencesOf({ machines: list, leaseMs }, this.#port);
     if (differences !== null) {
-      Object.assign(this.#strangerOf(group), { isOther: true, kept: [] });
+      const stranger = this.#strangerOf(group);
+      if (stranger.isOther) return this.#port.sawOtherList(sender, list);
+      stranger.isOther = true;
+      stranger.kept = [];
+      for (const each of stranger.senders.values()) this.#tellOtherRing(each);
       this.#port.sawOtherList(sender, list);
       return this.#warn(`${name} (${formatAddress(from)}) is in another ring: ${differences}`);
     }

@@ -13,7 +13,7 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { MAX_EPOCH, MAX_NODES, MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/ring_lists.ts";
 import { VoteFileLock } from "./vote_file_lock.ts";
-import { inherit, type Inheritance, isSameRing, MAX_EARLIER, withList } from "./ring_lineage.ts";
+import { inherit, type Inheritance, isSameAddress, isSameRing, MAX_EARLIER, withList } from "./ring_lineage.ts";
 import {
   array,
   boolean,
@@ -129,6 +129,9 @@ export class RingVoteFile {
   /** How long the node may not vote: an earlier process may have promised support. */
   readonly quarantineMs: Millis;
 
+  /** New tokens should get above this epoch, because of other rings on this machine. */
+  readonly otherFloor: number;
+
   /** What the user should know about the files that were found; null if nothing. */
   readonly warning: string | null;
 
@@ -161,17 +164,25 @@ export class RingVoteFile {
     const isFirst = before === null;
     const own = isFirst ? [] : [await withList(before, owner)];
     const unrelated: Contents[] = [];
+    const predecessors: Contents[] = [];
     const replaced: string[] = [];
     using locks = new DisposableStack();
-    for (const [otherPath, found] of await othersBeside(path, owner.node)) {
-      const other = isFirst ? await withList(found, owner) : found;
+    for (const [otherPath, found] of await othersBeside(path)) {
+      if (found.node !== owner.node) {
+        if (isSameAddress(found, owner)) predecessors.push(found);
+        continue;
+      }
+      // An earlier version leaves a file for each list. The latest tells which one the node had.
+      const isLater = isFirst || (found.lists === undefined && writtenAt(otherPath) > writtenAt(path));
+      const other = isLater ? await withList(found, owner) : found;
       if (isSameRing(other, owner)) {
         locks.use(new VoteFileLock(otherPath, owner.node));
         own.push(other);
         replaced.push(otherPath);
-      } else if (isFirst || other.machines === undefined) unrelated.push(other);
+      } else unrelated.push(other);
     }
-    const file = new RingVoteFile(path, owner, inherit(owner, own, unrelated), Deno.osUptime);
+    const inheritance = inherit(owner, own, unrelated, predecessors);
+    const file = new RingVoteFile(path, owner, inheritance, Deno.osUptime);
     for (const other of replaced) remove(other);
     return file;
   }
@@ -179,7 +190,7 @@ export class RingVoteFile {
   private constructor(
     path: string,
     owner: VoteFileOwner,
-    { vote, lists, promised, warning }: Inheritance,
+    { vote, lists, otherFloor, promised, warning }: Inheritance,
     uptime: typeof Deno.osUptime,
   ) {
     if (lists.previous.length > MAX_PREVIOUS) {
@@ -190,6 +201,7 @@ export class RingVoteFile {
     }
     this.path = path;
     this.warning = warning;
+    this.otherFloor = otherFloor;
     this.#lock = owner.lock;
     this.#uptime = uptime;
     const { ring, list, node, leaseMs } = owner;
@@ -377,17 +389,25 @@ async function readOwn(path: string, { node }: VoteFileOwner): Promise<Contents 
   throw new VoteFileError(`${path}: it belongs to node ${contents.node}`);
 }
 
-/** The files of a node for other lists of machines, by their paths. */
-async function othersBeside(path: string, node: string): Promise<[string, Contents][]> {
+/** When a file was last written; 0 if that is unknown. */
+function writtenAt(path: string): number {
+  try {
+    return Deno.statSync(path).mtime?.getTime() ?? 0;
+  } catch {
+    return 0;
+  }
+}
+
+/** The other state files in the folder, by their paths. */
+async function othersBeside(path: string): Promise<[string, Contents][]> {
   const folder = dirname(path);
-  const suffix = basename(path).replace(/^[^-]*/, "");
   const found: [string, Contents][] = [];
   try {
     for (const { name } of Deno.readDirSync(folder)) {
-      if (name.startsWith(".") || !name.endsWith(suffix) || name === basename(path)) continue;
+      if (name.startsWith(".") || !name.endsWith(".json") || name === basename(path)) continue;
       const other = join(folder, name);
       const contents = await read(other).catch(unlessTransient(null));
-      if (contents?.node === node) found.push([other, contents]);
+      if (contents !== null) found.push([other, contents]);
     }
   } catch (error) {
     if (error instanceof VoteFileError) throw error;

@@ -214,6 +214,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
         paceMs,
         vote,
         isQuarantined: quarantineMs > 0,
+        otherFloor: voteFile.otherFloor,
         history: this.#names.history(options.dead ?? []),
       },
       this,

@@ -188,6 +188,11 @@ export class Election {
     this.#isStarted = true;
   }
 
+  /** This node's campaigns will be for higher epochs than this. */
+  skipTo(epoch: number): void {
+    this.#above = Math.max(this.#above, epoch);
+  }
+
   /** The token, or its owner, was seen. */
   sign(now: Millis): void {
     this.#signAt = now;

@@ -37,6 +37,8 @@ export interface TokenRingOptions {
   readonly isQuarantined: boolean;
   /** Omit it if the list of machines never changes. */
   readonly history?: ListHistory;
+  /** Tokens that this node makes have a higher epoch than this. It doesn't affect other tokens. */
+  readonly otherFloor?: number;
   /** After this many grants, a new epoch begins; `GRANTS_PER_EPOCH` by default, and never
    * more. */
   readonly grantsPerEpoch?: number;

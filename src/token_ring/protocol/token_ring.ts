@@ -128,6 +128,7 @@ export class TokenRing {
     });
     this.#change = new ListChange(options, outbox, now);
     this.#acceptor.heard(this.#change.floor);
+    this.#election.skipTo(options.otherFloor ?? 0);
     const isNew = options.history !== undefined && vote.epoch === 0 && size > 1;
     // Nodes that are started together must not all ask for votes at the same moment.
     this.#startsFrom = isNew ? now + random.between(1, 2) * times.firstStartMs : now;

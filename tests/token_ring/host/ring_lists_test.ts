@@ -144,9 +144,24 @@ Deno.test("a node of another ring is told apart, by both, with what differs", as
     assert.ok(warning.startsWith("ben (10.0.0.2:7001) is in another ring: "), warning);
     assert.ok(warning.includes(toAda), warning);
     assert.ok((await ben.warned()).includes(toBen), ben.warnings[0]);
-    assert.deepEqual(ada.otherLists, [["ben", machines.length]]);
+    assert.deepEqual(ada.otherLists[0], ["ben", machines.length]);
     for (let i = 0; i < 9; i++) ben.say(RING_MESSAGES.hello, ada);
     assert.deepEqual([ada.warnings.length, ben.warnings.length, ada.heard.length], [1, 1, 0]);
+  }
+});
+
+Deno.test("every node of another list hears of the ring: at once, late, or restarted", async () => {
+  const all = new Map<string, Node>();
+  const ada = await Node.open(all, "ada", MACHINES.slice(0, 3));
+  const dan = await Node.open(all, "dan", MACHINES);
+  const eva = await Node.open(all, "eva", MACHINES);
+  for (const node of [dan, eva]) node.say(RING_MESSAGES.hello, ada);
+  await Promise.all([ada, dan, eva].map((node) => node.warned()));
+  for (const name of ["fay", "dan"]) {
+    await new Promise((resolve) => setTimeout(resolve, 60));
+    const late = await Node.open(all, name, MACHINES);
+    late.say(RING_MESSAGES.hello, ada);
+    assert.match(await late.warned(), /^ada .* is in another ring/);
   }
 });
 

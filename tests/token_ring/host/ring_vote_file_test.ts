@@ -264,6 +264,30 @@ ioTest("a ring at other addresses is a separate one, whose numbers begin higher"
   other.store({ epoch: 30, candidate: 0 });
   const again = await place.openUsual(OWNER);
   assert.deepEqual([again.vote, again.lists.floor], [{ epoch: 7, candidate: 2 }, 0]);
+  assert.equal(again.otherFloor, 31);
+});
+
+ioTest("a renamed node continues above the numbers of the node that had its address", async () => {
+  using place = new VotePlace();
+  (await place.openUsual(OWNER)).store({ epoch: 7, candidate: 2 });
+  const machines = OWNER.machines.map(({ name, address }) => ({ name: `${name}2`, address }));
+  const { ring, list } = await identifyRing(machines, 1500);
+  const renamed = await place.openUsual({ ...OWNER, ring, list, machines, node: "a2" });
+  assert.equal(renamed.lists.floor, 8);
+});
+
+ioTest("of the files that ac5d6a40 has left for two lists, the later one counts", async () => {
+  for (const latest of [OWNER, FIVE]) {
+    using place = new VotePlace();
+    await Deno.mkdir(`${place}/deep`);
+    for (const owner of [OWNER, FIVE]) {
+      const released = { ...JSON.parse(releasedFile(owner.list, 5, 2)), machines: owner.ring };
+      await Deno.writeTextFile(place.usualPath(owner), JSON.stringify(released));
+      if (owner !== latest) await Deno.utime(place.usualPath(owner), 1000, 1000);
+    }
+    const { previous, floor } = (await place.openUsual(FIVE)).lists;
+    assert.deepEqual([previous, floor], latest === OWNER ? [[THREE_LINES], 6] : [[], 0]);
+  }
 });
 
 ioTest("the file of a node that still runs with its previous list isn't taken over", async () => {
