@@ -75,6 +75,8 @@ export class GroupFinder {
   readonly #recovery: Recovery;
   readonly #numbers: GroupNumbers;
   readonly #lookAround: Repeat;
+  /** Limits the requests to groups with another list, whose answers may look like announcements. */
+  readonly #inquiries = new Repeat(ANNOUNCE_MS / 2, ANNOUNCE_MS / 2);
   #group: LastingGroup;
   /** What this process has done in earlier groups. */
   #before: GroupCounts = NO_FIGURES;
@@ -370,6 +372,7 @@ export class GroupFinder {
   /** Gives up its group, and looks for another one. */
   #change(members: readonly Member[], now: Millis): void {
     if (members.length > 0) this.#noteSuccessors(members);
+    this.isMerging ||= this.isSplit;
     this.#forget({ ...this.#group.self, life: this.#group.self.life + 1 });
     this.#mayFound = true;
     this.#gathering.begin(now);
@@ -474,7 +477,7 @@ export class GroupFinder {
     const isAnnouncement = news.type === "inside" && view === 0;
     if (news.type === "join" || isAnnouncement) this.#tellTerms([from], 0);
     // The sender's file lists this process. A request to join gets the terms of its group.
-    if (isAnnouncement && this.#isOutside) this.#sayJoin(from);
+    if (isAnnouncement && this.#isOutside && this.#inquiries.due(now)) this.#sayJoin(from);
   }
 
   /** Takes in who is in a group with another members file. If all else agrees, it is this process's
@@ -513,12 +516,14 @@ export class GroupFinder {
     const current = this.#group.view;
     if (current === null) return true;
     const isSameGroup = group === current.group;
-    const isDisjoint = !members.some(({ id }) => current.members.some((each) => each.id === id));
-    if (isSameGroup && !isDisjoint) return true;
+    const isOurs = ({ id }: Member) => current.members.some((member) => member.id === id);
+    const isTheirs = members.some(({ id }) => id === this.#group.self.id);
+    // Two branches may share a joiner that both have admitted.
+    if (isSameGroup && (isOurs(from) || isTheirs)) return true;
     // A group has two branches if an operator has removed living members. Usually the lower view number
     // only means that a member hasn't heard of the later views; either way, that side gives way.
     if (isSameGroup && view > current.number) {
-      this.isMerging ||= !this.#isWithoutQuorum;
+      this.isMerging ||= !this.#isWithoutQuorum && !members.some(isOurs);
       return true;
     }
     // Only an announcement is answered, or two groups would answer each other for ever.
@@ -529,6 +534,9 @@ export class GroupFinder {
       }
     }
     if (isSameGroup && view < current.number && !this.#isWithoutQuorum) return true;
+    if (this.#options.isCareful && !isSameGroup && this.isFirst && !isOurs(from)) {
+      this.#relay({ group, members });
+    }
     this.#confront(current, { group, members }, now);
     return false;
   }
@@ -564,6 +572,18 @@ export class GroupFinder {
     return true;
   }
 
+  /** Tells its own members of another group, whose answers may reach only this one: their host names can
+   * lead to members there. All must give way together, or the rest would admit the first again. */
+  #relay({ group, members }: Side): void {
+    const { self, view } = this.#group;
+    const news = { type: "inside", members } as const;
+    for (const member of this.#members) {
+      if (member.id !== self.id) {
+        this.#tell(member, { group, view: view!.number, from: self, news });
+      }
+    }
+  }
+
   /** There is another group of this name, and one is enough. */
   #confront(own: View, other: Side, now: Millis): void {
     if (!this.#options.isCareful) {
@@ -574,7 +594,10 @@ export class GroupFinder {
     this.#teller.warn(`${names} formed a second group of this name; one of the two will give way`);
     const hasHistory = this.#parts.hasHistory();
     const rank = this.#isWithoutQuorum ? "no quorum" : isSmaller(own, other) ? "smaller" : "larger";
-    if (this.#rivals.observe(other.group, now) < giveWayAfterMs(rank, hasHistory)) return;
+    const afterMs = giveWayAfterMs(rank, hasHistory);
+    // The sizes change as members give way. The winner must not follow the first of them at once.
+    if (afterMs === Infinity) this.#rivals.end(other.group);
+    if (this.#rivals.observe(other.group, now) < afterMs) return;
     if (!hasHistory) this.#lastView = 0;
     this.isMerging = true;
     this.#numbers.adopt(other.group, now);
