@@ -12,11 +12,12 @@ import {
   afterEvent,
   RING_COMMAND_TABLE,
   type RingCommand,
+  type RingCommandRow,
   type RingState,
 } from "./tokenring_states.ts";
 
 /** What a session needs of a node. */
-export type RingPort = Pick<RingNode, "isStarted" | "start" | "lock" | "status">;
+export type RingPort = Pick<RingNode, "isStarted" | "expectsStart" | "start" | "lock" | "status">;
 
 /** What people and scripts tell a node to do. */
 export const TOKENRING_COMMANDS: SessionCommands<TokenringSession> = new SessionCommands({
@@ -76,7 +77,7 @@ export class TokenringSession implements LockListener, RingUser {
   /** Does a command that depends on the state. */
   do(command: RingCommand): void {
     const before = this.state;
-    const row = RING_COMMAND_TABLE[before][command];
+    const row = this.#rowOf(command, before);
     if ("refused" in row) return this.output.refuse(command, this.#explain(command, row.refused));
     this.#state = row.leadsTo;
     const story = storyOf(command, before);
@@ -90,7 +91,7 @@ export class TokenringSession implements LockListener, RingUser {
   /** Obeys a command that was given in another terminal. It is shown here, unless it is refused. */
   obey(command: RingCommand, asker: RingAsker): () => void {
     const before = this.state;
-    const row = RING_COMMAND_TABLE[before][command];
+    const row = this.#rowOf(command, before);
     if ("refused" in row) {
       asker.refused(this.#explain(command, row.refused));
       return () => {};
@@ -153,6 +154,11 @@ export class TokenringSession implements LockListener, RingUser {
   quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
     // The node's own event reports it here.
     this.#asker?.quorum(hasQuorum, reached, machines, waitsFor);
+  }
+
+  #rowOf(command: RingCommand, state: RingState): RingCommandRow[RingCommand] {
+    const isHarmless = command === "start" && state !== "unstarted" && this.#node.expectsStart;
+    return isHarmless ? { leadsTo: state } : RING_COMMAND_TABLE[state][command];
   }
 
   #unlock(before: RingState, reason = "somebody typed unlock"): void {

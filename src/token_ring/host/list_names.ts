@@ -5,11 +5,11 @@
  * @module
  */
 
-import type { ListWait } from "../protocol/list_change.ts";
+import type { ListWait, StoppedMachine } from "../protocol/list_change.ts";
 import type { MachineId, MachineList } from "../protocol/messages.ts";
 import type { ListHistory } from "../protocol/ring_options.ts";
-import { linesOf, machineIdOf, nameIn, type RingMachine } from "./ring_machines.ts";
-import type { StoredLists } from "./ring_vote_file.ts";
+import { addressIn, linesOf, machineIdOf, nameIn, type RingMachine } from "./ring_machines.ts";
+import type { StoredLists, SwitchedFile } from "./ring_vote_file.ts";
 
 /** The most machines that are named in a message. */
 const MAX_NAMED = 5;
@@ -35,15 +35,43 @@ export class ListNames {
    * that an option that is left in a service's file does no harm at the next change. */
   history(dead: readonly string[]): ListHistory {
     const { current, previous, floor, isUsed, own } = this.#lists;
-    const gone = previous.flat()
-      .filter((line) => dead.includes(nameIn(line)) && !current.includes(line));
+    const gone = this.#removed.filter((line) => dead.includes(nameIn(line)));
+    const successors = new Map<MachineId, MachineId>();
+    for (const line of this.#removed) {
+      const successor = current.find((other) => addressIn(other) === addressIn(line));
+      if (successor !== undefined) successors.set(machineIdOf(line), machineIdOf(successor));
+    }
     return {
       previous: previous.map((list) => list.map(machineIdOf)),
       floor,
       isUsed,
       ids: own.map(machineIdOf),
       dead: gone.map(machineIdOf),
+      successors,
     };
+  }
+
+  /** A warning about names in `--dead` that have no effect; null if all have. */
+  ignoredDead(dead: readonly string[]): string | null {
+    const removed = this.#removed.map(nameIn);
+    const ignored = dead.filter((name) => !removed.includes(name));
+    if (ignored.length === 0) return null;
+    return `--dead has no effect for ${listed(ignored)}: ` +
+      (removed.length === 0
+        ? "this node waits for no machine that was removed from its machines file"
+        : `the machines that were removed or moved are ${listed([...new Set(removed)])}`);
+  }
+
+  /** A stopped machine's file, for the protocol. */
+  stopped({ own, previous, floor, quarantineMs }: SwitchedFile): StoppedMachine {
+    const lists = previous.map((list) => list.map(machineIdOf));
+    return { ids: own.map(machineIdOf), previous: lists, floor, quarantineMs };
+  }
+
+  /** The lines of previous lists that the current one lacks. */
+  get #removed(): string[] {
+    const { current, previous } = this.#lists;
+    return previous.flat().filter((line) => !current.includes(line));
   }
 
   /** The IDs of another node and its list; null if it has the same machines, or none of them. */
@@ -74,7 +102,8 @@ export class ListNames {
         return "the machines file has changed: waiting for " +
           (names.length === 0
             ? "this node's last promise to expire"
-            : `${listed(names)} to finish the change; the status there says what is missing`);
+            : `${listed(names)} to finish the change; the status there says what is missing. Start ` +
+              "any of them that has stopped; if it is gone for good, restart this node");
       }
       case "other-list":
         return `another ring with some of these machines is running, in which ` +

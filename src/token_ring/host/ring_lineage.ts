@@ -7,7 +7,7 @@
 
 import { voteWithOtherNumbers } from "../protocol/acceptor.ts";
 import { afterListChange } from "../protocol/list_change.ts";
-import { MAX_EPOCH, MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
+import { type ListState, MAX_EPOCH, MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/ring_lists.ts";
 import { addressIn, linesOf, nameIn, ringOf } from "./ring_machines.ts";
 import type { Contents, StoredLists, VoteFileOwner } from "./ring_vote_file.ts";
@@ -104,6 +104,18 @@ export function inherit(
     promised: [...votes, ...unknown.map((other) => ({ ...other, leaseMs: owner.leaseMs }))],
     warning: unknown.length === 0 ? null : unknownListWarning(owner.node),
   };
+}
+
+/** The lists of a stopped machine, as if it had been started with `list` and then with its own again. */
+export function listsAfterSwitch(
+  file: Contents & { readonly lists: StoredLists },
+  list: readonly string[],
+): { readonly reported: ListState<readonly string[]>; readonly stored: StoredLists } {
+  const { lists } = file;
+  const isNewList = (other: readonly string[]) => other.join("\n") === list.join("\n");
+  const reported = afterListChange({ ...lists, vote: file }, lists.current, isNewList);
+  const previous = [...lists.previous.filter((other) => !isNewList(other)), list];
+  return { reported, stored: { ...lists, previous } };
 }
 
 function unknownListWarning(node: string): string {

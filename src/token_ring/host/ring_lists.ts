@@ -69,8 +69,10 @@ export interface RingListsPort {
   /** Handles a datagram again. */
   readonly receive: (bytes: Uint8Array, from: Address) => void;
   readonly warn: (reason: string) => void;
-  /** The machine `sender` runs with a list that isn't this ring's. */
-  readonly sawOtherList: (sender: RingMachine, list: readonly RingMachine[]) => void;
+  /** How long ago the node first had a quorum; null if it has none now. */
+  readonly ageMs: () => Millis | null;
+  /** The machine `sender` runs with a list that isn't this ring's, and may have told its age. */
+  readonly sawOtherList: (sender: RingMachine, list: readonly RingMachine[], ageMs?: Millis) => void;
 }
 
 /** Encodes and decodes the datagrams of a node, in all lists that it knows. */
@@ -138,6 +140,8 @@ export class RingLists {
     if (now < sender.toldAt + TELL_AGAIN_MS) return;
     sender.toldAt = now;
     this.#tell(partsOf(this.#port.machines), false, sender.address);
+    const ageMs = this.#port.ageMs();
+    if (ageMs !== null) this.#tell([{ first: 0, machines: [], ageMs }], false, sender.address);
   }
 
   #strangerOf(group: number): Stranger {
@@ -165,7 +169,7 @@ machines: [], askedAt: -Infinity, questions: 0, kept: [], senders: new Map(), is
 
   /** Returns whether some of the list is still missing. */
   #learn(
-    { group, from: number, leaseMs, size, first, machines }: RingListPart,
+    { group, from: number, leaseMs, size, first, machines, ageMs }: RingListPart,
     from: Address,
   ): boolean {
     const stranger = this.#strangerOf(group);
@@ -175,7 +179,7 @@ machines: [], askedAt: -Infinity, questions: 0, kept: [], senders: new Map(), is
     }
     const list = Array.from({ length: size }, (_, i) => stranger.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
-    if (stranger.isOther) this.#port.sawOtherList(list[number]!, list);
+    if (stranger.isOther) this.#port.sawOtherList(list[number]!, list, ageMs);
     else void this.#judge(group, list, leaseMs, list[number]!, from);
     return false;
   }
@@ -213,7 +217,7 @@ machines: [], askedAt: -Infinity, questions: 0, kept: [], senders: new Map(), is
 
   /** Sends parts of our list. */
   #tell(
-    parts: readonly Pick<RingListPart, "first" | "machines">[],
+    parts: readonly Pick<RingListPart, "first" | "machines" | "ageMs">[],
     isQuestion: boolean,
     to: Address,
   ): void {

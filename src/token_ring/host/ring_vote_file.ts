@@ -12,8 +12,9 @@ import { basename, dirname, join } from "node:path";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { MAX_EPOCH, MAX_NODES, MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/ring_lists.ts";
+import { nameIn } from "./ring_machines.ts";
 import { VoteFileLock } from "./vote_file_lock.ts";
-import { inherit, type Inheritance, isSameAddress, isSameRing, MAX_EARLIER, withList } from "./ring_lineage.ts";
+import { inherit, type Inheritance, isSameAddress, isSameRing, listsAfterSwitch, MAX_EARLIER, withList } from "./ring_lineage.ts";
 import {
   array,
   boolean,
@@ -94,6 +95,12 @@ export interface StoredLists {
   readonly bound: string;
 }
 
+/** What a stopped machine would report if it were started with another node's list. */
+export interface SwitchedFile extends Pick<StoredLists, "own" | "previous" | "floor"> {
+  /** How long its last promise may still last. */
+  readonly quarantineMs: Millis;
+}
+
 /** The longest lease a node may have. */
 export const MAX_LEASE_MS: Millis = 600_000;
 
@@ -124,6 +131,7 @@ export class RingVoteFile {
   readonly path: string;
   readonly #lock: VoteFileLock | undefined;
   readonly #uptime: typeof Deno.osUptime;
+  readonly #switched = new Map<string, SwitchedFile>();
   #contents: Contents & { readonly lists: StoredLists };
 
   /** How long the node may not vote: an earlier process may have promised support. */
@@ -249,6 +257,39 @@ export class RingVoteFile {
     await pause(restMs);
   }
 
+  /**
+   * Switches the machines that were removed from the list, have their state files in this folder, and
+   * aren't running: if one is started with its own list again, it waits for this one. Each is returned
+   * only once.
+   *
+   * @throws {VoteFileError} in one line that names the file.
+   */
+  async switchStopped(): Promise<SwitchedFile[]> {
+    const { lists: { current, previous }, leaseMs } = this.#contents;
+    const listed = current.map(nameIn);
+    const lines = [...previous, ...this.#switched.values().flatMap((file) => file.previous)].flat();
+    // The lock shows nothing about earlier versions, which don't take it. Their files have no lists.
+    const isRemoved = (file: Contents | null): file is Contents & { readonly lists: StoredLists } =>
+      file?.lists !== undefined && !listed.includes(file.node) &&
+      file.lists.own.some((line) => lines.includes(line));
+    const found: SwitchedFile[] = [];
+    for (const [path, unlocked] of await othersBeside(this.path)) {
+      if (this.#switched.has(path) || !isRemoved(unlocked)) continue;
+      using lock = VoteFileLock.ifFree(path);
+      if (lock === null) continue;
+      const file = await read(path);
+      if (!isRemoved(file)) continue;
+      const { reported, stored } = listsAfterSwitch(file, current);
+      if (stored.previous.length > MAX_PREVIOUS) continue;
+      write(path, { ...file, lists: stored }, lock);
+      const quarantineMs = quarantineOf(file, leaseMs, this.#uptime());
+      const switched = { ...reported, own: stored.own, quarantineMs };
+      this.#switched.set(path, switched);
+      found.push(switched);
+    }
+    return found;
+  }
+
   /** Stores a vote: on disk when this returns.
    *
    * @throws {VoteFileError} in one line that names the file. */
@@ -280,17 +321,21 @@ export class RingVoteFile {
   }
 
   #write(): void {
-    const folder = dirname(this.path);
-    const draft = join(folder, `.${basename(this.path)}.new`);
+    write(this.path, this.#contents, this.#lock);
+  }
+}
+
+function write(path: string, contents: Contents, lock: VoteFileLock | undefined): void {
+    const folder = dirname(path);
+    const draft = join(folder, `.${basename(path)}.new`);
     try {
-      writeDurably(draft, `${JSON.stringify(this.#contents, null, 2)}\n`);
-      if (this.#lock === undefined) Deno.renameSync(draft, this.path);
-      else this.#lock.replace(draft, this.path);
+      writeDurably(draft, `${JSON.stringify(contents, null, 2)}\n`);
+      if (lock === undefined) Deno.renameSync(draft, path);
+      else lock.replace(draft, path);
       syncFolder(folder);
     } catch (error) {
-      throw new VoteFileError(`Cannot write ${this.path}: ${fileReason(error)}`, { cause: error });
+      throw new VoteFileError(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
     }
-  }
 }
 
 /**

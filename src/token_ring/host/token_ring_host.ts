@@ -94,6 +94,16 @@ const SLEEP_LOOK_MS: Millis = 100;
 /** A wait for a change of the list is reported once it has been the same for this long. */
 const WAIT_TOLD_MS: Millis = 1000;
 
+/** A new ring waits this long for machines that are silent. */
+const SILENT_START_MS: Millis = 1000;
+
+/** How often a node that waits for its previous list looks for the state files of stopped machines. */
+const SWITCH_AGAIN_MS: Millis = 500;
+
+/** If the ages of two rings differ by less than this, both stop: the delay of a datagram must not make
+ * each take itself for the older one. */
+const SAME_AGE_MS: Millis = 250;
+
 /** A node that takes part until it leaves. */
 export class TokenRingHost implements TokenRingOutbox, Lockable {
   readonly #options: TokenRingHostOptions;
@@ -106,6 +116,12 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   readonly #names: ListNames;
   /** What it waits for after a change of the list, since when, and whether the user knows. */
   #wait: { readonly text: string; readonly since: Millis; isTold: boolean } | null = null;
+  /** When to look for stopped machines next; Infinity while it does. */
+  #switchAt: Millis = 0;
+  /** When it first had a quorum. */
+  #quorumSince: Millis | null = null;
+  /** Whether this is its first use of the list, and nobody has told it to start. */
+  #isNewList: boolean;
   readonly #ring: TokenRing;
   readonly #left = Promise.withResolvers<void>();
   readonly #failed = Promise.withResolvers<never>();
@@ -154,6 +170,8 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       if (voteFile.warning !== null) warn(voteFile.warning);
       await voteFile.untilWithinLease(warn);
       host = new this(options, group, socket, voteFile, fileLock);
+      const ignored = host.#names.ignoredDead(options.dead ?? []);
+      if (ignored !== null) warn(ignored);
       socket.scheduleTurn();
       return host;
     } catch (error) {
@@ -178,6 +196,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#voteFile = voteFile;
     this.#fileLock = fileLock;
     this.#names = new ListNames(machines, voteFile.lists);
+    this.#isNewList = !voteFile.lists.isUsed || voteFile.lists.previous.length > 0;
     this.#destinations = new RingDestinations(machines, socket);
     this.#lists = new RingLists({
       self,
@@ -196,10 +215,15 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       warn: (reason) => {
         if (!this.#isClosed) this.#tell({ type: "warning", reason });
       },
-      sawOtherList: (sender, list) => {
+      ageMs: () => this.#ring.status.hasQuorum && this.#ring.listWait === null ? this.#ageMs : null,
+      sawOtherList: (sender, list, ageMs) => {
         const other = this.#names.learn(sender, list);
         if (other === null) return;
-        this.#do(() => this.#ring.sawOtherList(other.sender, other.list, this.#now()));
+        const isOlder = ageMs !== undefined && ageMs + SAME_AGE_MS > this.#ageMs;
+        this.#do(() => {
+          if (isOlder) this.#ring.sawOlderRing(other.sender, other.list, this.#now());
+          else this.#ring.sawOtherList(other.sender, other.list, this.#now());
+        });
       },
     });
     this.#tokenLink = new RingTokenLink(this.name, machines, this.#lists, options.door);
@@ -214,6 +238,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
         paceMs,
         vote,
         isQuarantined: quarantineMs > 0,
+        silentStartMs: SILENT_START_MS,
         otherFloor: voteFile.otherFloor,
         history: this.#names.history(options.dead ?? []),
       },
@@ -262,6 +287,11 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     return this.#ring.status.isStarted;
   }
 
+  /** Whether `start` is in order although the ring continues by itself: the machines have changed. */
+  get expectsStart(): boolean {
+    return this.#isNewList && this.#voteFile.lists.floor > 0;
+  }
+
   /** Rejects when the node can't go on, as it can't store its vote; it is then silent. */
   get failed(): Promise<never> {
     return this.#failed.promise;
@@ -297,6 +327,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
 
   /** Asks for a token. If there is one already, nothing happens. */
   start(): void {
+    this.#isNewList = false;
     this.#do(() => this.#ring.start(this.#now()));
   }
 
@@ -371,6 +402,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       this.#news.tellAll();
     }
     this.#followWait(now);
+    if (now >= this.#switchAt && this.#needsStopped) void this.#switchStopped();
     this.#schedule(now);
   }
 
@@ -405,6 +437,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     // A node heard a moment ago may be about to leave.
     reached = hasQuorum ? Math.max(reached, needed) : Math.min(reached, needed - 1);
     this.#reached = reached;
+    if (hasQuorum) this.#quorumSince ??= performance.now();
     const waitsFor = this.#waitsFor;
     this.#tellLater({ type: "quorum", hasQuorum, reached, machines, waitsFor });
     this.#wishes.quorum(hasQuorum, reached, machines, waitsFor);
@@ -478,6 +511,30 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   get #waitsFor(): string | undefined {
     const { listWait } = this.#ring;
     return listWait === null ? undefined : this.#names.describe(listWait);
+  }
+
+  get #ageMs(): Millis {
+    return this.#quorumSince === null ? 0 : performance.now() - this.#quorumSince;
+  }
+
+  /** Other machines are only switched to a list that a majority runs with, not to a typing error. A
+   * folder that `--state` names may have any files. */
+  get #needsStopped(): boolean {
+    return this.#ring.listWait !== null && this.#voteFile.lists.previous.length > 0 &&
+      this.#ring.isListViable && this.#options.stateFile === undefined;
+  }
+
+  async #switchStopped(): Promise<void> {
+    this.#switchAt = Infinity;
+    try {
+      for (const file of await this.#voteFile.switchStopped()) {
+        this.#do(() => this.#ring.switched(this.#names.stopped(file), this.#now()));
+      }
+      this.#switchAt = performance.now() + SWITCH_AGAIN_MS;
+    } catch (error) {
+      // It doesn't try again. Its wait names the other ways out.
+      if (!this.#isClosed) this.#tell({ type: "warning", reason: (error as Error).message });
+    }
   }
 
   /** Tells the user what the node waits for, unless that is over soon. */

@@ -25,6 +25,16 @@ export class VoteFileLock implements Disposable {
     this.#file = file;
   }
 
+  /** Locks a file that exists. Returns null unless the kernel confirms that no process has it. */
+  static ifFree(path: string): VoteFileLock | null {
+    try {
+      const lock = new VoteFileLock(path, "");
+      return lock.#file === null ? null : lock;
+    } catch {
+      return null;
+    }
+  }
+
   /** Renames `draft` to `path`, and moves the lock to it. */
   replace(draft: string, path: string): void {
     const next = lock(draft);

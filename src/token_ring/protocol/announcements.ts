@@ -53,7 +53,7 @@ export class Announcements {
   }
 
   /** `hello` was sent. */
-  saidHello(now: Millis): void {
-    this.helloAt = now + this.#times.helloMs;
+  saidHello(isStarting: boolean, now: Millis): void {
+    this.helloAt = now + (isStarting ? this.#times.firstHelloMs : this.#times.helloMs);
   }
 }

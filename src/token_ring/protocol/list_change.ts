@@ -11,7 +11,8 @@
  *
  * A machine that is new to the ring remembers nothing. So the new machines must not be a majority of
  * the list. If they are, they still wait once they hear of the change or of the previous list, but
- * nothing can stop them if they hear of neither.
+ * nothing can stop them if they hear of neither. If they meet the previous list later, and that has had
+ * a quorum for longer, they stop granting.
  *
  * @module
  */
@@ -54,6 +55,12 @@ export type ListWait =
   /** A node runs with another list, of which `missing` could be a majority. */
   | { readonly reason: "other-list"; readonly missing: readonly MachineId[] };
 
+/** What the state file of a machine that isn't running says, in place of its report. */
+export interface StoppedMachine extends Pick<ListReport, "ids" | "previous" | "floor"> {
+  /** How long its last promise may still last. */
+  readonly quarantineMs: Millis;
+}
+
 /** What a node stores when it is started with a new list after the list `from`. */
 export function afterListChange<List>(
   before: ListState<List> & { readonly vote: Vote },
@@ -82,6 +89,15 @@ export class ListChange {
   readonly #deadFrom: Millis;
   /** The latest report of each node to this process. */
   readonly #reports = new Map<ProcessId, ListReport>();
+  /** When each machine first reported to this process. */
+  readonly #firstReportAt = new Map<MachineId, Millis>();
+  /** Stopped machines that count as having reported, once their promises have expired. */
+  #stopping: { readonly machine: StoppedMachine; readonly from: Millis }[] = [];
+  readonly #stopped: StoppedMachine[] = [];
+  /** Whether this process has completed a change, so that no earlier list can grant the lock. */
+  #hasCompleted = false;
+  /** Whether it has stopped for an older ring. A token of its own list then proves nothing. */
+  #isYielding = false;
   /** Whether the list is known to be the ring's: this node has seen a token or completed a
    * change, or an earlier process has voted. */
   #isEstablished: boolean;
@@ -116,6 +132,11 @@ export class ListChange {
     return this.#state.floor;
   }
 
+  /** Whether a majority of the current list has reported, this node included. */
+  get isViable(): boolean {
+    return this.#reports.size + 1 >= majorityOf(this.#options.size);
+  }
+
   /** When `tick` has something to do, while the node waits. */
   get deadline(): Millis {
     return this.#queryAt;
@@ -144,7 +165,7 @@ export class ListChange {
 
   /** Whether a token of this list ends the wait. It doesn't show that a previous list is done with. */
   get yieldsToToken(): boolean {
-    return this.#state.previous.length === 0;
+    return this.#state.previous.length === 0 && !this.#isYielding;
   }
 
   /** Asks for reports when that is due. Only call it while the node waits. */
@@ -173,8 +194,10 @@ export class ListChange {
     // An answer to an earlier process may be from a node that has changed its list again since.
     if (report.to !== this.#options.incarnation || this.#wait === null) return;
     this.#reports.set(from, report);
+    for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
     if (report.previous.length === 0) this.#changing.delete(from);
-    for (const id of report.ids) this.#otherLists.delete(id);
+    // The older ring may go on without the node that told of it.
+    if (!this.#isYielding) for (const id of report.ids) this.#otherLists.delete(id);
     this.#decide(now);
   }
 
@@ -185,6 +208,28 @@ export class ListChange {
     this.#decide(now);
   }
 
+  /** The machine `sender` is in an older ring with another list, which may be granting the lock. */
+  yieldTo(sender: MachineId, list: MachineList, now: Millis): void {
+    if (this.#isEstablished && !this.#hasCompleted) {
+      this.#reports.clear();
+      this.#isYielding = true;
+      this.#isEstablished = false;
+    }
+    this.sawOtherList(sender, list, now);
+  }
+
+  /** A machine of a previous list isn't running, and will wait for this list if it is started. */
+  switched(machine: StoppedMachine, now: Millis): void {
+    if (this.#state.previous.length === 0) return;
+    this.#stopping.push({ machine, from: now + machine.quarantineMs });
+    this.#decide(now);
+  }
+
+  /** What nodes have reported, and what the files of stopped machines say. */
+  get #accounts(): Pick<ListReport, "ids" | "previous" | "floor">[] {
+    return [...this.#reports.values(), ...this.#stopped];
+  }
+
   get #query(): ListQuery {
     const isChanging = this.#state.previous.length > 0;
     return { type: "query", incarnation: this.#options.incarnation, isChanging };
@@ -192,8 +237,9 @@ export class ListChange {
 
   #decide(now: Millis): void {
     if (this.#state.previous.length > 0) return this.#decideChange(now);
-    if (this.#establishedCount() > 0) return this.#complete(0);
+    if (this.#establishedCount() > 0 && !this.#isYielding) return this.#complete(0);
     this.#wait = this.#newcomerWait();
+    if (this.#wait === null && this.#isYielding) this.#complete(0);
   }
 
   #decideChange(now: Millis): void {
@@ -203,7 +249,9 @@ export class ListChange {
       return this.#complete(0);
     }
     const own = this.#history.ids;
-    const dead = now >= this.#deadFrom ? this.#history.dead : [];
+    const dead = [...now >= this.#deadFrom ? this.#history.dead : [], ...this.#replaced(now)];
+    for (const { machine, from } of this.#stopping) if (now >= from) this.#stopped.push(machine);
+    this.#stopping = this.#stopping.filter(({ from }) => now < from);
     const isDone = (given: readonly MachineId[]) =>
       now >= this.#reportsFrom && hasMajorities(this.#state.previous, this.#reliable(given));
     if (isDone(own)) return this.#complete(0);
@@ -211,10 +259,17 @@ export class ListChange {
     this.#wait = this.#previousWait([...own, ...dead]);
   }
 
+  /** The machines whose address another one has had for a lease. Their votes are unknown. */
+  #replaced(now: Millis): MachineId[] {
+    const isOver = (successor: MachineId) =>
+      now >= (this.#firstReportAt.get(successor) ?? Infinity) + this.#options.leaseMs;
+    return [...this.#history.successors ?? []].filter(([, by]) => isOver(by)).map(([id]) => id);
+  }
+
   /** `given`, and the machines whose reports can be relied on. A node that has previous lists itself
    * only counts if they have majorities as well: else one of them might still grant the lock. */
   #reliable(given: readonly MachineId[]): Set<MachineId> {
-    let reports = [...this.#reports.values()];
+    let reports = this.#accounts;
     for (;;) {
       const present = new Set([...given, ...reports.flatMap(({ ids }) => ids)]);
       const kept = reports.filter(({ previous }) => hasMajorities(previous, present));
@@ -225,17 +280,18 @@ export class ListChange {
 
   #complete(skippedEpochs: number): void {
     RING_LANDMARKS.changeCompleted.pass();
-    const floors = Array.from(this.#reports.values(), ({ floor }) => floor);
+    const floors = this.#accounts.map(({ floor }) => floor);
     const floor = Math.min(MAX_EPOCH, Math.max(this.#state.floor, ...floors) + skippedEpochs);
+    this.#hasCompleted = this.#isYielding || this.#state.previous.length > 0;
     this.#state = { previous: [], floor, isUsed: true };
     this.#isEstablished = true;
+    this.#isYielding = false;
     this.#wait = null;
     this.#outbox.storeList(floor, true);
   }
 
   #previousWait(given: readonly MachineId[]): ListWait {
-    const reports = [...this.#reports.values()];
-    const present = new Set([...given, ...reports.flatMap(({ ids }) => ids)]);
+    const present = new Set([...given, ...this.#accounts.flatMap(({ ids }) => ids)]);
     const list = this.#state.previous.find((list) => !hasMajorities([list], present));
     if (list !== undefined) {
       const missing = list.filter((id) => !present.has(id));

@@ -14,6 +14,8 @@ export interface ListHistory extends ListState {
   readonly ids: readonly MachineId[];
   /** Machines of previous lists that an operator has declared dead. */
   readonly dead: readonly MachineId[];
+  /** Machines of previous lists, each with the machine of the current list that has its address. */
+  readonly successors?: ReadonlyMap<MachineId, MachineId>;
 }
 
 /** How a node takes part. Lease and pace must be the same on all nodes. */
@@ -39,6 +41,9 @@ export interface TokenRingOptions {
   readonly history?: ListHistory;
   /** Tokens that this node makes have a higher epoch than this. It doesn't affect other tokens. */
   readonly otherFloor?: number;
+  /** A node that has never voted makes no token this soon after its start while it hasn't heard all
+   * machines: the silent ones may run with another list. 0 by default. */
+  readonly silentStartMs?: Millis;
   /** After this many grants, a new epoch begins; `GRANTS_PER_EPOCH` by default, and never
    * more. */
   readonly grantsPerEpoch?: number;
@@ -118,6 +123,8 @@ export function ringTimes(leaseMs: Millis) {
     wantFirstMs: 50,
     wantLastMs: 400,
     helloMs: 500,
+    /** The same during `silentStartMs`. */
+    firstHelloMs: 100,
     /** A token that is wanted goes round within this time, unless the lock is held or paths are
      * long. */
     flightMs: 10,

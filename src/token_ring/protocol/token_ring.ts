@@ -6,8 +6,9 @@
  * majority of all machines has voted for, and its owner uses the lock only while it also has a
  * lease from a majority. The rules are in `acceptor.ts` and `lease.ts`.
  *
- * - Getters: `deadline`, `status`, `listWait`.
- * - Network input: `receive`, `sawOtherList`.
+ * - Getters: `deadline`, `status`, `listWait`, `isListViable`.
+ * - Network input: `receive`, `sawOtherList`, `sawOlderRing`.
+ * - Input from the disk: `switched`.
  * - User commands: `start`, `lock`, `unlock`, `leave`.
  * - Time: `tick` when the deadline is reached, `slept` when the clock stood still.
  *
@@ -21,8 +22,9 @@ import type { Random } from "../../core/protocol/random.ts";
 import { Acceptor } from "./acceptor.ts";
 import { Announcements } from "./announcements.ts";
 import { Election } from "./election.ts";
+import { FirstStart } from "./first_start.ts";
 import { RING_LANDMARKS } from "./landmarks.ts";
-import { ListChange, type ListWait } from "./list_change.ts";
+import { ListChange, type ListWait, type StoppedMachine } from "./list_change.ts";
 import { LockGrants } from "./lock_grants.ts";
 import { Membership, type NextHop } from "./membership.ts";
 import {
@@ -73,6 +75,7 @@ export class TokenRing {
   readonly #announcements: Announcements;
   readonly #owner: Owner;
   readonly #change: ListChange;
+  readonly #firstStart: FirstStart;
   /** It makes no token before then. */
   readonly #startsFrom: Millis;
   /** Whether it waits for a change of the list. */
@@ -128,6 +131,7 @@ export class TokenRing {
     });
     this.#change = new ListChange(options, outbox, now);
     this.#acceptor.heard(this.#change.floor);
+    this.#firstStart = new FirstStart(options, times, now);
     this.#election.skipTo(options.otherFloor ?? 0);
     const isNew = options.history !== undefined && vote.epoch === 0 && size > 1;
     // Nodes that are started together must not all ask for votes at the same moment.
@@ -138,7 +142,7 @@ export class TokenRing {
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
     if (this.#isGone) return Infinity;
-    if (this.#change.wait !== null) return this.#change.deadline;
+    if (this.#change.wait !== null) return Math.min(this.#change.deadline, this.#grants.deadline);
     const { here, handover } = this.#location;
     const deadline = Math.min(
       this.#leaveBy ?? Infinity,
@@ -146,7 +150,8 @@ export class TokenRing {
       this.#quorum.deadline,
     );
     if (here !== null) return Math.min(deadline, this.#owner.deadline);
-    const tokenAt = handover?.deadline ?? (this.#mayCampaign ? this.#election.deadline : Infinity);
+    const campaignAt = Math.max(this.#election.deadline, this.#firstStart.until);
+    const tokenAt = handover?.deadline ?? (this.#mayCampaign ? campaignAt : Infinity);
     if (this.#owner.isSteppingDown) return Math.min(deadline, tokenAt);
     return Math.min(
       deadline,
@@ -173,6 +178,11 @@ export class TokenRing {
   /** Why it takes no part in the ring yet; null if it does. */
   get listWait(): ListWait | null {
     return this.#change.wait;
+  }
+
+  /** Whether a majority of its list is known to run with it. Only meaningful while the node waits. */
+  get isListViable(): boolean {
+    return this.#change.isViable;
   }
 
   get #isStarted(): boolean {
@@ -221,7 +231,8 @@ export class TokenRing {
     // The view that goes with the token isn't enough: who has just heard a greeting from here would
     // add this node again.
     this.#broadcast({ type: "leave", incarnation: this.#options.incarnation });
-    if (!this.#membership.isMember && this.#location.epoch === null) this.#go();
+    const isOut = !this.#membership.isMember && this.#location.epoch === null;
+    if (isOut || this.#change.wait !== null) this.#go();
     this.#work(now);
   }
 
@@ -243,6 +254,7 @@ export class TokenRing {
   receive(from: ProcessId, message: RingMessage, now: Millis): void {
     if (this.#isGone) return;
     this.#heardAt = now;
+    const isFirst = this.#firstStart.heard(from, now);
     if (this.#change.wait !== null && !this.#isForWaiting(message)) {
       if (message.type === "hello") this.#change.greeted(from);
       return;
@@ -264,6 +276,8 @@ export class TokenRing {
         break;
       case "hello":
         this.#greeted(from, message, now);
+        // It may have started after this node's last greeting, and wait to hear all machines.
+        if (isFirst && !this.#membership.isMember && !this.#isLeaving) this.#outbox.send(from, this.#hello);
         break;
       case "want":
         this.#receiveWant(from, message, now);
@@ -296,6 +310,20 @@ export class TokenRing {
   sawOtherList(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#isGone) return;
     this.#change.sawOtherList(sender, list, now);
+    this.#work(now);
+  }
+
+  /** The same, and that list has had a quorum for longer than this node's. */
+  sawOlderRing(sender: MachineId, list: MachineList, now: Millis): void {
+    if (this.#isGone || this.#isLeaving) return;
+    this.#change.yieldTo(sender, list, now);
+    this.#work(now);
+  }
+
+  /** A machine of a previous list isn't running, and will wait for this list if it is started. */
+  switched(machine: StoppedMachine, now: Millis): void {
+    if (this.#isGone) return;
+    this.#change.switched(machine, now);
     this.#work(now);
   }
 
@@ -453,6 +481,7 @@ export class TokenRing {
   /** Someone knows of this token: it has arrived, and its owner was alive. */
   #noticed({ epoch, sequence }: TokenAge, now: Millis): void {
     if (this.#acceptor.isDead(epoch)) return;
+    this.#firstStart.end();
     this.#quorum.begin(now);
     this.#acceptor.heard(epoch);
     const hasArrived = this.#location.seen({ epoch, sequence });
@@ -484,6 +513,7 @@ export class TokenRing {
     // Most changes are over within a lease or two.
     if (!this.#isWaiting) this.#waitToldAt = now + 2 * this.#options.leaseMs;
     this.#isWaiting = true;
+    this.#grants.expire(now);
     this.#change.tick(now);
     if (this.#change.wait === null) return true;
     if (now >= this.#waitToldAt) this.#quorum.suspend(now);
@@ -502,6 +532,7 @@ export class TokenRing {
   /** The token has come, or was made here. */
   #take(token: Token, now: Millis): void {
     this.#change.establish();
+    this.#firstStart.end();
     this.#announcements.satisfied();
     this.#quorum.begin(now);
     this.#election.sign(now);
@@ -550,6 +581,7 @@ export class TokenRing {
 
   /** Has a new token made: asks the others for votes, and makes it once there are enough. */
   #campaign(now: Millis): void {
+    if (now < this.#firstStart.until) return;
     const { self, incarnation, next } = this.#options;
     const { last } = this.#location;
     const viewNumber = this.#membership.view.number;
@@ -601,8 +633,13 @@ export class TokenRing {
       this.#broadcast({ type: "want", incarnation, next });
     }
     if (now < this.#announcements.helloAt || this.#membership.isMember || this.#isLeaving) return;
-    this.#announcements.saidHello(now);
-    this.#broadcast({ type: "hello", incarnation, next });
+    this.#announcements.saidHello(now < this.#firstStart.until, now);
+    this.#broadcast(this.#hello);
+  }
+
+  get #hello(): Hello {
+    const { incarnation, next } = this.#options;
+    return { type: "hello", incarnation, next };
   }
 
   #broadcast(message: RingMessage, except?: readonly ProcessId[]): void {

@@ -44,6 +44,9 @@ export interface RingListPart {
   /** The number of the first machine here. */
   readonly first: ProcessId;
   readonly machines: readonly RingMachine[];
+  /** How long ago the sender first had a quorum, if it has one now. Earlier versions drop a part with
+   * this field. */
+  readonly ageMs?: Millis;
 }
 
 /** Datagrams up to this size arrive wherever those of a ring do, also sealed. */
@@ -62,7 +65,7 @@ const hostAndPort: Codec<Address> = {
 };
 const row = new Tuple<RingMachine>({ name: text(1, 128), address: hostAndPort });
 const place = integer(0, MAX_NODES - 1);
-const part = new Tuple<RingListPart>({
+const part = new Tuple<Omit<RingListPart, "ageMs">>({
   group: integer(0, Number.MAX_SAFE_INTEGER),
   from: place,
   leaseMs: number(0, MAX_WAIT_MS),
@@ -71,22 +74,26 @@ const part = new Tuple<RingListPart>({
   first: place,
   machines: table(row, MAX_NODES),
 });
+const age = number(0, Number.MAX_SAFE_INTEGER);
 /** Format and kind. */
 const HEADER_ELEMENTS = 2;
 
 /** Encodes a part into its own memory. */
 export function encodeListPart(value: RingListPart): Uint8Array {
-  return encodeValue(part.write(value, [DATAGRAM_VERSION, LIST_KIND])).slice();
+  const elements = part.write(value, [DATAGRAM_VERSION, LIST_KIND]);
+  return encodeValue(value.ageMs === undefined ? elements : [...elements, value.ageMs]).slice();
 }
 
 /** Decodes a part; null if it is anything else. */
 export function decodeListPart(bytes: Uint8Array): RingListPart | null {
   try {
     const value = decodeValue(bytes);
-    if (!Array.isArray(value) || value.length !== HEADER_ELEMENTS + part.length) return null;
+    const length = HEADER_ELEMENTS + part.length;
+    if (!Array.isArray(value) || value.length < length || value.length > length + 1) return null;
     if (value[0] !== DATAGRAM_VERSION || value[1] !== LIST_KIND) return null;
     const read = part.read(value, HEADER_ELEMENTS);
-    return read.from < read.size && read.first + read.machines.length <= read.size ? read : null;
+    if (read.from >= read.size || read.first + read.machines.length > read.size) return null;
+    return value.length === length ? read : { ...read, ageMs: age(value[length], "ageMs") };
   } catch (error) {
     if (error instanceof SyntaxError || error instanceof TypeError) return null;
     throw error;

@@ -18,12 +18,14 @@ const STATUS = {
 /** A node that does nothing but note what it is told. */
 class FakeNode {
   isStarted = false;
+  expectsStart = false;
   readonly did: string[] = [];
   readonly status = STATUS;
   listener: LockListener | null = null;
 
   start(): void {
     this.isStarted = true;
+    this.expectsStart = false;
     this.did.push("start");
   }
 
@@ -59,6 +61,15 @@ Deno.test("commands are read whatever their case, and others are told apart", ()
   const errors = ["error lok", "error lock", "error stop", "error \u0007"];
   assert.deepEqual(answers, ["ok start", "ok lock", ...errors]);
   assert.match(String(streams.events[2]!.reason), /did you mean lock\?$/);
+});
+
+Deno.test("after a change of the machines, start is accepted once although there is a token", () => {
+  const { session, node, streams } = makeSession();
+  node.isStarted = true;
+  node.expectsStart = true;
+  for (const line of ["lock", "start", "start"]) session.feed(line);
+  assert.deepEqual(streams.events.map(({ event }) => event), ["ok", "ok", "error"]);
+  assert.equal(session.state, "waiting");
 });
 
 Deno.test("each command in each state does what the table says, and is answered once", () => {

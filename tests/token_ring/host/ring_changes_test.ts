@@ -84,7 +84,10 @@ ioTest("in a rolling change from three machines to five, one list grants at a ti
   await machines.run("cde", "abcde");
   const late = machines.fence("d");
   await machines.warns(/^c: the machines file has changed.* waiting for 1 of a, b to run with/);
-  assert.match(machines.nodes.get("d")!.status.waitsFor!, /waiting for c to finish the change/);
+  assert.match(
+    machines.nodes.get("d")!.status.waitsFor!,
+    /waiting for c to finish the change.* restart this node/,
+  );
   const before = await machines.fence("a");
   assert.equal(machines.nodes.get("d")!.figures.grants, 0);
   await machines.run("b", "abcde");
@@ -115,10 +118,28 @@ ioTest(
     await machines.stop("bc");
     await machines.run("a", "a");
     await machines.warns(/^a: .* waiting for 1 of b, c .* --dead/);
-    await machines.run("a", "a", { dead: ["b", "c"] });
+    await machines.run("a", "a", { dead: ["b", "c", "z"] });
+    await machines.warns(/^a: --dead has no effect for z: .* are b, c$/);
     assert.ok(await machines.fence("a") > before);
   },
 );
+
+ioTest("of two rings with machines in common, the younger one stops when they meet", async () => {
+  await using machines = new Machines();
+  await machines.run("a", "a");
+  await machines.fence("a");
+  // The older ring hears nothing until the other has a token.
+  const older = machines.nodes.get("a")!;
+  const { receive } = older;
+  older.receive = () => {};
+  await machines.run("de", "ade");
+  await machines.fence("d");
+  older.receive = receive;
+  await machines.warns(/^[de]: another ring with some of these machines is running, in which a /);
+  const before = await machines.fence("a");
+  await machines.run("a", "ade");
+  assert.ok(await machines.fence("d") > before);
+});
 
 ioTest("a second process can't be the same node by listening at another address", async () => {
   await using machines = new Machines();

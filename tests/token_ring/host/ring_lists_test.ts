@@ -50,6 +50,7 @@ class Node {
         all.get(host)?.receive(bytes, address);
       },
       receive: (bytes, from) => node.receive(bytes, from),
+      ageMs: () => null,
       sawOtherList: (sender, list) => node.otherLists.push([sender.name, list.length]),
       warn: (reason) => {
         node.warnings.push(reason);

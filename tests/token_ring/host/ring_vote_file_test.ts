@@ -290,6 +290,33 @@ ioTest("of the files that ac5d6a40 has left for two lists, the later one counts"
   }
 });
 
+ioTest(
+  "a removed machine is switched only if it isn't running, and then waits for the new list",
+  async () => {
+    using place = new VotePlace();
+    const b = { ...OWNER, node: "b", self: 0, bound: "10.0.0.1:2" };
+    for (const owner of [OWNER, b]) {
+      const file = await place.openUsual(owner);
+      file.storeList(0, false);
+      file.store({ epoch: owner === b ? 9 : 7, candidate: 0 });
+    }
+    const alone = await place.openUsual(await ownerOf("a 1"));
+    {
+      using _running = new VoteFileLock(place.usualPath(b), "b");
+      assert.deepEqual(await alone.switchStopped(), []);
+    }
+    const [switched] = await alone.switchStopped();
+    assert.deepEqual([switched!.own, switched!.floor, switched!.quarantineMs], [
+      [THREE_LINES[1]],
+      10,
+      1500,
+    ]);
+    assert.deepEqual(await alone.switchStopped(), []);
+    const again = await place.openUsual(b);
+    assert.deepEqual([again.lists.previous, again.vote.epoch], [[alone.lists.current], 9]);
+  },
+);
+
 ioTest("the file of a node that still runs with its previous list isn't taken over", async () => {
   using place = new VotePlace();
   await place.openUsual(OWNER);

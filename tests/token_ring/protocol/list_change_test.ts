@@ -114,3 +114,36 @@ Deno.test("a node of a running ring ignores other lists", () => {
   change.queried(1, { type: "query", incarnation: 5, isChanging: true }, 0);
   assert.equal(change.wait, null);
 });
+
+Deno.test("a ring stops for an older one, until a majority of that has joined it", () => {
+  const { change, report } = node({});
+  change.establish();
+  change.yieldTo(1, [1, 2, 9], 0);
+  report(3, { isEstablished: true });
+  assert.deepEqual(change.wait, { reason: "other-list", missing: [1, 2, 9] });
+  assert.equal(change.yieldsToToken, false);
+  report(1, { previous: [[1, 2, 9]], floor: 5 });
+  assert.notEqual(change.wait, null);
+  report(2, { previous: [[1, 2, 9]], floor: 7 });
+  assert.deepEqual([change.wait, change.floor], [null, 7]);
+  // A node of the older ring takes a while to notice that it has no quorum.
+  change.yieldTo(9, [1, 2, 9], 2);
+  assert.equal(change.wait, null);
+});
+
+Deno.test("a stopped machine counts with its floor, once its last promise has expired", () => {
+  const { change } = node({ previous: [[0, 8, 9]], floor: 4 });
+  change.switched({ ids: [8], previous: [[0, 8, 9]], floor: 6, quarantineMs: LEASE_MS }, 0);
+  assert.notEqual(change.wait, null);
+  change.tick(LEASE_MS);
+  assert.deepEqual([change.wait, change.floor], [null, 6]);
+});
+
+Deno.test("a machine counts as dead a lease after another has reported from its address", () => {
+  const { change, report } = node({ previous: [[0, 8, 9]], successors: new Map([[8, 1]]) });
+  report(1);
+  change.tick(LEASE_MS);
+  assert.notEqual(change.wait, null);
+  change.tick(2 * LEASE_MS);
+  assert.deepEqual([change.wait, change.floor], [null, DEAD_EPOCHS]);
+});
