@@ -69,6 +69,7 @@ ioTest("everything still happens to token rings", async () => {
   await check(planRings(parseOptions(tokenring, SWARM)), 250, [
     "grants of the lock: received after the lease",
     "datagrams lost to full buffers",
+    "a token was replaced while the lock was still in use",
   ]);
 });
 

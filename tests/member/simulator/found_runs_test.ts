@@ -68,6 +68,21 @@ const FOUND: Readonly<Record<string, string>> = {
     "--seed 25192 --per-machine 3 --discovery manager --addresses forwarded " +
     "--partitions 2 --partition-max 14s --down-max 367.936ms --replacements 2 --resizes 2 " +
     "--manager-restarts 2 --manager-resets 58.4% --fault-period 14s",
+  "two branches of a group admit the same joiner":
+    "--seed 1000005614 --partitions 2 --partition-max 7s --side-crashes 47.4% --removals 2 " +
+    "--wrong-removals 100% --fault-period 7s",
+  "only the first member of a group hears of a second one":
+    "--seed 1000002649 --peers 5 --per-machine 3 --discovery manager --addresses name " +
+    "--partitions 1 --partition-max 14s --replacements 1 --manager-restarts 3 " +
+    "--manager-resets 73.7%",
+  "the winning side shrinks while the other gives way":
+    "--seed 1000001986 --per-machine 2 --discovery manager --delay-min 20.593ms " +
+    "--partition-max 14s --replacements 1 --resizes 2 --manager-restarts 1 --manager-resets " +
+    "86% --fault-period 14s",
+  "a joiner with another file gets answers only at its source":
+    "--seed 1000004333 --peers 2 --addresses name --partition-max 2s --link-cuts 1 " +
+    "--proxy-failures 1 --address-changes 1 --replacements 1 --resizes 1 --transfer-faults 2 " +
+    "--transfer-delay 72.781ms --manager-restarts 1 --removals 2",
 };
 
 for (const [what, words] of Object.entries(FOUND)) {

@@ -435,7 +435,10 @@ Deno.test("faults have their spans, in which nothing happens at whom they strike
       })),
     );
     for (const { kind, process, at, end } of faults) {
-      assert.equal(kind === "crash", end === null);
+      // A one-way fault may last for ever, too.
+      if (kind !== "partition" || options.oneWayFaults === 0) {
+        assert.equal(kind === "crash", end === null);
+      }
       assert.ok(at <= options.faultPeriodMs && (end ?? 0) <= options.faultPeriodMs);
       if (kind !== "pause" && kind !== "crash") continue;
       const ats = [...result.run.journals.get(process!)!.columns().at];
