@@ -102,7 +102,9 @@ export class ListNames {
         return "the machines file has changed: waiting for " +
           (names.length === 0
             ? "this node's last promise to expire"
-            : `${listed(names)} to finish the change; the status there says what is missing. Start ` +
+            : `${
+              listed(names)
+            } to finish the change; the status there says what is missing. Start ` +
               "any of them that has stopped; if it is gone for good, restart this node");
       }
       case "other-list":

@@ -72,7 +72,11 @@ export interface RingListsPort {
   /** How long ago the node first had a quorum; null if it has none now. */
   readonly ageMs: () => Millis | null;
   /** The machine `sender` runs with a list that isn't this ring's, and may have told its age. */
-  readonly sawOtherList: (sender: RingMachine, list: readonly RingMachine[], ageMs?: Millis) => void;
+  readonly sawOtherList: (
+    sender: RingMachine,
+    list: readonly RingMachine[],
+    ageMs?: Millis,
+  ) => void;
 }
 
 /** Encodes and decodes the datagrams of a node, in all lists that it knows. */
@@ -150,7 +154,13 @@ export class RingLists {
     const [oldest] = this.#strangers.keys();
     if (this.#strangers.size >= MAX_STRANGERS) this.#strangers.delete(oldest!);
     const stranger: Stranger = {
-machines: [], askedAt: -Infinity, questions: 0, kept: [], senders: new Map(), isOther: false };
+      machines: [],
+      askedAt: -Infinity,
+      questions: 0,
+      kept: [],
+      senders: new Map(),
+      isOther: false,
+    };
     this.#strangers.set(group, stranger);
     return stranger;
   }

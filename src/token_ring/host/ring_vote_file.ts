@@ -14,7 +14,15 @@ import { MAX_EPOCH, MAX_NODES, MAX_PREVIOUS, type Vote } from "../protocol/messa
 import type { RingMachine } from "../wire/ring_lists.ts";
 import { nameIn } from "./ring_machines.ts";
 import { VoteFileLock } from "./vote_file_lock.ts";
-import { inherit, type Inheritance, isSameAddress, isSameRing, listsAfterSwitch, MAX_EARLIER, withList } from "./ring_lineage.ts";
+import {
+  inherit,
+  type Inheritance,
+  isSameAddress,
+  isSameRing,
+  listsAfterSwitch,
+  MAX_EARLIER,
+  withList,
+} from "./ring_lineage.ts";
 import {
   array,
   boolean,
@@ -181,7 +189,8 @@ export class RingVoteFile {
         continue;
       }
       // An earlier version leaves a file for each list. The latest tells which one the node had.
-      const isLater = isFirst || (found.lists === undefined && writtenAt(otherPath) > writtenAt(path));
+      const isLater = isFirst ||
+        (found.lists === undefined && writtenAt(otherPath) > writtenAt(path));
       const other = isLater ? await withList(found, owner) : found;
       if (isSameRing(other, owner)) {
         locks.use(new VoteFileLock(otherPath, owner.node));
@@ -326,16 +335,16 @@ export class RingVoteFile {
 }
 
 function write(path: string, contents: Contents, lock: VoteFileLock | undefined): void {
-    const folder = dirname(path);
-    const draft = join(folder, `.${basename(path)}.new`);
-    try {
-      writeDurably(draft, `${JSON.stringify(contents, null, 2)}\n`);
-      if (lock === undefined) Deno.renameSync(draft, path);
-      else lock.replace(draft, path);
-      syncFolder(folder);
-    } catch (error) {
-      throw new VoteFileError(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
-    }
+  const folder = dirname(path);
+  const draft = join(folder, `.${basename(path)}.new`);
+  try {
+    writeDurably(draft, `${JSON.stringify(contents, null, 2)}\n`);
+    if (lock === undefined) Deno.renameSync(draft, path);
+    else lock.replace(draft, path);
+    syncFolder(folder);
+  } catch (error) {
+    throw new VoteFileError(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
+  }
 }
 
 /**

@@ -197,7 +197,7 @@ export class ListChange {
     for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
     if (report.previous.length === 0) this.#changing.delete(from);
     // The older ring may go on without the node that told of it.
-    if (!this.#isYielding) for (const id of report.ids) this.#otherLists.delete(id);
+    if (!this.#isYielding) { for (const id of report.ids) this.#otherLists.delete(id); }
     this.#decide(now);
   }
 

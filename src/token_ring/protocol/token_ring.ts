@@ -277,7 +277,9 @@ export class TokenRing {
       case "hello":
         this.#greeted(from, message, now);
         // It may have started after this node's last greeting, and wait to hear all machines.
-        if (isFirst && !this.#membership.isMember && !this.#isLeaving) this.#outbox.send(from, this.#hello);
+        if (isFirst && !this.#membership.isMember && !this.#isLeaving) {
+          this.#outbox.send(from, this.#hello);
+        }
         break;
       case "want":
         this.#receiveWant(from, message, now);

@@ -69,6 +69,15 @@ for (const names of [["a", "b"], ["a", "b", "c"], ["a", "b", "c", "d", "e", "f"]
   });
 }
 
+Deno.test("a minority doesn't outbid the majority when only connections are refused", () => {
+  const { world, programs } = partitioned(["a", "b", "c", "d", "e"]);
+  world.setFate(() => [30]);
+  const [majority, minority] = [programs.slice(0, 3), programs.slice(3)];
+  reject(majority, minority);
+  majority[0]!.say("later");
+  assert.ok(world.runUntil(() => majority.every(({ list }) => list.length === 1), 900));
+});
+
 Deno.test("every member of a minority learns that it is cut off, and from whom", () => {
   const { world, partition, programs } = partitioned(["a", "b", "c", "d", "e"]);
   const minority = programs.slice(3);

@@ -75,6 +75,7 @@ export class GroupFinder {
   readonly #recovery: Recovery;
   readonly #numbers: GroupNumbers;
   readonly #lookAround: Repeat;
+  readonly #relays = new Repeat(LOOK_AROUND_MS / 2, LOOK_AROUND_MS / 2);
   /** Limits the requests to groups with another list, whose answers may look like announcements. */
   readonly #inquiries = new Repeat(ANNOUNCE_MS / 2, ANNOUNCE_MS / 2);
   #group: LastingGroup;
@@ -498,6 +499,7 @@ export class GroupFinder {
       }
     } else if (current !== null) {
       if (view === 0) this.#tellTerms(members, current.number);
+      this.#relay(message, now);
       this.#confront(current, { group, members }, now);
     } else if (this.#isOutside && !this.#gathering.isAnswered(now)) {
       this.isMerging ||= this.#lastView > 0;
@@ -534,9 +536,7 @@ export class GroupFinder {
       }
     }
     if (isSameGroup && view < current.number && !this.#isWithoutQuorum) return true;
-    if (this.#options.isCareful && !isSameGroup && this.isFirst && !isOurs(from)) {
-      this.#relay({ group, members });
-    }
+    if (this.#options.isCareful && !isSameGroup) this.#relay(message, now);
     this.#confront(current, { group, members }, now);
     return false;
   }
@@ -572,11 +572,11 @@ export class GroupFinder {
     return true;
   }
 
-  /** Tells its own members of another group, whose answers may reach only this one: their host names can
-   * lead to members there. All must give way together, or the rest would admit the first again. */
-  #relay({ group, members }: Side): void {
+  /** Tells its own members of another group, which may reach only this one: their host names can lead
+   * to members there. All must give way together, or the rest would lose their quorum, or admit it again. */
+  #relay({ group, from, news }: ViewMessage, now: Millis): void {
     const { self, view } = this.#group;
-    const news = { type: "inside", members } as const;
+    if (this.#members.some(({ id }) => id === from.id) || !this.#relays.due(now)) return;
     for (const member of this.#members) {
       if (member.id !== self.id) {
         this.#tell(member, { group, view: view!.number, from: self, news });

@@ -210,7 +210,7 @@ export class MemberWatch {
    * next ticks do so until they answer. */
   ask(needed: readonly ProcessId[], now: Millis): void {
     for (const [p, sign] of this.#signs.entries()) {
-      const isNeeded = needed.includes(p) && !this.#wards.includes(p) && !sign.hasEnded;
+      const isNeeded = needed.includes(p) && !this.#wards.includes(p) && !sign.isDead;
       if (isNeeded) sign.ask(ASKED_AFTER * this.#patienceMs, now);
       else if (!sign.isSilent) sign.isAsked = false;
     }

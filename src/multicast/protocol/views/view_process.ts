@@ -244,10 +244,7 @@ export class ViewProcess implements GroupOutbox {
   /** Whether the members that can be heard are too few to go on, and have been for a while. */
   isHalted(now: Millis): boolean {
     if (now - this.frozenAt < HALTED_MS || this.#succession.decided !== null) return false;
-    const { length: size } = this.view.members;
-    const present = [...this.view.members.keys()].filter((p) => !this.#watch.isUnheard(p));
-    const minority = this.#minority(present);
-    return !isQuorum(size, present.length, minority.dead.length, () => this.#mayGoOn(minority));
+    return !this.#hearsQuorum;
   }
 
   /** The members that this one waits for. */
@@ -441,6 +438,19 @@ export class ViewProcess implements GroupOutbox {
     return this.#remainder === null || this.#remainder.obtain(cut, sources, this.roundTripMs, now);
   }
 
+  /** Whether the members that it hears may decide. */
+  get #hearsQuorum(): boolean {
+    const { members } = this.view;
+    const present = [...members.keys()].filter((p) => !this.#watch.isUnheard(p));
+    const minority = this.#minority(present);
+    return isQuorum(
+      members.length,
+      present.length,
+      minority.dead.length,
+      () => this.#mayGoOn(minority),
+    );
+  }
+
   #minority(survivors: readonly ProcessId[]): Minority {
     const { members } = this.view;
     return {
@@ -461,7 +471,8 @@ export class ViewProcess implements GroupOutbox {
   #beginIfWanted(now: Millis): void {
     const { isCoordinating, isFrozen, decided } = this.#succession;
     const { roundTripMs } = this;
-    const isWanted = !isCoordinating && decided === null &&
+    // A member that hears no quorum would only outbid a coordinator that does.
+    const isWanted = !isCoordinating && decided === null && (!isFrozen || this.#hearsQuorum) &&
       (isFrozen || this.#watch.isSomebodyMissed || this.#leaving.size > 0 ||
         (this.#mayLetIn && this.#ready().length > 0));
     if (!this.#turn.take(isWanted, roundTripMs, now)) return;
