@@ -161,14 +161,18 @@ export class Actor {
   }
 
   /** Hands a request to its term; no time passes. */
-  give(type: Request["type"], id: string, request = `${this.#name}-${++this.#requests}`): void {
+  give(
+    type: Exclude<Request["type"], "move">,
+    id: string,
+    request = `${this.#name}-${++this.#requests}`,
+  ): void {
     const words = { address: ADDRESS, takeOver: true, payload: new Uint8Array(1) };
     this.term!.request(0, { type, id, request, ...words });
     this.watchDeadline();
   }
 
   /** The same, with time for the answer. Returns its number. */
-  ask(type: Request["type"], id: string, request?: string): number | undefined {
+  ask(type: Exclude<Request["type"], "move">, id: string, request?: string): number | undefined {
     this.give(type, id, request);
     this.#stage.pass(20);
     return this.seq;
