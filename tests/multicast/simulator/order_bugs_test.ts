@@ -57,7 +57,7 @@ const SEEN_ON: ReadonlyMap<string, number> = new Map([
   ["half-message", 61],
   ["vote-after-restart", 24],
   ["outsider-delivers", 24],
-  ["accepted-unseen", 487],
+  ["accepted-unseen", 386],
 ]);
 
 /** In so many runs no mistake shows as a crash of the protocol or as garbage. */

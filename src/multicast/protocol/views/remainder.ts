@@ -53,6 +53,8 @@ export class Remainder {
   readonly #given = new Map<number, Transfer>();
   #request: Request | null = null;
   #requests = 0;
+  /** The sources that have been asked since all had their turn. */
+  readonly #asked = new Set<ProcessId>();
 
   /** What has come since the member stopped. */
   readonly #segments: Segment[] = [];
@@ -92,7 +94,11 @@ export class Remainder {
     const others = sources.filter((p) => p !== this.#self);
     if (others.length === 0) return false;
     this.#endRequest();
-    const from = others[this.#requests++ % others.length]!;
+    // The order of the sources can change, so a counter might pick the same dead one again.
+    if (others.every((p) => this.#asked.has(p))) this.#asked.clear();
+    const from = others.find((p) => !this.#asked.has(p))!;
+    this.#asked.add(from);
+    this.#requests++;
     const run = transferRunOf(this.#view, this.#self, this.#requests);
     this.#request = {
       from,
