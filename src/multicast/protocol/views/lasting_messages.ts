@@ -101,7 +101,7 @@ export class LastingMessages {
    * @param isWanted Whether somebody needs the application's part of it. */
   state(isWanted: boolean): GroupState {
     const application = isWanted ? this.#application.save() : NOTHING;
-    return { delivered: this.counts.delivered, application };
+    return { delivered: this.counts.delivered, ahead: this.counts.ahead, application };
   }
 
   /** A view begins, without any of the messages that aren't settled. */
@@ -120,6 +120,7 @@ export class LastingMessages {
    * among them. */
   restore(state: GroupState, self: number): void {
     this.counts.take(state);
+    if (state.ahead !== undefined) this.counts.skip(state.ahead);
     this.#own.settle(state.delivered.get(self) ?? 0);
     this.#application.restore(state.application);
   }

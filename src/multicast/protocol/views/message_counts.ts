@@ -49,7 +49,17 @@ export class MessageCounts {
 
   /** The others go on without this process. */
   leave(): void {
-    for (const [id, count] of this.delivered) {
+    this.skip(this.delivered);
+  }
+
+  /** The counts that are higher here than in the group. */
+  get ahead(): ReadonlyMap<number, number> {
+    return new Map([...this.#ahead].filter(([id, count]) => count > (this.delivered.get(id) ?? 0)));
+  }
+
+  /** The application has this many messages of each process, whatever the group has delivered. */
+  skip(counts: ReadonlyMap<number, number>): void {
+    for (const [id, count] of counts) {
       this.#ahead.set(id, Math.max(count, this.#ahead.get(id) ?? 0));
     }
   }

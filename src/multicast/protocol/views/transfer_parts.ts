@@ -21,6 +21,9 @@ const SEGMENT_HEAD_BYTES = 9;
 export interface GroupState {
   /** How many messages of each process have been delivered, by its `id`. */
   readonly delivered: ReadonlyMap<number, number>;
+  /** The counts that are higher in the application's state: in `fifo` and `causal` order, a provider may
+   * have delivered messages before it was excluded that the group will deliver only later. */
+  readonly ahead?: ReadonlyMap<number, number>;
   /** What the application makes of them. */
   readonly application: Uint8Array;
 }
@@ -31,8 +34,15 @@ export function countsOf(members: readonly Member[], { delivered }: GroupState):
 }
 
 /** Cuts a state into parts. */
-export function* partsOfState({ delivered, application }: GroupState): Generator<Uint8Array> {
-  yield writePositions([...delivered]);
+export function* partsOfState(
+  { delivered, ahead, application }: GroupState,
+): Generator<Uint8Array> {
+  // A process that is ahead has two entries. Earlier releases read only the second.
+  const extra = [...ahead ?? []];
+  const missing = extra.filter(([id]) => !delivered.has(id)).map((
+    [id],
+  ): [number, number] => [id, 0]);
+  yield writePositions([...extra, ...delivered, ...missing]);
   for (let at = 0; at < application.length; at += PART_BYTES) {
     yield application.subarray(at, at + PART_BYTES);
   }
@@ -41,12 +51,15 @@ export function* partsOfState({ delivered, application }: GroupState): Generator
 /** Puts a state together. */
 export function readState([first, ...rest]: readonly Uint8Array[]): GroupState {
   const delivered = new Map<number, number>();
+  const ahead = new Map<number, number>();
   // If it was cut off, only whole positions count.
   for (let i = 0; first !== undefined && i + 1 <= positionCount(first); i++) {
-    delivered.set(processAt(first, i), seqAt(first, i));
+    const id = processAt(first, i);
+    if (delivered.has(id)) ahead.set(id, delivered.get(id)!);
+    delivered.set(id, seqAt(first, i));
   }
   const bytes = rest.reduce((sum, { length }) => sum + length, 0);
-  return { delivered, application: join(rest, bytes) };
+  return { delivered, ...(ahead.size > 0 && { ahead }), application: join(rest, bytes) };
 }
 
 /** Writes each segment as a part. */

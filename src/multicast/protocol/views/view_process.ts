@@ -399,8 +399,9 @@ export class ViewProcess implements GroupOutbox {
       if (this.frozenAt === Infinity) this.#watch.ask(this.process.needed, now);
       else if (now - this.frozenAt >= HALTED_MS && !this.#succession.isCoordinating) {
         // The coordinator may lack a quorum. This member only knows once it has tried the missing too.
-        const missed = [...this.view.members.keys()].filter((p) => this.#watch.isMissed(p));
-        this.#watch.ask(missed, now);
+        // Without a quorum of its own it tries all, so that it can report whom it doesn't hear.
+        const all = [...this.view.members.keys()].filter((p) => p !== this.self);
+        this.#watch.ask(this.#hearsQuorum ? all.filter((p) => this.#watch.isMissed(p)) : all, now);
       }
     }
     this.#watch.trackContact(this.frozenAt === Infinity, now);

@@ -50,3 +50,11 @@ Deno.test("of a state that is cut off, nothing is read that isn't there", () => 
   assert.deepEqual(readState([positions!.subarray(0, 15)]).delivered, new Map([[7, 3]]));
   assert.deepEqual(readState([]).delivered, new Map());
 });
+
+Deno.test("a state says which messages its provider has delivered ahead of the group", () => {
+  const ahead = new Map([[2, 5], [7, 1]]);
+  const state = { delivered: new Map([[1, 3], [2, 4]]), ahead, application: new Uint8Array(0) };
+  const read = readState([...partsOfState(state)]);
+  assert.deepEqual(read.ahead, ahead);
+  assert.deepEqual(read.delivered, new Map([[1, 3], [2, 4], [7, 0]]));
+});
