@@ -403,3 +403,9 @@ browserTest(
     assert.deepEqual(browser.requests, []);
   },
 );
+
+browserTest("a report without pictures shows its findings", async (browser) => {
+  const story = ["one-sequence was violated.", "0.027 s: a starts."];
+  const page = await browser.openReport({ ...report, orders: [], story });
+  assert.deepEqual(await page.locator("#verdict p").allInnerTexts(), story);
+});

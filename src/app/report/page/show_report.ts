@@ -17,12 +17,14 @@ import { persistentSection } from "../../../persistent/report/page/persistent_se
 import { ringSection } from "../../../token_ring/report/page/ring_section.ts";
 import { TRIAL_SECTIONS } from "../../../trial/report/page/trial_sections.ts";
 import { type PageContext, type Section, Selection } from "../../../report/page/section.ts";
+import { summarySection } from "../../../report/page/summary_section.ts";
 import { themeButton } from "../../../report/page/theme.ts";
 import { verdictSection } from "../../../report/page/verdict/verdict_table.ts";
 
 /** The sections, from top to bottom. */
 const SECTIONS: readonly Section[] = [
   verdictSection,
+  summarySection,
   ...TRIAL_SECTIONS,
   ringSection,
   gossipSection,

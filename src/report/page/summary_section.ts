@@ -1,0 +1,17 @@
+/**
+ * The findings of a report that has no pictures, such as that of a simulated group of programs.
+ *
+ * @module
+ */
+
+import { h, sectionElement } from "./elements.ts";
+import type { PageContext } from "./section.ts";
+
+/** Creates the section; null if a protocol's own section shows the findings. */
+export function summarySection({ report }: PageContext): HTMLElement | null {
+  const { orders, ring, gossip, persistent, trial = null, story } = report;
+  const hasOwnSection = orders.length > 0 || (ring ?? gossip ?? persistent ?? trial) !== null;
+  if (hasOwnSection || story.length === 0) return null;
+  const sentences = story.map((sentence) => h("p", { class: "story" }, sentence));
+  return sectionElement("verdict", "Verdict", ...sentences);
+}
