@@ -19,7 +19,9 @@ import {
 } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Acknowledgement, CoordinatorEvent } from "../host/coordinator_news.ts";
-import { JetStream, type NatsPlace, Unusable } from "../host/replication/jet_stream.ts";
+import { JetStream } from "../host/replication/jet_stream.ts";
+import type { NatsPlace } from "../host/replication/nats_connection.ts";
+import { Unusable } from "../host/replication/nats_errors.ts";
 import { Disturbed, ReplicatedStore } from "../host/replication/migration.ts";
 import { ReplicaHost } from "../host/replication/replica_host.ts";
 import { findAcknowledgement, isUncertain } from "../host/replication/acknowledgement.ts";

@@ -10,7 +10,7 @@ import { quote } from "../../core/cli/quote.ts";
 import { parseAddress } from "../../core/cli/values/address.ts";
 import { file } from "../../core/cli/values/path.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
-import type { NatsPlace } from "../host/replication/jet_stream.ts";
+import type { NatsPlace } from "../host/replication/nats_connection.ts";
 
 /** The port and the name, unless the URL has others. */
 const NATS_PORT = 4222;

@@ -5,28 +5,18 @@
  * @module
  */
 
-import { isIP, Socket } from "node:net";
-import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import {
-  DiscardPolicy,
   jetstream,
   JetStreamApiCodes,
-  JetStreamApiError,
   type JetStreamClient,
   type JetStreamManager,
   jetstreamManager,
-  RetentionPolicy,
-  StorageType,
   type StreamInfo,
 } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
-import { connect, errors, type NatsConnection } from "@nats-io/transport-node";
-import { fileReason } from "../../../core/host/files.ts";
-import { type Address, formatAddress } from "../../../core/protocol/address.ts";
+import { errors, type NatsConnection } from "@nats-io/transport-node";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { TransientError } from "../../../core/host/transient_error.ts";
 import type { Pong } from "../../protocol/replication/entries.ts";
-import { MAX_ENTRY_BYTES } from "../../protocol/replication/limits.ts";
 import { type Call, StreamFailure } from "../../protocol/replication/tasks.ts";
 import {
   decodeCheckpoint,
@@ -35,27 +25,10 @@ import {
   encodeEntry,
   encodePlain,
 } from "../../wire/stored_data.ts";
-
-/** Where a replicated store is, and how to get in. */
-export interface NatsPlace {
-  readonly servers: readonly Address[];
-  /** Of the stream and of the bucket. */
-  readonly name: string;
-  /** Whether to insist on TLS. It is used anyway if the servers do. */
-  readonly isTls: boolean;
-  readonly user?: string | undefined;
-  readonly pass?: string | undefined;
-  readonly token?: string | undefined;
-  /** The file with the certificate of the authority that the servers' certificates are from. */
-  readonly caFile?: string | undefined;
-}
-
-/** The servers can't be used as they are, so the command ends instead of waiting. If the cause is
- * transient, a later start may succeed. */
-export class Unusable extends Error {}
-
-/** Marks our streams and buckets, and says their format. */
-const DESCRIPTION = "A part of an mpcomm coordinator's store, format 1";
+import { connectToNats, type NatsPlace } from "./nats_connection.ts";
+import { codeOf, explain, Unusable } from "./nats_errors.ts";
+import { StreamAdmin } from "./stream_admin.ts";
+import { entrySubject } from "./stream_config.ts";
 
 /** The one key of the bucket. */
 const KEY = "checkpoint";
@@ -70,14 +43,6 @@ const CONFLICTS: readonly number[] = [
   JetStreamApiCodes.StreamWrongLastSequenceUnknown,
 ];
 
-// The library (3.4.0) takes all listeners off a socket that it is done with, or hands on. An error that
-// comes just then, such as a reset by a server that was killed, would end the process.
-const { removeAllListeners } = Socket.prototype;
-Socket.prototype.removeAllListeners = function (this: Socket, ...names: [string?]) {
-  removeAllListeners.apply(this, names);
-  return names.length === 0 ? this.on("error", () => {}) : this;
-};
-
 /** A connection to the servers, which moves to another one when its own fails. */
 export class JetStream {
   readonly #place: NatsPlace;
@@ -85,6 +50,7 @@ export class JetStream {
   readonly #client: JetStreamClient;
   readonly #manager: JetStreamManager;
   readonly #bucket: KV;
+  readonly #admin: StreamAdmin;
   readonly #subject: string;
   /** Ends calls that are under way. */
   readonly #cancels = new Set<(outcome: StreamFailure) => void>();
@@ -95,30 +61,7 @@ export class JetStream {
    *
    * @throws {Unusable | Error} in one line; after a plain `Error`, another attempt may succeed. */
   static async connect(place: NatsPlace): Promise<JetStream> {
-    const { servers, isTls, user, pass, token, caFile } = place;
-    const connection = await connect({
-      ...JSON.parse(JSON.stringify({ user, pass, token })), // Without those that are undefined.
-      ...(isTls || caFile ? { tls: await tlsOptions(place) } : {}),
-      ...{ servers: servers.map(formatAddress), name: "mpcomm coordinator", timeout: CALL_MS },
-      ...{ maxReconnectAttempts: -1, reconnectTimeWait: 200, ignoreAuthErrorAbort: true },
-      // A server that is stopped or cut off is left after two pings without an answer.
-      ...{ pingInterval: 1000, maxPingOut: 2, noAsyncTraces: true },
-    }).catch((error) => {
-      throw connectError(error);
-    });
-    const { jetstream: isEnabled, max_payload: maxBytes } = connection.info!;
-    if (!isEnabled) {
-      await connection.close();
-      throw new Unusable("the server runs without JetStream: start it with --jetstream", {
-        cause: new TransientError("A server also disables JetStream when its disk is full"),
-      });
-    }
-    if (maxBytes < MAX_ENTRY_BYTES + 128) {
-      await connection.close();
-      throw new Unusable(
-        `the server's max_payload is ${maxBytes} bytes: messages need its default, 1 MB`,
-      );
-    }
+    const connection = await connectToNats(place);
     const options = { timeout: CALL_MS, checkAPI: false };
     const client = jetstream(connection, options);
     const manager = await jetstreamManager(connection, options);
@@ -138,7 +81,8 @@ export class JetStream {
     this.#client = client;
     this.#manager = manager;
     this.#bucket = bucket;
-    this.#subject = `mpcomm.${place.name}.entries`;
+    this.#admin = new StreamAdmin(place, connection, client, manager);
+    this.#subject = entrySubject(place.name);
     this.#forbidden.promise.catch(() => {}); // It may not be awaited.
     void this.#followConnection();
   }
@@ -159,68 +103,19 @@ export class JetStream {
     return this.#connection.info;
   }
 
-  /** What the servers know of the stream; null if there is none.
-   *
-   * @throws {Unusable | Error} in one line, as {@linkcode connect}. */
-  async describe(): Promise<StreamInfo | null> {
-    const { name } = this.#place;
-    const [stream] = await Promise.all([
-      this.#describe(name, `the stream ${name}`),
-      this.#describe(`KV_${name}`, `the bucket ${name}`),
-    ]);
-    return stream;
+  /** See {@linkcode StreamAdmin.describe}. */
+  describe(): Promise<StreamInfo | null> {
+    return this.#admin.describe();
   }
 
-  async #describe(stream: string, what: string): Promise<StreamInfo | null> {
-    try {
-      const info = await this.#manager.streams.info(stream);
-      refuseUnfit(info, what);
-      return info;
-    } catch (error) {
-      if (codeOf(error) === JetStreamApiCodes.StreamNotFound) return null;
-      throw error instanceof Unusable ? error : new Error(explain(error));
-    }
+  /** See {@linkcode StreamAdmin.create}. */
+  create(): Promise<void> {
+    return this.#admin.create();
   }
 
-  /** Makes the stream and the bucket, unless they are there: on three servers of a cluster, or on five
-   * if that many are named. They have no limits of age or size, since only the td rule may drop
-   * messages.
-   *
-   * @throws {Unusable | Error} in one line, as {@linkcode connect}. */
-  async create(): Promise<void> {
-    const { name, servers } = this.#place;
-    const known = await this.describe();
-    const replicas = known?.config.num_replicas ??
-      (!this.server?.cluster ? 1 : servers.length < 5 ? 3 : 5);
-    try {
-      if (known === null) {
-        await this.#manager.streams.add({
-          ...{ name, description: DESCRIPTION, subjects: [this.#subject], num_replicas: replicas },
-          ...{ storage: StorageType.File, retention: RetentionPolicy.Limits },
-          ...{ discard: DiscardPolicy.New, allow_direct: true },
-        });
-      }
-      await new Kvm(this.#client).create(name, {
-        description: DESCRIPTION,
-        replicas,
-        history: 1,
-        allow_direct: false,
-      });
-    } catch (error) {
-      throw new Error(`the stream can't be made on ${replicas} servers: ${explain(error)}`);
-    }
-  }
-
-  /** Deletes the stream and the bucket, if they are there.
-   *
-   * @throws {Unusable | Error} in one line, as {@linkcode connect}. */
-  async destroy(): Promise<void> {
-    await this.describe(); // Nothing of another program is deleted.
-    for (const stream of [`KV_${this.#place.name}`, this.#place.name]) {
-      await this.#manager.streams.delete(stream).catch((error) => {
-        if (codeOf(error) !== JetStreamApiCodes.StreamNotFound) throw new Error(explain(error));
-      });
-    }
+  /** See {@linkcode StreamAdmin.destroy}. */
+  destroy(): Promise<void> {
+    return this.#admin.destroy();
   }
 
   /** Answers pings for the coordinator of this name. */
@@ -322,24 +217,6 @@ export class JetStream {
   }
 }
 
-/** The library checks a server that is named by its IP address against "localhost". Here it may have
- * any of the addresses that are named.
- *
- * @throws {Unusable} if the authority's file can't be read. */
-async function tlsOptions({ servers, caFile }: NatsPlace) {
-  const hosts = servers.map(({ host }) => host);
-  const check = (name: string, certificate: PeerCertificate) => {
-    const names = hosts.filter((host) => host === name || name === "localhost" && isIP(host) !== 0);
-    const failures = (names.length > 0 ? names : [name])
-      .map((one) => checkServerIdentity(one, certificate));
-    return failures.includes(undefined) ? undefined : failures[0];
-  };
-  const ca = caFile && await Deno.readTextFile(caFile).catch((error) => {
-    throw new Unusable(`NATS_CA: ${caFile}: ${fileReason(error)}`, { cause: error });
-  });
-  return { checkServerIdentity: check, ...(ca ? { ca } : {}) };
-}
-
 /** The library's buffers are views that it may reuse. */
 function decoded<T>(what: string, decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T {
   try {
@@ -347,64 +224,4 @@ function decoded<T>(what: string, decode: (bytes: Uint8Array) => T, bytes: Uint8
   } catch {
     throw new Error(`${what} is damaged, or was written by another program`);
   }
-}
-
-/** @throws {Unusable} if a stream, or that of a bucket, is somebody else's, or would drop what is needed. */
-function refuseUnfit({ config }: StreamInfo, what: string): void {
-  if (config.description !== DESCRIPTION) {
-    throw new Unusable(
-      `${what} belongs to another program, or another version of mpcomm: end the URL with another /NAME`,
-    );
-  }
-  const isBucket = config.subjects.some((subject) => subject.startsWith("$KV."));
-  const isLimited = config.max_msgs > 0 || config.max_bytes > 0;
-  const drops = config.max_age > 0 || !isBucket && config.max_msgs_per_subject > 0 ||
-    isLimited && config.discard === DiscardPolicy.Old;
-  if (drops) throw new Unusable(`${what} has been given a limit by which it drops messages`);
-  if (!isBucket && !config.allow_direct) throw new Unusable(`${what} needs allow_direct`);
-}
-
-function codeOf(error: unknown): number | undefined {
-  return error instanceof JetStreamApiError ? error.code : undefined;
-}
-
-function connectError(error: Error): Error {
-  if (error instanceof errors.AuthorizationError) {
-    return new Unusable("the server refuses the user, password or token");
-  }
-  const isTls = /certificate|\btls\b|UnknownIssuer/i.test(error.message);
-  // A server that ends during the handshake is unreachable, like one that ends before it.
-  if (!isTls || /socket disconnected|handshake eof/.test(error.message)) {
-    return new Error(`no NATS server answers (${error.message.split("\n")[0] || "refused"})`);
-  }
-  // Deno gives this message for an unknown authority, but also for a certificate that has expired or
-  // isn't valid yet, as when the clock is behind after a boot.
-  if (/unable to verify the first certificate/.test(error.message)) {
-    const reason = `TLS fails: ${explain(error)} (check its dates, NATS_CA and the clock)`;
-    return new Unusable(reason, { cause: new TransientError(error.message) });
-  }
-  return new Unusable(`TLS fails: ${explain(error)}`);
-}
-
-/** The library says that JetStream isn't enabled whenever nobody takes a request. */
-function explain(error: unknown): string {
-  if (error instanceof errors.TimeoutError) return "the servers don't answer";
-  const { name, message, cause } = error as Error;
-  const refusal = [error, cause].find((one) => one instanceof errors.PermissionViolationError);
-  if (refusal !== undefined) {
-    return `the NATS login lacks the permission for a ${refusal.operation} on ${refusal.subject}`;
-  }
-  const isLeaderless = name === "JetStreamNotEnabled" ||
-    error instanceof errors.RequestError && error.isNoResponders() ||
-    /temporarily unavailable/.test(message);
-  if (isLeaderless) {
-    return "the servers have no leader for the stream: half of them are away, or it was deleted";
-  }
-  const isFull = /insufficient (?:storage )?resources|resource limits exceeded|maximum bytes/;
-  if (isFull.test(message)) {
-    return "the servers are full: give JetStream more room (max_file_store)";
-  }
-  return /no suitable peers/.test(message)
-    ? "fewer than that run with JetStream in this cluster, and have room"
-    : message.split("\n")[0]!;
 }

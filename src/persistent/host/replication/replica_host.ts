@@ -28,7 +28,8 @@ import type {
   RunningCoordinator,
 } from "../coordinator_news.ts";
 import { MachineClock, readBoot } from "../machine_time.ts";
-import { type JetStream, Unusable } from "./jet_stream.ts";
+import type { JetStream } from "./jet_stream.ts";
+import { Unusable } from "./nats_errors.ts";
 import { relay } from "./relay.ts";
 import { findAcknowledgement, isUncertain } from "./acknowledgement.ts";
 
