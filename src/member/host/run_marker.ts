@@ -9,8 +9,9 @@
 
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
+import { replaceDurably } from "../../core/host/durable_file.ts";
 import { fileReason } from "../../core/host/files.ts";
-import { replaceDurably, stateFolder } from "../../core/host/state_file.ts";
+import { stateFolder } from "../../core/host/state_folder.ts";
 
 const FORMAT = 1;
 

@@ -6,10 +6,11 @@
  */
 
 import { dirname, join } from "node:path";
+import { replaceDurably } from "../../core/host/durable_file.ts";
 import { fileReason } from "../../core/host/files.ts";
 import { outwardHosts } from "../../core/host/own_addresses.ts";
 import { ownBoot } from "../../core/host/process_identity.ts";
-import { replaceDurably, stateFolder } from "../../core/host/state_file.ts";
+import { stateFolder } from "../../core/host/state_folder.ts";
 import { type Address, isLoopback, isUnspecified } from "../../core/protocol/address.ts";
 import { array, type Check, nullable, oneOf, record, text } from "../../core/wire/validation.ts";
 import {

@@ -130,7 +130,7 @@ export class LogFile {
       }
     } catch (error) {
       await undo(file, written);
-      throw new Error(`Cannot write ${this.#path}: ${fileReason(error)}`, { cause: error });
+      throw cannotWrite(this.#path, error);
     }
     await undo(file, written);
     this.close();
@@ -217,7 +217,9 @@ async function takeOver(path: string, id: MemberId, mode: number | null) {
         await undoRotation(path, info);
         // Only if need be: the time of its last change says to which day it belongs.
         if (tail.length < info.size) await file.truncate(tail.length);
-        if (info.size === 0) await syncFolder(path);
+        if (info.size === 0) {
+          await syncFolder(path).catch((error) => Promise.reject(cannotWrite(path, error)));
+        }
         return { file, info, tail };
       }
     } catch (error) {
@@ -233,8 +235,12 @@ async function openFile(path: string, mode: number | null): Promise<Deno.FsFile>
     const options = { read: true, append: true, create: true };
     return await Deno.open(path, mode === null ? options : { ...options, mode: mode & 0o777 });
   } catch (error) {
-    throw new Error(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
+    throw cannotWrite(path, error);
   }
+}
+
+function cannotWrite(path: string, cause: unknown): Error {
+  return new Error(`Cannot write ${path}: ${fileReason(cause)}`, { cause });
 }
 
 async function examine(file: Deno.FsFile, path: string, id: MemberId) {

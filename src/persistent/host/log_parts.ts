@@ -45,7 +45,7 @@ export async function listParts(log: string): Promise<string[]> {
  * Makes a log's file its latest part, and puts a new one in its place. Returns that, open and locked.
  *
  * @param bytes What the new file begins with.
- * @throws {Error} what Deno throws, if that fails. Then all is as before.
+ * @throws {Error} what Deno throws, if that fails. Then the bytes are in no file.
  */
 export async function rotate(
   log: string,
@@ -71,7 +71,13 @@ export async function rotate(
     for (const left of [draft, part]) await Deno.remove(left).catch(() => {});
     throw error;
   }
-  await syncFolder(path);
+  try {
+    await syncFolder(path);
+  } catch (error) {
+    // The caller writes the bytes again, and syncs the folder when it opens an empty log.
+    await file.truncate(0).finally(() => file.close());
+    throw error;
+  }
   return file;
 }
 

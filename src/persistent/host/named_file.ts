@@ -4,6 +4,8 @@
  * @module
  */
 
+import * as durable from "../../core/host/durable_file.ts";
+
 /** Whether a path leads to this file. */
 export function isNamed({ ino, dev }: Deno.FileInfo, path: string): boolean {
   try {
@@ -20,12 +22,9 @@ export function folderOf(path: string): string {
   return path.replace(Deno.build.os === "windows" ? /[^/\\]*$/ : /[^/]*$/, "");
 }
 
-/** A new or removed name survives a crash of the machine only if its folder is on disk too. */
-export async function syncFolder(path: string): Promise<void> {
-  try {
-    using folder = await Deno.open(folderOf(path) || ".");
-    await folder.sync();
-  } catch {
-    // Some systems can't open folders, and needn't.
-  }
+/** Syncs the folder of a file: only then does its new or removed name survive a crash of the machine.
+ *
+ * @throws {Error} what Deno throws, if that change may be lost. */
+export function syncFolder(path: string): Promise<void> {
+  return durable.syncFolder(folderOf(path) || ".");
 }

@@ -177,12 +177,15 @@ export class QueueFile {
       await file.tryLock(true);
       await writeAt(file, 0, encoder.encode(lines.join("")));
       await Deno.rename(this.#draft, this.path);
+      await syncFolder(this.path);
     } catch (error) {
+      // It may have its name already. A message that is refused must not be sent after a restart.
+      const kept = lines.slice(0, 1 + this.messages.length).join("");
+      await file.truncate(encoder.encode(kept).length).catch(() => {});
       file.close();
       await Deno.remove(this.#draft).catch(() => {}); // The next start removes it.
       throw error;
     }
-    await syncFolder(this.path);
     this.#release();
     this.#file = file;
     this.#length = 0;
@@ -190,17 +193,20 @@ export class QueueFile {
   }
 
   async #remove(): Promise<void> {
-    await Deno.remove(this.path).catch((error) => {
-      if (!(error instanceof Deno.errors.NotFound)) throw error;
-    });
+    await Deno.remove(this.path).catch(unlessGone);
     this.#release();
-    await syncFolder(this.path);
+    await syncFolder(this.path).catch(unlessGone);
   }
 
   #release(): void {
     this.#file?.close();
     this.#file = null;
   }
+}
+
+/** Somebody else may have removed the file, or its whole folder. */
+function unlessGone(error: unknown): void {
+  if (!(error instanceof Deno.errors.NotFound)) throw error;
 }
 
 /** Writes bytes, and has them on disk. */

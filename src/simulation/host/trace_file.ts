@@ -7,7 +7,7 @@
  * @module
  */
 
-import { basename, dirname, join } from "node:path";
+import { replaceDurably } from "../../core/host/durable_file.ts";
 import { fileReason, overwrite, readTextFile } from "../../core/host/files.ts";
 import type { DirectedLink } from "../../core/host/links/topology.ts";
 import type { Millis } from "../../core/protocol/process.ts";
@@ -155,23 +155,13 @@ export async function writeRun(path: string, run: SavedRun): Promise<void> {
 }
 
 async function replace(path: string, text: string): Promise<void> {
-  const draft = join(dirname(path), `.${basename(path)}.new`);
   try {
-    await writeDurably(draft, text);
-    await Deno.rename(draft, path);
+    replaceDurably(path, text, { isOnlyWriter: true });
   } catch (error) {
-    await Deno.remove(draft).catch(() => {});
     // A file can be writable in a folder that isn't.
     if (!(error instanceof Deno.errors.PermissionDenied)) throw error;
     await overwrite(path, () => Deno.writeTextFile(path, text));
   }
-}
-
-async function writeDurably(path: string, text: string): Promise<void> {
-  using file = await Deno.open(path, { write: true, create: true, truncate: true });
-  const bytes = new TextEncoder().encode(text);
-  for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
-  await file.sync();
 }
 
 function matching(pattern: RegExp, expected: string): Check<string> {

@@ -35,6 +35,7 @@ import {
   record,
   text,
 } from "../../core/wire/validation.ts";
+import { replaceDurably } from "../../core/host/durable_file.ts";
 import { fileReason, readBoundedFile } from "../../core/host/files.ts";
 import { pause } from "../../core/host/pause.ts";
 import { unlessTransient } from "../../core/host/transient_error.ts";
@@ -335,13 +336,11 @@ export class RingVoteFile {
 }
 
 function write(path: string, contents: Contents, lock: VoteFileLock | undefined): void {
-  const folder = dirname(path);
-  const draft = join(folder, `.${basename(path)}.new`);
   try {
-    writeDurably(draft, `${JSON.stringify(contents, null, 2)}\n`);
-    if (lock === undefined) Deno.renameSync(draft, path);
-    else lock.replace(draft, path);
-    syncFolder(folder);
+    replaceDurably(path, `${JSON.stringify(contents, null, 2)}\n`, {
+      isOnlyWriter: true,
+      rename: lock?.replace.bind(lock),
+    });
   } catch (error) {
     throw new VoteFileError(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
   }
@@ -488,18 +487,4 @@ function makeFolder(path: string): void {
   } catch (error) {
     throw new VoteFileError(`${folder}: ${fileReason(error)}`, { cause: error });
   }
-}
-
-function writeDurably(path: string, content: string): void {
-  using file = Deno.openSync(path, { write: true, create: true, truncate: true });
-  const bytes = new TextEncoder().encode(content);
-  for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
-  file.syncSync();
-}
-
-/** Makes the new name durable, where folders can be opened. */
-function syncFolder(folder: string): void {
-  if (Deno.build.os === "windows") return;
-  using file = Deno.openSync(folder);
-  file.syncSync();
 }

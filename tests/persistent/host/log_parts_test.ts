@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { listParts, type Rotation } from "../../../src/persistent/host/log_parts.ts";
 import { readLog } from "../../../src/persistent/host/log_reader.ts";
 import { ParticipantLog } from "../../../src/persistent/host/participant_log.ts";
+import { failFolderSyncs } from "../../failing_disk.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -124,3 +125,17 @@ ioTest(
     await log.close();
   },
 );
+
+ioTest("a folder that can't be synced is reported, and no message is logged twice", async () => {
+  // The first sync is for the new log, and the others are those of its first rotation.
+  for (const failing of [1, 2, 3]) {
+    using folder = new TemporaryFolder();
+    using _disk = failFolderSyncs("EIO", (number) => number === failing);
+    const path = `${folder}/a.log`;
+    if (failing === 1) await assert.rejects(logMore(path, 5, 1024), /Cannot write .*: injected/);
+    else {
+      assert.match((await logMore(path, 5, 1024)).join(), /Cannot rotate .*: injected/);
+      assert.deepEqual(await numbersIn(path), upTo(5));
+    }
+  }
+});

@@ -5,6 +5,7 @@ import {
   MessageQueue,
   QUEUE_MESSAGES_MAX,
 } from "../../../src/persistent/protocol/participant_queue.ts";
+import { failFolderSyncs } from "../../failing_disk.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -120,4 +121,15 @@ Deno.test("a queue has room for so many messages and bytes", () => {
     queue.done();
     assert.equal(queue.refusal(payload), null);
   }
+});
+
+ioTest("a message is refused, and not kept, if the queue's folder can't be synced", async () => {
+  using folder = new TemporaryFolder();
+  const queue = new QueueFile(`${folder}/a.log`, "a");
+  {
+    using _disk = failFolderSyncs("EIO");
+    await assert.rejects(queue.add("r1", bytesOf("one")), /Cannot write .*a\.log\.queue: injected/);
+  }
+  await queue.close();
+  assert.deepEqual(await found(`${folder}/a.log`), []);
 });
