@@ -166,7 +166,9 @@ async function runCommand(
   const { takesStdout: isStdoutTaken } = command;
   const terminal = new Terminal({ ...look, json, isStdoutTaken, quiet, color });
   const { inService } = await import("../../core/cli/service.ts");
-  const code = await inService(options, terminal, () => command.run(options, terminal, table));
+  const { withRollback } = await import("../../core/cli/rollback.ts");
+  const run = () => withRollback(terminal, () => command.run(options, terminal, table));
+  const code = await inService(options, terminal, run);
   terminal.progress("");
   return code;
 }

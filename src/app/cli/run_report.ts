@@ -45,6 +45,8 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
   }
   const runs = choose(ofKnownOrders(read, dir, terminal), options);
   for (const run of runs) tellSkipped(run, terminal);
+  // This may refuse the logs, so it comes before anything is written.
+  const exported = shiviz === undefined ? null : { file: shiviz, ...shivizOf(runs) };
   let isUnderstood = runs.every(isUnderstoodRun);
   if (out !== undefined) {
     const judged: JudgedLog[] = [];
@@ -58,7 +60,7 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
     const data = await loggedReport(judged, terminal, options, () => isUnderstood = false);
     await writeReport(out, data, terminal);
   }
-  if (shiviz !== undefined) await writeShiviz(shiviz, runs, terminal);
+  if (exported !== null) await writeShiviz(exported, terminal);
   if (isUnderstood) return 0;
   terminal.error("the result is incomplete, because some of the input can't be read or judged");
   return 1;
@@ -85,12 +87,10 @@ function choose(runs: readonly LoggedRun[], { dir, order }: ReportOptions): read
   throw new UsageError(`--order: There are no logs of ${order} in ${dir}: there are ${orders}`);
 }
 
-async function writeShiviz(
-  file: string,
-  runs: readonly LoggedRun[],
-  terminal: Terminal,
-): Promise<void> {
-  const { text, runs: parts } = exportShiviz(
+type Shiviz = ReturnType<typeof exportShiviz>;
+
+function shivizOf(runs: readonly LoggedRun[]): Shiviz {
+  const exported = exportShiviz(
     runs.map(({ order, run, latencyOf, notes }) => ({
       title: order,
       run,
@@ -98,7 +98,14 @@ async function writeShiviz(
       names: notes.names,
     })),
   );
-  if (parts.length === 0) throw new UsageError("--shiviz: There are no events in the logs");
+  if (exported.runs.length === 0) throw new UsageError("--shiviz: There are no events in the logs");
+  return exported;
+}
+
+async function writeShiviz(
+  { file, text, runs: parts }: Shiviz & { readonly file: string },
+  terminal: Terminal,
+): Promise<void> {
   try {
     await overwrite(file, () => Deno.writeTextFile(file, text));
   } catch (error) {

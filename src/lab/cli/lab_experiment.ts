@@ -38,12 +38,16 @@ export type DecidedLab =
   & { readonly faults: FaultOptions };
 
 /** Decides what the options leave open, and refuses places where results can't be written. */
-export async function decideLab(options: LabOptions, peers: number): Promise<DecidedLab> {
+export async function decideLab(
+  options: LabOptions,
+  peers: number,
+  terminal: Terminal,
+): Promise<DecidedLab> {
   const { out, report } = options;
   const isPlanned = firstPlanned(options) !== null;
   const order = options.order ?? (isPlanned ? ["lamport"] : ORDERS);
   const messages = options.messages ?? messagesFor(options) ?? MESSAGES;
-  if (out !== undefined) await prepareFolder(out, order);
+  if (out !== undefined) await prepareFolder(out, order, terminal);
   if (report !== undefined) await refuseUnwritableFile(report);
   const seed = options.seed ?? crypto.getRandomValues(new Uint32Array(1))[0]!;
   return { ...options, peers, seed, messages, order, faults: options };

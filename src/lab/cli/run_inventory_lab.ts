@@ -50,7 +50,7 @@ export async function runInventoryLab(
   checkSenders(given.senders, inventory.peers.length);
   checkFaults(given, inventory.peers.length);
   checkLivePlace(given.liveListen);
-  const options = await decideLab(given, inventory.peers.length);
+  const options = await decideLab(given, inventory.peers.length, terminal);
   const executables = await Executables.find(options.executables);
   const secret = await secretLineOf(options, terminal) ?? newSecret(null);
   const isTyped = await takesEnter(options, terminal);

@@ -36,7 +36,7 @@ type LocalLab = DecidedLab & { readonly topology: string };
 export async function runLab(given: LabOptions, terminal: Terminal): Promise<number> {
   const { topology: name = TOPOLOGY, peers = PEERS } = given;
   const topology = await topologyOf(name, terminal);
-  const options = { ...await decideLab(given, peers), topology: name };
+  const options = { ...await decideLab(given, peers, terminal), topology: name };
   const secret = await secretLineOf(given, terminal);
   using doorbell = options.live ? new Doorbell() : null;
   const isTyped = await takesEnter(options, terminal);

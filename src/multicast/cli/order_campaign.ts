@@ -43,7 +43,6 @@ import { explainNameOnce } from "./message_names.ts";
 import { judgeSimulation } from "./judge_simulation.ts";
 import { keepSimulation } from "./keep_simulation.ts";
 import { checkPlans, messagesFor, ORDER_KNOBS, ORDER_SIZES, plainRun } from "./order_knobs.ts";
-import { prepareFolder } from "./protect_logs.ts";
 import type { SimulateOrderOptions } from "./simulate_order_command.ts";
 
 /** A finished run of ordered multicast. */
@@ -93,18 +92,16 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   /** Reads the topology, if there is one.
    *
    * @param saved The topology of a saved run, which isn't read again.
-   * @throws {UsageError} if that isn't possible, or if the logs can't be written. */
+   * @throws {UsageError} if that isn't possible. */
   static async from(
     options: SimulateOrderOptions,
     saved: SavedTopology | null = null,
     warn?: Warn,
   ): Promise<OrderPlan> {
-    const { topology, history } = options;
-    const plan = saved === null
+    const { topology } = options;
+    return saved === null
       ? new OrderPlan(options, topology === undefined ? null : await readTopology(topology, warn))
       : OrderPlan.again({ options, topology: saved });
-    if (history !== undefined) await prepareFolder(history, [plan.order], "--history");
-    return plan;
   }
 
   readonly spelling: Spelling<OrderRun> = {

@@ -6,9 +6,10 @@
 
 import { isRunFile } from "../host/log_directory.ts";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { Order } from "../../core/protocol/process.ts";
-import { refuseUnwritable } from "../../report/cli/write_report.ts";
-import { makeRoom } from "../host/run_folder.ts";
+import { makeOutputFolder } from "../../report/cli/write_report.ts";
+import { checkRoom } from "../host/run_folder.ts";
 
 /**
  * Refuses a file that is part of a run, or would be taken for one.
@@ -38,11 +39,12 @@ export async function protectLogs(
 export async function prepareFolder(
   folder: string,
   orders: readonly Order[],
+  terminal: Terminal,
   option = "--out",
 ): Promise<void> {
-  await refuseUnwritable(folder, option);
+  await makeOutputFolder(folder, option, terminal);
   try {
-    await makeRoom(folder, orders);
+    await checkRoom(folder, orders);
   } catch (error) {
     throw inputError(error, option);
   }

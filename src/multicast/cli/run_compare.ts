@@ -53,7 +53,7 @@ const INTERRUPTED = "it was interrupted";
 export async function runCompare(options: CompareRunOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
   if (!isRelayed()) { // Otherwise the lab has checked them, on its own machine.
-    if (options.out !== undefined) await prepareFolder(options.out, options.order);
+    if (options.out !== undefined) await prepareFolder(options.out, options.order, terminal);
     if (options.report !== undefined) await refuseUnwritableFile(options.report);
   }
   // If the lab has been killed, nobody wants the results.

@@ -59,6 +59,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       },
     );
     try {
+      createLog(log);
       terminal.event({
         event: "listening",
         address: formatAddress(peer.udp),
@@ -101,6 +102,14 @@ async function logOf({ log }: PeerOptions, terminal: Terminal): Promise<JournalF
   if (log === undefined) return null;
   try {
     return await JournalFile.open(log, (reason) => terminal.error(`--log: ${reason}`));
+  } catch (error) {
+    throw inputError(error, "--log");
+  }
+}
+
+function createLog(log: JournalFile | null): void {
+  try {
+    log?.create();
   } catch (error) {
     throw inputError(error, "--log");
   }

@@ -128,7 +128,12 @@ export const command: Command<SimulateOrderOptions> = {
   async run(options, terminal) {
     return await explainOrRun(command, ORDER_BUGS, options, terminal, async (options, topology) => {
       const { OrderPlan } = await import("./order_campaign.ts");
-      return await OrderPlan.from(options, topology, (text) => terminal.warn(text));
+      const plan = await OrderPlan.from(options, topology, (text) => terminal.warn(text));
+      if (options.history !== undefined) {
+        const { prepareFolder } = await import("./protect_logs.ts");
+        await prepareFolder(options.history, [plan.order], terminal, "--history");
+      }
+      return plan;
     }, ["--patience=none"]);
   },
 };

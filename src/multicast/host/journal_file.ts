@@ -14,9 +14,11 @@
  * @module
  */
 
+import { dirname } from "node:path";
 import type { Journal } from "../../core/history/journal.ts";
 import { formatJournal } from "../../core/history/json_lines.ts";
 import { fileReason } from "../../core/host/files.ts";
+import { checkWritable } from "../../core/host/new_paths.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
 
@@ -50,7 +52,8 @@ interface OpenRun extends LoggedRunStart {
 /** A file open for appending. */
 export class JournalFile {
   readonly #path: string;
-  readonly #file: Deno.FsFile;
+  /** Null until it is created. */
+  #file: Deno.FsFile | null;
   readonly #onTrouble: (reason: string) => void;
   readonly #encoder = new TextEncoder();
   readonly #open = new Map<Journal, OpenRun>();
@@ -63,15 +66,17 @@ export class JournalFile {
   hasFailed = false;
 
   /**
-   * Opens the file, so that a bad path is noticed before the first run.
+   * Opens the file, so that a bad path is noticed before the first run. If there is none, it only checks
+   * the folder: see {@linkcode create}.
    *
    * @param onTrouble Called if the file can't be written or is slow, with a line that names it.
    * @throws {Error} in one line that names the file, if it can't be written.
    */
   static async open(path: string, onTrouble: (reason: string) => void): Promise<JournalFile> {
     try {
-      const file = await Deno.open(path, { append: true, create: true });
-      return new JournalFile(path, file, onTrouble, await endsMidLine(path));
+      const file = await openExisting(path);
+      if (file === null) await checkWritable(dirname(path));
+      return new JournalFile(path, file, onTrouble, file !== null && await endsMidLine(path));
     } catch (error) {
       throw new Error(cannotWrite(path, error), { cause: error });
     }
@@ -79,7 +84,7 @@ export class JournalFile {
 
   private constructor(
     path: string,
-    file: Deno.FsFile,
+    file: Deno.FsFile | null,
     onTrouble: (reason: string) => void,
     isMidLine: boolean,
   ) {
@@ -87,6 +92,20 @@ export class JournalFile {
     this.#file = file;
     this.#onTrouble = onTrouble;
     this.#isMidLine = isMidLine;
+  }
+
+  /**
+   * Creates the file if there is none, once the process is sure to run. It can't be created earlier and
+   * removed after a failure, because other processes may append to it too.
+   *
+   * @throws {Error} in one line that names the file, if that isn't possible.
+   */
+  create(): void {
+    try {
+      this.#created();
+    } catch (error) {
+      throw new Error(cannotWrite(this.#path, error), { cause: error });
+    }
   }
 
   /** Writes a run from now on, after the earlier ones, until {@linkcode end} is called. */
@@ -109,7 +128,11 @@ export class JournalFile {
   async close(): Promise<void> {
     for (const journal of this.#open.keys()) this.end(journal, false);
     await this.#written;
-    this.#file.close();
+    this.#file?.close();
+  }
+
+  #created(): Deno.FsFile {
+    return this.#file ??= Deno.openSync(this.#path, { append: true, create: true });
   }
 
   async #follow(open: OpenRun): Promise<void> {
@@ -140,7 +163,8 @@ export class JournalFile {
     this.#isMidLine = true;
     const timer = setTimeout(() => this.#tellSlow(), SLOW_MS);
     try {
-      for (let at = 0; at < bytes.length;) at += await this.#file.write(bytes.subarray(at));
+      const file = this.#created();
+      for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
     } finally {
       clearTimeout(timer);
     }
@@ -160,6 +184,15 @@ function line(event: Readonly<Record<string, unknown>>): string {
 
 function cannotWrite(path: string, error: unknown): string {
   return `Cannot write ${path}: ${fileReason(error)}`;
+}
+
+async function openExisting(path: string): Promise<Deno.FsFile | null> {
+  try {
+    return await Deno.open(path, { append: true });
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return null;
+    throw error;
+  }
 }
 
 /** Whether an earlier process was killed while it wrote a line. */

@@ -8,6 +8,7 @@
 import { dirname, join } from "node:path";
 import { replaceDurably } from "../../core/host/durable_file.ts";
 import { fileReason } from "../../core/host/files.ts";
+import { inFolder } from "../../core/host/new_paths.ts";
 import { outwardHosts } from "../../core/host/own_addresses.ts";
 import { ownBoot } from "../../core/host/process_identity.ts";
 import { stateFolder } from "../../core/host/state_folder.ts";
@@ -123,8 +124,7 @@ export class ManagerStateFile implements GroupStore {
     if (path === null) throw new StateFileError("HOME isn't set, so the groups can't be stored");
     const contents: Contents = { format: FORMAT, boot: ownBoot(), groups };
     try {
-      Deno.mkdirSync(dirname(path), { recursive: true });
-      replaceDurably(path, `${JSON.stringify(contents)}\n`);
+      inFolder(dirname(path), () => replaceDurably(path, `${JSON.stringify(contents)}\n`));
     } catch (error) {
       throw new StateFileError(`Cannot write ${path}: ${fileReason(error)}`, { cause: error });
     }

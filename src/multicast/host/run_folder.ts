@@ -7,7 +7,7 @@
  *
  * A run is written to a folder of its own inside its place, `run.json` last, and takes the place of
  * an older run when it is complete. If the process is killed while that happens, the next command
- * finishes it. At each moment, `run.json` names all logs beside it. A run that left no events (say,
+ * that writes a run there finishes it. At each moment, `run.json` names all logs beside it. A run that left no events (say,
  * because its processes were busy) replaces nothing.
  *
  * @module
@@ -48,20 +48,18 @@ export function roundFolder(dir: string, round: number): string {
 }
 
 /**
- * Makes sure that runs of these orders can be written to a folder, in its first and later rounds.
+ * Makes sure that runs of these orders can be written to a folder, in its first and later rounds. Changes
+ * nothing.
  *
  * @throws {Error} There is a file that isn't ours and would be taken for a part of the run, or the
  * folder can't be used; the message names it in one line.
  */
-export async function makeRoom(dir: string, orders: readonly string[]): Promise<void> {
+export async function checkRoom(dir: string, orders: readonly string[]): Promise<void> {
   for (const round of await roundsIn(dir)) {
     const present = await list(round, ({ isDirectory }) => isDirectory);
     for (const order of orders.filter((order) => present.includes(order))) {
       const directory = `${round}/${order}`;
-      await alone(directory, async () => {
-        await takePlace(directory);
-        await refuseForeign(directory);
-      });
+      await alone(directory, () => refuseForeign(directory));
     }
   }
 }
@@ -141,6 +139,8 @@ async function writeFiles(
  * @throws {Error} It fails; the message names the file. */
 export async function beginRun(dir: string, order: string): Promise<string> {
   const draft = `${dir}/${order}/${DRAFT}`;
+  // If that fails, the new run replaces both, or `finishRun` reports the same obstacle.
+  await takePlace(`${dir}/${order}`).catch(() => {});
   await naming(draft, async () => {
     await removeDraft(draft);
     await Deno.mkdir(draft, { recursive: true });
@@ -160,6 +160,7 @@ export async function finishRun(dir: string, order: string): Promise<string> {
   for (const round of (await roundsIn(dir)).slice(1)) {
     if (!(await list(round, ({ isDirectory }) => isDirectory)).includes(order)) continue;
     await removeRun(`${round}/${order}`);
+    await removeDraft(`${round}/${order}/${DRAFT}`);
     for (const folder of [`${round}/${order}`, round]) {
       await Deno.remove(folder).catch(() => {}); // Unless there is something else in it.
     }

@@ -4,12 +4,14 @@
  * @module
  */
 
+import { undoOnFailure } from "../../core/cli/rollback.ts";
 import { openDoor } from "../../core/cli/secret_option.ts";
 import { serve } from "../../core/cli/service.ts";
 import { Prompt } from "../../core/cli/terminal/prompt.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { inputError } from "../../core/cli/exit_codes.ts";
 import type { Door } from "../../core/host/door.ts";
+import { removerIfUnused } from "../../core/host/new_paths.ts";
 import { isOwnHost } from "../../core/host/own_addresses.ts";
 import { type Address, isLoopback } from "../../core/protocol/address.ts";
 import { ParticipantHost, type ParticipantHostOptions } from "../host/participant_host.ts";
@@ -37,6 +39,7 @@ export async function runParticipant(
   }
   const output = new ParticipantOutput(terminal, config.id);
   let session: ParticipantSession | null = null;
+  undoOnFailure(terminal, removerIfUnused(config.log));
   const host = await openHost(options, config, door, (event) => {
     if (event.type === "listening") warnOfAddress(event.address, options, config, door, terminal);
     session?.follow(event);

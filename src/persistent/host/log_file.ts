@@ -59,12 +59,18 @@ export class LogFile {
   /**
    * Opens a member's log, or creates it. If another process has it, it can be claimed later.
    *
+   * @param beforeRepair Runs once the log is locked and found usable. If it throws, the log is unchanged.
    * @throws {Error} in one line that names the file, if it can't be written, or is something else.
    */
-  static async open(path: string, id: MemberId, rotation?: Rotation) {
+  static async open(
+    path: string,
+    id: MemberId,
+    rotation?: Rotation,
+    beforeRepair?: () => Promise<void>,
+  ) {
     const file = new LogFile(path, id, rotation);
     try {
-      return { file, ...await file.#takeOver() };
+      return { file, ...await file.#takeOver(beforeRepair) };
     } catch (error) {
       if (!(error instanceof TakenError)) throw error;
       file.#taken = error.message;
@@ -169,8 +175,10 @@ export class LogFile {
     return true;
   }
 
-  async #takeOver(): Promise<{ readonly size: number; readonly tail: LogTail }> {
-    const { file, info, tail } = await takeOver(this.#path, this.#id, this.#mode);
+  async #takeOver(
+    beforeRepair?: () => Promise<void>,
+  ): Promise<{ readonly size: number; readonly tail: LogTail }> {
+    const { file, info, tail } = await takeOver(this.#path, this.#id, this.#mode, beforeRepair);
     this.#file = file;
     this.#length = tail.length;
     this.#writtenAt = info.mtime?.getTime() ?? Date.now();
@@ -207,13 +215,19 @@ async function undo(file: Deno.FsFile, bytes: number): Promise<void> {
 /** Opens a file, locks it for this process, and reads its end.
  *
  * @throws {Error} naming the file, if it can't be used. */
-async function takeOver(path: string, id: MemberId, mode: number | null) {
+async function takeOver(
+  path: string,
+  id: MemberId,
+  mode: number | null,
+  beforeRepair?: () => Promise<void>,
+) {
   for (let attempt = 1;; attempt++) {
     const file = await openFile(path, mode);
     try {
       const { info, tail } = await examine(file, path, id);
       // The process that had it may have rotated it, and so let go of it, since it was opened here.
       if (attempt === REPLACEMENTS_MAX || isNamed(info, path)) {
+        await beforeRepair?.();
         await undoRotation(path, info);
         // Only if need be: the time of its last change says to which day it belongs.
         if (tail.length < info.size) await file.truncate(tail.length);

@@ -99,23 +99,26 @@ export class ParticipantHost {
    * @throws {Error} in one line that names the file, if one can't be used.
    */
   static async open(options: ParticipantHostOptions): Promise<ParticipantHost> {
-    const log = await ParticipantLog.open(options.log, options.id, options.rotate);
-    const host = new ParticipantHost(options, log);
+    const queue = new QueueFile(options.log, options.id);
+    let bytes = 0;
     try {
+      const log = await ParticipantLog.open(options.log, options.id, options.rotate, async () => {
+        bytes = await queue.load();
+      });
+      const host = new ParticipantHost(options, log, queue);
       if (log.repairedBytes > 0) host.repairs.push({ path: options.log, bytes: log.repairedBytes });
-      const bytes = log.taken === null ? await host.#queue.load() : 0;
-      if (bytes > 0) host.repairs.push({ path: host.#queue.path, bytes });
+      if (bytes > 0) host.repairs.push({ path: queue.path, bytes });
       return host;
     } catch (error) {
-      await log.close();
+      await queue.close();
       throw error;
     }
   }
 
-  private constructor(options: ParticipantHostOptions, log: ParticipantLog) {
+  private constructor(options: ParticipantHostOptions, log: ParticipantLog, queue: QueueFile) {
     this.#options = options;
     this.#requests = new ParticipantRequests(options, (reason) => this.#complain(reason));
-    this.#queue = new QueueFile(options.log, options.id);
+    this.#queue = queue;
     this.#sender = new QueueSender(this.#queue, {
       refusal: () => this.#participant.refusal("msend"),
       send: ({ request, payload }) => this.#multicast({ type: "msend", payload, queued: request }),

@@ -72,8 +72,13 @@ export class ParticipantLog {
    *
    * @throws {Error} in one line that names the file, if it can't be written, or is something else.
    */
-  static async open(path: string, id: MemberId, rotation?: Rotation): Promise<ParticipantLog> {
-    const { file, size, tail } = await LogFile.open(path, id, rotation);
+  static async open(
+    path: string,
+    id: MemberId,
+    rotation?: Rotation,
+    beforeRepair?: () => Promise<void>,
+  ): Promise<ParticipantLog> {
+    const { file, size, tail } = await LogFile.open(path, id, rotation, beforeRepair);
     return new ParticipantLog(id, file, tail.state, size - tail.length);
   }
 

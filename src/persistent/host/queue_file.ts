@@ -58,6 +58,7 @@ export class QueueFile {
     if (this.#isLoaded) return 0;
     try {
       const tornBytes = await this.#read();
+      await Deno.remove(this.#draft).catch(() => {}); // Only a crash leaves one.
       this.#isLoaded = true;
       return tornBytes;
     } catch (error) {
@@ -118,7 +119,6 @@ export class QueueFile {
   }
 
   async #read(): Promise<number> {
-    await Deno.remove(this.#draft).catch(() => {}); // Only a crash leaves one.
     const info = await Deno.stat(this.path).catch((error) => {
       // A name that is too long for a queue is no reason to refuse its log.
       if (error instanceof Deno.errors.NotFound || error.code === "ENAMETOOLONG") return null;

@@ -6,8 +6,10 @@
 
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { handOverReport, isRelayed } from "../../core/cli/lab_relay.ts";
+import { undoOnFailure } from "../../core/cli/rollback.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { fileReason, overwrite } from "../../core/host/files.ts";
+import { checkWritable, makeFolders } from "../../core/host/new_paths.ts";
 import { HTML_BEGINNING } from "../html_beginning.ts";
 import type { ReportData } from "../report_data.ts";
 
@@ -36,7 +38,8 @@ export async function refuseUnwritableFile(
   const isThere = await refuseForeignFile(file, option, kind);
   try {
     (await Deno.open(file, { write: true, create: true })).close();
-    if (!isThere) await Deno.remove(file);
+    // If the path is a symbolic link, it is the target that is new.
+    if (!isThere) await Deno.remove(await Deno.realPath(file));
   } catch (error) {
     throw inputError(error, option, `Cannot write ${file}: ${fileReason(error)}`);
   }
@@ -102,14 +105,19 @@ export function tellOfReport(file: string, terminal: Terminal): void {
 }
 
 /**
- * Creates the folder that an option names if necessary, and briefly a file in it.
+ * Creates the folder that an option names if necessary, and briefly a file in it. If the command fails
+ * and leaves a new folder empty, that is removed.
  *
  * @throws {UsageError} naming the folder, if that isn't possible.
  */
-export async function refuseUnwritable(folder: string, option = "--out"): Promise<void> {
+export async function makeOutputFolder(
+  folder: string,
+  option: string,
+  terminal: Terminal,
+): Promise<void> {
   try {
-    await Deno.mkdir(folder, { recursive: true });
-    await Deno.remove(await Deno.makeTempFile({ dir: folder }));
+    undoOnFailure(terminal, makeFolders(folder));
+    await checkWritable(folder);
   } catch (error) {
     throw inputError(error, option, `Cannot write to ${folder}: ${fileReason(error)}`);
   }

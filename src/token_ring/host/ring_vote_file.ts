@@ -37,6 +37,7 @@ import {
 } from "../../core/wire/validation.ts";
 import { replaceDurably } from "../../core/host/durable_file.ts";
 import { fileReason, readBoundedFile } from "../../core/host/files.ts";
+import { inFolder } from "../../core/host/new_paths.ts";
 import { pause } from "../../core/host/pause.ts";
 import { unlessTransient } from "../../core/host/transient_error.ts";
 
@@ -239,8 +240,7 @@ export class RingVoteFile {
       supportsUntilSeconds: null,
       lists,
     };
-    makeFolder(path);
-    this.#write();
+    writeFirst(path, () => this.#write());
     this.#contents = { ...this.#contents, leaseMs };
   }
 
@@ -480,11 +480,13 @@ function remove(path: string): void {
   }
 }
 
-function makeFolder(path: string): void {
+/** Writes a file whose folder may not exist yet. */
+function writeFirst(path: string, write: () => void): void {
   const folder = dirname(path);
   try {
-    Deno.mkdirSync(folder, { recursive: true });
+    inFolder(folder, write);
   } catch (error) {
+    if (error instanceof VoteFileError) throw error;
     throw new VoteFileError(`${folder}: ${fileReason(error)}`, { cause: error });
   }
 }

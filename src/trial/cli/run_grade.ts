@@ -15,7 +15,7 @@ import { LAB_VARIABLE } from "../../core/cli/terminal/standard_input.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { fileReason } from "../../core/host/files.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../core/host/links/topologies.ts";
-import { refuseUnwritable, refuseUnwritableFile } from "../../report/cli/write_report.ts";
+import { makeOutputFolder, refuseUnwritableFile } from "../../report/cli/write_report.ts";
 import { counted } from "../../report/model/formats.ts";
 import { formatTable } from "../../report/table.ts";
 import type { Verdict } from "../checkers/judge_trial.ts";
@@ -63,11 +63,9 @@ export async function runGrade(
     if (topology !== undefined) await refuseOneTimeTopology(topology);
     await topologyOf({ topology }, warn);
   }
-  if (options.report !== undefined) await refuseUnwritable(options.report, "--report");
+  if (options.report !== undefined) await makeOutputFolder(options.report, "--report", terminal);
   const pages = pagesOf(assignments, options.report);
   for (const page of pages.values()) await refuseUnwritableFile(page);
-  // A program that no longer runs gets no page, and its earlier one would contradict the table.
-  for (const page of pages.values()) await rm(page, { force: true });
   using signals = catchSignals({ terminal });
   terminal.say(
     `Grading ${counted(assignments.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
@@ -86,6 +84,7 @@ export async function runGrade(
     return null;
   });
   terminal.result(describe(assignments, grades, terminal));
+  await removeStalePages(pages, grades);
   const unwritten = [...pages].filter(([assignment]) => lacksReport(grades.get(assignment)));
   for (const [, page] of unwritten) terminal.error(`--report: Cannot write ${page}`);
   if (unwritten.length > 0) return signals.exitCode(EXIT_FAILURE);
@@ -93,6 +92,18 @@ export async function runGrade(
   const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
   const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
   return signals.exitCode(EXIT_CODES[worst ?? "right"]);
+}
+
+/** A program that no longer runs gets no page, and its earlier one would contradict the table. But if no
+ * test could even start, all pages stay. */
+async function removeStalePages(
+  pages: ReadonlyMap<Assignment, string>,
+  grades: ReadonlyMap<Assignment, Grade>,
+): Promise<void> {
+  if (!grades.values().some(({ runs, verdict }) => runs > 0 || verdict !== "inconclusive")) return;
+  for (const [assignment, page] of pages) {
+    if (grades.get(assignment)?.report !== page) await rm(page, { force: true });
+  }
 }
 
 /** A test that has finished a run always has something to report. */

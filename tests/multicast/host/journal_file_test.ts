@@ -28,6 +28,7 @@ ioTest("a run's events are in the file while it goes on, each once", async () =>
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
   const log = await JournalFile.open(path, refuseTrouble);
+  log.create();
   const journal = new Journal(1);
   log.begin(START, journal);
   await untilFile(path, (text) => text.endsWith(FIRST_LINE));
@@ -46,6 +47,7 @@ ioTest("views are in the file where they began, each once", async () => {
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
   const log = await JournalFile.open(path, refuseTrouble);
+  log.create();
   const journal = new Journal(1);
   log.begin(START, journal);
   const view = { restored: 0, members: [0, 1], left: [], since: 0, at: 1000 };

@@ -2,7 +2,12 @@ import assert from "node:assert/strict";
 import { Journal } from "../../../src/core/history/journal.ts";
 import type { RunFacts } from "../../../src/core/history/run.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
-import { makeRoom, roundFolder, writeRun } from "../../../src/multicast/host/run_folder.ts";
+import {
+  beginRun,
+  checkRoom,
+  roundFolder,
+  writeRun,
+} from "../../../src/multicast/host/run_folder.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -35,7 +40,7 @@ ioTest("a log that isn't ours is named before a run, and stays", async () => {
   const folder = await write(`${dir}`, 3);
   const own = await Deno.readTextFile(`${folder}/1.jsonl`);
   await Deno.writeTextFile(`${folder}/notes.txt`, "mine");
-  await makeRoom(`${dir}`, ["fifo"]);
+  await checkRoom(`${dir}`, ["fifo"]);
   const foreign = [
     ["5.jsonl", '{"event":"deliver","sender":0,"seq":1}\n'],
     ["ada.jsonl", ""],
@@ -45,16 +50,17 @@ ioTest("a log that isn't ours is named before a run, and stays", async () => {
   for (const [name, text] of foreign) {
     const before = await Deno.readTextFile(`${folder}/${name}`).catch(() => null);
     await Deno.writeTextFile(`${folder}/${name}`, text);
-    await makeRoom(`${dir}`, ["lamport"]);
+    await checkRoom(`${dir}`, ["lamport"]);
     const refusal = (error: Error) => error.message.startsWith(`${folder}/${name} isn't as mpcomm`);
-    await assert.rejects(makeRoom(`${dir}`, ["lamport", "fifo"]), refusal);
+    await assert.rejects(checkRoom(`${dir}`, ["lamport", "fifo"]), refusal);
     await assert.rejects(write(`${dir}`, 1), refusal);
     assert.equal(await Deno.readTextFile(`${folder}/${name}`), text);
     await Deno.remove(`${folder}/${name}`);
     if (before !== null) await Deno.writeTextFile(`${folder}/${name}`, before);
   }
   // The run that had nowhere to go takes its place now.
-  await makeRoom(`${dir}`, ["fifo"]);
+  await checkRoom(`${dir}`, ["fifo"]);
+  await beginRun(`${dir}`, "fifo");
   assert.deepEqual(filesIn(folder), ["0.jsonl", "notes.txt", "run.json"]);
 });
 
@@ -63,7 +69,7 @@ ioTest("a folder with a run.json that a person wrote is left alone", async () =>
   await Deno.mkdir(`${dir}/fifo`);
   await Deno.writeTextFile(`${dir}/fifo/0.jsonl`, '{"event":"multicast","seq":1}\n');
   await Deno.writeTextFile(`${dir}/fifo/run.json`, '{"processes":1,"events":[1]}');
-  await assert.rejects(makeRoom(`${dir}`, ["fifo"]), /fifo\/0\.jsonl isn't as mpcomm wrote it/);
+  await assert.rejects(checkRoom(`${dir}`, ["fifo"]), /fifo\/0\.jsonl isn't as mpcomm wrote it/);
 });
 
 ioTest("a run that b6ae84b wrote is replaced, unless its logs have changed", async () => {
@@ -73,10 +79,10 @@ ioTest("a run that b6ae84b wrote is replaced, unless its logs have changed", asy
   delete facts.files;
   await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(facts));
   await Deno.writeTextFile(`${folder}/2.jsonl`, "{}\n", { append: true });
-  await assert.rejects(makeRoom(`${dir}`, ["fifo"]), /fifo\/2\.jsonl isn't/);
+  await assert.rejects(checkRoom(`${dir}`, ["fifo"]), /fifo\/2\.jsonl isn't/);
   facts.events[2]++;
   await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(facts));
-  await makeRoom(`${dir}`, ["fifo"]);
+  await checkRoom(`${dir}`, ["fifo"]);
   await write(`${dir}`, 1);
   assert.deepEqual(filesIn(folder), ["0.jsonl", "run.json"]);
 });
@@ -107,7 +113,7 @@ ioTest(
     using dir = new TemporaryFolder();
     await Promise.all([
       ...[1, 2, 3, 4].map((processes) => write(`${dir}`, processes, 500)),
-      ...[1, 2, 3, 4].map(() => makeRoom(`${dir}`, ["fifo"])),
+      ...[1, 2, 3, 4].map(() => checkRoom(`${dir}`, ["fifo"])),
     ]);
     const [{ run, problems }] = await readRuns(`${dir}`) as [
       Awaited<ReturnType<typeof readRuns>>[0],
@@ -140,7 +146,8 @@ ioTest("wherever a process is killed while it replaces a run, one of both is who
         assert.equal(found, process === 0 ? 2 * length : length);
       }
     }
-    await makeRoom(`${dir}`, ["fifo"]);
+    await checkRoom(`${dir}`, ["fifo"]);
+    await beginRun(`${dir}`, "fifo");
     const [{ run }] = await readRuns(`${dir}`) as [Awaited<ReturnType<typeof readRuns>>[0]];
     assert.equal(run.journals.size, run.processes);
     assert.equal(filesIn(`${dir}`).length, run.processes + 1);

@@ -98,14 +98,12 @@ export class Deployment {
     const found = await this.#hosts.look();
     const isBusy = found.get(compare)?.running.has("compare") ?? false;
     await atEach(hosts, (host) => this.#hosts.refuseOtherGroup(host, found.get(host)));
-    await this.#hosts.refuseSameMachine();
-    const known = this.#hosts.secretOf(found);
-    const secret = known === undefined ? await this.#hosts.agreeOnSecret() : known;
-    await this.#labHosts.prepare(hosts, this.#executables!, async (host, ssh, executable) => {
-      const place = this.#hosts.on(host, ssh).place(executable.sha256, isBusy, secret);
-      if (!isBusy || await isThere(ssh, executable, place)) return place;
-      throw new Error("a run is in progress with a different executable, so nothing was changed");
-    });
+    try {
+      await this.#prepare(found, isBusy);
+    } catch (error) {
+      await this.#removeUnused(hosts.filter((host) => found.get(host) === null));
+      throw error;
+    }
     await this.#hosts.atEach(hosts, async (deployed, host) => {
       for (const role of SERVERS) {
         const { running, own } = found.get(host) ?? {};
@@ -114,8 +112,6 @@ export class Deployment {
         await deployed.stop(role);
       }
     });
-    this.#terminal.notice(introduce(this.#options, this.#hosts.inventory));
-    await this.#hosts.lookAtNetwork(found);
     const processes = new LabProcesses({});
     await startManager(this.#hosts.inventory, this.#labHosts, processes);
     await startPeers(
@@ -177,6 +173,31 @@ export class Deployment {
       }
     });
     return 0;
+  }
+
+  /** Copies mpcomm to the hosts and checks them. Starts and stops no process of the group. */
+  async #prepare(found: Found, isBusy: boolean): Promise<void> {
+    const { hosts } = this.#hosts.inventory;
+    await this.#hosts.refuseSameMachine();
+    const known = this.#hosts.secretOf(found);
+    const secret = known === undefined ? await this.#hosts.agreeOnSecret() : known;
+    await this.#labHosts.prepare(hosts, this.#executables!, async (host, ssh, executable) => {
+      const place = this.#hosts.on(host, ssh).place(executable.sha256, isBusy, secret);
+      if (!isBusy || await isThere(ssh, executable, place)) return place;
+      throw new Error("a run is in progress with a different executable, so nothing was changed");
+    });
+    this.#terminal.notice(introduce(this.#options, this.#hosts.inventory));
+    await this.#hosts.lookAtNetwork(found);
+  }
+
+  /** Removes what was prepared on these hosts, unless another call has started a process there since. */
+  async #removeUnused(hosts: readonly InventoryHost[]): Promise<void> {
+    if (this.#labHosts.stop.aborted) return;
+    await this.#hosts.atEach(hosts, async (deployed) => {
+      if ((await deployed.look())?.running.size === 0) await deployed.remove();
+    }).catch(() => {
+      this.#terminal.warn('~/mpcomm-deploy may be left on some hosts ("down" removes it)');
+    });
   }
 
   /** After a failure, removes the deployments that this call has created, unless a run may need them. */

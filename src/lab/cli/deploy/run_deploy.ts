@@ -9,7 +9,7 @@ import { catchSignals } from "../../../core/cli/signals.ts";
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import { formatAddress } from "../../../core/protocol/address.ts";
 import { checkSenders } from "../../../multicast/cli/experiment_options.ts";
-import { refuseUnwritable } from "../../../report/cli/write_report.ts";
+import { makeOutputFolder } from "../../../report/cli/write_report.ts";
 import { claimOf } from "../../host/deploy/claims.ts";
 import type { DeployOptions } from "../deploy_command.ts";
 import { Executables } from "../hosts/executables.ts";
@@ -28,7 +28,9 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
     (text) => terminal.warn(text),
   );
   checkSenders(options.senders, inventory.peers.length);
-  if (["all", "run", "fetch", "stop"].includes(verb)) await refuseUnwritable(results, "--results");
+  if (["all", "run", "fetch", "stop"].includes(verb)) {
+    await makeOutputFolder(results, "--results", terminal);
+  }
   const find = async () => await Executables.find(options.executables);
   const executables = ["all", "up", "check"].includes(verb) ? await find() : null;
   using signals = catchSignals({ terminal });

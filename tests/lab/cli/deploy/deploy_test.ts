@@ -339,9 +339,11 @@ test("a peer of another group, and a machine under two names, are refused", 2, a
   await site.deploy(0, "down");
   assert.deepEqual(await site.processes(), []);
   await site.atLogin("b", `HOME=${site.hosts.home("a")}`);
-  const twice = await site.deploy(1, "all");
-  assert.match(twice.stderr, /: it is the same machine as [ab], or shares its home folder$/m);
-  assert.equal(site.deployed(), "");
+  for (const verb of ["up", "all"]) {
+    const twice = await site.deploy(1, verb);
+    assert.match(twice.stderr, /: it is the same machine as [ab], or shares its home folder$/m);
+    assert.equal(site.deployed(), "");
+  }
   await site.atLogin("b", when("until grep", "echo Unknown host a >&2; exit 1"));
   const alias = await site.deploy(1, "up");
   assert.match(alias.stderr, /b: Unknown host a: write address=ADDR in the inventory$/m);
@@ -413,6 +415,18 @@ test("nobody takes a run that is just starting for one that was killed", 1, asyn
   await Deno.symlink("/dev/full", site.file("a", "run/fate"));
   const { stderr } = await site.deploy(1, "fetch");
   assert.match(stderr, /^results: .*\nmpcomm deploy: a: .*No space left on device$/m);
+});
+
+test("an up that fails its checks stops nothing, and leaves nothing new", 3, async (site) => {
+  const three = await site.hosts.read();
+  await site.hosts.write(three.replace(/^c .*\n/m, ""));
+  await site.deploy(0, "up");
+  // Now a is to lose its peer, and c to get one; but mpcomm can't run on c.
+  await site.hosts.write(three.replace("manager,compare,peer", "manager,compare"));
+  await site.atLogin("c", when("mpcomm --version", "echo broken >&2; exit 1"));
+  assert.match((await site.deploy(1, "up")).stderr, /c: .*broken/);
+  assert.equal(site.deployed(), "ab");
+  assert.match((await site.deploy(1, "status")).stdout, /^a: peer runs since/m);
 });
 
 test("no process is started that couldn't be found again", 1, async (site) => {

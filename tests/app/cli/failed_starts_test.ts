@@ -1,0 +1,117 @@
+/**
+ * A start that fails changes nothing: each row is a command line that fails, in a folder that must be
+ * the same afterwards.
+ *
+ * @module
+ */
+
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { dirname } from "node:path";
+import { Journal } from "../../../src/core/history/journal.ts";
+import { writeRun } from "../../../src/multicast/host/run_folder.ts";
+import { HTML_BEGINNING } from "../../../src/report/html_beginning.ts";
+import { startHere } from "../../core/cli/run_here.ts";
+import { freePort } from "../../free_ports.ts";
+import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
+
+/** What is in the folder, beside `link.html`, which leads nowhere, and a run without events in `logs`.
+ * In files and rows, `@` is the folder, TAKEN an address in use, and FREE one where nobody listens. */
+const FILES: Readonly<Record<string, string>> = {
+  "old.html": `${HTML_BEGINNING}old`,
+  "notes.txt": "mine\n",
+  "state.json": "old\n",
+  "machines.txt": "a TAKEN\n",
+  "free.txt": "a FREE\n",
+  "inventory.txt": "a lan manager,compare,peer\n",
+  "class.txt": "ada echo true\n",
+  "ada/main.py": "",
+  "pages/ada-echo.html": `${HTML_BEGINNING}old`,
+  "logs/fifo/.unfinished/0.jsonl": "being received by another command\n",
+  "torn.log": "# sto",
+  "torn.log.queue": "# mpcomm queue 1 for b\n",
+  "torn.log.queue.new": "left by a crash",
+  "lost.log.queue": "# mpcomm queue 1 for b\n",
+};
+
+const PARTICIPANT = "participant --id a --coordinator FREE";
+const COMPARE = "compare --manager FREE --peers 1 --messages 1";
+const LONG = "x".repeat(300);
+
+/** The command line, what it must complain of, and its environment. */
+const STARTS: readonly (readonly [string, RegExp, Readonly<Record<string, string>>?])[] = [
+  ["manager --listen TAKEN --state @/state.json --fresh", /in use/],
+  ["manager --listen FREE --metrics TAKEN --state @/state.json --fresh", /in use/],
+  [`manager --listen FREE --state @/new/${LONG}`, /too long/],
+  ["peer --manager FREE --listen TAKEN --log @/new.jsonl", /in use/],
+  ["peer --manager FREE --listen 127.0.0.1:0 --log @/new.jsonl", /manager/],
+  [`${COMPARE} --out @/new/logs --report @/notes.txt`, /won't be overwritten/],
+  [`${COMPARE} --out @/new --report @/new/r.html --secret-file @/none`, /none: no such file/],
+  [`${COMPARE} --order fifo --out @/logs --live --live-listen TAKEN`, /in use/],
+  [`${COMPARE} --report @/link.html --secret-file @/none`, /none: no such file/],
+  ["lab --out @/new --report @/none/r.html", /Cannot write .*r\.html/],
+  [`lab --out @/new/${LONG}`, /too long/],
+  ["lab --inventory @/inventory.txt --out @/new --executables @/none", /none/],
+  ["deploy --inventory @/inventory.txt --results @/new --executables @/none", /none/],
+  ["simulate order --history @/new --save @/new.json --compare @/none", /none: no such file/],
+  ["simulate gossip --swarm --report @/old.html --save @/notes.txt", /won't be overwritten/],
+  ["report @/logs --out @/old.html --shiviz @/new.txt", /no events/],
+  ["test echo --report @/old.html -- @/none", /none/],
+  ["test --grade @/class.txt --report @/pages", /temporary folder/, { TMPDIR: "@/none" }],
+  ["member --members @/machines.txt --name a --socket @/notes.txt", /already a file/],
+  ["member --members @/machines.txt --name a", /in use/],
+  ["tokenring --machines @/free.txt --name a --metrics TAKEN", /in use/],
+  ["tokenring --machines @/free.txt --name a --state @/state.json", /damaged/],
+  ["tokenring --machines @/free.txt --name a lock -- @/none", /none/],
+  [`${PARTICIPANT} --log @/torn.log --metrics TAKEN`, /in use/],
+  [`${PARTICIPANT} --log @/torn.log --secret-file @/none`, /none: no such file/],
+  [`${PARTICIPANT} --log @/torn.log`, /torn\.log\.queue/],
+  [`${PARTICIPANT} --log @/lost.log`, /lost\.log\.queue/],
+  [`${PARTICIPANT} --log @/new.log --listen TAKEN --exec register;quit`, /in use/],
+];
+
+/** Every path below a folder, with a file's text or a link's target. */
+function contentsOf(folder: string): Record<string, string> {
+  const names = readdirSync(folder, { recursive: true, encoding: "utf8" });
+  return Object.fromEntries(names.map((name) => {
+    const path = `${folder}/${name}`;
+    const { isFile, isSymlink } = Deno.lstatSync(path);
+    if (isSymlink) return [name, `a link to ${Deno.readLinkSync(path)}`];
+    return [name, isFile ? Deno.readTextFileSync(path) : "a folder or a socket"];
+  }));
+}
+
+for (const [line, complaint, env = {}] of STARTS) {
+  ioTest(`a start that fails changes nothing: ${line.replace(LONG, "LONG")}`, async () => {
+    using folder = new TemporaryFolder();
+    const [taken, free] = [freePort(), freePort()];
+    using _tcp = Deno.listen({ hostname: "127.0.0.1", port: taken });
+    const udp = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: taken });
+    using cleanup = new DisposableStack();
+    cleanup.defer(() => udp.close());
+    const fill = (text: string) =>
+      text.replaceAll("TAKEN", `127.0.0.1:${taken}`).replaceAll("FREE", `127.0.0.1:${free}`)
+        .replaceAll("@", `${folder}`);
+    await writeRun(`${folder}/logs`, "fifo", [new Journal(0)], {
+      processes: 1,
+      incomplete: new Set(),
+      latencyOf: "last-delivery",
+      metadata: {},
+    });
+    Deno.symlinkSync("target.html", `${folder}/link.html`);
+    for (const [name, text] of Object.entries(FILES)) {
+      Deno.mkdirSync(dirname(`${folder}/${name}`), { recursive: true });
+      Deno.writeTextFileSync(`${folder}/${name}`, fill(text));
+    }
+    const before = contentsOf(`${folder}`);
+
+    const variables = Object.entries({ XDG_STATE_HOME: "@/home", ...env })
+      .map(([name, value]) => [name, fill(value)]);
+    await using program = startHere(line.split(" ").map(fill), Object.fromEntries(variables));
+    const { code, stdout, stderr } = await program.end();
+    assert.match(stdout + stderr, complaint);
+    assert.notEqual(code, 0);
+    assert.deepEqual(contentsOf(`${folder}`), before);
+  });
+}
