@@ -421,12 +421,12 @@ test("an up that fails its checks stops nothing, and leaves nothing new", 3, asy
   const three = await site.hosts.read();
   await site.hosts.write(three.replace(/^c .*\n/m, ""));
   await site.deploy(0, "up");
-  // Now a is to lose its peer, and c to get one; but mpcomm can't run on c.
+  // Now a is to lose its peer, and c to get one; but the last check, that of the network, fails on b.
   await site.hosts.write(three.replace("manager,compare,peer", "manager,compare"));
-  await site.atLogin("c", when("mpcomm --version", "echo broken >&2; exit 1"));
-  assert.match((await site.deploy(1, "up")).stderr, /c: .*broken/);
-  assert.equal(site.deployed(), "ab");
+  await site.atLogin("b", when("mpcomm --version", "echo broken >&2; exit 1"));
+  assert.match((await site.deploy(1, "up")).stderr, /b: .*broken/);
   assert.match((await site.deploy(1, "status")).stdout, /^a: peer runs since/m);
+  assert.equal(site.deployed(), "ab");
 });
 
 test("no process is started that couldn't be found again", 1, async (site) => {
