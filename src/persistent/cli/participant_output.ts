@@ -12,7 +12,9 @@ import type {
   ParticipantHost,
   ParticipantStatus,
 } from "../host/participant_host.ts";
+import type { LossRemark } from "../protocol/log_state.ts";
 import { shownState } from "../host/coordinator_client.ts";
+import { describeLoss, describeRange } from "../host/log_remarks.ts";
 import { decodeUtf8 } from "../host/participant_log_line.ts";
 import { describeQueued } from "../host/participant_news.ts";
 import { printableAscii } from "../../core/host/line_buffer.ts";
@@ -30,6 +32,13 @@ export function messageEvent({ seq, sender, payload, at }: Message): Record<stri
   const event = { event: "message", seq, sender, text, at };
   const isExact = !text.includes("\ufffd") || decodeUtf8(payload) !== null;
   return isExact ? event : { ...event, base64: payload.toBase64() };
+}
+
+/** What the store has lost, for programs. */
+export function lossEvent(loss: LossRemark): Record<string, unknown> {
+  return loss.type === "restored"
+    ? { event: "restored", after: loss.after, upTo: loss.upTo }
+    : { event: "deleted", first: loss.first, last: loss.last };
 }
 
 /** Prints for one participant. */
@@ -94,6 +103,9 @@ export class ParticipantOutput extends SessionOutput {
         this.#changed(event);
         return;
       case "gap":
+        if (event.gap.type === "restored" || event.gap.type === "deleted") {
+          this.event(lossEvent(event.gap));
+        }
         return this.warn(printable(this.#describe(event.gap)));
       case "warning":
         this.warn(event.reason);
@@ -110,11 +122,10 @@ export class ParticipantOutput extends SessionOutput {
     switch (gap.type) {
       case "missed": {
         const { first, last, isNewMember } = gap;
-        const what = first === last ? `message ${first}` : `messages ${first} to ${last}`;
         const why = isNewMember
           ? `${this.self} is a new member, and gets only what comes after them`
           : "older than td, or removed from the log";
-        return `${this.#log} lacks ${what}: ${why}`;
+        return `${this.#log} lacks ${describeRange(first, last)}: ${why}`;
       }
       case "new log":
         return `${this.#log} is new: what ${this.self} got before, up to message ${gap.last}, is in ` +
@@ -122,6 +133,9 @@ export class ParticipantOutput extends SessionOutput {
       case "other store":
         return `the coordinator has a different store: messages that ${this.self} missed in the ` +
           "earlier one won't come";
+      case "restored":
+      case "deleted":
+        return describeLoss(gap);
     }
   }
 

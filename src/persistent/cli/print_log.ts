@@ -8,8 +8,10 @@ import { inputError } from "../../core/cli/exit_codes.ts";
 import { printable } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { type LogEntry, readLog, UnreadableLog } from "../host/log_reader.ts";
+import { describeLoss, describeRange } from "../host/log_remarks.ts";
+import type { LossRemark } from "../protocol/log_state.ts";
 import type { Message } from "../protocol/messages.ts";
-import { messageEvent } from "./participant_output.ts";
+import { lossEvent, messageEvent } from "./participant_output.ts";
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
@@ -47,7 +49,8 @@ class LogPrinter {
       if (entry.type === "message") this.#message(entry.message);
       else if (entry.type === "store") this.#begin(entry);
       else if (entry.type === "deregistered") this.#end();
-      else {
+      else if (entry.type === "restored" || entry.type === "deleted") this.#lose(entry);
+      else if (entry.type === "torn") {
         const what = entry.hidesLines
           ? "a line with zero bytes, and all after it"
           : "an incomplete last line";
@@ -78,6 +81,18 @@ class LogPrinter {
     this.#event({ event: "store", store, after, id });
   }
 
+  /** The remark that follows needs no warning of its own. */
+  #lose(loss: LossRemark): void {
+    if (loss.type === "restored") {
+      this.#store = null;
+    } else if (this.#store !== null) {
+      this.#reach(loss.first - 1);
+      this.#last = loss.last;
+    }
+    this.#event(lossEvent(loss));
+    this.#warn(describeLoss(loss));
+  }
+
   #end(): void {
     if (this.#isMember) this.#event({ event: "deregistered" });
     this.#isMember = false;
@@ -86,8 +101,7 @@ class LogPrinter {
   /** What follows comes after this number. */
   #reach(seq: number): void {
     if (this.#last === null || seq <= this.#last) return;
-    const first = this.#last + 1;
-    this.#warn(`the log lacks ${first === seq ? `message ${seq}` : `messages ${first} to ${seq}`}`);
+    this.#warn(`the log lacks ${describeRange(this.#last + 1, seq)}`);
   }
 
   #warn(reason: string): void {

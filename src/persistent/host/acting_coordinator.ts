@@ -14,7 +14,15 @@ import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { CoordinatorCore } from "../protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../protocol/message_log.ts";
-import type { LinkEnd, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
+import {
+  isStart,
+  type LinkEnd,
+  type MemberId,
+  type Message,
+  type Reply,
+  type Request,
+} from "../protocol/messages.ts";
+import type { LogPosition, Timeline } from "../protocol/store_history.ts";
 import { CoordinatorClients, type RequestHandler } from "./coordinator_clients.ts";
 import type { CoordinatorEvent, CoordinatorStatus } from "./coordinator_news.ts";
 import { DeliveryConnections, type DeliveryHandler } from "./delivery_connections.ts";
@@ -120,7 +128,7 @@ export class ActingCoordinator<Core extends CoordinatorCore>
   /** Connects to the members that are online. */
   constructor(options: ActingOptions<Core>) {
     this.#options = options;
-    this.#links = new DeliveryConnections(this, () => this.#log.store, options.door);
+    this.#links = new DeliveryConnections(this, options.door);
     this.core = options.begin(this);
     this.#store = this.#log.store;
     this.#startedAt = options.now();
@@ -168,6 +176,7 @@ export class ActingCoordinator<Core extends CoordinatorCore>
 
   request(connection: number, request: Request): void {
     this.#requestsInTurn++;
+    if (isStart(request) && request.position !== undefined) this.#doubter ??= request.id;
     this.core.request(connection, request, this.#readAt ??= this.#options.now());
   }
 
@@ -200,10 +209,17 @@ export class ActingCoordinator<Core extends CoordinatorCore>
 
   // --- DeliveryHandler
 
-  linkOpened(link: number, id: MemberId, session: string, logged: number, at?: number): void {
+  linkOpened(
+    link: number,
+    id: MemberId,
+    session: string,
+    logged: number,
+    at?: number,
+    diverged?: LogPosition,
+  ): void {
     this.#lost.delete(id);
     this.#options.onEvent({ type: "connected", id });
-    this.core.linkOpened(link, id, session, logged, this.#options.now(), at);
+    this.core.linkOpened(link, id, session, logged, this.#options.now(), at, diverged);
     this.wake();
   }
 
@@ -231,8 +247,14 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     this.#clients.reply(connection, reply);
   }
 
-  connect(id: MemberId, address: Address, session: string, after: number): void {
-    this.#links.connect(address, { id, session, after });
+  connect(
+    id: MemberId,
+    address: Address,
+    session: string,
+    after: number,
+    timeline: Timeline,
+  ): void {
+    this.#links.connect(address, { ...timeline, id, session, after });
   }
 
   deliver(link: number, messages: readonly Message[]): void {

@@ -9,6 +9,7 @@
 
 import { addAbortListener } from "node:events";
 import { Backoff } from "../protocol/backoff.ts";
+import { ConnectionFence } from "../protocol/fencing.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import { type Address, isLoopback } from "../../core/protocol/address.ts";
 import {
@@ -94,12 +95,14 @@ export class CoordinatorClient {
    */
   ask(request: Request, options: AskOptions = {}): Promise<Reply> {
     return this.#until(options, async (connection, address) => {
-      const reply = await exchange(connection, address, request);
-      if (reply.type === "status" || reply.request !== request.request && reply.type === "ok") {
-        throw new WrongAnswer(address, "it answered a different request");
+      for (const fence = new ConnectionFence();;) {
+        const reply = await exchange(connection, address, fence.stamp(request));
+        if (reply.type === "status" || reply.request !== request.request && reply.type === "ok") {
+          throw new WrongAnswer(address, "it answered a different request");
+        }
+        // If the coordinator could not read the request, its answer has no ID.
+        if (!fence.mustRepeat(reply)) return { ...reply, request: request.request };
       }
-      // The coordinator could not read the request: its answer is to this one.
-      return { ...reply, request: request.request };
     });
   }
 

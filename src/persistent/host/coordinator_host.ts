@@ -77,9 +77,10 @@ export class CoordinatorHost implements RunningCoordinator {
     this.#options = options;
     this.acknowledgement = { means: log.isInMemory ? "memory" : "disk" };
     const clock = new MachineClock(boot);
+    const epoch = crypto.randomUUID().slice(-12); // 48 random bits.
     this.#acting = new ActingCoordinator({
       ...{ tdMs, door, now: () => clock.now() },
-      begin: (outbox) => new Coordinator({ tdMs, log, ...PUSHING }, outbox, clock.now()),
+      begin: (outbox) => new Coordinator({ tdMs, log, epoch, ...PUSHING }, outbox, clock.now()),
       log: () => log,
       confirm: (_, onConfirmed) => onConfirmed(),
       describe: () => ({ acknowledgement: this.acknowledgement }),

@@ -6,6 +6,7 @@
 
 import type { Address } from "../../core/protocol/address.ts";
 import { type LinkEnd, MAX_MEMBERS, type MemberId, type Message } from "../protocol/messages.ts";
+import type { LogPosition } from "../protocol/store_history.ts";
 import { DeliverFrames } from "../wire/deliver_frames.ts";
 import {
   decodeDeliveryReply,
@@ -26,13 +27,20 @@ const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 /** How often to send `alive` to participants that understand it. */
 const SIGN_OF_LIFE_MS = 1000;
 
-/** Whom a connection is for, and above which number messages will come. */
-type Opening = Pick<Open, "id" | "session" | "after">;
+/** Whom a connection is for, and which messages will come. */
+type Opening = Omit<Open, "type" | "alive">;
 
 /** Hears what becomes of the connections. */
 export interface DeliveryHandler {
   /** A participant answered as expected. `at`: when its message `logged` was sent, if it says so. */
-  linkOpened(link: number, id: MemberId, session: string, logged: number, at?: number): void;
+  linkOpened(
+    link: number,
+    id: MemberId,
+    session: string,
+    logged: number,
+    at?: number,
+    diverged?: LogPosition,
+  ): void;
   /** An attempt failed. `isGone`: the local kernel says that the participant's process has exited. */
   linkFailed(id: MemberId, session: string, reason: string, isGone: boolean): void;
   /** A participant has everything up to `seq`. */
@@ -45,7 +53,6 @@ export interface DeliveryHandler {
 export class DeliveryConnections {
   readonly #handler: DeliveryHandler;
   readonly #door: Door | undefined;
-  readonly #store: () => string;
   readonly #links = new Map<
     number,
     { readonly id: MemberId; readonly connection: TcpConnection }
@@ -67,10 +74,8 @@ export class DeliveryConnections {
 
   /** Connects to nobody yet.
    *
-   * @param store Returns the store's name.
    * @param door Seals the connections, if the group is closed. */
-  constructor(handler: DeliveryHandler, store: () => string, door?: Door) {
-    this.#store = store;
+  constructor(handler: DeliveryHandler, door?: Door) {
     this.#handler = handler;
     this.#door = door;
   }
@@ -125,12 +130,12 @@ export class DeliveryConnections {
         maxQueuedBytes: MAX_QUEUED_BYTES,
         door: this.#door,
       });
-      const { logged, at, process } = await this.#open(connection, open);
+      const { logged, at, diverged, process } = await this.#open(connection, open);
       if (process !== undefined) this.#remember(open, process);
       this.#giveUp.signal.throwIfAborted();
       link = ++this.#linksMade;
       this.#links.set(link, { id, connection });
-      this.#handler.linkOpened(link, id, session, logged, at);
+      this.#handler.linkOpened(link, id, session, logged, at, diverged);
     } catch (error) {
       connection?.close();
       if (!this.#giveUp.signal.aborted) {
@@ -161,8 +166,7 @@ export class DeliveryConnections {
 
   /** Returns how the participant answers. */
   async #open(connection: TcpConnection, open: Opening) {
-    const store = this.#store();
-    void connection.send({ type: "open", store, ...open, alive: true } satisfies DeliveryMessage);
+    void connection.send({ type: "open", ...open, alive: true } satisfies DeliveryMessage);
     const close = () => connection.close();
     const timer = setTimeout(close, OPENING_MS);
     this.#giveUp.signal.addEventListener("abort", close);

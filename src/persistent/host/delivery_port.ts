@@ -4,7 +4,8 @@
  * @module
  */
 
-import type { LinkEnd, Message } from "../protocol/messages.ts";
+import type { LogUpdate } from "../protocol/log_state.ts";
+import type { LinkEnd } from "../protocol/messages.ts";
 import type { OpenAnswer, Participant } from "../protocol/participant.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -49,8 +50,8 @@ export interface DeliveryPortOptions {
 export interface DeliveryEvents {
   /** The coordinator has connected; messages can come. */
   readonly onConnected: () => void;
-  /** The coordinator has continued with another store, without a command from this side. */
-  readonly onOtherStore: () => void;
+  /** This must be written to the log before the messages that follow. */
+  readonly onUpdate: (update: LogUpdate) => void;
   /** The coordinator is gone. */
   readonly onUnconnected: (reason: string) => void;
   /** A delivery connection has ended, for this reason of the coordinator's; the participant knows
@@ -139,9 +140,9 @@ export class DeliveryPort {
     await this.#closing;
   }
 
-  /** These messages are in the log and on disk: now they may be acknowledged. */
-  logged(messages: readonly Message[]): void {
-    this.#participant.logged(messages.at(-1)!.seq);
+  /** The log is on disk up to this message: now that may be acknowledged. */
+  logged(seq: number): void {
+    this.#participant.logged(seq);
     this.#acknowledge();
   }
 
@@ -152,6 +153,14 @@ export class DeliveryPort {
     const answer = this.#participant.open(link, open, performance.now());
     if (answer.type === "refused") {
       void connection.send({ type: "error", reason: answer.reason } satisfies DeliveryReply);
+      return;
+    }
+    if (answer.type === "diverged") {
+      const { id, session, after: logged } = open;
+      const diverged = answer.position;
+      void connection.send(
+        { type: "opened", id, session, logged, diverged } satisfies DeliveryReply,
+      );
       return;
     }
     this.#links.set(link, connection);
@@ -187,14 +196,9 @@ export class DeliveryPort {
   #opened(
     connection: TcpConnection,
     { id, session, alive }: Open,
-    { logged, beginning, replaces }: OpenAnswer & { readonly type: "opened" },
+    { logged, update, replaces }: OpenAnswer & { readonly type: "opened" },
   ): void {
-    if (beginning !== null) {
-      const { store } = this.#log.state;
-      this.#log.begin(beginning.store, beginning.after);
-      const isKnown = store === null || store === beginning.store;
-      if (!isKnown && this.#participant.state === "online") this.#events.onOtherStore();
-    }
+    this.#events.onUpdate(update);
     if (replaces !== null) this.#links.get(replaces)?.close();
     const { logged: last, at } = this.#log.state;
     const process = ownIdentity();

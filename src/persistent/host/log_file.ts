@@ -12,10 +12,11 @@
 import { fileReason } from "../../core/host/files.ts";
 import { TransientError } from "../../core/host/transient_error.ts";
 import type { MemberId } from "../protocol/messages.ts";
-import type { LogState } from "../protocol/participant.ts";
+import { type LogState, remarksOf } from "../protocol/log_state.ts";
 import { isRotationDue, rotate, type Rotation, undoRotation } from "./log_parts.ts";
 import { isNamed, syncFolder } from "./named_file.ts";
-import { formatRemarkLine, type LogTail, readLogTail } from "./participant_log_line.ts";
+import { formatRemarkLine } from "./log_remarks.ts";
+import { type LogTail, readLogTail } from "./participant_log_line.ts";
 
 /** How often in a row the file may be replaced during a write. */
 const REPLACEMENTS_MAX = 5;
@@ -188,17 +189,14 @@ export class LogFile {
 
   /** Opens what is under the name now. Returns what must be written first. */
   async #reopen(before: LogState): Promise<string> {
-    const { store, logged, isMember } = (await this.#takeOver()).tail.state;
-    const isSame = before.store === store && before.logged === logged &&
-      before.isMember === isMember;
-    return isSame ? "" : this.#head(before);
+    const { state } = (await this.#takeOver()).tail;
+    const head = this.#head(before);
+    return head === this.#head(state) ? "" : head;
   }
 
   /** The remarks with which a file continues a log. */
-  #head({ store, logged, isMember }: LogState): string {
-    if (store === null) return "";
-    const head = formatRemarkLine({ type: "store", store, after: logged, id: this.#id });
-    return isMember ? head : head + formatRemarkLine({ type: "deregistered" });
+  #head(state: LogState): string {
+    return remarksOf(state, this.#id).map(formatRemarkLine).join("");
   }
 }
 

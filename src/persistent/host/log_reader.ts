@@ -10,15 +10,14 @@ import { fileReason, openToRead } from "../../core/host/files.ts";
 import { unlessTransient } from "../../core/host/transient_error.ts";
 import { MAX_TEXT_BYTES, type Message } from "../protocol/messages.ts";
 import { listParts } from "./log_parts.ts";
+import type { Remark } from "../protocol/log_state.ts";
+import { isDamagedRemark, parseRemarkLine } from "./log_remarks.ts";
 import { isNamed } from "./named_file.ts";
 import {
   hasInnerCr,
-  isDamagedRemark,
   isLinePrefix,
   LINE_ENDS,
   parseMessageLine,
-  parseRemarkLine,
-  type Remark,
   UNSAFE_BYTES,
 } from "./participant_log_line.ts";
 

@@ -8,6 +8,7 @@
  * @module
  */
 
+import type { Gap, LogUpdate } from "../protocol/log_state.ts";
 import type { LinkEnd, MemberId, Message, Reply } from "../protocol/messages.ts";
 import { type Command, Participant } from "../protocol/participant.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
@@ -24,8 +25,6 @@ import { DeliveryPort } from "./delivery_port.ts";
 import {
   type CommandOutcome,
   describeQueued,
-  type Gap,
-  gapBetween,
   type MsendOutcome,
   type ParticipantEvent,
   type ParticipantStatus,
@@ -133,7 +132,7 @@ export class ParticipantHost {
         this.#watch();
         options.onEvent({ type: "connected" });
       },
-      onOtherStore: () => options.onEvent({ type: "gap", gap: { type: "other store" } }),
+      onUpdate: (update) => this.#update(update),
       onUnconnected: (reason) => {
         this.#watch();
         if (this.state === "online") options.onEvent({ type: "unconnected", reason });
@@ -142,7 +141,10 @@ export class ParticipantHost {
       onLinkClosed: (why) => void this.#settle(why),
     }, options);
     log.follow({
-      onLogged: (messages, isCurrent) => this.#logged(messages, isCurrent),
+      onDurable: (seq) => this.#port.logged(seq),
+      onLogged: (messages) => {
+        for (const message of messages) options.onEvent({ type: "message", message });
+      },
       onTrouble: (reason) => options.onEvent({ type: "warning", reason }),
     });
   }
@@ -380,21 +382,16 @@ export class ParticipantHost {
       this.#participant.unanswered(request.request);
       return { ok: false, reason: (error as Error).message };
     }
-    this.#participant.answered(reply);
+    this.#update(this.#participant.answered(reply));
     const { type } = request;
     if (reply.type === "error") {
       return { ok: false, reason: reply.reason, standing: reply.standing };
     }
-    if (type !== "msend") await this.#remember(type, reply.store, reply.seq);
+    if (type !== "msend") await this.#log.flush();
     if (!("address" in request)) return { ok: true, seq: reply.seq };
     if (this.logFailure !== null) return { ok: false, reason: this.logFailure };
-    const gap = gapBetween(state, reply, type === "register");
-    if (gap !== null) this.#options.onEvent({ type: "gap", gap });
     if (type === "register" || reply.store !== state.store) this.#warnOfDoubt();
-    return {
-      ok: true,
-      seq: reply.store === state.store ? Math.max(reply.seq, state.logged) : reply.seq,
-    };
+    return { ok: true, seq: this.#participant.sessionStart ?? reply.seq };
   }
 
   /** A new membership has begun, and the coordinator may have forgotten its answers in the old one. */
@@ -405,11 +402,9 @@ export class ParticipantHost {
     this.#options.onEvent({ type: "warning", reason });
   }
 
-  /** What the log must know when this process restarts. */
-  async #remember(command: CommandName, store: string, seq: number): Promise<void> {
-    if (command === "deregister") this.#log.end();
-    else if (command !== "disconnect") this.#log.begin(store, seq);
-    await this.#log.flush();
+  #update({ remarks, gaps }: LogUpdate): void {
+    this.#log.remark(remarks);
+    for (const gap of gaps) this.#options.onEvent({ type: "gap", gap });
   }
 
   /** Once per command, however many requests and attempts it takes. */
@@ -499,11 +494,6 @@ export class ParticipantHost {
       "messages come: open a TCP port to this machine, and name it with --listen, or behind NAT " +
       "with --advertise too";
     this.#options.onEvent({ type: "warning", reason });
-  }
-
-  #logged(messages: readonly Message[], isCurrent: boolean): void {
-    if (isCurrent) this.#port.logged(messages);
-    for (const message of messages) this.#options.onEvent({ type: "message", message });
   }
 
   async #close(): Promise<void> {

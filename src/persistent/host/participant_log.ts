@@ -13,36 +13,33 @@ import { setImmediate } from "node:timers";
 import { LineBuffer } from "../../core/host/line_buffer.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
-import type { LogState } from "../protocol/participant.ts";
+import { applyRemark, type LogState, type Remark } from "../protocol/log_state.ts";
 import { LogFile } from "./log_file.ts";
 import type { Rotation } from "./log_parts.ts";
-import { formatRemarkLine, MessageLineWriter, type Remark } from "./participant_log_line.ts";
+import { formatRemarkLine } from "./log_remarks.ts";
+import { MessageLineWriter } from "./participant_log_line.ts";
 
 /** How long to wait after a failed write, in milliseconds. */
 const RETRY_MS = 1000;
 
 /** What a log reports. */
 export interface LogEvents {
-  /** These messages are on disk. They aren't current if the log has since begun with another store:
-   * then their numbers mean nothing any more. */
-  readonly onLogged: (messages: readonly Message[], isCurrent: boolean) => void;
+  /** The log is on disk up to this message of its current store. */
+  readonly onDurable: (seq: number) => void;
+  /** These messages are on disk. */
+  readonly onLogged: (messages: readonly Message[]) => void;
   /** Writing or rotating fails for now, and will be retried; a sentence without its full stop. */
   readonly onTrouble: (reason: string) => void;
 }
 
 /** What to report once the lines of one write are on disk. */
 interface Batch {
-  /** From the previous store, if the log begins with another in this batch. */
-  before: Message[];
-  messages: Message[];
-  /** The store of `messages`. */
-  store: string | null;
+  readonly messages: Message[];
   readonly written: PromiseWithResolvers<void>;
 }
 
 /** An open log. No other process can open it meanwhile. */
 export class ParticipantLog {
-  readonly #id: MemberId;
   readonly #file: LogFile;
   /** Aborted when failed writes are no longer retried. */
   readonly #retrying = new AbortController();
@@ -79,11 +76,10 @@ export class ParticipantLog {
     beforeRepair?: () => Promise<void>,
   ): Promise<ParticipantLog> {
     const { file, size, tail } = await LogFile.open(path, id, rotation, beforeRepair);
-    return new ParticipantLog(id, file, tail.state, size - tail.length);
+    return new ParticipantLog(file, tail.state, size - tail.length);
   }
 
-  private constructor(id: MemberId, file: LogFile, state: LogState, repairedBytes: number) {
-    this.#id = id;
+  private constructor(file: LogFile, state: LogState, repairedBytes: number) {
     this.#file = file;
     this.#state = this.#written = state;
     this.repairedBytes = repairedBytes;
@@ -117,25 +113,13 @@ export class ParticipantLog {
     this.#file.onUnrotated = (reason) => events.onTrouble(`${reason}; it goes on in the same file`);
   }
 
-  /** It is a member, and will get this store's messages above `after`. Writes nothing if the log
-   * already says so: a gap is written down, so that it is reported only once. */
-  begin(store: string, after: number): void {
-    const { isMember, store: known, logged } = this.#state;
-    if (isMember && known === store && after <= logged) return;
-    const position = known === store ? Math.max(logged, after) : after;
-    this.#state = { store, logged: position, isMember: true };
-    if (known !== store) {
-      this.#next.before.push(...this.#next.messages);
-      this.#next.messages = [];
+  /** Appends remarks. */
+  remark(remarks: readonly Remark[]): void {
+    for (const remark of remarks) {
+      this.#state = applyRemark(this.#state, remark);
+      this.#lines.text(formatRemarkLine(remark));
+      this.#writing ??= this.#write();
     }
-    this.#remark({ type: "store", store, after: position, id: this.#id });
-  }
-
-  /** Notes that the membership has ended. */
-  end(): void {
-    if (!this.#state.isMember) return;
-    this.#state = { ...this.#state, isMember: false };
-    this.#remark({ type: "deregistered" });
   }
 
   /** Appends messages that the log doesn't have. */
@@ -144,7 +128,6 @@ export class ParticipantLog {
       this.#messageLines.write(message);
       this.#next.messages.push(message);
     }
-    this.#next.store = this.#state.store;
     const last = messages.at(-1);
     if (last !== undefined) this.#state = { ...this.#state, logged: last.seq, at: last.at };
     this.#writing ??= this.#write();
@@ -169,11 +152,6 @@ export class ParticipantLog {
     this.#file.close();
   }
 
-  #remark(remark: Remark): void {
-    this.#lines.text(formatRemarkLine(remark));
-    this.#writing ??= this.#write();
-  }
-
   /** Writes batch after batch. Waiting for the next includes waiting for the current. */
   async #write(): Promise<void> {
     // A push has several frames, and each would wait for the disk by itself.
@@ -184,18 +162,14 @@ export class ParticipantLog {
       const state = this.#state;
       if (await this.#writeBatch(this.#lines.lend())) {
         this.#written = state;
-        this.#tell(batch);
+        if (state.store === this.#state.store) this.#events?.onDurable(state.logged);
+        if (batch.messages.length > 0) this.#events?.onLogged(batch.messages);
       }
       batch.written.resolve();
     }
     this.#next.written.resolve();
     this.#next = emptyBatch();
     this.#writing = null;
-  }
-
-  #tell({ before, messages, store }: Batch): void {
-    if (before.length > 0) this.#events?.onLogged(before, false);
-    if (messages.length > 0) this.#events?.onLogged(messages, store === this.#state.store);
   }
 
   /** Retries until it succeeds, or {@linkcode stopRetrying} is called. */
@@ -222,5 +196,5 @@ export class ParticipantLog {
 }
 
 function emptyBatch(): Batch {
-  return { before: [], messages: [], store: null, written: Promise.withResolvers() };
+  return { messages: [], written: Promise.withResolvers() };
 }

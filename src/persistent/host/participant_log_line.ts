@@ -6,19 +6,16 @@
  * backslash: `\\`, `\t`, `\n`, `\r`, and `\xHH` for each byte of another control character and for
  * each byte that isn't UTF-8. So every payload can be read back, byte by byte.
  *
- * Lines that begin with `#` are remarks. Two kinds of them count when a log is continued:
- *
- * ```text
- * # store STORE after SEQ for ID
- * # deregistered
- * ```
+ * Lines that begin with `#` are remarks (`log_remarks.ts`).
  *
  * @module
  */
 
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { LineBuffer, printableAscii } from "../../core/host/line_buffer.ts";
-import type { LogState } from "../protocol/participant.ts";
+import type { LogState } from "../protocol/log_state.ts";
+import type { Epoch } from "../protocol/store_history.ts";
+import { isDamagedRemark, parseRemarkLine } from "./log_remarks.ts";
 
 // Control characters, those of C1 included; the separators that some programs take for line breaks;
 // and the backslash itself.
@@ -40,18 +37,6 @@ const HEX = Array.from({ length: 256 }, (_, byte) => `\\x${byte.toString(16).pad
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
-
-/** A remark that counts. */
-export type Remark =
-  /** From here on, messages are from this store; those up to `after` aren't needed. */
-  | {
-    readonly type: "store";
-    readonly store: string;
-    readonly after: number;
-    readonly id: MemberId;
-  }
-  /** The membership has ended. */
-  | { readonly type: "deregistered" };
 
 /** Writes the lines of messages. */
 export class MessageLineWriter {
@@ -105,25 +90,6 @@ export function parseMessageLine(line: string): Message | null {
   const at = Date.parse(time);
   if (sender === undefined || Number.isNaN(at)) return null;
   return { seq: Number(seq), at, sender, payload: parsePayload(text) };
-}
-
-/** A remark's line, with its line break. */
-export function formatRemarkLine(remark: Remark): string {
-  if (remark.type === "deregistered") return "# deregistered\n";
-  return `# store ${remark.store} after ${remark.after} for ${remark.id}\n`;
-}
-
-/** Parses a line that begins with `#`, less its break; null if it doesn't count. */
-export function parseRemarkLine(line: string): Remark | null {
-  if (line === "# deregistered") return { type: "deregistered" };
-  const [, store, after, id] = /^# store (\S+) after (\d{1,15}) for (\S+)$/.exec(line) ?? [];
-  if (store === undefined || after === undefined || id === undefined) return null;
-  return { type: "store", store, after: Number(after), id };
-}
-
-/** Whether a line that isn't a remark begins like one that counts. */
-export function isDamagedRemark(line: string): boolean {
-  return /^# (?:store \S+ after \d|deregistered\S)/.test(line);
 }
 
 /** Whether a line of a log goes on after a CR, which is escaped in texts: then it is several lines. */
@@ -213,8 +179,8 @@ export interface LogTail {
 
 const CHUNK_BYTES = 64 * 1024;
 
-/** How much of a line to read: a number, or a remark with a store and an ID. */
-const HEAD_BYTES = 400;
+/** How much of a line to read: a number, or the longest remark. */
+const HEAD_BYTES = 700;
 
 /** The most a machine crash can leave unwritten: everything unacknowledged, escaped. */
 export const UNSAFE_BYTES = 5 * 1024 * 1024;
@@ -240,6 +206,7 @@ export async function readLogTail(file: LogBytes, size: number): Promise<LogTail
   let lastSeq: number | null = null;
   let at: number | undefined;
   let isMember = true;
+  let epochs: readonly Epoch[] | undefined;
   for await (const head of headsBackwards(file, length)) {
     if (hasInnerCr(head)) throw new SyntaxError(LINE_ENDS);
     const [, digits, time] = /^(\d{1,15})\t(\S*)/.exec(head) ?? [];
@@ -255,10 +222,11 @@ export async function readLogTail(file: LogBytes, size: number): Promise<LogTail
       throw new SyntaxError("a remark in it is damaged");
     }
     if (remark?.type === "deregistered") isMember = false;
+    if (remark?.type === "epochs") epochs ??= remark.epochs;
     if (remark?.type !== "store") continue;
     const { id, store, after } = remark;
     const logged = Math.max(after, lastSeq ?? 0);
-    const state = { store, logged, isMember };
+    const state = { store, logged, isMember, ...(epochs === undefined ? {} : { epochs }) };
     return { id, length, state: at === undefined ? state : { ...state, at } };
   }
   if (lastSeq !== null) throw foreign();

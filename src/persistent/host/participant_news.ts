@@ -4,25 +4,11 @@
  * @module
  */
 
-import type { LinkEnd, Message, OkReply, Standing } from "../protocol/messages.ts";
-import type { LogState } from "../protocol/participant.ts";
+import type { LinkEnd, Message, Standing } from "../protocol/messages.ts";
+import type { Gap } from "../protocol/log_state.ts";
 import type { ParticipantState } from "../protocol/participant_states.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { CoordinatorStatus } from "../wire/persistent_messages.ts";
-
-/** What a participant's log lacks when it has come online. */
-export type Gap =
-  /** Messages from the log's own store: too old, or from before a new membership. */
-  | {
-    readonly type: "missed";
-    readonly first: number;
-    readonly last: number;
-    readonly isNewMember: boolean;
-  }
-  /** What the member got before, because the log is new. */
-  | { readonly type: "new log"; readonly last: number }
-  /** What the member missed in the log's own store, because the coordinator has another one. */
-  | { readonly type: "other store" };
 
 /** What a participant tells its user. */
 export type ParticipantEvent =
@@ -72,18 +58,6 @@ export interface ParticipantStatus {
   readonly queued: number;
   /** Null if the coordinator doesn't answer. */
   readonly coordinator: CoordinatorStatus | null;
-}
-
-/** Finds what a log lacks when its member has come back, or is a new member with an old log. */
-export function gapBetween(
-  { store, logged, isMember }: LogState,
-  { store: now, seq }: OkReply,
-  isNewMember: boolean,
-): Gap | null {
-  if (isNewMember && !isMember) return null;
-  if (store === null) return seq === 0 ? null : { type: "new log", last: seq };
-  if (store !== now) return { type: "other store" };
-  return seq <= logged ? null : { type: "missed", first: logged + 1, last: seq, isNewMember };
 }
 
 /** `1 queued message`, `2 queued messages`. */

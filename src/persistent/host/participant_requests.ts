@@ -43,7 +43,10 @@ export class ParticipantRequests {
    * @throws {Error} in one line, if there is no answer. */
   async send(request: Request, patienceMs: Millis | undefined): Promise<Reply> {
     const patience = this.#patience(patienceMs);
-    if (request.type !== "msend") return await this.#client.ask(request, patience);
+    if (request.type !== "msend") {
+      // An attempt may still be under way, which the next message must not overtake.
+      return await this.#client.ask(request, patience).finally(() => this.#stream?.reconnect());
+    }
     const { door } = this.#options;
     const stream = this.#stream ??= new RequestStream(this.#choice, { ...patience, door });
     try {

@@ -3,7 +3,8 @@
  *
  * Answers come in the order of the requests. When the connection breaks, unanswered requests are
  * resent on a new one, in order and with the same IDs: the coordinator does each only once. If
- * there are several coordinators, the new connection goes to the next.
+ * there are several coordinators, the new connection goes to the next. Each connection has its own
+ * fencing token, so what is delayed on an earlier one can't overtake it.
  *
  * @module
  */
@@ -12,6 +13,7 @@ import { addAbortListener } from "node:events";
 import { setImmediate } from "node:timers";
 import { bodiesOf, encodeFrames } from "../../core/wire/framing.ts";
 import { Backoff } from "../protocol/backoff.ts";
+import { ConnectionFence } from "../protocol/fencing.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import { decodeCoordinatorReply } from "../wire/persistent_messages.ts";
@@ -63,6 +65,16 @@ interface Waiting {
   readonly answer: PromiseWithResolvers<Reply>;
 }
 
+/** An open connection. */
+interface Channel {
+  readonly connection: TcpConnection;
+  readonly fence: ConnectionFence;
+  /** How many of the oldest waiting requests have been sent with the current token. */
+  sent: number;
+  /** How many of the next answers are to requests with an outdated token. */
+  outdated: number;
+}
+
 /** A stream of requests. */
 export class RequestStream {
   readonly #choice: CoordinatorChoice;
@@ -71,11 +83,10 @@ export class RequestStream {
   readonly #closing = new AbortController();
   /** Oldest first. */
   #waiting: Waiting[] = [];
-  /** How many of the latest aren't on the connection yet. */
-  #unsent = 0;
+  #isSendScheduled = false;
   #waitingBytes = 0;
   #room: PromiseWithResolvers<void> | null = null;
-  #connection: TcpConnection | null = null;
+  #channel: Channel | null = null;
   #running: Promise<void> | null = null;
   #failure: Error | null = null;
   /** When the last answer came, or the wait for one began. */
@@ -115,9 +126,17 @@ export class RequestStream {
     this.#waiting.push({ request, bytes, answer });
     this.#waitingBytes += bytes;
     // All that this turn of the event loop brings goes in one write.
-    if (this.#unsent++ === 0) setImmediate(() => this.#sendLatest(this.#unsent));
+    if (!this.#isSendScheduled) setImmediate(() => this.#sendWaiting());
+    this.#isSendScheduled = true;
     this.#running ??= this.#run();
     return answer.promise;
+  }
+
+  /** Goes on with a new connection, whose token fences off all requests sent before, on any. */
+  reconnect(): void {
+    const channel = this.#channel;
+    this.#channel = null;
+    channel?.connection.close();
   }
 
   /** Ends. Abandons unanswered requests. */
@@ -174,45 +193,52 @@ export class RequestStream {
     using _stop = addAbortListener(signal, () => connection.close());
     const openedAt = performance.now();
     let lateMs: number | null = null;
-    let isIdle = false;
+    const channel: Channel = { connection, fence: new ConnectionFence(), sent: 0, outdated: 0 };
     const watch = setInterval(() => {
       lateMs = this.#lateness(openedAt, silenceMs);
-      isIdle = this.#waiting.length === 0 && performance.now() - this.#movedAt >= IDLE_MS;
-      if (isIdle) this.#connection = null;
-      if (lateMs !== null || isIdle) connection.close();
+      const isIdle = this.#waiting.length === 0 && performance.now() - this.#movedAt >= IDLE_MS;
+      if (isIdle) this.reconnect();
+      else if (lateMs !== null) connection.close();
       else if (this.#lateness(openedAt, SUSPECT_MS) !== null) {
         void isOutdated(connection, address).then((isOld) => isOld && connection.close());
       }
     }, Math.min(IDLE_MS, Math.max(1, Math.min(this.#patienceMs, silenceMs) / 8)));
     try {
-      this.#connection = connection;
-      this.#sendLatest(this.#waiting.length);
-      for (let isFirst = true;; isFirst = false) {
+      this.#channel = channel;
+      this.#sendWaiting();
+      for (let isFirst = true;;) {
+        let isAnswered = false;
         const frames = await connection.receiveFrames();
         if (frames === undefined) break;
         for (const body of bodiesOf(frames)) {
           const message = connection.decode(body);
           if (message === undefined) break;
-          this.#answer(message, address);
+          if (this.#answer(channel, message, address)) isAnswered = true;
         }
+        if (!this.#isSendScheduled) this.#sendWaiting();
+        if (!isAnswered) continue;
         this.#movedAt = performance.now();
         if (isFirst) onFirstAnswer();
+        isFirst = false;
       }
+      if (this.#channel !== channel) return null;
     } finally {
-      this.#connection = null;
+      this.#channel = null;
       clearInterval(watch);
     }
-    if (isIdle) return null;
     const why = lateMs === null ? connection.ending : `no answer within ${lateMs} ms`;
     return new NoAnswer(address, why ?? "no answer");
   }
 
-  #sendLatest(count: number): void {
-    this.#unsent = 0;
-    const requests = this.#waiting.slice(this.#waiting.length - count).map(({ request }) =>
-      request
-    );
-    if (requests.length > 0) void this.#connection?.sendFrame(encodeFrames(requests));
+  #sendWaiting(): void {
+    this.#isSendScheduled = false;
+    const channel = this.#channel;
+    if (channel === null) return;
+    const { fence, connection, sent } = channel;
+    const end = fence.isEstablished ? Infinity : 1;
+    const requests = this.#waiting.slice(sent, end).map(({ request }) => fence.stamp(request));
+    channel.sent += requests.length;
+    if (requests.length > 0) void connection.sendFrame(encodeFrames(requests));
   }
 
   /** The limit that the coordinator has exceeded if it hangs, which only shows while a request is
@@ -224,22 +250,35 @@ export class RequestStream {
     return now - this.#movedAt >= this.#patienceMs ? this.#patienceMs : null;
   }
 
-  /** @throws {Misunderstanding} If this isn't the answer that is due. */
-  #answer(message: unknown, address: Address): void {
+  /** Returns whether a request has its final answer now.
+   *
+   * @throws {Misunderstanding} If this isn't the answer that is due. */
+  #answer(channel: Channel, message: unknown, address: Address): boolean {
     try {
       const reply = decodeCoordinatorReply(message);
+      if (channel.outdated > 0) {
+        channel.outdated--;
+        return false;
+      }
       const first = this.#waiting[0];
-      if (reply.type === "status" || first === undefined) {
+      if (reply.type === "status" || first === undefined || channel.sent === 0) {
         throw new Error("it sent an answer without a request");
       }
       // An error for an unreadable request has no ID: it is for the oldest, and the last one read.
       const isUnread = reply.type === "error" && reply.request === "";
       const { request } = first.request;
       if (reply.request !== request && !isUnread) throw new Error("its answers are out of order");
+      channel.sent--;
+      if (channel.fence.mustRepeat(reply)) {
+        channel.outdated = channel.sent;
+        channel.sent = 0;
+        return false;
+      }
       this.#waiting.shift();
       this.#waitingBytes -= first.bytes;
       first.answer.resolve(isUnread ? { ...reply, request } : reply);
       if (!this.#isFull) this.#letGo();
+      return true;
     } catch (error) {
       throw new Misunderstanding(address, (error as Error).message);
     }

@@ -25,11 +25,14 @@ import { LOAD_BYTES, LOAD_MESSAGES, LoadedMessages, upTo } from "../protocol/loa
 import type { Answer, MemberRecord, MessageLog } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { pagesOf } from "../protocol/recent_messages.ts";
+import { EMPTY_HISTORY, type StoreHistory } from "../protocol/store_history.ts";
 import {
   decodeAnswers,
+  decodeHistory,
   decodeMessages,
   encodeAnswers,
   encodeMessages,
+  encodePlain,
 } from "../wire/stored_data.ts";
 import type { ClockNote } from "./machine_time.ts";
 import { IN_MEMORY, openStoreFile, storeError } from "./sqlite_schema.ts";
@@ -70,10 +73,17 @@ interface Row {
   readonly page: Uint8Array;
 }
 
+/** A store's name and history. */
+interface Naming {
+  readonly store: string;
+  readonly history: StoreHistory;
+}
+
 /** A store in one SQLite file. */
 export class SqliteMessageLog implements MessageLog, Disposable {
-  /** Identifies the store: no other has this name. */
-  store: string;
+  /** The store's name and history as they are in the file; and in the open batch, if that changes them. */
+  #naming: Naming;
+  #newNaming: Naming | null = null;
   readonly #path: string;
   readonly #file: string | null;
   readonly #db: DatabaseSync;
@@ -124,11 +134,21 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#answersKept = answersKept;
     this.#statements = prepareStatements(db);
     this.#index = new AnswerIndex(answersKept, crypto.getRandomValues(new Uint32Array(1))[0]!);
-    this.store = (db.prepare("SELECT id FROM store").get() as { id: string }).id;
+    this.#naming = readNaming(db);
     this.#loadMembers();
     this.#loadMessages();
     for (const { request, seq } of this.answers()) this.#index.add(request, seq);
     this.#lastAnswer = (this.#statements.lastAnswer.get() as { last: number | null }).last ?? 0;
+  }
+
+  /** Identifies the store: no other has this name. */
+  get store(): string {
+    return (this.#newNaming ?? this.#naming).store;
+  }
+
+  /** Its epochs, restores and deletions, including the open batch. */
+  get history(): StoreHistory {
+    return (this.#newNaming ?? this.#naming).history;
   }
 
   /** The latest message's number, including the open batch; 0 before the first. */
@@ -182,12 +202,9 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   // --- writing
 
-  /** Gives the store a new name, at once.
-   *
-   * @throws {Error} in one line that names the file, if that fails. */
-  rename(name: string = crypto.randomUUID()): void {
-    this.#transact(() => this.#db.prepare("UPDATE store SET id = ?").run(name));
-    this.store = name;
+  /** Replaces the store's name and history. */
+  saveHistory(store: string, history: StoreHistory): void {
+    this.#newNaming = { store, history };
   }
 
   /** Adds a message, the answer to a request. */
@@ -234,19 +251,23 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     const messages = this.#messages;
     const answers = this.#answers;
     const changes = this.#changes.size === 0 ? [] : [...this.#changes];
-    if (messages.length + answers.length + changes.length === 0) return;
+    const naming = this.#newNaming;
+    if (messages.length + answers.length + changes.length === 0 && naming === null) return;
+    this.#newNaming = null;
     this.#messages = [];
     this.#answers = [];
     if (changes.length > 0) this.#changes.clear();
     try {
       this.#transact(() => {
         this.#insert(messages, answers);
+        if (naming !== null) writeNaming(this.#db, naming);
         for (const [id, record] of changes) this.#write(id, record);
       });
     } catch (error) {
       this.#index.cutBack(this.#index.count - answers.length);
       throw error;
     }
+    this.#naming = naming ?? this.#naming;
     this.#lastAnswer += answers.length;
     for (const [id, record] of changes) {
       if (record === null) this.#members.delete(id);
@@ -481,8 +502,22 @@ function fileUnder(path: string): string | null {
 /** Discards everything; the store gets a new name. */
 function empty(db: DatabaseSync): void {
   db.exec("BEGIN; DELETE FROM message_pages; DELETE FROM answer_pages; DELETE FROM members");
-  db.prepare("UPDATE store SET id = ?").run(crypto.randomUUID());
+  writeNaming(db, { store: crypto.randomUUID(), history: EMPTY_HISTORY });
   db.exec("COMMIT");
+}
+
+function readNaming(db: DatabaseSync): Naming {
+  const { id: store } = db.prepare("SELECT id FROM store").get() as { id: string };
+  const hasHistory = db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'history'").get();
+  const row = hasHistory && db.prepare("SELECT history FROM history").get();
+  return { store, history: row ? decodeHistory(row.history as Uint8Array) : EMPTY_HISTORY };
+}
+
+/** Earlier versions ignore the table `history`. */
+function writeNaming(db: DatabaseSync, { store, history }: Naming): void {
+  db.exec("CREATE TABLE IF NOT EXISTS history (history BLOB NOT NULL) STRICT; DELETE FROM history");
+  db.prepare("INSERT INTO history VALUES (?)").run(encodePlain(history));
+  db.prepare("UPDATE store SET id = ?").run(store);
 }
 
 interface MemberRow extends Pick<MemberRecord, "id" | "state" | "session" | "cursor"> {

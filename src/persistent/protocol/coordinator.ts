@@ -23,13 +23,23 @@ import type { Address } from "../../core/protocol/address.ts";
 import type { CoordinatorOutbox, MessageLog } from "./message_log.ts";
 import { DeliveryLink } from "./delivery_link.ts";
 import { DeliveryLinks } from "./delivery_links.ts";
+import { FencingTokens } from "./fencing.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
 import { COORDINATOR_LIMITS, type CoordinatorLimits } from "./limits.ts";
 import { MembershipRules } from "./membership_rules.ts";
 import { Presence } from "./presence.ts";
 import { Pushes, type PushOptions } from "./pushes.ts";
+import { Recovery } from "./recovery.ts";
 import { type Member, Roster } from "./roster.ts";
-import type { MemberId, Message, MsendRequest, Reply, Request } from "./messages.ts";
+import type { LogPosition, StoreHistory } from "./store_history.ts";
+import {
+  isStart,
+  type MemberId,
+  type Message,
+  type MsendRequest,
+  type Reply,
+  type Request,
+} from "./messages.ts";
 import { cursorAfterReturn, latestTime, prunable, SteadyClock } from "./td_rule.ts";
 
 /** A delivery connection without so many signs of life is closed and reopened. */
@@ -42,12 +52,16 @@ const ANSWER_PRUNINGS = 5;
 export interface CoordinatorParts {
   readonly cursorAfterReturn: typeof cursorAfterReturn;
   makeLink(link: number, session: string, position: number): DeliveryLink;
+  makeTokens(epoch: string): FencingTokens;
+  makeRecovery(...parameters: ConstructorParameters<typeof Recovery>): Recovery;
 }
 
 /** The real parts. */
 export const COORDINATOR_PARTS: CoordinatorParts = {
   cursorAfterReturn,
   makeLink: (link, session, position) => new DeliveryLink(link, session, position),
+  makeTokens: (epoch) => new FencingTokens(epoch),
+  makeRecovery: (...parameters) => new Recovery(...parameters),
 };
 
 /** How a coordinator works. */
@@ -55,6 +69,9 @@ export interface CoordinatorOptions extends PushOptions {
   /** The persistence threshold. Fractions of a millisecond are ignored. */
   readonly tdMs: Millis;
   readonly log: MessageLog;
+  /** Identifies this run: no other run of any coordinator has it. At most 22 characters of printable
+   * ASCII, without spaces or `+`. */
+  readonly epoch: string;
   /** Those that aren't the usual ones. */
   readonly limits?: Partial<CoordinatorLimits>;
 }
@@ -113,6 +130,10 @@ export class Coordinator {
   readonly #startedAt: Millis;
   readonly #roster: Roster;
   readonly #rules: MembershipRules;
+  readonly #tokens: FencingTokens;
+  readonly #recovery: Recovery;
+  /** The store's history when the latest turn ended. */
+  #history: StoreHistory;
   readonly #pushes: Pushes;
   readonly #limits: CoordinatorLimits;
   readonly #giveUpMs: Millis;
@@ -147,6 +168,9 @@ export class Coordinator {
     this.#ages = { firstSince: (time) => log.firstSince(clock.shownAt(time)) };
     this.#roster = new Roster(log, this.#startedAt);
     this.#presence = new Presence(this.#roster, clock, this.#startedAt, limits.signOfLifeMs);
+    this.#tokens = parts.makeTokens(options.epoch);
+    this.#recovery = parts.makeRecovery(log, options.epoch, (seq) => this.#pushes.messageAt(seq));
+    this.#history = log.history;
     this.#rules = new MembershipRules(
       options.tdMs,
       log,
@@ -154,20 +178,21 @@ export class Coordinator {
       parts.cursorAfterReturn,
       this.#ages,
       this.#presence,
+      this.#recovery,
     );
     this.#pushes = new Pushes(log, outbox, options, limits);
     this.#giveUpMs = Math.max(options.tdMs, limits.giveUpMs);
     this.#prunedAt = this.#startedAt;
     this.#upkeepAt = now + limits.signOfLifeMs;
     this.#links = new DeliveryLinks({
-      log,
+      recovery: this.#recovery,
       outbox,
       roster: this.#roster,
       presence: this.#presence,
       pushes: this.#pushes,
       makeLink: parts.makeLink,
     });
-    this.#links.settle(this.#roster.values());
+    this.#links.settle(this.#roster.values(), log.store, now);
   }
 
   /** When `tick` must be called next, on the host's clock. */
@@ -209,6 +234,13 @@ export class Coordinator {
 
   /** Takes a request; it is answered when the turn ends. */
   request(connection: number, request: Request, now: Millis): void {
+    const token = this.#tokens.check(request);
+    if (token !== null) {
+      const reason = "Repeat the request with the current fencing token";
+      const reply: Reply = { type: "error", request: request.request, reason, token };
+      this.#replies.push({ connection, reply, request });
+      return;
+    }
     const key = requestKey(request);
     const seq = this.#answerTo(request, key);
     if (seq !== undefined) PERSISTENT_LANDMARKS.answeredAgain.pass();
@@ -228,6 +260,10 @@ export class Coordinator {
   }
 
   #perform(request: Request, key: string, now: Millis): Reply {
+    if (isStart(request) && request.position !== undefined) {
+      this.#recovery.checkLog(request.position, now);
+      this.#rules.reconcile(request, now);
+    }
     const refusal = this.#rules.refuse(request, now);
     if (refusal !== null) return { type: "error", request: request.request, ...refusal };
     this.#isBatchOpen = true;
@@ -238,6 +274,7 @@ export class Coordinator {
   }
 
   #append({ request, id, payload, queued }: MsendRequest, key: string, at: Millis): number {
+    if (this.#batch.length === 0) this.#recovery.saveEpoch();
     const seq = this.#log.lastSeq + 1;
     const message = { seq, at, sender: id, payload };
     this.#log.append(message, key);
@@ -254,7 +291,8 @@ export class Coordinator {
 
   /** A delivery connection is up: the participant has everything up to `logged`.
    *
-   * @param at When that message was sent, if the participant says so. */
+   * @param at When that message was sent, if the participant says so.
+   * @param diverged Where its log ends, if that contradicts the store's history. */
   linkOpened(
     link: number,
     id: MemberId,
@@ -262,8 +300,9 @@ export class Coordinator {
     logged: number,
     now: Millis,
     at?: Millis,
+    diverged?: LogPosition,
   ): void {
-    this.#links.opened(link, id, session, logged, now, at);
+    this.#links.opened(link, id, session, logged, now, at, diverged);
   }
 
   /** An attempt to connect failed.
@@ -328,7 +367,11 @@ export class Coordinator {
 
   /** Cursors have just been saved, so nothing is pruned that a saved cursor still needs. */
   #prune(at: Millis): void {
-    const upTo = prunable(this.#roster.values(), this.#log, this.#options.tdMs, this.#ages);
+    const { tdMs } = this.#options;
+    const upTo = Math.min(
+      prunable(this.#roster.values(), this.#log, tdMs, this.#ages),
+      this.#recovery.keptAbove(at, tdMs),
+    );
     const isMuch = upTo > this.#prunedUpTo;
     const { rememberMs } = this.#limits;
     if (!isMuch && at - this.#prunedAt < rememberMs / ANSWER_PRUNINGS) return;
@@ -354,19 +397,24 @@ export class Coordinator {
   /** Commits the turn's batch, then answers and acts. If the store fails, those who asked are told,
    * and nothing has changed. */
   endTurn(now: Millis): void {
-    const failure = this.#isBatchOpen || this.#roster.isChanged ? this.#commit(now) : null;
+    const isChanged = this.#isBatchOpen || this.#roster.isChanged ||
+      this.#log.history !== this.#history;
+    const failure = isChanged ? this.#commit(now) : null;
+    this.#history = this.#log.history;
     const changed = failure === null ? this.#roster.commit() : this.#roster.rollBack();
     const replies = this.#replies;
     this.#replies = [];
     for (const held of replies) {
+      const reply = failure === null ? held.reply : this.#failed(held, failure);
+      const isGranted = reply.type === "ok" && isStart(held.request);
       this.#outbox.reply(
         held.connection,
-        failure === null ? held.reply : this.#failed(held, failure),
+        isGranted ? { ...reply, ...this.#recovery.timeline } : reply,
       );
     }
-    this.#links.settle(changed);
+    this.#links.settle(changed, this.#log.store, now);
     this.#links.retry(now);
-    this.#pushes.push(now);
+    this.#pushes.push(now, (member, last) => this.#links.skip(member, last, now));
   }
 
   /** Returns why it failed, or null. */

@@ -5,7 +5,6 @@
  * @module
  */
 
-import { assert } from "../../core/protocol/assert.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
 import type { Message } from "./messages.ts";
 import type { MessageLog } from "./message_log.ts";
@@ -36,6 +35,7 @@ export class DeliveryLink {
   /** What is in flight, as it was sent; anything partly acknowledged counts in full. */
   readonly #inFlight: { readonly last: number; readonly bytes: number }[] = [];
   #inFlightBytes = 0;
+  #missingUpTo: number | null = null;
 
   constructor(link: number, session: string, position: number) {
     this.link = link;
@@ -53,9 +53,16 @@ export class DeliveryLink {
     return this.#sent - this.#acknowledged;
   }
 
+  /** Once everything before messages that the store has lost is acknowledged: the last of those.
+   * Otherwise null. */
+  get skipTo(): number | null {
+    return this.inFlight === 0 ? this.#missingUpTo : null;
+  }
+
   /** Returns the next messages to send and counts them as sent; null if there are none or the
    * window is full. */
   next({ log, recent }: Source, window: Window): readonly Message[] | null {
+    this.#missingUpTo = null;
     if (this.#sent >= recent.lastSeq) return null;
     const messages = window.messages - this.inFlight;
     const bytes = window.bytes - this.#inFlightBytes;
@@ -67,6 +74,8 @@ export class DeliveryLink {
     if (page === null) {
       PERSISTENT_LANDMARKS.readFromStore.pass();
       page = log.read(this.#sent, window.messages, window.bytes);
+      this.#missingUpTo = missingUpTo(this.#sent + 1, page, log);
+      if (this.#missingUpTo !== null) return null;
     }
     // Others get the same page, encoded once for all: so don't cut it to fit if it will fit later.
     if (page.length > window.messages) page = page.slice(0, window.messages);
@@ -90,11 +99,16 @@ export class DeliveryLink {
   }
 
   #send(page: readonly Message[], bytes: number): void {
-    assert(page[0]!.seq === this.#sent + 1, "a page begins where the one before it ended");
     this.#sent = page.at(-1)!.seq;
     this.#inFlight.push({ last: this.#sent, bytes });
     this.#inFlightBytes += bytes;
   }
+}
+
+/** The end of the gap if a store that was asked for the message `seq` no longer has it; otherwise null. */
+function missingUpTo(seq: number, [next]: readonly Message[], log: MessageLog): number | null {
+  if (next !== undefined) return next.seq > seq ? next.seq - 1 : null;
+  return log.history.deletions.find(({ first, last }) => first <= seq && seq <= last)?.last ?? null;
 }
 
 function payloadBytes(messages: readonly Message[]): number {

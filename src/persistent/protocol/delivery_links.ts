@@ -7,15 +7,17 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import type { DeliveryLink } from "./delivery_link.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
-import type { CoordinatorOutbox, MessageLog } from "./message_log.ts";
+import type { CoordinatorOutbox } from "./message_log.ts";
 import type { LinkEnd, MemberId } from "./messages.ts";
 import type { Presence } from "./presence.ts";
 import type { Pushes } from "./pushes.ts";
+import type { Recovery } from "./recovery.ts";
 import type { Member, Roster } from "./roster.ts";
+import type { LogPosition } from "./store_history.ts";
 
 /** What the connections depend on. */
 export interface DeliveryLinksWorld {
-  readonly log: MessageLog;
+  readonly recovery: Recovery;
   readonly outbox: CoordinatorOutbox;
   readonly roster: Roster;
   readonly presence: Presence;
@@ -39,10 +41,12 @@ export class DeliveryLinks {
   #late: LateLink[] = [];
   #retryAt: Millis = Infinity;
   #delivered = 0;
-  #isRenamed = false;
+  /** The store's name that the open connections were told. */
+  #store: string;
 
   constructor(world: DeliveryLinksWorld) {
     this.#world = world;
+    this.#store = world.recovery.timeline.store;
   }
 
   /** When `retry` has something to do. */
@@ -70,6 +74,7 @@ export class DeliveryLinks {
     logged: number,
     now: Millis,
     at?: Millis,
+    diverged?: LogPosition,
   ): void {
     const { outbox, roster, presence, pushes, makeLink } = this.#world;
     const member = roster.get(id);
@@ -77,10 +82,9 @@ export class DeliveryLinks {
     if (member === undefined || !isWanted(member, session) || member.link !== null) {
       PERSISTENT_LANDMARKS.openedTooLate.pass();
       this.#late.push({ link, id, session });
-    } else if (logged > pushes.lastSeq || at !== undefined && this.#isOther(logged, at)) {
+    } else if (!this.#isConsistent(member, logged, presence.time(now), at, diverged)) {
       outbox.closeLink(link, "invalid");
       this.#retryLater(member, now);
-      this.#renameStore(now);
     } else {
       member.cursor = Math.max(member.cursor, logged);
       member.link = makeLink(link, session, member.cursor);
@@ -91,24 +95,21 @@ export class DeliveryLinks {
     }
   }
 
-  /** Whether the store has another message of this number. */
-  #isOther(seq: number, at: Millis): boolean {
-    const message = this.#world.pushes.firstAfter(seq - 1);
-    return message?.seq === seq && message.at !== at;
-  }
-
-  /** A member has messages that the store lacks, so an older copy of the store was restored, and
-   * gives their numbers to others. Only a new name tells them apart. Renaming only once keeps a
-   * faulty participant from disturbing the others. */
-  #renameStore(now: Millis): void {
-    if (this.#isRenamed) return;
-    try {
-      this.#world.log.rename();
-    } catch {
-      return; // The member's next connection brings us here again.
+  /** Whether a participant's answer to `open` fits the store. If not, it gets another `open`. */
+  #isConsistent(
+    member: Member,
+    logged: number,
+    time: Millis,
+    at: Millis | undefined,
+    diverged: LogPosition | undefined,
+  ): boolean {
+    const { recovery, pushes } = this.#world;
+    if (diverged !== undefined) {
+      recovery.checkLog(diverged, time);
+      return false;
     }
-    this.#isRenamed = true;
-    for (const member of this.#links.values()) this.reopen(member, "invalid", now);
+    return member.dialedStore === this.#store && !recovery.checkLastMessage(logged, at, time) &&
+      logged <= pushes.lastSeq;
   }
 
   /** An attempt to connect failed: see {@linkcode Coordinator.linkFailed}. */
@@ -164,9 +165,17 @@ export class DeliveryLinks {
     this.#retryLater(member, now);
   }
 
-  /** Makes connections match what is durable about members that a batch has changed, or would have
-   * changed. */
-  settle(changed: Iterable<Member>): void {
+  /** A member's next messages, up to `last`, are no longer in the store. A new connection begins after
+   * them, which tells the participant. */
+  skip(member: Member, last: number, now: Millis): void {
+    PERSISTENT_LANDMARKS.deletedSkipped.pass();
+    member.cursor = Math.max(member.cursor, last);
+    this.reopen(member, "invalid", now);
+  }
+
+  /** Makes connections match what is durable about the store's name, and about members that a batch has
+   * changed, or would have changed. */
+  settle(changed: Iterable<Member>, store: string, now: Millis): void {
     for (const { link, id, session } of this.#late) {
       const member = this.#world.roster.get(id);
       const isOver = member === undefined || !isWanted(member, session);
@@ -174,6 +183,9 @@ export class DeliveryLinks {
     }
     this.#late = [];
     for (const member of changed) this.#settle(member);
+    if (store === this.#store) return;
+    this.#store = store;
+    for (const member of this.#links.values()) this.reopen(member, "invalid", now);
   }
 
   #settle(member: Member): void {
@@ -203,7 +215,9 @@ export class DeliveryLinks {
     const { id, address, session } = member.record!;
     member.retryAt = Infinity;
     member.dialed = member.connecting = session;
-    this.#world.outbox.connect(id, address, session, member.cursor);
+    const { timeline } = this.#world.recovery;
+    member.dialedStore = timeline.store;
+    this.#world.outbox.connect(id, address, session, member.cursor, timeline);
   }
 
   #drop(member: Member, why: LinkEnd): void {

@@ -15,6 +15,12 @@ export const PERSISTENT_LANDMARKS = {
   placeRefused: new Landmark("a process was refused the place of a living one"),
   replacedRefused: new Landmark("a process that had been replaced was refused"),
   strangerRefused: new Landmark("an old process was kept from ending a living one"),
+  fenced: new Landmark("a request with an outdated fencing token was refused"),
+  // Restores.
+  restoreNoticed: new Landmark("a participant's log showed that the store had been restored"),
+  readmitted: new Landmark("a member that a restore had removed was readmitted"),
+  revivedRemoved: new Landmark("a member that a restore had brought back was removed again"),
+  deletedSkipped: new Landmark("a member skipped messages that had been deleted from the store"),
   // Members.
   returnedInTime: new Landmark("a member came back within td"),
   returnedLate: new Landmark("a member came back after td, and missed messages"),

@@ -18,6 +18,7 @@ import type { Member, Roster } from "./roster.ts";
 import type { cursorAfterReturn } from "./td_rule.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
 import type { Presence } from "./presence.ts";
+import type { Recovery } from "./recovery.ts";
 
 /** Why a request is refused. */
 export interface Refusal {
@@ -36,6 +37,7 @@ export class MembershipRules {
   readonly #cursorAfterReturn: typeof cursorAfterReturn;
   readonly #ages: Pick<MessageLog, "firstSince">;
   readonly #presence: Presence;
+  readonly #recovery: Recovery;
 
   constructor(
     tdMs: Millis,
@@ -44,13 +46,37 @@ export class MembershipRules {
     rule: typeof cursorAfterReturn,
     ages: Pick<MessageLog, "firstSince">,
     presence: Presence,
+    recovery: Recovery,
   ) {
+    this.#recovery = recovery;
     this.#presence = presence;
     this.#ages = ages;
     this.#tdMs = Math.floor(tdMs);
     this.#log = log;
     this.#roster = roster;
     this.#cursorAfterReturn = rule;
+  }
+
+  /** Redoes a registration or deregistration that the requester's log has, but a restore has undone. */
+  reconcile(request: RegisterRequest | ReconnectRequest, now: Millis): void {
+    const { id, position, address } = request;
+    const restore = this.#recovery.restoreAfter(id, position);
+    if (restore === undefined || position === undefined) return;
+    const member = this.#roster.get(id);
+    if (member?.record) {
+      // A process with another log may have taken the member over.
+      if (position.isMember || member.isHeard) return;
+      PERSISTENT_LANDMARKS.revivedRemoved.pass();
+      this.#remove(member);
+      return;
+    }
+    // A log that ends before the backup does is that of a member that was removed before it.
+    const hasJoinedSince = position.isMember && position.logged >= restore.after;
+    if (!hasJoinedSince || this.#refuseNewcomer() !== null) return;
+    PERSISTENT_LANDMARKS.readmitted.pass();
+    const session = request.request;
+    const { after: cursor, at: offlineSince } = restore;
+    this.#roster.begin({ id, address, state: "offline", session, cursor, offlineSince }, now);
   }
 
   /** Returns why a request must be refused, or null. */
@@ -108,6 +134,7 @@ export class MembershipRules {
   apply(request: MembershipRequest, now: Millis): number {
     switch (request.type) {
       case "register":
+        this.#recovery.noteChange(request.id);
         return this.#begin(request, this.#log.lastSeq, now);
       case "reconnect":
         return this.#return(request, this.#roster.get(request.id)!, now);
@@ -122,9 +149,14 @@ export class MembershipRules {
         return this.#log.lastSeq;
       }
       case "deregister":
-        this.#roster.remove(this.#roster.get(request.id)!);
+        this.#remove(this.#roster.get(request.id)!);
         return this.#log.lastSeq;
     }
+  }
+
+  #remove(member: Member): void {
+    this.#recovery.noteChange(member.id);
+    this.#roster.remove(member);
   }
 
   #return(request: ReconnectRequest, member: Member, now: Millis): number {

@@ -8,6 +8,7 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import type { MemberId, Message } from "./messages.ts";
 import type { MemberRecord, MessageLog } from "./message_log.ts";
+import { EMPTY_HISTORY, type StoreHistory } from "./store_history.ts";
 
 interface Answer {
   readonly seq: number;
@@ -17,6 +18,7 @@ interface Answer {
 /** A message log that outlives its coordinator, but not the process. */
 export class MemoryMessageLog implements MessageLog {
   store: string;
+  history: StoreHistory = EMPTY_HISTORY;
   /** Why the next commits fail; null if they don't. */
   failure: string | null = null;
   /** In order and without gaps; the first one has the number `#first`. */
@@ -43,8 +45,11 @@ export class MemoryMessageLog implements MessageLog {
     return this.#lastAt;
   }
 
-  rename(): void {
-    this.store += "+";
+  saveHistory(store: string, history: StoreHistory): void {
+    const before = { store: this.store, history: this.history };
+    this.#undo.push(() => Object.assign(this, before));
+    this.store = store;
+    this.history = history;
   }
 
   append(message: Message, request: string): void {

@@ -6,6 +6,7 @@
 
 import type { Address } from "../../core/protocol/address.ts";
 import type { LinkEnd, MemberId, Message, Reply } from "./messages.ts";
+import type { HistoryLog, Timeline } from "./store_history.ts";
 
 /** A member's record. */
 export interface MemberRecord {
@@ -35,19 +36,12 @@ export interface Answer {
 
 /** A store of messages, members and answered requests, for one coordinator at a time. All writes go
  * into an open batch, which `commit` makes durable as a whole. Reads see it too. */
-export interface MessageLog {
-  /** Identifies the store: no other has this name. */
-  readonly store: string;
+export interface MessageLog extends HistoryLog {
   /** The latest message's number, including the open batch; 0 before the first. It stays when the
    * message itself is pruned. */
   readonly lastSeq: number;
   /** The latest message's time, likewise; 0 before the first. */
   readonly lastAt: number;
-
-  /** Gives the store a new name: at once, or with the open batch.
-   *
-   * @throws {Error} If that fails. */
-  rename(): void;
 
   /** Adds a message, the answer to the request of this key. Its number is `lastSeq + 1`. */
   append(message: Message, request: string): void;
@@ -58,9 +52,10 @@ export interface MessageLog {
    * forgotten. */
   seqOfRequest(request: string): number | undefined;
 
-  /** Messages above `after`, in order and without gaps, from the first one kept. At most this many
-   * messages and payload bytes, but at least one message if there is any. A store on other
-   * machines may have none at hand: it fetches them, and `Coordinator.messagesLoaded` follows. */
+  /** Messages above `after`, in order and without gaps, from the first one that the store still has. At
+   * most this many messages and payload bytes, but at least one message if there is any. A store on other
+   * machines may have none at hand: it fetches them, and `Coordinator.messagesLoaded` follows. A store
+   * that has lost messages records that in its history, so that members can be told why they skip them. */
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[];
   /** The lowest number of a stored message whose `at` is this time or later; `lastSeq + 1` if there
    * is none. A store on other machines may say a lower number, unless it has looked up this time. */
@@ -95,7 +90,7 @@ export interface CoordinatorOutbox {
    * seconds. There is no second attempt for a session before that. A refusal is a failure too.
    *
    * @param after Messages above this number will come. */
-  connect(id: MemberId, address: Address, session: string, after: number): void;
+  connect(id: MemberId, address: Address, session: string, after: number, timeline: Timeline): void;
   /** Sends messages, in order and without gaps. All members at the same point get the same array,
    * so that it can be encoded once. It must not be changed. */
   deliver(link: number, messages: readonly Message[]): void;

@@ -6,6 +6,7 @@
  */
 
 import type { Address } from "../../core/protocol/address.ts";
+import type { History, LogPosition } from "./store_history.ts";
 
 /** The longest member ID, in characters. */
 export const MAX_ID = 64;
@@ -34,6 +35,9 @@ interface RequestHead {
   readonly request: string;
   /** Who asks. */
   readonly id: MemberId;
+  /** The member's fencing token; empty to ask for a new one. Without the field, a request that is
+   * delayed may take effect after later ones. */
+  readonly token?: string | undefined;
 }
 
 /** Asks for messages to be delivered to an address. The request's ID names the session that it
@@ -42,6 +46,8 @@ interface SessionRequest extends RequestHead {
   readonly address: Address;
   /** Whether it may replace a living process with the same ID. */
   readonly takeOver: boolean;
+  /** Where its log ends, unless that is new. */
+  readonly position?: LogPosition | undefined;
 }
 
 /** A request within a session. */
@@ -107,6 +113,8 @@ export interface OkReply {
   readonly seq: number;
   /** Identifies the store: numbers from another mean nothing. */
   readonly store: string;
+  /** For `register` and `reconnect`. */
+  readonly history?: History | undefined;
 }
 
 /** Refused: nothing was changed. */
@@ -117,6 +125,8 @@ export interface ErrorReply {
   readonly reason: string;
   /** Left out if it is unrelated to the reason. */
   readonly standing?: Standing;
+  /** If the request lacks the current fencing token: the one to repeat it with. */
+  readonly token?: string | undefined;
 }
 
 /** The coordinator's answer to a request. */
@@ -138,8 +148,13 @@ export interface Message {
  * - `replaced`: another session of the member has begun.
  * - `left`: the member disconnected or deregistered, or was given up.
  * - `silent`: no sign of life for too long; it will be retried.
- * - `invalid`: the participant said something impossible. */
+ * - `invalid`: the participant said something impossible, or needs a new `open`; it will be retried. */
 export type LinkEnd = "replaced" | "left" | "silent" | "invalid";
+
+/** Whether a request begins a session. */
+export function isStart(request: Request): request is RegisterRequest | ReconnectRequest {
+  return request.type === "register" || request.type === "reconnect";
+}
 
 /** Whether a text is a valid member ID. */
 export function isMemberId(text: string): boolean {

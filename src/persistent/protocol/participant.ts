@@ -4,9 +4,10 @@
  *
  * The host keeps the log. It writes what `deliver` returns, makes it durable, reports that with
  * `logged`, and then sends the `acknowledgement`: so acknowledged messages are on disk, and
- * repeated ones aren't written again.
+ * repeated ones aren't written again. `open` and `answered` return remarks, which it appends in the
+ * same order.
  *
- * - Getters: `state`, `isListening`, `queues`, `deadline`.
+ * - Getters: `state`, `isListening`, `queues`, `sessionStart`, `deadline`.
  * - User commands: `command`, and its outcome: `answered` or `unanswered`.
  * - Status: `changes` when asking for it; `standingOf`, `told` and `move` when it is answered.
  * - Delivery connections: `open`, `deliver`, `linkClosed`.
@@ -19,11 +20,21 @@ import { assert } from "../../core/protocol/assert.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { type Address, isUnspecified } from "../../core/protocol/address.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+import {
+  applyRemark,
+  continueLog,
+  type LogState,
+  type LogUpdate,
+  NO_UPDATE,
+  type Offer,
+  positionOf,
+} from "./log_state.ts";
 import type {
   LinkEnd,
   MemberId,
   Message,
   MoveRequest,
+  OkReply,
   Reply,
   Request,
   Standing,
@@ -35,6 +46,7 @@ import {
   OK_TABLE,
   type ParticipantState,
 } from "./participant_states.ts";
+import type { LogPosition, Timeline } from "./store_history.ts";
 
 /** How often participants usually give a sign of life. */
 export const SIGN_OF_LIFE_MS: Millis = 1000;
@@ -55,21 +67,8 @@ export type Command =
     readonly queued?: string;
   };
 
-/** What the log says at the start. */
-export interface LogState {
-  /** The store that its latest messages came from; null if it never had any. */
-  readonly store: string | null;
-  /** The last message of that store: it has this one and needs none before. */
-  readonly logged: number;
-  /** When that message was sent, if the log has it. */
-  readonly at?: Millis | undefined;
-  /** Whether it was a member when its process ended. */
-  readonly isMember: boolean;
-}
-
 /** What the coordinator says first on a delivery connection. */
-export interface OpenWords {
-  readonly store: string;
+export interface OpenWords extends Timeline {
   /** The member expected here. */
   readonly id: MemberId;
   /** The `request` of the registration or reconnection to be served. */
@@ -84,11 +83,13 @@ export type OpenAnswer =
     readonly type: "opened";
     /** What to answer. */
     readonly logged: number;
-    /** To be written to the log first, unless null: another store begins here. */
-    readonly beginning: { readonly store: string; readonly after: number } | null;
+    /** To be written to the log before any message of this connection. */
+    readonly update: LogUpdate;
     /** The old connection, to be closed. */
     readonly replaces: number | null;
   }
+  /** The log shows that the store was restored. The coordinator is told, and opens another connection. */
+  | { readonly type: "diverged"; readonly position: LogPosition }
   | { readonly type: "refused"; readonly reason: string };
 
 /** A participant. */
@@ -106,11 +107,12 @@ export class Participant {
   #sessionBefore: string | null = null;
   /** The addresses that it has given for the latest session. The coordinator may have any of them. */
   #addresses: Address[] = [];
-  #store: string | null;
-  /** The host was given everything up to here. Never below `#logged`. */
-  #received: number;
+  /** The log with all that the host was given, on disk or not. Its end is never below `#logged`. */
+  #log: LogState;
   /** On disk up to here. */
-  #logged: number;
+  #logged = 0;
+  /** Where the log stood when the latest session began; null until a coordinator has said so. */
+  #sessionStart: number | null = null;
   /** Counts what may make an answer to `status` outdated. */
   #changes = 0;
   #link: number | null = null;
@@ -126,16 +128,15 @@ export class Participant {
     this.#signOfLifeMs = signOfLifeMs;
     this.#id = id;
     this.#state = this.#before = "unregistered";
-    this.#store = null;
-    this.#received = this.#logged = 0;
+    this.#log = log;
     this.begin(log);
   }
 
   /** Starts from what the log says. Called again if another process has used the log since. */
-  begin({ store, logged, isMember }: LogState): void {
-    this.#state = this.#before = isMember ? "offline" : "unregistered";
-    this.#store = store;
-    this.#received = this.#logged = logged;
+  begin(log: LogState): void {
+    this.#state = this.#before = log.isMember ? "offline" : "unregistered";
+    this.#log = log;
+    this.#logged = log.logged;
   }
 
   /** Its state in its own view. */
@@ -155,6 +156,11 @@ export class Participant {
     return "queues" in COMMAND_TABLE[this.#state].msend && !this.#isReplaced;
   }
 
+  /** The latest session brings the messages above this number; null if that isn't known yet. */
+  get sessionStart(): number | null {
+    return this.#sessionStart;
+  }
+
   /** When to ask for the next `acknowledgement`. */
   get deadline(): Millis {
     return this.#link === null ? Infinity : this.#acknowledgeAt;
@@ -165,7 +171,7 @@ export class Participant {
   /** Why a command can't be sent to the coordinator now, as a sentence; null if it can. */
   refusal(command: CommandName): string | null {
     const row = COMMAND_TABLE[this.#state][command];
-    if ("refused" in row && this.#state === "unregistered" && this.#store === null) {
+    if ("refused" in row && this.#state === "unregistered" && this.#log.store === null) {
       // The coordinator may well have a member of this ID, with another log.
       return "This log doesn't belong to a member yet: join first";
     }
@@ -197,14 +203,18 @@ export class Participant {
     this.#session = request;
     const { type, address, takeOver } = command;
     this.#addresses = [address];
-    const where = { ...head, address, takeOver };
+    this.#sessionStart = null;
+    const position = positionOf(this.#log);
+    const where = { ...head, address, takeOver, ...(position === undefined ? {} : { position }) };
     if (type === "register") return { type, ...where, unlessWaiting: true };
     return { type: "reconnect", ...where };
   }
 
   /** An answer came. */
-  answered(reply: Reply): void {
+  answered(reply: Reply): LogUpdate {
+    let update = NO_UPDATE;
     if (reply.request === this.#pending) {
+      if (reply.type === "ok") update = this.#granted(reply);
       this.#pending = null;
       if (reply.type === "error" && this.#session === reply.request) {
         this.#session = this.#sessionBefore;
@@ -212,6 +222,37 @@ export class Participant {
       this.#enter(reply.type === "ok" ? OK_TABLE[this.#state]! : this.#before);
     }
     if (reply.type === "error" && this.#pending === null) this.#adopt(reply.standing);
+    return update;
+  }
+
+  #granted({ store, history, seq: after }: OkReply): LogUpdate {
+    if (this.#state === "deregistering") {
+      if (!this.#log.isMember) return NO_UPDATE;
+      const remark = { type: "deregistered" } as const;
+      this.#log = applyRemark(this.#log, remark);
+      return { remarks: [remark], gaps: [] };
+    }
+    // A delivery connection that has overtaken the answer has more recent news.
+    if (this.#starting === null || this.#sessionStart !== null) return NO_UPDATE;
+    return this.#continueLog({ store, history, after }) ?? NO_UPDATE;
+  }
+
+  /** The pending request, if it begins a session. */
+  get #starting(): Offer["granted"] {
+    if (this.#state === "registering") return "register";
+    return this.#state === "reconnecting" ? "reconnect" : null;
+  }
+
+  /** Goes on with a store's messages above `after`. Null if the log has diverged from that store. */
+  #continueLog({ store, history, after }: Omit<Offer, "id" | "granted">): LogUpdate | null {
+    const granted = this.#sessionStart === null ? this.#starting : null;
+    const next = continueLog(this.#log, { store, history, after, id: this.#id, granted });
+    if (next === null) return null;
+    this.#log = next.remarks.reduce(applyRemark, this.#log);
+    // Whatever is still being written below `after` won't come again anyway.
+    this.#logged = Math.max(after, Math.min(this.#logged, next.kept));
+    this.#sessionStart ??= this.#log.logged;
+    return { remarks: next.remarks, gaps: next.gaps };
   }
 
   /** All attempts went unanswered: it may or may not have been granted. */
@@ -284,7 +325,7 @@ export class Participant {
   // --- deliveries
 
   /** A delivery connection was opened with these words. */
-  open(link: number, { store, id, session, after }: OpenWords, now: Millis): OpenAnswer {
+  open(link: number, { store, history, id, session, after }: OpenWords, now: Millis): OpenAnswer {
     if (id !== this.#id) return refuse(`This is ${this.#id}, not ${id}`);
     if (!this.isListening || session !== this.#session) {
       // An attempt from before a disconnection, or meant for an earlier process. If that happens
@@ -294,22 +335,14 @@ export class Participant {
       return refuse(`${this.#id} hasn't asked for this session`);
     }
     this.#isMistaken = false;
-    const isOther = store !== this.#store;
-    if (isOther) {
-      this.#store = store;
-      this.#received = this.#logged = after;
-    } else {
-      // Whatever is still being written below this won't come again anyway.
-      this.#received = Math.max(this.#received, after);
-      this.#logged = Math.max(this.#logged, after);
-    }
+    const update = this.#continueLog({ store, history, after });
+    if (update === null) return { type: "diverged", position: positionOf(this.#log)! };
     const replaces = this.#link;
     if (replaces !== null) PERSISTENT_LANDMARKS.linkReplaced.pass();
     this.#link = link;
     this.#acknowledged = this.#logged;
     this.#acknowledgeAt = now + this.#signOfLifeMs;
-    const beginning = isOther ? { store, after } : null;
-    return { type: "opened", logged: this.#logged, beginning, replaces };
+    return { type: "opened", logged: this.#logged, update, replaces };
   }
 
   /** Takes messages. Returns those to write to the log; null if they can't be right: then the
@@ -317,16 +350,18 @@ export class Participant {
   deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
     if (link !== this.#link) return [];
     const first = messages[0]!.seq;
-    if (first > this.#received + 1) return null;
-    const fresh = messages.slice(Math.max(0, this.#received + 1 - first));
+    const received = this.#log.logged;
+    if (first > received + 1) return null;
+    const fresh = messages.slice(received + 1 - first);
     if (fresh.length < messages.length) PERSISTENT_LANDMARKS.repeatedDropped.pass();
-    this.#received = Math.max(this.#received, messages.at(-1)!.seq);
+    const last = fresh.at(-1);
+    if (last !== undefined) this.#log = { ...this.#log, logged: last.seq, at: last.at };
     return fresh;
   }
 
   /** Everything up to `seq` is in the log, and on disk. */
   logged(seq: number): void {
-    if (seq > this.#received) return; // From the previous store.
+    if (seq > this.#log.logged) return; // From the previous store.
     this.#logged = Math.max(this.#logged, seq);
   }
 

@@ -82,9 +82,10 @@ export class Pushes {
     return this.#ready.size > 0 ? this.#nextTurn : Infinity;
   }
 
-  /** The first message above a number. The store is asked last, because it reads thousands at once. */
-  firstAfter(seq: number): Message | undefined {
-    return (this.#recent.after(seq) ?? this.#log.read(seq, 1, Infinity))[0];
+  /** The message of a number, if it is at hand. The store is asked last: it reads thousands at once. */
+  messageAt(seq: number): Message | undefined {
+    const [message] = this.#recent.after(seq - 1) ?? this.#log.read(seq - 1, 1, Infinity);
+    return message?.seq === seq ? message : undefined;
   }
 
   /** Adds messages that are on disk, for these members. */
@@ -107,13 +108,17 @@ export class Pushes {
     this.#mayHurry ||= this.#isBehind(member);
   }
 
-  /** Sends what members lack and have room for, as far as their turns have come. */
-  push(now: Millis): void {
+  /** Sends what members lack and have room for, as far as their turns have come.
+   *
+   * @param onMissing A member's next messages, up to `last`, are no longer in the store. */
+  push(now: Millis, onMissing: (member: Member, last: number) => void): void {
     for (const member of this.#ready) {
       const isHurried = this.#isBehind(member);
       if (isHurried || now >= this.#nextTurn) {
         this.#ready.delete(member);
         const hasPushed = this.#pushTo(member);
+        const last = member.link?.skipTo ?? null;
+        if (last !== null) onMissing(member, last);
         if (hasPushed && !isHurried) {
           this.#usedUntil = Math.max(this.#usedUntil, now) + this.#turnMs;
         }

@@ -40,6 +40,8 @@ export class Member implements Progress {
   connecting: string | null = null;
   /** The session that was last tried. */
   dialed: string | null = null;
+  /** The store's name at that attempt. */
+  dialedStore: string | null = null;
   /** When to retry connecting. */
   retryAt: Millis = Infinity;
   readonly backoff = new Backoff();

@@ -9,7 +9,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 import type { Message } from "../protocol/messages.ts";
-import type { LogState } from "../protocol/participant.ts";
+import { applyRemark, type LogState, type Remark } from "../protocol/log_state.ts";
 import { textOf } from "./payload_text.ts";
 import type { PersistentSimulation } from "./persistent_simulation.ts";
 
@@ -49,6 +49,13 @@ export class ParticipantDisk {
   /** Nothing becomes durable before then. */
   fail(until: Millis): void {
     this.#failsUntil = Math.max(this.#failsUntil, until);
+  }
+
+  /** Appends remarks to the log. They are durable at once, but say nothing about unwritten messages. */
+  remark(remarks: readonly Remark[]): void {
+    const { store, logged } = this.log;
+    this.log = remarks.reduce(applyRemark, this.log);
+    if (this.log.store === store) this.log = { ...this.log, logged };
   }
 
   /** Appends messages to the log. */

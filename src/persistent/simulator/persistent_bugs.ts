@@ -333,7 +333,9 @@ class SanguineParticipant extends Participant {
 
   override open(...words: Parameters<Participant["open"]>): OpenAnswer {
     const answer = super.open(...words);
-    if (answer.type === "refused" || answer.beginning !== null) return answer;
+    if (answer.type !== "opened" || answer.update.remarks.some(({ type }) => type === "store")) {
+      return answer;
+    }
     this.logged(this.#last);
     return { ...answer, logged: Math.max(answer.logged, this.#last) };
   }
@@ -382,8 +384,8 @@ class PatientCoordinator extends Coordinator {
 /** Calls members where they first listened. */
 function callOldPorts(...[options, outbox, now]: Parameters<MakeCoordinator>): Coordinator {
   const addresses = new Map<MemberId, Address>();
-  const connect: typeof outbox.connect = (id, address, session, after) =>
-    outbox.connect(id, addresses.getOrInsert(id, address), session, after);
+  const connect: typeof outbox.connect = (id, address, ...rest) =>
+    outbox.connect(id, addresses.getOrInsert(id, address), ...rest);
   return new Coordinator(options, { ...outbox, connect }, now);
 }
 

@@ -9,7 +9,8 @@ import { Coordinator, type CoordinatorOptions } from "../protocol/coordinator.ts
 import { COORDINATOR_LIMITS, type CoordinatorLimits } from "../protocol/limits.ts";
 import type { CoordinatorOutbox } from "../protocol/message_log.ts";
 import type { MemberId } from "../protocol/messages.ts";
-import { type LogState, Participant } from "../protocol/participant.ts";
+import type { LogState } from "../protocol/log_state.ts";
+import { Participant } from "../protocol/participant.ts";
 import type { Refusal } from "./call_participant.ts";
 import {
   NO_REPLICATION_FAULTS,

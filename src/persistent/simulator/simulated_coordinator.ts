@@ -16,6 +16,7 @@ import { grantedEvent } from "./granted_event.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import { limitsOf, type PersistentMakers } from "./persistent_simulation_options.ts";
 import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { Timeline } from "../protocol/store_history.ts";
 import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
 import { type ServedLink, SimulatedLinks } from "./simulated_links.ts";
 import { SimulatedStore } from "./simulated_store.ts";
@@ -136,7 +137,15 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     };
     const { tdMs, windowMessages, pushPauseMs } = options;
     const limits = limitsOf(options);
-    const coordinatorOptions = { tdMs, windowMessages, pushPauseMs, limits, log: this.store };
+    const epoch = `run-${this.#numbers}`;
+    const coordinatorOptions = {
+      tdMs,
+      windowMessages,
+      pushPauseMs,
+      limits,
+      epoch,
+      log: this.store,
+    };
     const incarnation: Incarnation = {
       core: this.#makers.makeCoordinator(coordinatorOptions, outbox, wallMs),
       startedAtMs: time.nowMs,
@@ -380,10 +389,16 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   }
 
   /** Calls a participant. */
-  connect(id: MemberId, address: Address, session: string, after: number): void {
+  connect(
+    id: MemberId,
+    address: Address,
+    session: string,
+    after: number,
+    timeline: Timeline,
+  ): void {
     if (!this.#step("connect")) return;
     this.#world.watch.dialed(session);
-    const words = { store: this.store.store, id, session, after };
+    const words = { ...timeline, id, session, after };
     this.#process!.links.connect(++this.#numbers, address, words);
   }
 

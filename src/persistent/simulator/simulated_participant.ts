@@ -331,12 +331,9 @@ export class SimulatedParticipant implements Machine {
 
   #answered(incarnation: Incarnation, request: Request, reply: Reply): Outcome {
     const { core } = incarnation;
-    core.answered(reply);
+    this.#disk.remark(core.answered(reply).remarks);
     if (reply.type === "error") return "refused";
     if (this.#random.chance(this.#world.options.faults.repeatRate)) this.#repeat(request);
-    const disk = this.#disk;
-    if ("address" in request) disk.log = { ...disk.log, isMember: true };
-    if (request.type === "deregister") disk.log = { ...disk.log, isMember: false };
     if (request.type === "msend") {
       this.#world.observe({
         event: "acknowledged",
@@ -447,15 +444,12 @@ export class SimulatedParticipant implements Machine {
     switch (message.type) {
       case "open": {
         const answer = core.open(link, message, this.#world.time.nowMs);
-        if (answer.type === "refused") {
-          links.get(link)?.answer(answer);
+        if (answer.type !== "opened") {
+          if (answer.type === "refused") links.get(link)?.answer(answer);
           return this.#drop(incarnation, link);
         }
         if (answer.replaces !== null) this.#drop(incarnation, answer.replaces);
-        if (answer.beginning !== null) {
-          const { store, after } = answer.beginning;
-          this.#disk.log = { ...this.#disk.log, store, logged: after };
-        }
+        this.#disk.remark(answer.update.remarks);
         links.get(link)?.answer({ type: "opened", logged: answer.logged });
         this.#endOrdeal(incarnation);
         return this.#wakeAtDeadline(incarnation);

@@ -49,6 +49,8 @@ import {
   record,
   text,
 } from "../../core/wire/validation.ts";
+import type { LogPosition } from "../protocol/store_history.ts";
+import { history, logPosition } from "./history_fields.ts";
 import { memberId, messagesOf } from "./message_columns.ts";
 
 /** The highest message number, and the latest time. */
@@ -155,6 +157,8 @@ export type DeliveryReply =
     /** When the message `logged` was sent, if it is in the log: another message of this number has
      * another time. */
     readonly at?: number;
+    /** Where its log ends, if that contradicts the store's history. It then takes no messages. */
+    readonly diverged?: LogPosition | undefined;
     /** Whether it understands `alive`, and takes silence to mean that the coordinator is gone. */
     readonly watches?: boolean;
     /** Lets a coordinator on the same machine ask the kernel whether this process has exited. */
@@ -172,6 +176,8 @@ const session = request;
 const seq = integer(0, MAX_COUNT);
 const store = text(1, 64);
 const reason = text(0, 1000);
+const token = optional(text(0, MAX_REQUEST));
+const position = optional(logPosition);
 
 /** False if it is missing. */
 const flag: Check<boolean> = (value, field) => nullable(boolean)(value, field) ?? false;
@@ -192,17 +198,20 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
     address,
     takeOver: flag,
     unlessWaiting: optional(boolean),
+    position,
+    token,
   },
-  reconnect: { request, id: memberId, address, takeOver: flag },
-  move: { request, id: memberId, session, address },
-  disconnect: { request, id: memberId, session: optional(session) },
-  deregister: { request, id: memberId, session: optional(session) },
+  reconnect: { request, id: memberId, address, takeOver: flag, position, token },
+  move: { request, id: memberId, session, address, token },
+  disconnect: { request, id: memberId, session: optional(session), token },
+  deregister: { request, id: memberId, session: optional(session), token },
   msend: {
     request,
     id: memberId,
     session: optional(session),
     payload: bytes(MAX_TEXT_BYTES),
     queued: optional(boolean),
+    token,
   },
   status: {},
 });
@@ -213,8 +222,13 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
 export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = messages<
   CoordinatorReply
 >({
-  ok: { request, seq, store },
-  error: { request: text(0, MAX_REQUEST), reason, standing: optional(oneOf(STANDINGS)) },
+  ok: { request, seq, store, history: optional(history) },
+  error: {
+    request: text(0, MAX_REQUEST),
+    reason,
+    standing: optional(oneOf(STANDINGS)),
+    token: optional(text(1, MAX_REQUEST)),
+  },
   status: {
     store,
     tdMs: number(0, MAX_COUNT),
@@ -265,6 +279,7 @@ export const decodeDeliveryReply: (value: unknown) => DeliveryReply = messages<D
     session,
     logged: seq,
     at: optional(seq),
+    diverged: position,
     watches: optional(boolean),
     process: optional(processIdentity),
   },
@@ -280,7 +295,14 @@ interface DeliverColumns {
 }
 
 const decodeColumns = messages<Open | DeliverColumns | Close | Alive>({
-  open: { store, id: memberId, session, after: seq, alive: optional(boolean) },
+  open: {
+    store,
+    history: optional(history),
+    id: memberId,
+    session,
+    after: seq,
+    alive: optional(boolean),
+  },
   alive: {},
   close: { why: oneOf(LINK_ENDS) },
   deliver: {

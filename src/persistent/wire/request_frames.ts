@@ -20,13 +20,14 @@ import {
 } from "../protocol/messages.ts";
 
 const encoder = new TextEncoder();
-const [TYPE, MSEND, REQUEST, ID, SESSION, PAYLOAD, SEQ, STORE, OK] = [
+const [TYPE, MSEND, REQUEST, ID, SESSION, PAYLOAD, TOKEN, SEQ, STORE, OK] = [
   "type",
   "msend",
   "request",
   "id",
   "session",
   "payload",
+  "token",
   "seq",
   "store",
   "ok",
@@ -38,6 +39,7 @@ export class MsendReader {
   readonly #in = new MsgpackReader();
   /** The latest ID that was found valid. */
   #id: string | null = null;
+  #token: string | null = null;
 
   /** Reads the message from `begin` to `end`; null if it is anything but a plain and valid `msend`. Its
    * payload is a view into `bytes`. */
@@ -47,6 +49,7 @@ export class MsendReader {
     let request: string | null = null;
     let id: string | null = null;
     let session: string | null | undefined;
+    let token: string | null | undefined;
     let payload: Uint8Array | null = null;
     for (let fields = reader.map(); fields > 0; fields--) {
       if (reader.skip(TYPE)) isMsend = reader.skip(MSEND!);
@@ -54,6 +57,7 @@ export class MsendReader {
       else if (reader.skip(ID!)) id = reader.ascii(this.#id);
       else if (reader.skip(PAYLOAD!)) payload = reader.binary();
       else if (reader.skip(SESSION!)) session = reader.ascii();
+      else if (reader.skip(TOKEN!)) token = this.#token = reader.ascii(this.#token);
       else return null;
     }
     if (!isMsend || !reader.isDone || payload === null || payload.length > MAX_TEXT_BYTES) {
@@ -61,8 +65,9 @@ export class MsendReader {
     }
     if (!isRequestId(request) || id === null || id !== this.#id && !isMemberId(id)) return null;
     this.#id = id;
-    if (session === undefined) return { type: "msend", request, id, payload };
-    return isRequestId(session) ? { type: "msend", request, id, session, payload } : null;
+    if (token !== undefined && !isRequestId(token)) return null;
+    if (session === undefined) return { type: "msend", request, id, payload, token };
+    return isRequestId(session) ? { type: "msend", request, id, session, payload, token } : null;
   }
 }
 
@@ -70,12 +75,12 @@ function isRequestId(text: string | null): text is string {
   return text !== null && text.length >= 1 && text.length <= MAX_REQUEST;
 }
 
-/** More than an answer takes, with a reason of 1000 characters. */
-const REPLY_BYTES = 4096;
+/** More than an answer takes, with the longest history. */
+const REPLY_BYTES = 16 * 1024;
 
 /** Gathers answers that go out together. */
 export class ReplyFrames {
-  readonly #out = new MsgpackWriter(64 * 1024);
+  readonly #out = new MsgpackWriter(64 * 1024 + REPLY_BYTES);
   #store = "";
   #storeBytes: Uint8Array = new Uint8Array();
 
@@ -87,7 +92,7 @@ export class ReplyFrames {
   /** Adds the frame of an answer. */
   add(reply: Reply): void {
     const out = this.#out;
-    if (reply.type !== "ok") return out.raw(encodeFrame(reply));
+    if (reply.type !== "ok" || reply.history !== undefined) return out.raw(encodeFrame(reply));
     if (reply.store !== this.#store) this.#storeBytes = encoder.encode(this.#store = reply.store);
     const begin = out.length;
     out.length += HEADER_BYTES;

@@ -25,6 +25,8 @@ import {
 import type { Answer, MemberRecord } from "../protocol/message_log.ts";
 import { MAX_MEMBERS, MAX_REQUEST, type Message } from "../protocol/messages.ts";
 import type { Checkpoint, Entry, Leader, Mark, Pong } from "../protocol/replication/entries.ts";
+import type { StoreHistory } from "../protocol/store_history.ts";
+import { storeHistory } from "./history_fields.ts";
 import { columnsOf, memberId, messagesOf } from "./message_columns.ts";
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
@@ -71,8 +73,15 @@ export function decodeEntry(bytes: Uint8Array): Entry {
   return { ...decoded, messages: messagesUpTo(decoded.messages, decoded.lastSeq) };
 }
 
-/** Encodes a checkpoint or a pong, in memory of its own. */
-export function encodePlain(value: Checkpoint | Pong): Uint8Array {
+/** Decodes a store's history.
+ *
+ * @throws {SyntaxError | TypeError} If it is something else. */
+export function decodeHistory(bytes: Uint8Array): StoreHistory {
+  return storeHistory(decodeValue(bytes), "history");
+}
+
+/** Encodes a checkpoint, a pong or a history, in memory of its own. */
+export function encodePlain(value: Checkpoint | Pong | StoreHistory): Uint8Array {
   return encodeValue(value).slice();
 }
 
@@ -138,11 +147,18 @@ const leader = nullable(record<Leader>({ name, address, tdMs: time }));
 const entry = record<Omit<Entry, "messages"> & { readonly messages: readonly unknown[] }>({
   ...{ ...MARK, term: name, messages: columns(3), answers },
   ...{ members: array(member, Infinity), removed: array(memberId, Infinity) },
-  ...{ store: nullable(name), leader },
+  store: nullable(name),
+  history: optional(storeHistory),
+  leader,
 });
 
 const checkpoint = record<Checkpoint>({
-  ...{ ...MARK, term: name, store: name, leader, members: array(member, MAX_MEMBERS) },
+  ...MARK,
+  term: name,
+  store: name,
+  history: optional(storeHistory),
+  leader,
+  members: array(member, MAX_MEMBERS),
 });
 
 const pong = record<Pong>({ term: nullable(name), index: count, time });

@@ -109,7 +109,8 @@ export class ReplicatedStore {
       }
     }
     // Coordinators read from the checkpoint on: the answers, and not the messages.
-    const checkpoint = { ...unfinished, ...mark, time, store: log.store, members };
+    const { store, history } = log;
+    const checkpoint = { ...unfinished, ...mark, time, store, history, members };
     for (const answers of inParts(log.answers(), ENTRY_ITEMS)) {
       await write({ answers, answered: copied.answers += answers.length });
     }
@@ -147,8 +148,8 @@ export class ReplicatedStore {
       onProgress(copied);
     }
     for (const record of ledger.members()) log.saveMember(record);
+    log.saveHistory(ledger.store, ledger.history);
     log.commit();
-    log.rename(ledger.store);
     if ((await this.#run(this.#stream.bounds())).last !== index) throw new Disturbed();
     const answers = Math.min(copied.answers, ANSWERS_KEPT);
     return { ...copied, answers, members: [...ledger.members()].length };

@@ -12,6 +12,7 @@ import type { Address } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Answer, MemberRecord } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
+import type { StoreHistory } from "../store_history.ts";
 
 /** Where the store stands after an entry. None of these numbers ever decreases. */
 export interface Mark {
@@ -49,6 +50,8 @@ export interface Entry extends Mark {
   readonly removed: readonly MemberId[];
   /** The store's new name, if it gets one. */
   readonly store: string | null;
+  /** The store's new history, if that changes. */
+  readonly history?: StoreHistory | undefined;
   /** Only in the first entry of a term. */
   readonly leader: Leader | null;
 }
@@ -59,6 +62,8 @@ export interface Checkpoint extends Mark {
   readonly term: string;
   /** Identifies the store; empty until a migration has filled it. */
   readonly store: string;
+  /** Earlier versions write none. */
+  readonly history?: StoreHistory | undefined;
   readonly leader: Leader | null;
   readonly members: readonly MemberRecord[];
 }

@@ -9,6 +9,7 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import { AnswerIndex } from "../answer_index.ts";
 import type { MemberRecord } from "../message_log.ts";
 import type { MemberId } from "../messages.ts";
+import { EMPTY_HISTORY, type StoreHistory } from "../store_history.ts";
 import { type Checkpoint, type Entry, type Leader, type Mark, markOf } from "./entries.ts";
 import type { ReplicationLimits } from "./limits.ts";
 
@@ -29,6 +30,7 @@ export class Ledger {
   #mark: Mark;
   #term: string;
   #store: string;
+  #history: StoreHistory;
   #leader: Leader | null;
 
   /** @param seed Any 32 bits. */
@@ -40,6 +42,7 @@ export class Ledger {
     this.#mark = markOf(checkpoint);
     this.#term = checkpoint.term;
     this.#store = checkpoint.store;
+    this.#history = checkpoint.history ?? EMPTY_HISTORY;
     this.#leader = checkpoint.leader;
   }
 
@@ -56,6 +59,11 @@ export class Ledger {
   /** The store's name. */
   get store(): string {
     return this.#store;
+  }
+
+  /** The store's history. */
+  get history(): StoreHistory {
+    return this.#history;
   }
 
   /** Who has led last; null if nobody has. */
@@ -87,6 +95,7 @@ export class Ledger {
     this.#mark = markOf(entry);
     this.#term = entry.term;
     this.#store = entry.store ?? this.#store;
+    this.#history = entry.history ?? this.#history;
     this.#leader = entry.leader ?? this.#leader;
     const { time, answered } = this.#drafts.at(-1)!;
     const { upkeepMs, answersKept } = this.#limits;
@@ -108,8 +117,8 @@ export class Ledger {
   }
 
   #draft(): void {
-    const { mark, term, store, leader } = this;
-    this.#drafts.push({ ...mark, term, store, leader, members: [...this.members()] });
+    const { mark, term, store, history, leader } = this;
+    this.#drafts.push({ ...mark, term, store, history, leader, members: [...this.members()] });
     // The oldest stays, or none might ever get old enough.
     if (this.#drafts.length > DRAFTS_KEPT) this.#drafts.splice(1, 1);
   }

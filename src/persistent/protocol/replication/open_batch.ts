@@ -10,6 +10,7 @@
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Answer, MemberRecord } from "../message_log.ts";
 import { MAX_ID, MAX_REQUEST, type MemberId, type Message } from "../messages.ts";
+import type { StoreHistory } from "../store_history.ts";
 import { emptyEntry, type Entry, type Mark } from "./entries.ts";
 import { MAX_ENTRY_BYTES } from "./limits.ts";
 
@@ -18,6 +19,9 @@ const HEAD_BYTES = 285;
 const MESSAGE_BYTES = 16;
 const ANSWER_BYTES = 12;
 const RECORD_BYTES = 132;
+
+/** The most that a history takes when it is encoded. */
+const HISTORY_BYTES = 64 * 1024;
 
 /** The most that a UTF-16 unit takes. */
 const UNIT_BYTES = 3;
@@ -31,13 +35,20 @@ interface Part {
   readonly answers: Answer[];
   /** Null for a member that is gone. */
   readonly changes: Map<MemberId, MemberRecord | null>;
+  naming: Naming | null;
   bytes: number;
+}
+
+/** A store's name and history. */
+interface Naming {
+  readonly store: string;
+  readonly history: StoreHistory;
 }
 
 /** What has been written since the latest commit. */
 export class OpenBatch {
-  /** The store's new name, if it gets one. */
-  store: string | null = null;
+  /** The latest that was saved, if any. */
+  naming: Naming | null = null;
   prunedUpTo = 0;
   /** In order. */
   readonly messages: Message[] = [];
@@ -59,8 +70,7 @@ export class OpenBatch {
 
   /** Whether it changes anything after this mark. */
   changes({ prunedUpTo }: Mark): boolean {
-    return this.#parts[0]!.bytes > HEAD_BYTES || this.store !== null ||
-      this.prunedUpTo > prunedUpTo;
+    return this.#parts[0]!.bytes > HEAD_BYTES || this.prunedUpTo > prunedUpTo;
   }
 
   /** Adds a message, the answer to a request. */
@@ -92,6 +102,12 @@ export class OpenBatch {
     this.#partFor(bytes, limitBytes).changes.set(id, record);
   }
 
+  /** Replaces the store's name and history, no later than what is added afterwards. */
+  saveHistory(store: string, history: StoreHistory): void {
+    const part = this.#partFor(HISTORY_BYTES, MAX_ENTRY_BYTES - ANSWER_MAX_BYTES);
+    this.naming = part.naming = { store, history };
+  }
+
   /** The number that has answered a request in this batch, if any. */
   seqOfRequest(request: string): number | undefined {
     return this.#seqs.get(request);
@@ -109,7 +125,9 @@ export class OpenBatch {
         lastAt: messages.at(-1)?.at ?? before.lastAt,
         answered: before.answered + answers.length,
         prunedUpTo: Math.max(before.prunedUpTo, isLast ? this.prunedUpTo : 0),
-        ...{ messages, answers, store: part === this.#parts[0] ? this.store : null },
+        messages,
+        answers,
+        ...part.naming,
         members: [...changes.values()].filter((record) => record !== null),
         removed: [...changes.keys()].filter((id) => changes.get(id) === null),
       };
@@ -130,7 +148,7 @@ export class OpenBatch {
 }
 
 function emptyPart(): Part {
-  return { messages: [], answers: [], changes: new Map(), bytes: HEAD_BYTES };
+  return { messages: [], answers: [], changes: new Map(), naming: null, bytes: HEAD_BYTES };
 }
 
 /** The most that a text takes in UTF-8. */

@@ -32,8 +32,9 @@ import { attempt, type Call, call, failureOf, StreamFailure, type Task, Tasks } 
 import { Term, type TermWorld } from "./term.ts";
 
 /** How a replica works. */
-export interface ReplicaOptions extends Omit<CoordinatorOptions, "log"> {
-  /** Identifies this process: no other ever has this name. At most 40 characters of ASCII. */
+export interface ReplicaOptions extends Omit<CoordinatorOptions, "log" | "epoch"> {
+  /** Identifies this process: no other ever has this name, or its last 12 characters. At most 40
+   * characters of printable ASCII, without spaces or `+`. */
   readonly name: string;
   /** Where other coordinators reach this one, until it has `moved`. */
   readonly address: Address;
@@ -323,8 +324,12 @@ export class Replica {
     };
     this.#followed = this.#term;
     this.#tellTrouble(null);
+    const epoch = `${this.#options.name.slice(-12)}-${this.#terms}`;
     this.#outbox.lead((outbox) =>
-      new Term(world, this.#parts.makeCoordinator({ ...this.#options, log }, outbox, this.#time()))
+      new Term(
+        world,
+        this.#parts.makeCoordinator({ ...this.#options, log, epoch }, outbox, this.#time()),
+      )
     );
   }
 

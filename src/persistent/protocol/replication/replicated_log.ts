@@ -13,6 +13,7 @@ import { REPLICATION_LANDMARKS } from "../landmarks.ts";
 import { LoadedMessages } from "../loaded_messages.ts";
 import type { MemberRecord, MessageLog } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
+import type { StoreHistory } from "../store_history.ts";
 import type { EntryStream } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";
 import { OpenBatch } from "./open_batch.ts";
@@ -51,7 +52,15 @@ export class ReplicatedLog implements MessageLog {
   }
 
   get store(): string {
-    return this.#batch.store ?? this.#ledger.store;
+    return this.#naming.store;
+  }
+
+  get history(): StoreHistory {
+    return this.#naming.history;
+  }
+
+  get #naming(): Pick<Ledger, "store" | "history"> {
+    return this.#batch.naming ?? this.#ledger;
   }
 
   get lastSeq(): number {
@@ -70,9 +79,8 @@ export class ReplicatedLog implements MessageLog {
 
   // --- writing
 
-  /** No other store and no other term has this name, and a term renames once. */
-  rename(): void {
-    this.#batch.store = this.#term;
+  saveHistory(store: string, history: StoreHistory): void {
+    this.#batch.saveHistory(store, history);
   }
 
   append(message: Message, request: string): void {

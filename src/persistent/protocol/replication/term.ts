@@ -12,7 +12,8 @@
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Coordinator, CoordinatorCore, MemberView } from "../coordinator.ts";
 import { REPLICATION_LANDMARKS } from "../landmarks.ts";
-import type { MemberId, Request } from "../messages.ts";
+import { isStart, type MemberId, type Request } from "../messages.ts";
+import type { LogPosition } from "../store_history.ts";
 import type { EntryStream, StreamWorld } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";
 import type { ReplicatedLog } from "./replicated_log.ts";
@@ -98,8 +99,19 @@ export class Term implements CoordinatorCore {
       this.#isForced = true;
       this.#core.request(connection, request, time);
     };
-    const isReturn = request.type === "register" || request.type === "reconnect";
-    this.#inputs.push(isReturn ? { prepare: this.#lookUpTd, handle } : { handle });
+    if (!isStart(request)) return void this.#inputs.push({ handle });
+    this.#inputs.push({ prepare: (time) => this.#prepareStart(request.position, time), handle });
+  }
+
+  /** Only a log without epochs depends on the comparison of its last message with the store's. */
+  *#prepareStart(position: LogPosition | undefined, time: Millis): Task<void> {
+    const { log } = this.#world;
+    if (
+      position?.store === log.store && position.epochs.length === 0 && position.at !== undefined
+    ) {
+      yield* log.load(position.logged - 1);
+    }
+    yield* this.#lookUpTd(time);
   }
 
   /** Calls back between two turns, when what this coordinator knows is proven to be the latest; never,
@@ -121,8 +133,10 @@ export class Term implements CoordinatorCore {
     logged: number,
     _now: Millis,
     at?: Millis,
+    diverged?: LogPosition,
   ): void {
-    const handle = (time: Millis) => this.#core.linkOpened(link, id, session, logged, time, at);
+    const handle = (time: Millis) =>
+      this.#core.linkOpened(link, id, session, logged, time, at, diverged);
     // The coordinator compares the time of the participant's last message with its own.
     const prepare = () => this.#world.log.load(logged - 1);
     this.#inputs.push(at === undefined ? { handle } : { prepare, handle });

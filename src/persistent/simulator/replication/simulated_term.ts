@@ -162,11 +162,11 @@ export class SimulatedTerm {
     const { world } = this.#cluster;
     const outbox: CoordinatorOutbox = {
       reply: (connection, reply) => this.#answer(connection, reply),
-      connect: (id, address, session, after) => {
+      connect: (id, address, session, after, timeline) => {
         if (this.#term === null) {
-          this.#dials.push(() => outbox.connect(id, address, session, after));
+          this.#dials.push(() => outbox.connect(id, address, session, after, timeline));
         } else if (this.#process.step()) {
-          const words = { store: this.#term.log.store, id, session, after };
+          const words = { ...timeline, id, session, after };
           this.#links.connect(++this.#numbers, address, words);
         }
       },

@@ -79,10 +79,10 @@ export class WatchedCoordinator {
         core.request(connection, request, this.#reach(time));
         this.#handled(request, lastSeq, at);
       },
-      linkOpened: (link, id, session, logged, time, at) => {
+      linkOpened: (link, id, session, logged, time, at, diverged) => {
         this.#links.set(link, { id, session });
         this.#heard(link, this.#reach(time));
-        core.linkOpened(link, id, session, logged, time, at);
+        core.linkOpened(link, id, session, logged, time, at, diverged);
       },
       acknowledged: (link, seq, time) => {
         this.#heard(link, this.#reach(time));

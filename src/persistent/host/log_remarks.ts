@@ -1,0 +1,86 @@
+/**
+ * The remarks in a participant's log: lines that begin with `#`. Others than these are ignored.
+ *
+ * ```text
+ * # store STORE after SEQ for ID
+ * # epochs ID@SEQ ID@SEQ
+ * # deregistered
+ * # restored: the store lost all messages after SEQ, at least up to SEQ
+ * # deleted: the store lost messages SEQ to SEQ
+ * ```
+ *
+ * @module
+ */
+
+import type { LossRemark, Remark } from "../protocol/log_state.ts";
+
+const STORE = /^# store (\S+) after (\d{1,15}) for (\S+)$/;
+const EPOCHS = /^# epochs((?: [!-~]{1,24}@\d{1,15}){0,16})$/;
+const RESTORED =
+  /^# restored: the store lost all messages after (\d{1,15})(?:, at least up to (\d{1,15}))?$/;
+const DELETED = /^# deleted: the store lost messages (\d{1,15}) to (\d{1,15})$/;
+
+/** A remark's line, with its line break. */
+export function formatRemarkLine(remark: Remark): string {
+  switch (remark.type) {
+    case "store":
+      return `# store ${remark.store} after ${remark.after} for ${remark.id}\n`;
+    case "epochs":
+      return `# epochs${remark.epochs.map(({ id, after }) => ` ${id}@${after}`).join("")}\n`;
+    case "deregistered":
+      return "# deregistered\n";
+    case "restored": {
+      const known = remark.upTo > remark.after ? `, at least up to ${remark.upTo}` : "";
+      return `# restored: the store lost all messages after ${remark.after}${known}\n`;
+    }
+    case "deleted":
+      return `# deleted: the store lost messages ${remark.first} to ${remark.last}\n`;
+  }
+}
+
+/** Parses a line that begins with `#`, less its break; null if it is none of these remarks. */
+export function parseRemarkLine(line: string): Remark | null {
+  if (line === "# deregistered") return { type: "deregistered" };
+  let match: RegExpExecArray | null;
+  if ((match = STORE.exec(line)) !== null) {
+    return { type: "store", store: match[1]!, after: Number(match[2]), id: match[3]! };
+  }
+  if ((match = EPOCHS.exec(line)) !== null) {
+    const epochs = [...match[1]!.matchAll(/ (\S+)@(\d+)/g)]
+      .map(([, id, after]) => ({ id: id!, after: Number(after) }));
+    return { type: "epochs", epochs };
+  }
+  if ((match = RESTORED.exec(line)) !== null) {
+    return { type: "restored", after: Number(match[1]), upTo: Number(match[2] ?? match[1]) };
+  }
+  if ((match = DELETED.exec(line)) !== null) {
+    return { type: "deleted", first: Number(match[1]), last: Number(match[2]) };
+  }
+  return null;
+}
+
+/** Whether a line that isn't a remark begins like one that says where the log goes on. */
+export function isDamagedRemark(line: string): boolean {
+  return /^# (?:store \S+ after \d|epochs \S+@\d|deregistered\S)/.test(line);
+}
+
+/** What the store has lost, as a sentence for people. */
+export function describeLoss(loss: LossRemark): string {
+  if (loss.type === "deleted") {
+    const verb = loss.first === loss.last ? "was" : "were";
+    return `${describeRange(loss.first, loss.last)} ${verb} deleted from the coordinator's store ` +
+      "before this member got them";
+  }
+  const { after, upTo } = loss;
+  const lost = upTo > after
+    ? `${describeRange(after + 1, upTo)}, and any later ones`
+    : "any later ones";
+  const end = after === 0 ? "has no messages" : `ends at message ${after}`;
+  return `the coordinator's store was restored from an older copy, which ${end}: it has lost ${lost} ` +
+    "from before the restore, and uses their numbers again";
+}
+
+/** `message 3`, `messages 3 to 5`. */
+export function describeRange(first: number, last: number): string {
+  return first === last ? `message ${first}` : `messages ${first} to ${last}`;
+}

@@ -1,0 +1,127 @@
+/**
+ * The coordinator's part in restores: it keeps the store's epochs, notices a restore in a participant's
+ * log, and reconciles the memberships that a restore has undone.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+import type { MessageLog } from "./message_log.ts";
+import type { MemberId, Message } from "./messages.ts";
+import {
+  type Epoch,
+  type LogPosition,
+  type Loss,
+  MAX_CHANGED,
+  recordRestore,
+  relate,
+  type Restore,
+  type Timeline,
+  withEpoch,
+} from "./store_history.ts";
+
+/** How many restores one run records at most, so that a faulty participant can't keep disturbing the
+ * others. */
+const RESTORES_PER_RUN = 4;
+
+/** The history of a store during one run of its coordinator. All of it is in the store, so a batch that
+ * fails leaves nothing to undo. */
+export class Recovery {
+  readonly #log: MessageLog;
+  /** This run's first epoch. It is stored with its first message, so a start writes nothing. */
+  readonly #epoch: Epoch;
+  /** The message of a number, if the store has it. */
+  readonly #messageAt: (seq: number) => Message | undefined;
+
+  constructor(log: MessageLog, epoch: string, messageAt: (seq: number) => Message | undefined) {
+    this.#log = log;
+    this.#epoch = { id: epoch, after: log.lastSeq };
+    this.#messageAt = messageAt;
+  }
+
+  /** What participants are told, including the open batch. */
+  get timeline(): Timeline {
+    const { store, history: { restores, deletions } } = this.#log;
+    return { store, history: { epochs: this.#epochs, restores, deletions } };
+  }
+
+  /** Puts the current epoch into the open batch, unless it is stored. Called before a message is added. */
+  saveEpoch(): void {
+    const { store, history } = this.#log;
+    const epochs = this.#epochs;
+    if (epochs !== history.epochs) this.#log.saveHistory(store, { ...history, epochs });
+  }
+
+  get #epochs(): readonly Epoch[] {
+    const { epochs } = this.#log.history;
+    return this.#restoresInRun === null ? withEpoch(epochs, this.#epoch) : epochs;
+  }
+
+  /** Each one begins an epoch `ID+COUNT`. Null if no epoch of this run is stored. */
+  get #restoresInRun(): number | null {
+    const [id, count = 0] = this.#log.history.epochs.at(-1)?.id.split("+") ?? [];
+    return id === this.#epoch.id ? Number(count) : null;
+  }
+
+  // --- noticing a restore
+
+  /** Whether a log contradicts the store. If so, the restore is recorded in the open batch. */
+  checkLog(position: LogPosition, now: Millis): boolean {
+    const relation = relate(position, this.timeline);
+    if (relation.type === "same") return this.checkLastMessage(position.logged, position.at, now);
+    if (relation.type === "diverged") this.#record(relation.loss, now);
+    return relation.type === "diverged";
+  }
+
+  /** The same for a log of this store of which only the last message is known. */
+  checkLastMessage(seq: number, at: Millis | undefined, now: Millis): boolean {
+    const stored = at === undefined ? undefined : this.#messageAt(seq);
+    if (seq <= this.#log.lastSeq && (stored === undefined || stored.at === at)) return false;
+    // The latest start before that message is the likeliest moment of the restore.
+    const after = this.#epochs.findLast((epoch) => epoch.after < seq)?.after ?? 0;
+    // After the first one, no log can have an earlier state of the store under its current name.
+    if (!this.#restoresInRun) this.#record({ after, upTo: seq }, now);
+    return true;
+  }
+
+  #record(loss: Loss, now: Millis): void {
+    const log = this.#log;
+    const count = (this.#restoresInRun ?? 0) + 1;
+    if (count > RESTORES_PER_RUN) return;
+    PERSISTENT_LANDMARKS.restoreNoticed.pass();
+    const id = `${this.#epoch.id}+${count}`;
+    const epochs = withEpoch(this.#epochs, { id, after: log.lastSeq });
+    log.saveHistory(log.store, { ...log.history, epochs });
+    recordRestore(log, id, loss, now);
+  }
+
+  // --- memberships
+
+  /** The restore that may have undone what a log says about its membership; undefined if there is none,
+   * or if the member has registered or deregistered since. */
+  restoreAfter(id: MemberId, position: LogPosition | undefined): Restore | undefined {
+    if (position === undefined || this.#hasChanged(id)) return undefined;
+    const isEarlier = relate(position, this.timeline).type === "restored";
+    return isEarlier ? this.#log.history.restores.at(-1) : undefined;
+  }
+
+  /** A member registers or deregisters in the open batch. */
+  noteChange(id: MemberId): void {
+    const { store, history } = this.#log;
+    if (history.restores.length === 0 || this.#hasChanged(id)) return;
+    this.#log.saveHistory(store, { ...history, changed: [...history.changed, id] });
+  }
+
+  #hasChanged(id: MemberId): boolean {
+    const { changed } = this.#log.history;
+    return changed.length >= MAX_CHANGED || changed.includes(id);
+  }
+
+  /** Messages above this number are kept for members that joined after the backup was made, which the
+   * store doesn't know. */
+  keptAbove(now: Millis, tdMs: Millis): number {
+    const restore = this.#log.history.restores.at(-1);
+    return restore !== undefined && now - restore.at <= tdMs ? restore.after : Infinity;
+  }
+}

@@ -1,0 +1,192 @@
+/**
+ * The history of a store, and how a participant's log relates to it.
+ *
+ * A store that is restored from a backup gives the numbers of the lost messages to new ones, and may
+ * not even know that it was restored. So each run of a coordinator stores its messages in an **epoch**
+ * with a unique ID, and participants keep the latest epochs in their logs. Two lists of epochs show
+ * exactly where a log and a store diverge, without any clock, like Kafka's leader epochs or
+ * PostgreSQL's timelines.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import type { MemberId } from "./messages.ts";
+
+/** The longest ID of an epoch: printable ASCII without spaces. */
+export const MAX_EPOCH_ID = 24;
+
+/** How many of the latest epochs, restores and deletions a store remembers. */
+export const MAX_EPOCHS = 128;
+export const MAX_RESTORES = 16;
+export const MAX_DELETIONS = 64;
+
+/** How many members {@linkcode StoreHistory.changed} lists. */
+export const MAX_CHANGED = 256;
+
+/** The messages that one run of a coordinator stored: from `after` + 1 to the next epoch's `after`. */
+export interface Epoch {
+  readonly id: string;
+  readonly after: number;
+}
+
+/** The store went back to an earlier state, and was renamed. */
+export interface Restore {
+  /** Its name before that. */
+  readonly store: string;
+  /** The last message that survived. */
+  readonly after: number;
+  /** Messages at least up to this one were lost; equal to `after` if no lost message is known. */
+  readonly upTo: number;
+  /** When it was noticed, on the coordinator's clock. */
+  readonly at: Millis;
+}
+
+/** Messages that were lost from the store while later ones stayed. Their numbers aren't reused. */
+export interface Deletion {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** What participants are told of a store's history. Each list is oldest first. */
+export interface History {
+  /** `after` increases strictly. */
+  readonly epochs: readonly Epoch[];
+  readonly restores: readonly Restore[];
+  readonly deletions: readonly Deletion[];
+}
+
+/** What a store keeps of its history. */
+export interface StoreHistory extends History {
+  /** Those that have registered or deregistered since the latest restore: for them the store knows
+   * better than a log from before it. A full list stands for everybody. */
+  readonly changed: readonly MemberId[];
+}
+
+/** The history of a new store, or of one that an earlier version wrote. */
+export const EMPTY_HISTORY: StoreHistory = { epochs: [], restores: [], deletions: [], changed: [] };
+
+/** A store as participants see it. The last epoch is the current one. */
+export interface Timeline {
+  readonly store: string;
+  /** Coordinators of earlier versions send none. */
+  readonly history?: History | undefined;
+}
+
+/** The part of a store that has its name and history. */
+export interface HistoryLog {
+  /** Identifies the store: no other has this name. Includes the open batch. */
+  readonly store: string;
+  /** Includes the open batch. */
+  readonly history: StoreHistory;
+  /** Replaces the name and the history, with the open batch. */
+  saveHistory(store: string, history: StoreHistory): void;
+}
+
+/** Where a participant's log ends. */
+export interface LogPosition {
+  readonly store: string;
+  /** The last message of that store that it has, or doesn't need. */
+  readonly logged: number;
+  /** When that message was sent, if the log has it. */
+  readonly at?: Millis | undefined;
+  /** The store's latest epochs when it was last connected; none if no coordinator has sent any. */
+  readonly epochs: readonly Epoch[];
+  /** False after `deregister`. */
+  readonly isMember: boolean;
+}
+
+/** Messages above `after`, at least up to `upTo`, that a restore has lost. */
+export type Loss = Pick<Restore, "after" | "upTo">;
+
+/** How a log relates to a store. */
+export type Relation =
+  | { readonly type: "same" }
+  | { readonly type: "unrelated" }
+  /** The store was restored since. The log agrees with it up to `kept`. */
+  | { readonly type: "restored"; readonly kept: number; readonly losses: readonly Loss[] }
+  /** The log proves a restore that the store's history lacks. */
+  | { readonly type: "diverged"; readonly loss: Loss };
+
+/** Appends an epoch. It replaces those that have no messages. */
+export function withEpoch(epochs: readonly Epoch[], epoch: Epoch): readonly Epoch[] {
+  return [...epochs.filter(({ after }) => after < epoch.after), epoch].slice(-MAX_EPOCHS);
+}
+
+/** Records in the open batch that the store was restored.
+ *
+ * @param name The store's new name, which no other store may have. Clients that don't know epochs learn
+ * from it that numbers are reused. */
+export function recordRestore(log: HistoryLog, name: string, loss: Loss, at: Millis): void {
+  const { store, history } = log;
+  const restore = { store, after: loss.after, upTo: loss.upTo, at: Math.floor(at) };
+  const restores = [...history.restores, restore].slice(-MAX_RESTORES);
+  log.saveHistory(name, { ...history, restores, changed: [] });
+}
+
+/** Records in the open batch that messages are missing from the store. */
+export function recordDeletion(log: HistoryLog, { first, last }: Deletion): void {
+  const apart: Deletion[] = [];
+  for (const other of log.history.deletions) {
+    if (other.last < first - 1 || other.first > last + 1) {
+      apart.push(other);
+    } else {
+      first = Math.min(first, other.first);
+      last = Math.max(last, other.last);
+    }
+  }
+  const deletions = [...apart, { first, last }].slice(-MAX_DELETIONS);
+  log.saveHistory(log.store, { ...log.history, deletions });
+}
+
+/** Compares a log with a store. The coordinator and the participant come to the same result. */
+export function relate(position: LogPosition, { store, history }: Timeline): Relation {
+  const isSameName = position.store === store;
+  if (history === undefined) return { type: isSameName ? "same" : "unrelated" };
+  const shared = sharedUpTo(position.epochs, history.epochs);
+  // The start of its latest epoch also shows how many messages the store had.
+  const known = Math.max(position.logged, position.epochs.at(-1)?.after ?? 0);
+
+  if (isSameName) {
+    const after = shared ?? firstComparable(position.epochs, history.epochs, known);
+    return known > after ? { type: "diverged", loss: { after, upTo: known } } : { type: "same" };
+  }
+
+  const { restores } = history;
+  const first = restores.findLastIndex((restore) => restore.store === position.store);
+  if (shared === null && first < 0) return { type: "unrelated" };
+  // Without a match, the log has a name that was itself lost in the latest restore.
+  const losses = (first < 0 ? restores.slice(-1) : restores.slice(first))
+    .map(({ after, upTo }) => ({ after, upTo }));
+  const after = shared ?? Math.min(...losses.map((loss) => loss.after));
+  if (known <= after) return { type: "restored", kept: position.logged, losses };
+
+  const loss = { after, upTo: known };
+  const recorded = restores.findLast((restore) => restore.after === after);
+  if (first < 0 && recorded === undefined) return { type: "diverged", loss };
+  return {
+    type: "restored",
+    kept: Math.min(position.logged, after),
+    losses: [
+      { after, upTo: Math.max(known, recorded?.upTo ?? 0) },
+      ...losses.filter((other) => other.after !== after),
+    ],
+  };
+}
+
+/** The last message number that two lists of epochs agree on: Infinity if both end in the same epoch,
+ * null if they have none in common. */
+function sharedUpTo(ours: readonly Epoch[], theirs: readonly Epoch[]): number | null {
+  for (let i = ours.length - 1; i >= 0; i--) {
+    const j = theirs.findLastIndex(({ id }) => id === ours[i]!.id);
+    if (j >= 0) return Math.min(ours[i + 1]?.after ?? Infinity, theirs[j + 1]?.after ?? Infinity);
+  }
+  return null;
+}
+
+/** For a log and a store of one name that share no epoch: a lower bound of where they diverge. Infinity
+ * if the log ends before the oldest epoch that the store remembers, or has no epochs. */
+function firstComparable(ours: readonly Epoch[], theirs: readonly Epoch[], known: number): number {
+  if (ours[0] === undefined || theirs[0] === undefined || known <= theirs[0].after) return Infinity;
+  return Math.min(ours[0].after, theirs[0].after);
+}
