@@ -15,9 +15,18 @@ const UNSEEN = /[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\
 /** A group's secret, in a file that was taken for another one. */
 const SECRET = /(mpcomm-secret-)[\w-]+/g;
 
+/** The login of a NATS URL that was mistyped or misplaced, and so taken for a file or an option. */
+const LOGIN_IN_WORD = /\b((?:nats|tls)[:/]{2,}).*@/gis;
+const LOGIN_IN_SENTENCE = /\b((?:nats|tls)[:/]{2,})\S*@/gi;
+
+/** Leaves the logins of NATS URLs out of a message. */
+export function withoutLogins(message: string): string {
+  return message.replace(LOGIN_IN_SENTENCE, "$1…@");
+}
+
 /** Quotes text on one line, truncated if long; escapes unprintable characters, and leaves out secrets. */
 export function quote(text: string): string {
-  const shown = text.replace(SECRET, "$1…");
+  const shown = text.replace(SECRET, "$1…").replace(LOGIN_IN_WORD, "$1…@");
   const characters = [...shown];
   const cut = characters.length <= QUOTED_LENGTH_MAX
     ? shown

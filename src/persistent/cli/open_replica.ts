@@ -1,6 +1,6 @@
 /**
- * How `mpcomm coordinator` starts with a replicated store: it waits for the servers, makes the stream,
- * and finds out what an acknowledgement means before it gives any.
+ * How `mpcomm coordinator` starts with a replicated store. It waits for the servers, checks whatever
+ * could refuse the start, and binds its port. Only then does it delete or create anything.
  *
  * @module
  */
@@ -24,7 +24,11 @@ import type { NatsPlace } from "../host/replication/nats_connection.ts";
 import { Unusable } from "../host/replication/nats_errors.ts";
 import { Disturbed, ReplicatedStore } from "../host/replication/migration.ts";
 import { ReplicaHost } from "../host/replication/replica_host.ts";
-import { findAcknowledgement, isUncertain } from "../host/replication/acknowledgement.ts";
+import {
+  findAcknowledgement,
+  isUncertain,
+  predictAcknowledgement,
+} from "../host/replication/acknowledgement.ts";
 import type { CoordinatorOptions } from "./coordinator_command.ts";
 import type { CoordinatorConfig } from "./persistent_config.ts";
 import { formatNatsPlace } from "./store_option.ts";
@@ -72,17 +76,26 @@ export async function openReplica(
   if (jetStream === null) return null;
   await using undo = new AsyncDisposableStack();
   undo.defer(() => jetStream.close());
-  if (options.fresh) await patiently(() => empty(jetStream));
-  await patiently(() => jetStream.create());
   const monitors = options.monitor ?? usualMonitors(place);
-  let acknowledgement = await patiently(() => findAcknowledgement(jetStream, monitors));
-  const end = performance.now() + (options.acknowledge === "disk" ? UNCERTAIN_MS : 0);
-  while (acknowledgement !== null && isUncertain(acknowledgement) && performance.now() < end) {
-    await pause(RETRY_MS, stop);
-    acknowledgement = await patiently(() => findAcknowledgement(jetStream, monitors));
-  }
+  const needsDisk = options.acknowledge === "disk";
+  const checked = async (find: typeof findAcknowledgement): Promise<Acknowledgement | null> => {
+    let found = await patiently(() => find(jetStream, monitors));
+    const end = performance.now() + (needsDisk ? UNCERTAIN_MS : 0);
+    while (found !== null && isUncertain(found) && performance.now() < end) {
+      await pause(RETRY_MS, stop);
+      found = await patiently(() => find(jetStream, monitors));
+    }
+    if (found !== null) check(found);
+    return found;
+  };
+
+  const isNew = await patiently(() => inspect(jetStream, options.fresh));
+  if (isNew === null) return null;
+  // Every stream gives at least a majority, so only `disk` needs a prediction.
+  let acknowledgement: Acknowledgement | null = { means: "majority" };
+  if (!isNew) acknowledgement = await checked(findAcknowledgement);
+  else if (needsDisk) acknowledgement = await checked(predictAcknowledgement);
   if (acknowledgement === null) return null;
-  check(acknowledgement);
   const isLocal = place.servers.every(({ host }) => isLoopback(host));
   if (door.seal !== null && !jetStream.isEncrypted && !isLocal) {
     terminal.warn("the secret doesn't seal what goes to the NATS servers: give them TLS");
@@ -90,10 +103,34 @@ export async function openReplica(
   const advertise = (listening: Address) =>
     advertised(listening, options.advertise, jetStream.server?.client_ip);
   const host = await ReplicaHost.listen(config.listen, {
-    ...{ tdMs: config.tdMs, jetStream, monitors, acknowledgement, advertise, door, onEvent },
+    tdMs: config.tdMs,
+    jetStream,
+    monitors,
+    acknowledgement,
+    advertise,
+    door,
+    onEvent,
   });
+  undo.defer(() => host.close());
+
+  if (options.fresh) {
+    await patiently(() => refuseIfInUse(jetStream).then(() => jetStream.destroy()));
+  }
+  await patiently(() => jetStream.create());
+  if (isNew) acknowledgement = await checked(findAcknowledgement);
+  if (acknowledgement === null || stop.aborted) return null;
+  host.acknowledgement = acknowledgement;
   undo.move();
   return host;
+}
+
+/** Refuses a store that can't be used, and changes nothing. Returns whether its stream will be new. */
+async function inspect(jetStream: JetStream, isFresh: boolean): Promise<boolean> {
+  const { stream } = await jetStream.admin.inspect();
+  const unsafe = jetStream.admin.unsafeSettings();
+  if (isFresh) await refuseIfInUse(jetStream);
+  else if (unsafe !== null) throw new Unusable(unsafe);
+  return isFresh || stream === null;
 }
 
 /** Does something with the servers; errors name them. */
@@ -122,14 +159,15 @@ export async function whyInUse(store: ReplicatedStore): Promise<string | null> {
 }
 
 /** A store that can't be read any more has no leader. */
-async function empty(jetStream: JetStream): Promise<void> {
+async function refuseIfInUse(jetStream: JetStream): Promise<void> {
+  const { stream, bucket } = await jetStream.admin.inspect();
+  if (stream === null || bucket === null) return;
   const reason = await whyInUse(new ReplicatedStore(jetStream)).catch((error) => {
     if (!(error instanceof Disturbed)) throw error;
     return null;
   });
   // Not transient: a service manager that retried would erase the store at the next failover.
   if (reason !== null) throw new UsageError(`--fresh: ${reason}`);
-  await jetStream.destroy();
 }
 
 function usualMonitors({ servers }: NatsPlace): Address[] {

@@ -6,11 +6,14 @@
 
 import type { ValueParser } from "@optique/core/valueparser";
 import { inputError } from "../../core/cli/exit_codes.ts";
-import { quote } from "../../core/cli/quote.ts";
 import { parseAddress } from "../../core/cli/values/address.ts";
 import { file } from "../../core/cli/values/path.ts";
-import { formatAddress } from "../../core/protocol/address.ts";
+import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import type { NatsPlace } from "../host/replication/nats_connection.ts";
+import type { FileVariable, NatsLogin } from "../host/replication/nats_login.ts";
+
+/** Looks up an environment variable; undefined if it is empty or not set. */
+type Variables = (name: string) => string | undefined;
 
 /** The port and the name, unless the URL has others. */
 const NATS_PORT = 4222;
@@ -33,7 +36,7 @@ export function storePlace(): ValueParser<"sync", string> {
 export function parseNatsPlace(
   option: string,
   text: string,
-  variable = (name: string) => Deno.env.get(name) || undefined,
+  variable: Variables = (name) => Deno.env.get(name) || undefined,
 ): NatsPlace | null {
   const scheme = SCHEME.exec(text)?.[1]?.toLowerCase();
   if (scheme === undefined && !/^nats:/i.test(text)) return null;
@@ -52,10 +55,10 @@ export function parseNatsPlace(
     );
     const [hosts = "", name = ""] = rest.replace(/\/(?=,)/g, "").split(/\/(.*)/s);
     return {
-      servers: hosts.split(",").map((host) => parseServer(host.trim())),
+      servers: hosts.split(",").map((host, index) => parseServer(host.trim(), index)),
       name: parseName(name.replace(/\/$/, "")),
       isTls: scheme === "tls",
-      caFile: variable("NATS_CA"),
+      isTlsFirst: parseSwitch("NATS_TLS_FIRST", variable),
       ...parseLogin(login, variable),
     };
   } catch (error) {
@@ -69,26 +72,59 @@ export function formatNatsPlace({ servers, name, isTls }: NatsPlace): string {
   return `${isTls ? "tls" : "nats"}://${servers.map(formatAddress).join(",")}${path}`;
 }
 
-function parseServer(text: string) {
+/** Without its `@`, a login looks like a server. So errors don't quote the text. */
+function parseServer(text: string, index: number): Address {
   if (text === "") {
     throw new SyntaxError("a server is missing: expected nats://HOST:PORT,HOST:PORT");
   }
   if (text.includes("@")) throw new SyntaxError("a user and a password go right after nats://");
-  return parseAddress(/:[^\]]*$/.test(text) ? text : `${text}:${NATS_PORT}`, 1);
+  try {
+    return parseAddress(/:[^\]]*$/.test(text) ? text : `${text}:${NATS_PORT}`, 1);
+  } catch (error) {
+    const fault = /has no port from [^:]*/.exec((error as Error).message)?.[0] ?? "is malformed";
+    throw new SyntaxError(
+      `server ${index + 1} of the URL ${fault}: expected nats://[USER:PASSWORD@]HOST:PORT`,
+    );
+  }
 }
 
 function parseName(text: string): string {
   if (/^[\w-]{0,64}$/.test(text)) return text || NAME;
-  throw new SyntaxError(`${quote(text)} is no name for a group: use letters, digits, - and _`);
+  throw new SyntaxError(
+    "the end of the URL is no name for a group: use up to 64 letters, digits, - and _",
+  );
 }
 
-function parseLogin(login: string | undefined, variable: (name: string) => string | undefined) {
-  if (login === undefined) {
-    const [user, pass, token] = ["NATS_USER", "NATS_PASSWORD", "NATS_TOKEN"].map(variable);
-    return { user, pass, token };
+function parseSwitch(name: string, variable: Variables): boolean {
+  const value = variable(name)?.trim() ?? "false";
+  if (/^(?:true|yes|on|1)$/i.test(value)) return true;
+  if (/^(?:false|no|off|0)$/i.test(value)) return false;
+  throw new SyntaxError(`${name} must be true or false`);
+}
+
+/** A login in the URL replaces the variables for a user, a password and a token. */
+function parseLogin(login: string | undefined, variable: Variables): NatsLogin {
+  const files = (...names: FileVariable[]) =>
+    Object.fromEntries(names.map((name) => [name, variable(name)]).filter(([, path]) => path));
+  const refuseBoth = (one: string, other: string) => {
+    if (variable(one) && variable(other)) {
+      throw new SyntaxError(`both ${one} and ${other} are set: unset one of them`);
+    }
+  };
+  refuseBoth("NATS_CREDS", "NATS_NKEY");
+  const keys = files("NATS_CREDS", "NATS_NKEY", "NATS_CERT", "NATS_KEY", "NATS_CA");
+  if (login !== undefined) {
+    const [user, pass] = login.split(/:(.*)/s).map((part) =>
+      part.replace(/(?:%[\da-f]{2})+/gi, decodeURIComponent)
+    );
+    return pass === undefined ? { token: user, files: keys } : { user, pass, files: keys };
   }
-  const [user, pass] = login.split(/:(.*)/s).map((part) =>
-    part.replace(/(?:%[\da-f]{2})+/gi, decodeURIComponent)
-  );
-  return pass === undefined ? { token: user } : { user, pass };
+  refuseBoth("NATS_PASSWORD", "NATS_PASSWORD_FILE");
+  refuseBoth("NATS_TOKEN", "NATS_TOKEN_FILE");
+  const [user, pass, token] = ["NATS_USER", "NATS_PASSWORD", "NATS_TOKEN"].map(variable);
+  if (user === undefined && variable("NATS_PASSWORD_FILE")) {
+    throw new SyntaxError("NATS_PASSWORD_FILE is set, but NATS_USER isn't");
+  }
+  const secrets = files("NATS_PASSWORD_FILE", "NATS_TOKEN_FILE");
+  return { user, pass, token, files: { ...keys, ...secrets } };
 }

@@ -40,7 +40,7 @@ ioTest("a NATS server that resets its connection doesn't end the process", async
 
 ioTest("another program at a server's port is no NATS server", async () => {
   await assert.rejects(connectTo((socket) => socket.end("SSH-2.0-OpenSSH\r\n")), (error: Error) => {
-    assert.match(error.message, /^no NATS server answers \(unexpected response/);
+    assert.match(error.message, /^the program at this port isn't a NATS server/);
     return !(error instanceof Unusable);
   });
 });

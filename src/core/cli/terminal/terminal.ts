@@ -20,7 +20,7 @@
 import { styleText } from "node:util";
 import { relayedStreams } from "../lab_relay.ts";
 import { type ByteSource, LineReader, unlessAborted } from "./line_reader.ts";
-import { oneLine } from "../quote.ts";
+import { oneLine, withoutLogins } from "../quote.ts";
 import { Output } from "./output.ts";
 import type { Millis } from "../../protocol/process.ts";
 import { type MaybeTerminal, OWN_STREAMS, type Streams, WIDTH_DEFAULT } from "./streams.ts";
@@ -327,7 +327,7 @@ export class Terminal {
 
   #complain(level: "warn" | "error", text: string): void {
     const { stderr } = this.#streams;
-    const line = oneLine(text);
+    const line = withoutLogins(oneLine(text));
     if (this.#isLog(stderr)) return this.#tell(stderr, line, level);
     const name = this.#style(stderr, level === "warn" ? "yellow" : "red", `${this.#command}:`);
     this.#tell(stderr, `${name} ${level === "warn" ? "warning: " : ""}${line}`);

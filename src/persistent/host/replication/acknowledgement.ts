@@ -9,6 +9,7 @@
  */
 
 import type { StreamInfo } from "@nats-io/jetstream";
+import type { ServerInfo } from "@nats-io/transport-node";
 import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Acknowledgement, ServerView } from "../../wire/persistent_messages.ts";
@@ -25,7 +26,13 @@ interface Varz {
   readonly server_name?: string;
   readonly version?: string;
   readonly cluster?: { readonly name?: string };
-  readonly jetstream?: { readonly config?: { readonly sync_always?: boolean } };
+  /** The number of other servers that it has routes to. */
+  readonly remotes?: number;
+  readonly jetstream?: {
+    readonly config?: { readonly sync_always?: boolean };
+    /** Counts the servers with JetStream: also absent ones, and those of other clusters. */
+    readonly meta?: { readonly cluster_size?: number };
+  };
 }
 
 /** What is known of a server. */
@@ -46,20 +53,61 @@ export async function findAcknowledgement(
   monitors: readonly Address[],
 ): Promise<Acknowledgement> {
   const { server } = jetStream;
-  const [info, ...answers] = await Promise.all([jetStream.describe(), ...monitors.map(askMonitor)]);
+  const [info, answers] = await Promise.all([jetStream.describe(), askMonitors(server, monitors)]);
   if (info === null) throw new Error("the stream has been deleted");
   if (server === undefined || server.cluster && !info.cluster?.leader) {
     throw new Error("the servers haven't elected a leader for the stream");
   }
+  return judge(holdersOf(info, server.server_name), server, answers, monitors);
+}
+
+/**
+ * What an acknowledgement will mean for a stream that has yet to be created. Any server of the cluster
+ * may get it, so this is `disk` only if all that run with JetStream sync.
+ *
+ * @throws {Error} in one line, if too few servers run for that stream.
+ */
+export async function predictAcknowledgement(
+  jetStream: JetStream,
+  monitors: readonly Address[],
+): Promise<Acknowledgement> {
+  const { server, admin: { newReplicas } } = jetStream;
+  if (server === undefined) throw new Error("the connection to a server has ended");
+  const answers = await askMonitors(server, monitors);
+  const all = [...answers.values()];
+  const names = new Set(server.jetstream ? [server.server_name] : []);
+  for (const [name, { jetstream }] of answers) {
+    if (server.cluster && jetstream?.config !== undefined) names.add(name);
+  }
+  const running = Math.max(0, ...all.map(({ remotes = 0 }) => remotes + 1));
+  const withJetStream = Math.max(0, ...all.map((one) => one.jetstream?.meta?.cluster_size ?? 0));
+  const unseen = running - new Set([...answers.keys(), ...names]).size;
+  if (unseen > 0 && withJetStream > names.size || names.size === 0) names.add("another server");
+  else if (all.length > 0 && names.size < newReplicas) {
+    throw new Error(`the stream needs ${newReplicas} servers with JetStream, and fewer run`);
+  }
+  const holders = [...names].map((name) => ({ name, state: "follower" } as const));
+  return judge(holders, server, answers, monitors);
+}
+
+/** @param answers The monitoring data, by the names of the servers. */
+function judge(
+  holders: readonly Omit<ServerView, "syncs">[],
+  server: ServerInfo,
+  answers: ReadonlyMap<string, Varz>,
+  monitors: readonly Address[],
+): Acknowledgement {
   const known = new Map<string, Known>();
   if (!canSync(server.version)) known.set(server.server_name, { ...server, syncs: false });
-  for (const varz of answers) {
-    const { server_name: name, version = "", cluster, jetstream } = varz ?? {};
-    if (name === undefined || (cluster?.name ?? "") !== (server.cluster ?? "")) continue;
-    known.set(name, { version, syncs: jetstream?.config?.sync_always === true });
+  for (const [name, { version = "", jetstream }] of answers) {
+    // One that has disabled JetStream confirms nothing, and is soon counted as away.
+    if (jetstream?.config === undefined) continue;
+    known.set(name, { version, syncs: jetstream.config.sync_always === true });
   }
-  const servers = holdersOf(info, server.server_name)
-    .map((holder) => ({ ...holder, syncs: known.get(holder.name)?.syncs ?? null }));
+  const servers = holders.map((holder) => ({
+    ...holder,
+    syncs: known.get(holder.name)?.syncs ?? null,
+  }));
   const present = servers.filter(({ state }) => state !== "away");
   const { name } = present.find(({ syncs }) => syncs === false) ??
     present.find(({ syncs }) => syncs === null) ?? {};
@@ -101,6 +149,19 @@ function holdersOf({ cluster }: StreamInfo, own: string): Omit<ServerView, "sync
 function canSync(version: string): boolean {
   const [major = 0, minor = 0] = version.split(".").map(Number);
   return major > 2 || minor >= 10;
+}
+
+/** The answers of the servers in the cluster of `server`, by their names. */
+async function askMonitors(
+  server: ServerInfo | undefined,
+  monitors: readonly Address[],
+): Promise<Map<string, Varz>> {
+  const answers = new Map<string, Varz>();
+  for (const varz of await Promise.all(monitors.map(askMonitor))) {
+    const isOwn = (varz?.cluster?.name ?? "") === (server?.cluster ?? "");
+    if (varz?.server_name !== undefined && isOwn) answers.set(varz.server_name, varz);
+  }
+  return answers;
 }
 
 /** Null if there is no such endpoint. A proxy that the environment names is not asked. */

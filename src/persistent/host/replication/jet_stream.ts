@@ -25,9 +25,9 @@ import {
   encodeEntry,
   encodePlain,
 } from "../../wire/stored_data.ts";
-import { connectToNats, type NatsPlace } from "./nats_connection.ts";
+import { NatsLink, type NatsPlace } from "./nats_connection.ts";
 import { codeOf, explain, Unusable } from "./nats_errors.ts";
-import { StreamAdmin } from "./stream_admin.ts";
+import { isOptionalSubject, StreamAdmin } from "./stream_admin.ts";
 import { entrySubject } from "./stream_config.ts";
 
 /** The one key of the bucket. */
@@ -43,14 +43,20 @@ const CONFLICTS: readonly number[] = [
   JetStreamApiCodes.StreamWrongLastSequenceUnknown,
 ];
 
+/** The calls that change the store. */
+const WRITES: ReadonlySet<Call["type"]> = new Set(["append", "purge", "putCheckpoint"]);
+
 /** A connection to the servers, which moves to another one when its own fails. */
 export class JetStream {
+  readonly admin: StreamAdmin;
+  /** Called whenever {@linkcode problem} may have changed. */
+  onProblem: () => void = () => {};
   readonly #place: NatsPlace;
+  readonly #link: NatsLink;
   readonly #connection: NatsConnection;
   readonly #client: JetStreamClient;
   readonly #manager: JetStreamManager;
   readonly #bucket: KV;
-  readonly #admin: StreamAdmin;
   readonly #subject: string;
   /** Ends calls that are under way. */
   readonly #cancels = new Set<(outcome: StreamFailure) => void>();
@@ -61,27 +67,30 @@ export class JetStream {
    *
    * @throws {Unusable | Error} in one line; after a plain `Error`, another attempt may succeed. */
   static async connect(place: NatsPlace): Promise<JetStream> {
-    const connection = await connectToNats(place);
+    const link = await NatsLink.open(place);
+    const { connection } = link;
     const options = { timeout: CALL_MS, checkAPI: false };
     const client = jetstream(connection, options);
     const manager = await jetstreamManager(connection, options);
     const bucket = await new Kvm(client).open(place.name, { allow_direct: false });
-    return new JetStream(place, connection, client, manager, bucket);
+    return new JetStream(place, link, client, manager, bucket);
   }
 
   private constructor(
     place: NatsPlace,
-    connection: NatsConnection,
+    link: NatsLink,
     client: JetStreamClient,
     manager: JetStreamManager,
     bucket: KV,
   ) {
     this.#place = place;
-    this.#connection = connection;
+    this.#link = link;
+    this.#connection = link.connection;
     this.#client = client;
     this.#manager = manager;
     this.#bucket = bucket;
-    this.#admin = new StreamAdmin(place, connection, client, manager);
+    link.onChange = () => this.onProblem();
+    this.admin = new StreamAdmin(place, link.connection, client, manager, () => this.onProblem());
     this.#subject = entrySubject(place.name);
     this.#forbidden.promise.catch(() => {}); // It may not be awaited.
     void this.#followConnection();
@@ -90,6 +99,12 @@ export class JetStream {
   /** Rejects when the login turns out to lack a permission. */
   get forbidden(): Promise<never> {
     return this.#forbidden.promise;
+  }
+
+  /** Why nothing can be written until an operator acts, such as an unsafe setting of the stream or a
+   * refused login; otherwise null. */
+  get problem(): string | null {
+    return this.#link.problem ?? this.admin.unsafeSettings();
   }
 
   /** Whether what is said to the servers is encrypted. */
@@ -103,19 +118,19 @@ export class JetStream {
     return this.#connection.info;
   }
 
-  /** See {@linkcode StreamAdmin.describe}. */
-  describe(): Promise<StreamInfo | null> {
-    return this.#admin.describe();
+  /** What the servers know of the stream; null if there is none. See {@linkcode StreamAdmin.inspect}. */
+  async describe(): Promise<StreamInfo | null> {
+    return (await this.admin.inspect()).stream;
   }
 
   /** See {@linkcode StreamAdmin.create}. */
   create(): Promise<void> {
-    return this.#admin.create();
+    return this.admin.create();
   }
 
   /** See {@linkcode StreamAdmin.destroy}. */
   destroy(): Promise<void> {
-    return this.#admin.destroy();
+    return this.admin.destroy();
   }
 
   /** Answers pings for the coordinator of this name. */
@@ -136,9 +151,9 @@ export class JetStream {
     };
     this.#cancels.add(end);
     if (call.type === "pause") return promise.then(() => null);
-    this.#ask(call).then(end, (error) => {
+    (WRITES.has(call.type) ? this.#write(call) : this.#ask(call)).then(end, (error) => {
       const isConflict = CONFLICTS.includes(codeOf(error)!);
-      end(isConflict ? false : new StreamFailure(explain(error)));
+      end(isConflict ? false : new StreamFailure(this.#link.problem ?? explain(error)));
     });
     return promise;
   }
@@ -146,7 +161,21 @@ export class JetStream {
   /** Ends all calls, and the connection. */
   async close(): Promise<void> {
     this.#cancelAll("this coordinator is stopping");
-    await this.#connection.close();
+    await this.#link.close();
+  }
+
+  /** Checks before, so that nothing goes into an unsafe store, and after, so that nothing is confirmed
+   * that a change has overtaken. */
+  async #write(call: Exclude<Call, { readonly type: "pause" }>): Promise<unknown> {
+    if (this.admin.isStale || this.problem !== null) await this.#requireNoProblem();
+    const outcome = await this.#ask(call);
+    if (this.admin.isStale || this.problem !== null) await this.#requireNoProblem();
+    return outcome;
+  }
+
+  async #requireNoProblem(): Promise<void> {
+    await this.admin.refresh();
+    if (this.problem !== null) throw new Error(this.problem);
   }
 
   async #ask(call: Exclude<Call, { readonly type: "pause" }>): Promise<unknown> {
@@ -155,12 +184,13 @@ export class JetStream {
       case "append": {
         // Without Nats-Msg-Id: 2.10 calls a repetition a duplicate while the first is only proposed.
         const expect = { lastSequence: call.entry.index - 1 };
-        const { seq } = await this.#client.publish(this.#subject, encodeEntry(call.entry), {
-          expect,
-        });
+        const data = encodeEntry(call.entry);
+        if (this.admin.mayOverflow) await this.admin.refuseOverflow(call.entry.index, data.length);
+        const { seq } = await this.#client.publish(this.#subject, data, { expect });
         return seq === call.entry.index;
       }
       case "get": {
+        this.admin.requireReadable();
         const stored = await this.#manager.direct.getMessage(name, { seq: call.index });
         return stored && decoded(`entry ${call.index}`, decodeEntry, stored.data);
       }
@@ -206,7 +236,10 @@ export class JetStream {
   async #followConnection(): Promise<void> {
     for await (const status of this.#connection.status()) {
       if (status.type === "disconnect") this.#cancelAll("the connection to a server has ended");
+      // Advisories are lost while there is no connection.
+      if (status.type === "reconnect") this.admin.markStale("stream");
       if (status.type === "error" && status.error instanceof errors.PermissionViolationError) {
+        if (isOptionalSubject(status.error.subject)) continue;
         this.#forbidden.reject(new Unusable(explain(status.error)));
       }
     }

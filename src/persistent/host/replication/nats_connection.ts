@@ -1,35 +1,44 @@
 /**
- * Connects and logs in to NATS servers.
+ * A connection to any usable one of a store's NATS servers, and the reason whenever there is none.
  *
  * @module
  */
 
+import { X509Certificate } from "node:crypto";
 import { isIP, Socket } from "node:net";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
-import { connect, type NatsConnection } from "@nats-io/transport-node";
-import { fileReason } from "../../../core/host/files.ts";
-import { TransientError } from "../../../core/host/transient_error.ts";
+import {
+  connect,
+  type ConnectionOptions,
+  errors,
+  type NatsConnection,
+} from "@nats-io/transport-node";
+import { pause } from "../../../core/host/pause.ts";
+import { isTransient, TransientError } from "../../../core/host/transient_error.ts";
 import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { MAX_ENTRY_BYTES } from "../../protocol/replication/limits.ts";
-import { connectError, Unusable } from "./nats_errors.ts";
+import { Unusable } from "./nats_errors.ts";
+import { type Credentials, type NatsLogin, readCredentials } from "./nats_login.ts";
+import { type Finding, isNotTls, isTlsAlert, probe } from "./nats_probe.ts";
+import { MAX_PUBLICATION_BYTES } from "./stream_config.ts";
 
 /** Where a replicated store is, and how to get in. */
-export interface NatsPlace {
+export interface NatsPlace extends NatsLogin {
   readonly servers: readonly Address[];
   /** Of the stream and of the bucket. */
   readonly name: string;
   /** Whether to insist on TLS. It is used anyway if the servers do. */
   readonly isTls: boolean;
-  readonly user?: string | undefined;
-  readonly pass?: string | undefined;
-  readonly token?: string | undefined;
-  /** The file with the certificate of the authority that the servers' certificates are from. */
-  readonly caFile?: string | undefined;
+  /** Whether the TLS handshake comes before the server's greeting. */
+  readonly isTlsFirst?: boolean;
 }
 
 /** How long one server may take to accept a connection and a login. */
 const CONNECT_MS: Millis = 2000;
+
+/** How long the client gets to find a usable server before the cause is looked for, and the pause
+ * between two such diagnoses. */
+const DIAGNOSIS_MS: Millis = 1000;
 
 // The library (3.4.0) takes all listeners off a socket that it is done with, or hands on. An error that
 // comes just then, such as a reset by a server that was killed, would end the process.
@@ -39,57 +48,328 @@ Socket.prototype.removeAllListeners = function (this: Socket, ...names: [string?
   return names.length === 0 ? this.on("error", () => {}) : this;
 };
 
-/** Connects to any of the servers. The connection moves to another one when its own fails.
- *
- * @throws {Unusable | Error} in one line; after a plain `Error`, another attempt may succeed. */
-export async function connectToNats(place: NatsPlace): Promise<NatsConnection> {
-  const { servers, isTls, user, pass, token, caFile } = place;
-  const connection = await connect({
-    ...JSON.parse(JSON.stringify({ user, pass, token })), // Without those that are undefined.
-    ...(isTls || caFile ? { tls: await tlsOptions(place) } : {}),
-    servers: servers.map(formatAddress),
-    name: "mpcomm coordinator",
-    timeout: CONNECT_MS,
-    maxReconnectAttempts: -1,
-    reconnectTimeWait: 200,
-    ignoreAuthErrorAbort: true,
-    // A server that is stopped or cut off is left after two pings without an answer.
-    pingInterval: 1000,
-    maxPingOut: 2,
-    noAsyncTraces: true,
-  }).catch((error) => {
-    throw connectError(error);
-  });
-  const { jetstream: isEnabled, max_payload: maxBytes } = connection.info!;
-  if (!isEnabled) {
-    await connection.close();
-    throw new Unusable("the server runs without JetStream: start it with --jetstream", {
-      cause: new TransientError("A server also disables JetStream when its disk is full"),
-    });
+/** The ports that have last failed to greet. The library leaves its socket open in that case, so they
+ * are probed before it gets another attempt. */
+const silentPorts = new Set<string>();
+
+/** Nothing answers at a server's address. The message is the bare reason, such as "timeout". */
+class Unreachable extends Error {}
+
+/** A connection that moves to another server when its own fails or is unsuitable. */
+export class NatsLink {
+  readonly connection: NatsConnection;
+  /** Called whenever {@linkcode problem} may have changed. */
+  onChange: () => void = () => {};
+  readonly #dialer: Dialer;
+  readonly #closing = new AbortController();
+  #isConnected = true;
+  /** Counts disconnections and reconnections, so that a late finding can be dropped. */
+  #changes = 0;
+  #problem: string | null = null;
+  #isRecovering = false;
+
+  /** Connects to a usable server.
+   *
+   * @throws {Unusable | Error} in one line; after a plain `Error`, another attempt may succeed. */
+  static async open(place: NatsPlace): Promise<NatsLink> {
+    const dialer = new Dialer(place, await readCredentials(place));
+    const connection = await dialer.dialAny();
+    const discovered = connection.getServers().map(({ listen }) => listen);
+    connection.setServers([...new Set([...discovered, ...place.servers.map(formatAddress)])]);
+    return new NatsLink(connection, dialer);
   }
-  if (maxBytes < MAX_ENTRY_BYTES + 128) {
-    await connection.close();
-    throw new Unusable(
-      `the server's max_payload is ${maxBytes} bytes: messages need its default, 1 MB`,
+
+  private constructor(connection: NatsConnection, dialer: Dialer) {
+    this.connection = connection;
+    this.#dialer = dialer;
+    void this.#followStatus();
+  }
+
+  /** Why no server can be used although some are there, such as a refused login; otherwise null. */
+  get problem(): string | null {
+    return this.#problem;
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.connection.close();
+  }
+
+  async #followStatus(): Promise<void> {
+    for await (const { type } of this.connection.status()) {
+      if (type !== "disconnect" && type !== "reconnect") continue;
+      this.#isConnected = type === "reconnect";
+      this.#changes++;
+      if (this.#isConnected) void this.#checkServer();
+      else if (!this.#isRecovering) void this.#diagnoseUntilConnected();
+    }
+  }
+
+  /** The library reconnects to any server that lets it in. */
+  async #checkServer(): Promise<void> {
+    const changes = this.#changes;
+    const unsuitable = await checkServer(this.connection).then(() => null, (error) => error);
+    if (changes !== this.#changes) return;
+    this.#setProblem(unsuitable instanceof Unusable ? unsuitable.message : null);
+    if (this.#problem === null) return;
+    await pause(DIAGNOSIS_MS, this.#closing.signal);
+    if (changes === this.#changes && !this.#closing.signal.aborted) {
+      await this.connection.reconnect();
+    }
+  }
+
+  /** The library doesn't say why its attempts to reconnect fail, so this makes attempts of its own. */
+  async #diagnoseUntilConnected(): Promise<void> {
+    const { signal } = this.#closing;
+    this.#isRecovering = true;
+    for (;;) {
+      await pause(DIAGNOSIS_MS, signal);
+      if (signal.aborted || this.#isConnected) break;
+      const changes = this.#changes;
+      const problem = await this.#dialer.diagnose();
+      if (changes === this.#changes) this.#setProblem(problem);
+    }
+    this.#isRecovering = false;
+  }
+
+  #setProblem(problem: string | null): void {
+    this.#problem = problem;
+    if (!this.#closing.signal.aborted) this.onChange();
+  }
+}
+
+/** Connects to one server at a time, so that the failure of each is known. */
+class Dialer {
+  readonly #place: NatsPlace;
+  /** The library reads this object at each reconnection. */
+  readonly #tls: NonNullable<ConnectionOptions["tls"]>;
+  #credentials: Credentials;
+
+  constructor(place: NatsPlace, credentials: Credentials) {
+    this.#place = place;
+    this.#credentials = credentials;
+    const options = {
+      ...credentials.tls,
+      handshakeFirst: place.isTlsFirst === true,
+      checkServerIdentity: identityCheck(place),
+    };
+    this.#tls = options;
+  }
+
+  /** Tries the servers in random order.
+   *
+   * @throws {Unusable | Error} as {@linkcode NatsLink.open}. */
+  async dialAny(): Promise<NatsConnection> {
+    const { servers } = this.#place;
+    const first = Math.floor(Math.random() * servers.length);
+    const failures: Error[] = [];
+    for (let count = 0; count < servers.length; count++) {
+      const index = (first + count) % servers.length;
+      try {
+        return await this.#dial(servers[index]!);
+      } catch (error) {
+        failures[index] = error as Error;
+      }
+    }
+    throw summarize(servers, failures);
+  }
+
+  /** Reads the login's files again, and tries them. Null if that works, or if no server is there. */
+  async diagnose(): Promise<string | null> {
+    let unreadable: string | null = null;
+    try {
+      this.#credentials = await readCredentials(this.#place);
+      Object.assign(this.#tls, this.#credentials.tls);
+    } catch (error) {
+      unreadable = (error as Error).message; // The old login may still work.
+    }
+    try {
+      await (await this.dialAny()).close();
+      return null;
+    } catch (error) {
+      if (error instanceof Unreachable) return null;
+      return (error as Error).message + (unreadable === null ? "" : `; ${unreadable}`);
+    }
+  }
+
+  async #dial(address: Address): Promise<NatsConnection> {
+    const server = formatAddress(address);
+    const finding = silentPorts.has(server) ? await this.#probe(address) : null;
+    if (finding !== null) throw finding;
+    const { isTls, isTlsFirst } = this.#place;
+    const hasTls = isTls || isTlsFirst || Object.keys(this.#credentials.tls).length > 0;
+    const connection = await connect({
+      servers: [server],
+      name: "mpcomm coordinator",
+      authenticator: (nonce) => this.#credentials.authenticator(nonce),
+      ...(hasTls ? { tls: this.#tls } : {}),
+      timeout: CONNECT_MS,
+      maxReconnectAttempts: -1,
+      reconnectTimeWait: 200,
+      ignoreAuthErrorAbort: true,
+      // A server that is stopped or cut off is left after two pings without an answer.
+      pingInterval: 1000,
+      maxPingOut: 2,
+      noAsyncTraces: true,
+    }).catch(async (error: Error) => {
+      const needsProbe = error instanceof errors.TimeoutError || isNotTls(error);
+      throw (needsProbe ? await this.#probe(address) : null) ?? this.#explain(error);
+    });
+    try {
+      await checkServer(connection);
+      return connection;
+    } catch (error) {
+      await connection.close();
+      throw error instanceof Unusable ? error : new Unreachable((error as Error).message);
+    }
+  }
+
+  /** Null if the probe finds nothing wrong. */
+  async #probe(address: Address): Promise<Error | null> {
+    const finding = await probe(address, this.#place.isTlsFirst === true, this.#credentials);
+    if (finding.type === "nats") silentPorts.delete(formatAddress(address));
+    else silentPorts.add(formatAddress(address));
+    return this.#explainFinding(finding);
+  }
+
+  #explainFinding(finding: Finding): Error | null {
+    switch (finding.type) {
+      case "nats":
+        return null;
+      case "tlsFirst":
+        return new Unusable(
+          "the server expects the TLS handshake first (handshake_first): set NATS_TLS_FIRST=true",
+        );
+      case "greetsFirst":
+        return new Unusable(
+          "the server doesn't expect the TLS handshake first (handshake_first): unset NATS_TLS_FIRST",
+        );
+      case "otherProgram":
+        return notNats();
+      case "silent":
+        return new Error(
+          "the port accepts connections but sends no NATS greeting: the server is stalled, or " +
+            "it is another program",
+        );
+      case "failed":
+        return this.#explain(finding.error);
+    }
+  }
+
+  #explain(error: Error): Error {
+    const reason = error.message.split("\n")[0] || "refused";
+    const isRefusal = error instanceof errors.AuthorizationError && !/timeout/i.test(reason) ||
+      error instanceof errors.UserAuthenticationExpiredError ||
+      /Authentication Revoked/i.test(reason);
+    if (isRefusal) return new Unusable(this.#credentials.whyRefused());
+    if (/attempted to connect to \w+ port/.test(reason)) {
+      return new Unusable(`this isn't the server's port for clients (${reason})`);
+    }
+    if (error instanceof errors.ProtocolError || error instanceof errors.AuthorizationError) {
+      return new Error(`the server refuses the connection (${reason})`);
+    }
+    if (error instanceof SyntaxError || /unexpected response/.test(reason)) return notNats();
+    if (/server does not support 'tls'/.test(reason)) {
+      return new Unusable(
+        "TLS fails: the server doesn't offer it, but tls://, NATS_CA or NATS_CERT asks for it",
+      );
+    }
+    if (isTlsAlert(error) && /Certificate|UnknownCA|AccessDenied/.test(reason)) {
+      return certificateRejected(this.#credentials.tls.cert, reason);
+    }
+    const isTls = isTlsAlert(error) || /certificate|\btls\b|UnknownIssuer/i.test(reason);
+    // A server that ends during the handshake is unreachable, like one that ends before it.
+    if (!isTls || /socket disconnected|handshake eof/.test(reason)) return new Unreachable(reason);
+    // Deno gives this message for an unknown authority, but also for a certificate that has expired or
+    // isn't valid yet, as when the clock is behind after a boot.
+    if (/unable to verify the first certificate/.test(reason)) {
+      return new Unusable(`TLS fails: ${reason} (check its dates, NATS_CA and the clock)`, {
+        cause: new TransientError(reason),
+      });
+    }
+    return new Unusable(`TLS fails: ${reason}`);
+  }
+}
+
+function notNats(): Error {
+  return new Error("the program at this port isn't a NATS server, or this isn't its client port");
+}
+
+function certificateRejected(cert: string | undefined, alert: string): Unusable {
+  if (cert === undefined) {
+    return new Unusable(
+      "TLS fails: the server requires a client certificate: set NATS_CERT and NATS_KEY",
     );
   }
-  return connection;
+  const { validFrom, validTo } = new X509Certificate(cert);
+  const rejected = "TLS fails: the server rejects the client certificate in NATS_CERT";
+  if (Date.parse(validTo) < Date.now()) {
+    return new Unusable(`${rejected}: it expired on ${validTo}`);
+  }
+  if (Date.parse(validFrom) > Date.now()) {
+    return new Unusable(`${rejected}: it isn't valid before ${validFrom}`, {
+      cause: new TransientError(alert),
+    });
+  }
+  return new Unusable(`${rejected} (${alert}): it must be for clients, and from its ca_file`);
+}
+
+/** One error for the failures of all servers. It is final only if at least half of them refuse: the
+ * others may merely not have started yet. */
+function summarize(servers: readonly Address[], failures: readonly Error[]): Error {
+  const present = failures.filter((failure) => !(failure instanceof Unreachable));
+  if (present.length === 0) {
+    const reasons = new Set(failures.map(({ message }) => message));
+    return new Unreachable(`no NATS server answers (${[...reasons].join(", ")})`);
+  }
+  const byReason = Map.groupBy(servers, (_, index) => {
+    const failure = failures[index]!;
+    return failure instanceof Unreachable ? `no answer (${failure.message})` : failure.message;
+  });
+  const message = [...byReason].map(([reason, group]) =>
+    byReason.size === 1 ? reason : `${group.map(formatAddress).join(", ")}: ${reason}`
+  ).join("; ");
+  const refusals = failures.filter((failure) => failure instanceof Unusable);
+  if (2 * refusals.length < servers.length) return new Error(message);
+  return new Unusable(message, { cause: refusals.find(isTransient) });
+}
+
+/** @throws {Unusable} if the store can't be used through the server of this connection.
+ * @throws {Error} if the connection fails meanwhile. */
+async function checkServer(connection: NatsConnection): Promise<void> {
+  // The limits of the login's account arrive in a second greeting, after the first PONG.
+  await connection.flush();
+  const { jetstream: hasJetStream, cluster, max_payload: maxBytes } = connection.info!;
+  if (maxBytes < MAX_PUBLICATION_BYTES) {
+    throw new Unusable(
+      `the server's max_payload is ${maxBytes} bytes for this login: messages need its default, 1 MB`,
+    );
+  }
+  if (hasJetStream || cluster && await forwardsToJetStream(connection)) return;
+  throw new Unusable("the server runs without JetStream: start it with --jetstream", {
+    cause: new TransientError("A server also disables JetStream when its disk is full"),
+  });
+}
+
+/** A server without JetStream passes calls on to the others of its cluster, if any of them has it. */
+async function forwardsToJetStream(connection: NatsConnection): Promise<boolean> {
+  try {
+    await connection.request("$JS.API.INFO", undefined, { timeout: CONNECT_MS });
+    return true;
+  } catch (error) {
+    // After a timeout, there are such servers, but they have no leader yet.
+    return !(error instanceof errors.RequestError && error.isNoResponders());
+  }
 }
 
 /** The library checks a server that is named by its IP address against "localhost". Here it may have
- * any of the addresses that are named.
- *
- * @throws {Unusable} if the authority's file can't be read. */
-async function tlsOptions({ servers, caFile }: NatsPlace) {
+ * any of the addresses that are named. */
+function identityCheck({ servers }: NatsPlace) {
   const hosts = servers.map(({ host }) => host);
-  const check = (name: string, certificate: PeerCertificate) => {
+  return (name: string, certificate: PeerCertificate): Error | undefined => {
     const names = hosts.filter((host) => host === name || name === "localhost" && isIP(host) !== 0);
     const failures = (names.length > 0 ? names : [name])
       .map((one) => checkServerIdentity(one, certificate));
     return failures.includes(undefined) ? undefined : failures[0];
   };
-  const ca = caFile && await Deno.readTextFile(caFile).catch((error) => {
-    throw new Unusable(`NATS_CA: ${caFile}: ${fileReason(error)}`, { cause: error });
-  });
-  return { checkServerIdentity: check, ...(ca ? { ca } : {}) };
 }

@@ -1,12 +1,11 @@
 /**
- * Explains the errors of the NATS client and servers in terms of their cause.
+ * Explains the errors of JetStream calls in terms of their cause.
  *
  * @module
  */
 
-import { JetStreamApiError } from "@nats-io/jetstream";
-import { errors } from "@nats-io/transport-node";
-import { TransientError } from "../../../core/host/transient_error.ts";
+import { JetStreamApiCodes, JetStreamApiError } from "@nats-io/jetstream";
+import { errors, type PermissionViolationError } from "@nats-io/transport-node";
 
 /** The servers can't be used as they are, so the command ends instead of waiting. If the cause is
  * transient, a later start may succeed. */
@@ -17,32 +16,28 @@ export function codeOf(error: unknown): number | undefined {
   return error instanceof JetStreamApiError ? error.code : undefined;
 }
 
-/** Why a connection failed, in one line. */
-export function connectError(error: Error): Error {
-  if (error instanceof errors.AuthorizationError) {
-    return new Unusable("the server refuses the user, password or token");
-  }
-  const isTls = /certificate|\btls\b|UnknownIssuer/i.test(error.message);
-  // A server that ends during the handshake is unreachable, like one that ends before it.
-  if (!isTls || /socket disconnected|handshake eof/.test(error.message)) {
-    return new Error(`no NATS server answers (${error.message.split("\n")[0] || "refused"})`);
-  }
-  // Deno gives this message for an unknown authority, but also for a certificate that has expired or
-  // isn't valid yet, as when the clock is behind after a boot.
-  if (/unable to verify the first certificate/.test(error.message)) {
-    const reason = `TLS fails: ${explain(error)} (check its dates, NATS_CA and the clock)`;
-    return new Unusable(reason, { cause: new TransientError(error.message) });
-  }
-  return new Unusable(`TLS fails: ${explain(error)}`);
+/** Whether the servers have JetStream, but the login's account doesn't. */
+export function isAccountWithoutJetStream(error: unknown): boolean {
+  return [error, (error as Error).cause]
+    .some((one) => codeOf(one) === JetStreamApiCodes.JetStreamNotEnabledForAccount);
+}
+
+/** The missing permission that has made a call fail, if that is the cause. */
+export function permissionErrorOf(error: unknown): PermissionViolationError | undefined {
+  return [error, (error as Error).cause]
+    .find((one) => one instanceof errors.PermissionViolationError);
 }
 
 /** The library says that JetStream isn't enabled whenever nobody takes a request. */
 export function explain(error: unknown): string {
   if (error instanceof errors.TimeoutError) return "the servers don't answer";
-  const { name, message, cause } = error as Error;
-  const refusal = [error, cause].find((one) => one instanceof errors.PermissionViolationError);
+  const { name, message } = error as Error;
+  const refusal = permissionErrorOf(error);
   if (refusal !== undefined) {
     return `the NATS login lacks the permission for a ${refusal.operation} on ${refusal.subject}`;
+  }
+  if (isAccountWithoutJetStream(error)) {
+    return "JetStream isn't enabled for the login's account: enable it, or use another account";
   }
   const isLeaderless = name === "JetStreamNotEnabled" ||
     error instanceof errors.RequestError && error.isNoResponders() ||
@@ -50,8 +45,13 @@ export function explain(error: unknown): string {
   if (isLeaderless) {
     return "the servers have no leader for the stream: half of them are away, or it was deleted";
   }
-  const isFull = /insufficient (?:storage )?resources|resource limits exceeded|maximum bytes/;
-  if (isFull.test(message)) {
+  if (/resource limits exceeded for account/.test(message)) {
+    return "the servers are full for this account: raise its JetStream limit (max_file)";
+  }
+  if (/maximum (?:bytes|messages) exceeded/.test(message)) {
+    return "the servers are full for this stream: raise its max_bytes or max_msgs";
+  }
+  if (/insufficient (?:storage )?resources|resource limits exceeded/.test(message)) {
     return "the servers are full: give JetStream more room (max_file_store)";
   }
   return /no suitable peers/.test(message)

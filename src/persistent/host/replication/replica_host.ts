@@ -29,7 +29,6 @@ import type {
 } from "../coordinator_news.ts";
 import { MachineClock, readBoot } from "../machine_time.ts";
 import type { JetStream } from "./jet_stream.ts";
-import { Unusable } from "./nats_errors.ts";
 import { relay } from "./relay.ts";
 import { findAcknowledgement, isUncertain } from "./acknowledgement.ts";
 
@@ -81,6 +80,8 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   readonly #relaying = new Set<string>();
   /** The leader that was last found to have this coordinator's address. */
   #misaddressed: Leader | null = null;
+  /** Why the protocol's calls fail, and the reason that was reported: a known cause goes first. */
+  #trouble: string | null = null;
   #storeFailure: string | null = null;
   #deliveredBefore = 0;
 
@@ -114,6 +115,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     const replica = this.#replica = new Replica(options, this, this.#clock.now());
     this.#clock.follow(null, ({ at }, aheadMs) => replica.clockSetAhead(aheadMs, at));
     this.#ending = this.#watchServers();
+    jetStream.onProblem = () => this.#reportStore();
     jetStream.forbidden.catch(this.#failed.reject);
   }
 
@@ -123,6 +125,11 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
 
   get acknowledgement(): Acknowledgement {
     return this.#acknowledgement;
+  }
+
+  /** Replaces the prediction for a stream that didn't exist when this began to listen. */
+  set acknowledgement(acknowledgement: Acknowledgement) {
+    this.#acknowledgement = acknowledgement;
   }
 
   get failed(): Promise<never> {
@@ -185,6 +192,13 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   }
 
   trouble(failure: string | null): void {
+    this.#trouble = failure;
+    this.#reportStore();
+  }
+
+  #reportStore(): void {
+    const failure = this.#options.jetStream.problem ?? this.#trouble;
+    if (failure === this.#storeFailure) return;
     this.#storeFailure = failure;
     this.#options.onEvent({ type: "store", failure });
   }
@@ -264,13 +278,13 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
         this.#checkAddress();
         // A server that has just ended is still counted for some seconds.
         doubts = isUncertain(acknowledgement) ? doubts + 1 : 0;
-        const isNews = acknowledgement.means !== this.#acknowledgement.means;
+        const isNews = acknowledgement.means !== this.#acknowledgement.means ||
+          acknowledgement.servers?.length !== this.#acknowledgement.servers?.length;
         if (signal.aborted || isNews && doubts > 0 && doubts < DOUBTS_MAX) continue;
         this.#acknowledgement = acknowledgement;
         if (isNews) onEvent({ type: "acknowledgement", acknowledgement });
-      } catch (error) {
-        // Whoever writes notices that the servers are away.
-        if (error instanceof Unusable) this.#failed.reject(error);
+      } catch {
+        // Unsafe settings are reported through `onProblem`, and absent servers by whoever writes.
       }
     }
   }
