@@ -218,7 +218,7 @@ export function checkTdRule(
       if (membership.right(seq) !== "never") continue;
       const witness = `${members[member]} got message ${seq}, which it shouldn't get`;
       forbidden = breach("forbidden", witness, seq, member);
-    } else {
+    } else if (event.event !== "restored" && event.event !== "deleted") {
       const member = "member" in event ? event.member : event.sender;
       const membership = memberships[member]!;
       if (membership.isFromReplaced(event)) {

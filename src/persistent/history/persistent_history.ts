@@ -52,10 +52,29 @@ export interface Logged {
   readonly text: string;
 }
 
+/** The store went back to an earlier state. A `restart` follows before anything else is granted. */
+export interface Restored {
+  readonly event: "restored";
+  /** The latest change that this state includes: a grant, `givenUp` or an earlier restore. Null if the
+   * state is that of the new store. An earlier restore may have lost it. */
+  readonly last: PersistentEvent | null;
+  /** Whether the next coordinator can know of it without any member's log. */
+  readonly isRecorded: boolean;
+}
+
+/** Messages were deleted from the store, but not by its coordinator. Their numbers aren't reused. */
+export interface Deleted {
+  readonly event: "deleted";
+  readonly first: number;
+  readonly last: number;
+}
+
 /** Something that happened. */
 export type PersistentEvent =
   | Stored
   | MembershipChange
+  | Restored
+  | Deleted
   /** A member's sign of life reached the coordinator. `session` is the request that began the session
    * it was given in, `at` a time of the coordinator's clock. After a crash the coordinator may have
    * forgotten it if `isUnsaved`. */

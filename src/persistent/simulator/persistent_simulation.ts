@@ -67,6 +67,8 @@ const EVENT_NUMBER: Readonly<Record<PersistentEvent["event"], number>> = {
   givenUp: 11,
   lost: 12,
   dismissed: 13,
+  restored: 14,
+  deleted: 15,
 };
 
 /** The outcome of a run. */
