@@ -1,9 +1,6 @@
 import assert from "node:assert/strict";
 import { commandTable, readPage, stateDiagram } from "../../scripts/state_diagram.ts";
-import {
-  formatRemarkLine,
-  parseRemarkLine,
-} from "../../src/persistent/host/participant_log_line.ts";
+import { formatRemarkLine, parseRemarkLine } from "../../src/persistent/host/log_remarks.ts";
 import { formatMessageLine } from "../persistent/host/message_line.ts";
 import { MAX_TEXT_BYTES } from "../../src/persistent/protocol/messages.ts";
 import { OK_TABLE, PARTICIPANT_STATES } from "../../src/persistent/protocol/participant_states.ts";

@@ -13,7 +13,7 @@ ioTest(
     const connections = new DeliveryConnections({
       linkOpened: () => opened++,
       ...{ linkFailed() {}, acknowledged() {}, linkClosed() {} },
-    }, () => "store");
+    });
     const participant = await TcpServer.listen(
       { host: "127.0.0.1", port: 0 },
       async (connection) => {
@@ -23,7 +23,7 @@ ioTest(
         await connection.receive();
       },
     );
-    connections.connect(participant.address, { id: "ann", session: "s", after: 0 });
+    connections.connect(participant.address, { store: "store", id: "ann", session: "s", after: 0 });
     await closed.promise;
     assert.equal(opened, 0);
     await participant.close();
@@ -43,7 +43,7 @@ async function isGoneAfter(
     acknowledged() {},
     linkClosed: () => closed.resolve(),
     linkFailed: (_id, _session, _reason, isGone) => failed.resolve(isGone),
-  }, () => "store");
+  });
   const answers = [
     { type: "opened", id: "ann", session: "s", logged: 0, process },
     { type: "error", reason: "This is ben, not ann" },
@@ -52,7 +52,7 @@ async function isGoneAfter(
     await connection.receive();
     await connection.send(answers.shift());
   });
-  const opening = { id: "ann", session: "s", after: 0 };
+  const opening = { store: "store", id: "ann", session: "s", after: 0 };
   connections.connect(server.address, opening);
   await closed.promise;
   if (then === "close") await server.close();

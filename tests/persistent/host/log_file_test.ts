@@ -48,7 +48,11 @@ function numbersIn(path: string): string {
 async function openLog(folder: string, onTrouble: (reason: string) => void = assert.fail) {
   const log = await ParticipantLog.open(`${folder}/mia.log`, "mia");
   const told: number[] = [];
-  log.follow({ onLogged: (messages) => told.push(...messages.map(({ seq }) => seq)), onTrouble });
+  log.follow({
+    onDurable() {},
+    onLogged: (messages) => told.push(...messages.map(({ seq }) => seq)),
+    onTrouble,
+  });
   return { log, told, path: `${folder}/mia.log` };
 }
 
@@ -56,7 +60,7 @@ for (const { what, act, old } of MEDDLING) {
   ioTest(`a log that is ${what} goes on under its name, and knows where`, async () => {
     using folder = new TemporaryFolder();
     const { log, told, path } = await openLog(`${folder}`);
-    log.begin(STORE, 40);
+    log.remark([{ type: "store", store: STORE, after: 40, id: "mia" }]);
     log.append([41, 42, 43].map(message));
     await log.flush();
     act(path);
@@ -80,7 +84,7 @@ ioTest("what can't go under the log's name is not acknowledged until it can", as
   Deno.mkdirSync(`${folder}/mount`);
   const trouble = Promise.withResolvers<string>();
   const { log, told, path } = await openLog(`${folder}/mount`, trouble.resolve);
-  log.begin(STORE, 0);
+  log.remark([{ type: "store", store: STORE, after: 0, id: "mia" }]);
   log.append([message(1)]);
   await log.flush();
   Deno.renameSync(`${folder}/mount`, `${folder}/gone`);
@@ -101,7 +105,7 @@ ioTest("what can't go under the log's name is not acknowledged until it can", as
 ioTest("a log that people have saved in an editor goes on, but not one in UTF-16", async () => {
   using folder = new TemporaryFolder();
   const { log, path } = await openLog(`${folder}`);
-  log.begin(STORE, 0);
+  log.remark([{ type: "store", store: STORE, after: 0, id: "mia" }]);
   log.append([message(1), message(2)]);
   await log.close();
   const text = Deno.readTextFileSync(path);

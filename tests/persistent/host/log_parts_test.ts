@@ -10,8 +10,8 @@ import { ioTest } from "../../permissions.ts";
 async function logMore(path: string, count: number, rotation?: Rotation): Promise<string[]> {
   const log = await ParticipantLog.open(path, "a", rotation);
   const troubles: string[] = [];
-  log.follow({ onLogged: () => {}, onTrouble: (reason) => troubles.push(reason) });
-  log.begin("s", 0);
+  log.follow({ onDurable() {}, onLogged: () => {}, onTrouble: (reason) => troubles.push(reason) });
+  if (!log.state.isMember) log.remark([{ type: "store", store: "s", after: 0, id: "a" }]);
   for (let i = 0; i < count; i++) {
     const payload = new Uint8Array(300).fill(120);
     log.append([{ seq: log.state.logged + 1, at: 1000, sender: "b", payload }]);

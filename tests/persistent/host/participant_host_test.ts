@@ -14,7 +14,9 @@ import { ioTest } from "../../permissions.ts";
 /** A participant, and a coordinator that the test speaks for. */
 class Stage implements AsyncDisposable {
   static async open(
-    answer: (request: { readonly type: string; readonly request?: string }) => unknown = ok,
+    answer: (request: { readonly type: string; readonly request?: string }) => unknown = (
+      request,
+    ) => ok(request),
     options: Partial<ParticipantHostOptions> = {},
   ): Promise<Stage> {
     await using running = new AsyncDisposableStack();

@@ -4,13 +4,14 @@ import { LineBuffer } from "../../../src/core/host/line_buffer.ts";
 import { ParticipantLog } from "../../../src/persistent/host/participant_log.ts";
 import {
   formatPayload,
-  formatRemarkLine,
   MessageLineWriter,
   parsePayload,
-  parseRemarkLine,
 } from "../../../src/persistent/host/participant_log_line.ts";
+import { formatRemarkLine, parseRemarkLine } from "../../../src/persistent/host/log_remarks.ts";
 import { formatMessageLine } from "./message_line.ts";
 import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
+import { LOG_EPOCHS } from "../../../src/persistent/protocol/log_state.ts";
+import { MAX_EPOCH_ID } from "../../../src/persistent/protocol/store_history.ts";
 import { ANY_CHARACTER } from "../../any_character.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
@@ -32,7 +33,7 @@ function testLog(name: string, test: (path: string) => Promise<void>): void {
 /** A log of messages 1 to `count` that is closed again. Returns its bytes. */
 async function writeLog(path: string, count: number): Promise<Uint8Array> {
   const log = await ParticipantLog.open(path, "a");
-  log.begin(STORE, 0);
+  log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
   log.append(Array.from({ length: count }, (_, index) => message(index + 1)));
   await log.flush();
   await log.close();
@@ -106,9 +107,10 @@ Deno.test("messages of different times have their own", () => {
 
 testLog("what waits for its turn to be written is written when the log is closed", async (path) => {
   const log = await ParticipantLog.open(path, "a");
-  log.begin(STORE, 0);
+  log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
   const told: number[] = [];
   log.follow({
+    onDurable() {},
     onLogged: (messages) => told.push(...messages.map(({ seq }) => seq)),
     onTrouble: assert.fail,
   });
@@ -149,7 +151,7 @@ ioTest("a log goes on where it ended, whatever its length", async () => {
 
 testLog("lines that are longer than what is read at a time are found too", async (path) => {
   const log = await ParticipantLog.open(path, "a");
-  log.begin(STORE, 3);
+  log.remark([{ type: "store", store: STORE, after: 3, id: "a" }]);
   log.append([message(4, "x".repeat(200_000)), message(5, "\u0001".repeat(300_000))]);
   await log.close();
   assert.equal((await stateOf(path)).logged, 5);
@@ -227,7 +229,7 @@ testLog("the log of another ID is refused, and so is one that is open elsewhere"
   const message = `Cannot use ${path}: another process is using it`;
   assert.equal(other.taken, message);
   await assert.rejects(other.claim(), { message });
-  log.end();
+  log.remark([{ type: "deregistered" }]);
   await log.close();
   await other.claim();
   assert.deepEqual([other.taken, other.state], [null, { ...log.state, isMember: false }]);
@@ -237,19 +239,18 @@ testLog("the log of another ID is refused, and so is one that is open elsewhere"
 testLog("a log tells members from others, and one store from another", async (path) => {
   await writeLog(path, 2);
   const log = await ParticipantLog.open(path, "a");
-  log.begin(STORE, 1); // It says so already.
   assert.equal(log.state.logged, 2);
-  log.end();
+  log.remark([{ type: "deregistered" }]);
   const two = { store: STORE, logged: 2, at: message(2).at };
   assert.deepEqual(log.state, { ...two, isMember: false });
-  log.begin(STORE, 9);
+  log.remark([{ type: "store", store: STORE, after: 9, id: "a" }]);
   log.append([message(10)]);
   await log.flush();
   const ten = { store: STORE, logged: 10, at: message(10).at };
   assert.deepEqual(await closeAndRead(log, path), { ...ten, isMember: true });
   const again = await ParticipantLog.open(path, "a");
-  again.begin("store-2", 3);
-  again.end();
+  again.remark([{ type: "store", store: "store-2", after: 3, id: "a" }]);
+  again.remark([{ type: "deregistered" }]);
   await again.flush();
   assert.deepEqual(await closeAndRead(again, path), {
     store: "store-2",
@@ -264,6 +265,36 @@ testLog("a log tells members from others, and one store from another", async (pa
     "# store store-2 after 3 for a",
     "# deregistered",
   ]);
+});
+
+testLog("a log keeps its store's epochs, also in the file that replaces it", async (path) => {
+  const epochs = Array.from({ length: LOG_EPOCHS }, (_, i) => ({
+    id: `${i}@`.padEnd(MAX_EPOCH_ID, "x"),
+    after: 10 ** 14 + i,
+  }));
+  const log = await ParticipantLog.open(path, "a");
+  log.remark([
+    { type: "store", store: STORE, after: 0, id: "a" },
+    { type: "epochs", epochs: epochs.slice(0, 1) },
+    { type: "epochs", epochs },
+  ]);
+  await log.flush();
+  await Deno.remove(path);
+  log.append([message(1)]);
+  await log.flush();
+  assert.deepEqual((await closeAndRead(log, path)).epochs, epochs);
+});
+
+Deno.test("each kind of remark is read as it was written", () => {
+  const remarks = [
+    { type: "epochs", epochs: [] },
+    { type: "restored", after: 5, upTo: 5 },
+    { type: "restored", after: 0, upTo: 8 },
+    { type: "deleted", first: 4, last: 9 },
+  ] as const;
+  for (const remark of remarks) {
+    assert.deepEqual(parseRemarkLine(formatRemarkLine(remark).trimEnd()), remark);
+  }
 });
 
 /** Closes a log, and reads what it says to the next process. */
@@ -288,33 +319,39 @@ function duringSync(act: () => void): Promise<void> {
 }
 
 testLog(
-  "messages that are written after another store has begun are told from its own",
+  "messages of the store before aren't reported as durable once another has begun",
   async (path) => {
     const log = await ParticipantLog.open(path, "a");
-    const told: [numbers: number[], isCurrent: boolean][] = [];
+    const logged: number[] = [];
+    const durable: number[] = [];
     log.follow({
-      onLogged: (messages, isCurrent) => told.push([messages.map(({ seq }) => seq), isCurrent]),
+      onDurable: (seq) => durable.push(seq),
+      onLogged: (messages) => logged.push(...messages.map(({ seq }) => seq)),
       onTrouble: assert.fail,
     });
-    log.begin(STORE, 0);
+    log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
     log.append([message(1)]);
     await duringSync(() => {
       log.append([message(2)]);
-      log.begin("store-2", 0);
-      log.append([message(1)]);
+      log.remark([{ type: "store", store: "store-2", after: 6, id: "a" }]);
+      log.append([message(7)]);
     });
     await log.flush();
-    log.append([message(2)]);
+    log.append([message(8)]);
     await log.close();
-    assert.deepEqual(told, [[[1], false], [[2], false], [[1], true], [[2], true]]);
+    assert.deepEqual([logged, durable], [[1, 2, 7, 8], [7, 8]]);
   },
 );
 
 testLog("the frames of one push wait for the disk together", async (path) => {
   const log = await ParticipantLog.open(path, "a");
   const told: number[] = [];
-  log.follow({ onLogged: ({ length }) => told.push(length), onTrouble: assert.fail });
-  log.begin(STORE, 0);
+  log.follow({
+    onDurable() {},
+    onLogged: ({ length }) => told.push(length),
+    onTrouble: assert.fail,
+  });
+  log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
   for (const seq of [1, 2, 3]) log.append([await Promise.resolve(message(seq))]);
   await log.close();
   assert.deepEqual(told, [3]);
@@ -324,6 +361,7 @@ testLog("messages are told of once they are in the file, each once and in order"
   const log = await ParticipantLog.open(path, "a");
   const told: number[] = [];
   log.follow({
+    onDurable() {},
     onLogged: (messages) => {
       const text = Deno.readTextFileSync(path);
       for (const each of messages) {
@@ -333,7 +371,7 @@ testLog("messages are told of once they are in the file, each once and in order"
     },
     onTrouble: assert.fail,
   });
-  log.begin(STORE, 0);
+  log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
   const numbers = Array.from({ length: 300 }, (_, index) => index + 1);
   for (const number of numbers) {
     log.append([message(number)]);
@@ -348,7 +386,7 @@ testLog("After a batch is given up, no later one is written", async (path) => {
   await writeLog(path, 1);
   const log = await ParticipantLog.open(path, "a");
   const failed = Promise.withResolvers<string>();
-  log.follow({ onLogged: () => {}, onTrouble: failed.resolve });
+  log.follow({ onDurable() {}, onLogged: () => {}, onTrouble: failed.resolve });
   Deno.renameSync(path, `${path}.moved`);
   Deno.mkdirSync(path);
   log.append([message(2)]);

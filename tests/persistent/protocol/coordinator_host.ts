@@ -18,6 +18,7 @@ import type {
   Reply,
   Request,
 } from "../../../src/persistent/protocol/messages.ts";
+import type { Timeline } from "../../../src/persistent/protocol/store_history.ts";
 import type { Address } from "../../../src/core/protocol/address.ts";
 
 /** A request without what the host fills in. */
@@ -38,6 +39,7 @@ export interface Attempt {
   readonly address: Address;
   readonly session: string;
   readonly after: number;
+  readonly timeline: Timeline;
 }
 
 /** A coordinator's host in a test. */
@@ -53,9 +55,10 @@ export class CoordinatorHost implements CoordinatorOutbox {
   readonly delivered = new Map<number, Message[]>();
   readonly pages = new Map<number, (readonly Message[])[]>();
   readonly closed = new Map<number, LinkEnd>();
-  readonly #options: Omit<CoordinatorOptions, "log">;
+  readonly #options: Omit<CoordinatorOptions, "log" | "epoch">;
   #numbers = 0;
   #requests = 0;
+  #starts = 0;
 
   constructor(options: Partial<CoordinatorOptions> = {}, now = 1_000_000) {
     this.#options = { tdMs: 2000, ...options };
@@ -184,9 +187,15 @@ export class CoordinatorHost implements CoordinatorOutbox {
     this.replies.set(connection, reply);
   }
 
-  connect(id: MemberId, address: Address, session: string, after: number): void {
+  connect(
+    id: MemberId,
+    address: Address,
+    session: string,
+    after: number,
+    timeline: Timeline,
+  ): void {
     this.#words.push(`connect ${id} ${address.port}`);
-    this.attempts.push({ id, address, session, after });
+    this.attempts.push({ id, address, session, after, timeline });
   }
 
   deliver(link: number, messages: readonly Message[]): void {
@@ -201,7 +210,11 @@ export class CoordinatorHost implements CoordinatorOutbox {
   }
 
   #start(): Coordinator {
-    return new Coordinator({ ...this.#options, log: this.log }, this, this.now);
+    return new Coordinator(
+      { ...this.#options, log: this.log, epoch: `e${++this.#starts}` },
+      this,
+      this.now,
+    );
   }
 }
 

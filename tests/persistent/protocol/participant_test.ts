@@ -3,10 +3,10 @@
  */
 
 import assert from "node:assert/strict";
+import { type LogState, NO_UPDATE } from "../../../src/persistent/protocol/log_state.ts";
 import type { LinkEnd, Message, Reply } from "../../../src/persistent/protocol/messages.ts";
 import {
   type Command,
-  type LogState,
   type OpenAnswer,
   Participant,
 } from "../../../src/persistent/protocol/participant.ts";
@@ -249,7 +249,7 @@ Deno.test("an attempt for the process before, on the same port, is refused", () 
 Deno.test("a restarted process says what its log has, and writes none of it again", () => {
   const { participant, session } = online(MEMBER);
   const answer = open(participant, session, 3);
-  assert.deepEqual(answer, { type: "opened", logged: 7, beginning: null, replaces: null });
+  assert.deepEqual(answer, { type: "opened", logged: 7, update: NO_UPDATE, replaces: null });
   assert.deepEqual(deliver(participant, 4, 9), [8, 9]);
 });
 
@@ -273,7 +273,10 @@ Deno.test("another store begins anew, and says so", () => {
   assert.deepEqual(answer, {
     type: "opened",
     logged: 2,
-    beginning: { store: "other", after: 2 },
+    update: {
+      remarks: [{ type: "store", store: "other", after: 2, id: "A" }],
+      gaps: [{ type: "other store" }],
+    },
     replaces: null,
   });
   assert.deepEqual(deliver(participant, 3, 5), [3, 4, 5]);
@@ -295,7 +298,7 @@ Deno.test("what is received, but not yet on disk, is not acknowledged and not wr
   deliver(participant, 1, 3);
   participant.logged(1);
   const answer = open(participant, session, 0, 2);
-  assert.deepEqual(answer, { type: "opened", logged: 1, beginning: null, replaces: 1 });
+  assert.deepEqual(answer, { type: "opened", logged: 1, update: NO_UPDATE, replaces: 1 });
   assert.deepEqual(deliver(participant, 2, 4, 2), [4]);
 });
 

@@ -37,6 +37,14 @@ export const status: CoordinatorReply = {
   members: [member, { ...member, id: "ben", state: "offline", lastAckAgeMs: 17.5 }],
 };
 
+const epochs = [{ id: "e1", after: 0 }, { id: "e2", after: 5 }];
+const position = { store: "s", logged: 7, at: 1000, epochs, isMember: true };
+const history = {
+  epochs,
+  restores: [{ store: "old", after: 5, upTo: 8, at: 1000 }],
+  deletions: [{ first: 1, last: 2 }],
+};
+
 export const requests: CoordinatorRequest[] = [
   { type: "register", request: "r", id: "ada", address, takeOver: false },
   { type: "reconnect", request: "r", id: "ada", address, takeOver: true },
@@ -45,6 +53,7 @@ export const requests: CoordinatorRequest[] = [
   { type: "msend", request: "r", id: "ada", payload },
   { type: "msend", request: "r", id: "ada", session: "s", payload: new Uint8Array(0) },
   { type: "status" },
+  { type: "reconnect", request: "r", id: "ada", address, takeOver: true, position, token: "" },
 ];
 
 export const replies: CoordinatorReply[] = [
@@ -52,15 +61,19 @@ export const replies: CoordinatorReply[] = [
   { type: "error", request: "", reason: "no" },
   { type: "error", request: "r", reason: "no", standing: "replaced" },
   status,
+  { type: "ok", request: "r", seq: 0, store: "s", history },
+  { type: "error", request: "r", reason: "no", token: "e2/1" },
 ];
 
 export const deliveryReplies: DeliveryReply[] = [
   { type: "opened", id: "ada", session: "s", logged: 7 },
   { type: "logged", seq: 8 },
   { type: "error", reason: "no" },
+  { type: "opened", id: "ada", session: "s", logged: 7, diverged: position },
 ];
 
 export const deliveries: DeliveryMessage[] = [
   { type: "open", store: "s", id: "ada", session: "s", after: 7 },
   { type: "close", why: "left" },
+  { type: "open", store: "s", history, id: "ada", session: "s", after: 7 },
 ];

@@ -8,16 +8,25 @@ import { effort } from "../../effort.ts";
 
 const name = fc.stringMatching(/^[!-~]{1,64}$/);
 const msend = fc.record({
-  ...{ type: fc.constant("msend"), request: name, id: name, session: name },
+  type: fc.constant("msend"),
+  request: name,
+  id: name,
+  session: name,
+  token: name,
   payload: fc.uint8Array({ maxLength: 300, size: "max" }),
 }, { requiredKeys: ["type", "request", "id", "payload"], noNullPrototype: true });
+
+/** Without the fields that are undefined. */
+function present(request: object) {
+  return Object.fromEntries(Object.entries(request).filter(([, value]) => value !== undefined));
+}
 
 Deno.test("a usual msend is read by hand, among other bytes", () => {
   const reader = new MsendReader();
   fc.assert(fc.property(msend, (request) => {
     const frame = encodeFrame(request);
     const bytes = Uint8Array.of(1, ...frame, ...frame).subarray(1);
-    assert.deepEqual(reader.read(bytes, 4, frame.length), request);
+    assert.deepEqual(present(reader.read(bytes, 4, frame.length)!), request);
   }));
 });
 
@@ -35,7 +44,7 @@ Deno.test("whatever is read by hand, the library reads the same", () => {
       const end = frame.length + (bytes.length === 0 ? more : 0);
       const read = reader.read(all, 4, end);
       if (read !== null) {
-        assert.deepEqual(read, decodeCoordinatorRequest(decodeValue(all.slice(4, end))));
+        assert.deepEqual(present(read), decodeCoordinatorRequest(decodeValue(all.slice(4, end))));
       }
     },
   );

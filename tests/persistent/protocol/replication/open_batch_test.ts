@@ -15,6 +15,7 @@ import {
   MAX_ENTRY_BYTES,
   REPLICATION_LIMITS,
 } from "../../../../src/persistent/protocol/replication/limits.ts";
+import { EMPTY_HISTORY } from "../../../../src/persistent/protocol/store_history.ts";
 import { OpenBatch } from "../../../../src/persistent/protocol/replication/open_batch.ts";
 import { encodeEntry } from "../../../../src/persistent/wire/stored_data.ts";
 
@@ -36,7 +37,6 @@ function recordOf(id: string, request: string, host: string, seq = LARGE): Membe
 
 function newBatch(): OpenBatch {
   const batch = new OpenBatch(REPLICATION_LIMITS.entryBytes);
-  batch.store = TERM;
   return batch;
 }
 
@@ -90,7 +90,8 @@ Deno.test("the longest message from a queue is in one entry with the record that
 
 Deno.test("only the last entry prunes, and only the first renames", () => {
   const batch = newBatch();
-  for (let i = 0; i < 2; i++) append(batch, "ada", `${i}`, REPLICATION_LIMITS.entryBytes);
+  batch.saveHistory(TERM, EMPTY_HISTORY);
+  for (let i = 0; i < 2; i++) append(batch, "ada", `${i}`, REPLICATION_LIMITS.entryBytes / 2);
   batch.prunedUpTo = LARGE + 1;
   const changes = entriesOf(batch).map(({ store, prunedUpTo }) => [store, prunedUpTo - LARGE]);
   assert.deepEqual(changes, [[TERM, 0], [null, 1]]);

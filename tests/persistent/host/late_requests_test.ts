@@ -1,0 +1,89 @@
+/**
+ * Fencing tokens on real connections: requests that a slow path holds up, and streams that overlap.
+ */
+
+import assert from "node:assert/strict";
+import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
+import { CoordinatorHost } from "../../../src/persistent/host/coordinator_host.ts";
+import { ParticipantRequests } from "../../../src/persistent/host/participant_requests.ts";
+import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
+import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
+import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
+import { ioTest } from "../../permissions.ts";
+import { FakeCoordinator, SILENCE } from "./fake_coordinator.ts";
+import { connectTcp } from "../../../src/core/host/tcp_client.ts";
+
+function msend(text: string): Request {
+  return { type: "msend", request: text, id: "ben", payload: new TextEncoder().encode(text) };
+}
+
+/** A coordinator with the member ben, whose session is `session`. */
+async function startGroup() {
+  const log = SqliteMessageLog.open(":memory:");
+  const host = await CoordinatorHost.listen({ host: "127.0.0.1", port: 0 }, { tdMs: 60_000, log });
+  const { address } = host;
+  const register = {
+    type: "register",
+    request: "session",
+    id: "ben",
+    address,
+    takeOver: true,
+  } as const;
+  await new CoordinatorClient(address).ask(register);
+  return { host, log, [Symbol.asyncDispose]: () => host.close() };
+}
+
+for (
+  const late of [
+    msend("first"),
+    { type: "disconnect", request: "first", id: "ben", session: "session" } as const,
+  ]
+) {
+  ioTest(`${late.type} that was given up doesn't take effect after the next msend`, async () => {
+    await using group = await startGroup();
+    const pass = async (request: unknown) => {
+      using connection = await connectTcp("coordinator", group.host.address);
+      void connection.send(request);
+      return await connection.receive();
+    };
+    const held = Promise.withResolvers<unknown>();
+    await using path = await FakeCoordinator.start((request) => {
+      if (request.request !== "first" || "token" in request && request.token === "") {
+        return pass(request);
+      }
+      held.resolve(request);
+      return SILENCE;
+    });
+    const options = { id: "ben", log: "", takeOver: false, patienceMs: 60_000, onEvent() {} };
+    const requests = new ParticipantRequests({ ...options, coordinator: path.address }, () => {});
+    await requests.send(msend("before"), undefined);
+
+    const givenUp = assert.rejects(requests.send(late, 300));
+    const request = await held.promise;
+    if (late.type === "msend") requests.giveUp();
+    await givenUp;
+    assert.equal((await requests.send(msend("second"), undefined)).type, "ok");
+    await pass(request);
+
+    const { lastSeq, members } = group.host.status();
+    assert.deepEqual([lastSeq, members[0]!.state], [2, "online"]);
+    await requests.dropStream();
+  });
+}
+
+ioTest("a stream that others keep fencing off stores each request once, in order", async () => {
+  await using group = await startGroup();
+  const stream = new RequestStream(group.host.address);
+  const client = new CoordinatorClient(group.host.address);
+  const answers: Promise<Reply>[] = [];
+  for (let round = 0; round < 10; round++) {
+    for (let i = 0; i < 200; i++) answers.push(stream.send(msend(`${round} ${i}`)));
+    await client.ask(msend(`other ${round}`));
+  }
+  const numbers = (await Promise.all(answers)).map((reply) =>
+    reply.type === "ok" ? reply.seq : NaN
+  );
+  await stream.close();
+  assert.ok(numbers.every((seq, i) => seq > (numbers[i - 1] ?? 0)));
+  assert.equal(group.log.lastSeq, 2010);
+});

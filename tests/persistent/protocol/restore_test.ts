@@ -1,0 +1,176 @@
+/**
+ * What members get, and what their logs say, after a store was restored or has lost messages.
+ */
+
+import assert from "node:assert/strict";
+import { LOG_EPOCHS } from "../../../src/persistent/protocol/log_state.ts";
+import {
+  MAX_EPOCHS,
+  recordDeletion,
+  relate,
+} from "../../../src/persistent/protocol/store_history.ts";
+import { Group, TD_MS } from "./group.ts";
+
+/** Ben is away while Ada sends a and b, and a backup is made. Both then get the message `lost`. */
+function withBackup() {
+  const group = new Group();
+  const ben = group.member("ben").join().leave();
+  const ada = group.member("ada").join().send("a", "b").leave();
+  const backup = group.backup();
+  ben.join();
+  ada.join().send("lost").leave();
+  ben.leave();
+  return { group, ada, ben, backup };
+}
+
+for (const [how, upTo] of [["recorded", 3], ["unnoticed", undefined]] as const) {
+  Deno.test(`${how} restore: a member gets nothing twice, and everything new`, () => {
+    const { group, ben, backup } = withBackup();
+    group.restore(backup, upTo);
+    group.member("cleo").join().send("x", "y").leave();
+    group.restart();
+    group.member("cleo").join().send("z");
+    assert.deepEqual(ben.join().lines, ["a", "b", "lost", "(restored 2 3)", "x", "y", "z"]);
+    assert.equal(ben.leave().join().lines.length, 7);
+  });
+
+  Deno.test(`${how} restore: a log that ends in a remark shows it too`, () => {
+    const group = new Group();
+    const ben = group.member("ben").join().leave();
+    const backup = group.backup();
+    ben.join().leave("deregister");
+    group.member("cleo").join().send("1", "2", "3").leave();
+    ben.join().leave();
+    group.restore(backup, upTo);
+    group.member("ada").join().send("w", "x", "y", "z");
+    assert.deepEqual(ben.join().lines, ["(restored 0 3)", "w", "x", "y", "z"]);
+  });
+
+  Deno.test(`${how} restore: a member that stays online goes on`, () => {
+    const group = new Group();
+    const ada = group.member("ada").join().send("a");
+    const backup = group.backup();
+    ada.send("b", "c");
+    group.restore(backup, upTo);
+    ada.send("x");
+    group.wait(1000);
+    assert.deepEqual(ada.lines, ["a", "b", "c", "(restored 1 3)", "x"]);
+  });
+
+  Deno.test(`${how} restore: a member that had deregistered gets nothing from since`, () => {
+    const { group, ada, ben, backup } = withBackup();
+    ben.join().leave("deregister");
+    group.restore(backup, upTo);
+    ada.join().send("private");
+    ben.join();
+    ada.send("public");
+    assert.deepEqual(ben.lines, ["a", "b", "lost", "(restored 2 3)", "public"]);
+  });
+
+  Deno.test(`${how} restore: a member that the backup lacks gets what was sent since`, () => {
+    const { group, ada, ben, backup } = withBackup();
+    const cleo = group.member("cleo").join().leave();
+    group.restore(backup, upTo);
+    ben.join();
+    ada.join().send("x", "y");
+    group.wait(TD_MS - 1000);
+    assert.deepEqual(cleo.join().lines, ["(restored 2 3)", "x", "y"]);
+  });
+
+  Deno.test(`${how} restore of the same backup twice`, () => {
+    const { group, ada, ben, backup } = withBackup();
+    for (const text of ["lost again", "x"]) {
+      group.restore(backup, upTo);
+      ada.join().send(text).leave();
+      ben.join().leave();
+    }
+    const restored = "(restored 2 3)";
+    assert.deepEqual(ben.lines, ["a", "b", "lost", restored, "lost again", restored, "x"]);
+  });
+}
+
+Deno.test("a member that is behind the backup is told once another has shown the restore", () => {
+  const group = new Group();
+  const ben = group.member("ben").join().leave();
+  const ada = group.member("ada").join().send("a").leave();
+  const backup = group.backup();
+  ada.join().send("lost").leave();
+  group.restore(backup);
+  const cleo = group.member("cleo").join().send("x");
+  ada.join().send("y");
+  group.wait(1000);
+  assert.deepEqual(ben.join().lines, ["(restored 1 2)", "a", "x", "y"]);
+  assert.deepEqual(cleo.lines, ["x", "(restored 1 2)", "y"]);
+});
+
+Deno.test("a member that was removed after a restore isn't readmitted", () => {
+  const { group, ada, ben, backup } = withBackup();
+  group.restore(backup, 3);
+  assert.equal(group.ask({ type: "deregister", request: "remove", id: "ben" }).type, "ok");
+  ada.join().send("private");
+  assert.deepEqual(ben.join().lines.slice(3), ["(restored 2 3)", "(missed 3 3 true)"]);
+});
+
+Deno.test("restarts are no restore, however many a member has missed", () => {
+  const group = new Group();
+  const ben = group.member("ben").join().send("first").leave();
+  const ada = group.member("ada");
+  for (let i = 0; i < MAX_EPOCHS + 2; i++) {
+    group.restart();
+    ada.join().leave();
+    group.restart();
+    ada.join().send("m").leave();
+  }
+  assert.deepEqual(new Set(ben.join().lines), new Set(["first", "m"]));
+  assert.deepEqual([ben.lines.length, ada.lines.length], [MAX_EPOCHS + 3, MAX_EPOCHS + 2]);
+  assert.deepEqual([group.log.store, ada.log.epochs!.length], ["first", LOG_EPOCHS]);
+});
+
+Deno.test("a start writes nothing, and a failed batch doesn't lose the epoch", () => {
+  const group = new Group();
+  const ada = group.member("ada").join();
+  assert.deepEqual(group.log.history.epochs, []);
+  group.log.failure = "the disk is full";
+  ada.send("refused");
+  group.log.failure = null;
+  ada.send("a").leave();
+  group.restart();
+  assert.deepEqual(ada.join().lines, ["a"]);
+});
+
+Deno.test("a log without epochs, as earlier versions write it, goes on exactly after a recorded restore", () => {
+  const { group, ada, ben, backup } = withBackup();
+  ben.log = { ...ben.log, epochs: undefined };
+  group.restore(backup, 2);
+  ada.join().send("x");
+  assert.deepEqual(ben.join().lines, ["a", "b", "lost", "(restored 2 3)", "x"]);
+});
+
+Deno.test("a replaced leader's old name and epochs don't move a log back", () => {
+  const epochs = [{ id: "old", after: 0 }, { id: "new", after: 5 }];
+  const position = { store: "renamed", logged: 9, epochs, isMember: true };
+  const history = { epochs: epochs.slice(0, 1), restores: [], deletions: [] };
+  assert.equal(relate(position, { store: "first", history }).type, "diverged");
+});
+
+for (
+  const [first, last, lines] of [
+    [1, 2, ["(deleted 1 2)", "c", "d", "new"]],
+    [2, 3, ["a", "(deleted 2 3)", "d", "new"]],
+    [3, 4, ["a", "b", "(deleted 3 4)", "new"]],
+  ] as const
+) {
+  Deno.test(`only who needs the deleted messages ${first} to ${last} skips them, and is told`, () => {
+    const group = new Group();
+    const ben = group.member("ben").join().leave();
+    const ada = group.member("ada").join().send("a", "b", "c", "d");
+    recordDeletion(group.log, { first, last });
+    group.log.commit();
+    group.restart();
+    ben.join();
+    group.wait(1000);
+    ada.send("new");
+    assert.deepEqual(ben.lines, lines);
+    assert.deepEqual(ada.lines, ["a", "b", "c", "d", "new"]);
+  });
+}
