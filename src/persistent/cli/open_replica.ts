@@ -105,6 +105,7 @@ export async function openReplica(
   const host = await ReplicaHost.listen(config.listen, {
     tdMs: config.tdMs,
     jetStream,
+    location: formatNatsPlace(place),
     monitors,
     acknowledgement,
     advertise,

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { resolve } from "node:path";
 import { openDoor } from "../../core/cli/secret_option.ts";
 import { serve } from "../../core/cli/service.ts";
 import { isInBackground } from "../../core/cli/terminal/standard_input.ts";
@@ -129,7 +130,8 @@ async function openFile(
   } catch (error) {
     throw inputError(error, "--store");
   }
-  return await CoordinatorHost.listen(listen, { tdMs, log, door, onEvent });
+  const location = store === IN_MEMORY ? store : resolve(store);
+  return await CoordinatorHost.listen(listen, { tdMs, log, location, door, onEvent });
 }
 
 function greet(

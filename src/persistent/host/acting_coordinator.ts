@@ -61,7 +61,7 @@ export interface ActingOptions<Core> {
   /** Why that may take long, as a sentence. */
   whyUnconfirmed?(): string;
   /** What the status says about the store besides. */
-  describe(): Pick<CoordinatorStatus, "acknowledgement" | "leader">;
+  describe(): Pick<CoordinatorStatus, "acknowledgement" | "leader" | "location">;
   onTurn?(): void;
   onEvent(event: CoordinatorEvent): void;
   /** It can't go on. */

@@ -32,6 +32,8 @@ export interface CoordinatorHostOptions {
   readonly tdMs: Millis;
   /** The store, which the host closes at the end. */
   readonly log: SqliteMessageLog;
+  /** Where the status says that the store is. */
+  readonly location?: string;
   /** Lets in who may take part; everybody by default. */
   readonly door?: Door | undefined;
   /** Called for every change. */
@@ -83,7 +85,7 @@ export class CoordinatorHost implements RunningCoordinator {
       begin: (outbox) => new Coordinator({ tdMs, log, epoch, ...PUSHING }, outbox, clock.now()),
       log: () => log,
       confirm: (_, onConfirmed) => onConfirmed(),
-      describe: () => ({ acknowledgement: this.acknowledgement }),
+      describe: () => ({ acknowledgement: this.acknowledgement, location: options.location }),
       onTurn: () => this.#noticeFailure(),
       onEvent: (event) => options.onEvent?.(event),
       onError: this.#failed.reject,

@@ -107,6 +107,9 @@ export interface CoordinatorStatus {
   readonly acknowledgement?: Acknowledgement | undefined;
   /** With a replicated store: `HOST:PORT` of the coordinator that leads, whose status this is. */
   readonly leader?: string | undefined;
+  /** Where the store is: an absolute path, a URL without a login, or `:memory:`. Earlier versions don't
+   * say it. */
+  readonly location?: string | undefined;
   /** Whether it understands `move`. Earlier versions don't. */
   readonly acceptsMove?: boolean | undefined;
 }
@@ -266,6 +269,7 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
       why: optional(text(0, 10_000)),
     })),
     leader: optional(text(1, 300)),
+    location: optional(text(1, 10_000)),
     acceptsMove: optional(boolean),
   },
 });

@@ -46,6 +46,8 @@ export interface ReplicaHostOptions {
   readonly tdMs: Millis;
   /** The store, which the host closes at the end. */
   readonly jetStream: JetStream;
+  /** Where the status says that the store is. */
+  readonly location?: string;
   /** The servers' monitoring endpoints, and what they have said last. */
   readonly monitors: readonly Address[];
   readonly acknowledgement: Acknowledgement;
@@ -165,7 +167,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   }
 
   lead(begin: (outbox: CoordinatorOutbox) => Term): void {
-    const { tdMs, door, onEvent } = this.#options;
+    const { tdMs, door, onEvent, location } = this.#options;
     this.#changeRole(null);
     onEvent({ type: "leading" });
     const leader = formatAddress(this.#advertised);
@@ -178,7 +180,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
         `The leading coordinator waits for its store: ${
           this.#storeFailure ?? "the servers don't answer"
         }`,
-      describe: () => ({ acknowledgement: this.#acknowledgement, leader }),
+      describe: () => ({ acknowledgement: this.#acknowledgement, leader, location }),
     });
   }
 
