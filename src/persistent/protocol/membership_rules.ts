@@ -71,11 +71,12 @@ export class MembershipRules {
       return;
     }
     // A log that ends before the backup does is that of a member that was removed before it.
-    const hasJoinedSince = position.isMember && position.logged >= restore.after;
+    const cursor = restore.membersAfter ?? restore.after;
+    const hasJoinedSince = position.isMember && position.logged >= cursor;
     if (!hasJoinedSince || this.#refuseNewcomer() !== null) return;
     PERSISTENT_LANDMARKS.readmitted.pass();
     const session = request.request;
-    const { after: cursor, at: offlineSince } = restore;
+    const offlineSince = restore.at;
     this.#roster.begin({ id, address, state: "offline", session, cursor, offlineSince }, now);
   }
 

@@ -122,6 +122,7 @@ export class Recovery {
    * store doesn't know. */
   keptAbove(now: Millis, tdMs: Millis): number {
     const restore = this.#log.history.restores.at(-1);
-    return restore !== undefined && now - restore.at <= tdMs ? restore.after : Infinity;
+    if (restore === undefined || now - restore.at > tdMs) return Infinity;
+    return restore.membersAfter ?? restore.after;
   }
 }

@@ -40,6 +40,8 @@ export interface Restore {
   readonly upTo: number;
   /** When it was noticed, on the coordinator's clock. */
   readonly at: Millis;
+  /** If a repair has lost members that were behind: they may need the messages above this number. */
+  readonly membersAfter?: number | undefined;
 }
 
 /** Messages that were lost from the store while later ones stayed. Their numbers aren't reused. */
@@ -117,9 +119,15 @@ export function withEpoch(epochs: readonly Epoch[], epoch: Epoch): readonly Epoc
  *
  * @param name The store's new name, which no other store may have. Clients that don't know epochs learn
  * from it that numbers are reused. */
-export function recordRestore(log: HistoryLog, name: string, loss: Loss, at: Millis): void {
+export function recordRestore(
+  log: HistoryLog,
+  name: string,
+  { after, upTo, membersAfter }: Omit<Restore, "store" | "at">,
+  at: Millis,
+): void {
   const { store, history } = log;
-  const restore = { store, after: loss.after, upTo: loss.upTo, at: Math.floor(at) };
+  const members = membersAfter === undefined ? {} : { membersAfter };
+  const restore = { store, after, upTo, at: Math.floor(at), ...members };
   const restores = [...history.restores, restore].slice(-MAX_RESTORES);
   log.saveHistory(name, { ...history, restores, changed: [] });
 }

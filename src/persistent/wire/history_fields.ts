@@ -43,9 +43,17 @@ const epochId: Check<string> = (value, field) => {
 
 const epochs = array(record<Epoch>({ id: epochId, after: count }), MAX_EPOCHS);
 
+const restore = record<Restore>({
+  store,
+  after: count,
+  upTo: count,
+  at: count,
+  membersAfter: optional(count),
+});
+
 const HISTORY: Shape<History> = {
   epochs,
-  restores: array(record<Restore>({ store, after: count, upTo: count, at: count }), MAX_RESTORES),
+  restores: array(restore, MAX_RESTORES),
   deletions: array(record<Deletion>({ first: count, last: count }), MAX_DELETIONS),
 };
 

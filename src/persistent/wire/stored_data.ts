@@ -127,7 +127,8 @@ const answers: Check<Answer[]> = (value, field) => {
   return result;
 };
 
-const member = record<MemberRecord>({
+/** Checks a member's record. */
+export const memberRecord: Check<MemberRecord> = record<MemberRecord>({
   id: memberId,
   address,
   state: oneOf(["online", "offline"]),
@@ -146,7 +147,7 @@ const leader = nullable(record<Leader>({ name, address, tdMs: time }));
 
 const entry = record<Omit<Entry, "messages"> & { readonly messages: readonly unknown[] }>({
   ...{ ...MARK, term: name, messages: columns(3), answers },
-  ...{ members: array(member, Infinity), removed: array(memberId, Infinity) },
+  ...{ members: array(memberRecord, Infinity), removed: array(memberId, Infinity) },
   store: nullable(name),
   history: optional(storeHistory),
   leader,
@@ -158,7 +159,7 @@ const checkpoint = record<Checkpoint>({
   store: name,
   history: optional(storeHistory),
   leader,
-  members: array(member, MAX_MEMBERS),
+  members: array(memberRecord, MAX_MEMBERS),
 });
 
 const pong = record<Pong>({ term: nullable(name), index: count, time });

@@ -7,6 +7,7 @@ import { LOG_EPOCHS } from "../../../src/persistent/protocol/log_state.ts";
 import {
   MAX_EPOCHS,
   recordDeletion,
+  recordRestore,
   relate,
 } from "../../../src/persistent/protocol/store_history.ts";
 import { Group, TD_MS } from "./group.ts";
@@ -109,6 +110,18 @@ Deno.test("a member that was removed after a restore isn't readmitted", () => {
   assert.equal(group.ask({ type: "deregister", request: "remove", id: "ben" }).type, "ok");
   ada.join().send("private");
   assert.deepEqual(ben.join().lines.slice(3), ["(restored 2 3)", "(missed 3 3 true)"]);
+});
+
+Deno.test("a member that a repair has lost is readmitted with its backlog", () => {
+  const group = new Group();
+  const ben = group.member("ben").join().send("a").leave();
+  group.member("ada").join().send("b", "c").leave();
+  group.log.removeMember("ben");
+  recordRestore(group.log, "repaired", { after: 3, upTo: 3, membersAfter: 0 }, group.log.lastAt);
+  group.log.commit();
+  group.restart();
+  group.wait(5000);
+  assert.deepEqual(ben.join().lines, ["a", "(restored 3 3)", "b", "c"]);
 });
 
 Deno.test("restarts are no restore, however many a member has missed", () => {
