@@ -85,9 +85,12 @@ export const command: Command<CoordinatorOptions> = {
     "while one of them and more than half of the NATS servers run. One leads, and the others " +
     "pass requests on to it; give participants the addresses of all. Acknowledged messages " +
     "are on disk only if the servers run with sync_interval: always, which the coordinator " +
-    "finds out and says. /NAME at the end of the URL names the group. A login goes into the " +
-    "URL, or into the variables NATS_USER and NATS_PASSWORD, or NATS_TOKEN; tls:// insists on " +
-    "TLS, and NATS_CA names the file of a private authority.",
+    "finds out and says. /NAME at the end of the URL names the group.",
+    "A NATS login goes into the URL, or into variables: NATS_USER with NATS_PASSWORD or " +
+    "NATS_PASSWORD_FILE, NATS_TOKEN or NATS_TOKEN_FILE, or the file in NATS_CREDS or NATS_NKEY. " +
+    "tls:// insists on TLS. NATS_CA names the file of a private authority, NATS_CERT and " +
+    "NATS_KEY those of a client certificate, and NATS_TLS_FIRST=true is for servers with " +
+    "handshake_first.",
     "Commands, one per line: status, remove ID (a member that won't come back), help, quit. The " +
     "end of stdin doesn't stop the coordinator. With --json, stdout has the events listening, " +
     "member, link, store, role, acknowledgement, status and warning.",
