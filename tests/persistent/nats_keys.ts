@@ -18,12 +18,12 @@ export async function openssl(folder: string, line: string): Promise<void> {
 }
 
 /** Writes NAME.pem and NAME.key for `ca`, for its `server` and `client`, and for a self-signed
- * `stranger`. Returns a server's `tls` block with `more` in it. */
+ * `outsider`. Returns a server's `tls` block with `more` in it. */
 export async function makeCertificates(folder: string, more = ""): Promise<string> {
   const certify = (name: string) =>
     "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 " +
     `-subj /CN=${name} -keyout ${name}.key -out ${name}.pem`;
-  for (const name of ["ca", "stranger"]) await openssl(folder, certify(name));
+  for (const name of ["ca", "outsider"]) await openssl(folder, certify(name));
   for (const name of ["server", "client"]) {
     await openssl(
       folder,

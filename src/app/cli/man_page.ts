@@ -64,7 +64,10 @@ export const VARIABLES: readonly Item[] = [
   ["NATS_NKEY", "A file with the seed of a NATS user's nkey."],
   ["NATS_CERT", "The client certificate for NATS servers, in PEM format."],
   ["NATS_KEY", "The private key of NATS_CERT, unless it is in the same file."],
-  ["NATS_TLS_FIRST", "If it is true, TLS starts before a NATS server's greeting (handshake_first)."],
+  [
+    "NATS_TLS_FIRST",
+    "If it is true, TLS starts before a NATS server's greeting (handshake_first).",
+  ],
   ["NATS_CA", "The certificate of the authority that those of the NATS servers are from."],
   [
     "MPCOMM_DEBUG",

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { nkeys } from "@nats-io/transport-node";
 import { type Address, formatAddress } from "../../../src/core/protocol/address.ts";
+import { NatsLink } from "../../../src/persistent/host/replication/nats_connection.ts";
 import {
   type FileVariable,
   readCredentials,
@@ -135,7 +138,7 @@ ioTest(
     await getsIn(cluster, { NATS_CA, NATS_CERT: write(folder, "all.pem", fromWindows(all)) });
     await Promise.all([
       isRefused(cluster, { NATS_CA }, /requires a client certificate: set NATS_CERT/),
-      isRefused(cluster, env("stranger"), /rejects the client certificate in NATS_CERT/),
+      isRefused(cluster, env("outsider"), /rejects the client certificate in NATS_CERT/),
       isRefused(cluster, { ...env("client"), NATS_TLS_FIRST: "1" }, /unset NATS_TLS_FIRST/),
     ]);
     await using coordinator = RunningProcess.start(words(cluster.addresses), {
@@ -143,10 +146,10 @@ ioTest(
     });
     await coordinator.event("role");
     await cluster.killServer(0);
-    await cluster.startServer(0, { more: more.replace("/ca.pem", "/stranger.pem") });
+    await cluster.startServer(0, { more: more.replace("/ca.pem", "/outsider.pem") });
     await storeFails(coordinator, /rejects the client certificate/);
     for (const end of ["pem", "key"]) {
-      Deno.copyFileSync(`${folder}/stranger.${end}`, `${folder}/client.${end}`);
+      Deno.copyFileSync(`${folder}/outsider.${end}`, `${folder}/client.${end}`);
     }
     await coordinator.event("store", ({ works }) => works === true);
   },
@@ -193,6 +196,21 @@ ioTest("each server's failure is named, and the others are waited for", WITH_SER
   await using coordinator = startHere(words([...cluster.addresses, ...cluster.monitors, absent]));
   await coordinator.complaint(
     /:\d+: the server refuses .*:\d+: the program at this port isn't a NATS .*:\d+: no answer .*again/,
+  );
+});
+
+ioTest("a refused login is named although the server announces absent ones", async () => {
+  const info = { proto: 1, version: "2.10.0", connect_urls: [`127.0.0.1:${freePort()}`] };
+  const server = createServer((socket) => {
+    socket.on("error", () => {}).write(`INFO ${JSON.stringify(info)}\r\n`);
+    socket.once("data", () => socket.end("-ERR 'Authorization Violation'\r\n"));
+  });
+  const address = { host: "127.0.0.1", port: freePort() };
+  await once(server.listen(address.port, address.host), "listening");
+  await using _ = { [Symbol.asyncDispose]: async () => void await once(server.close(), "close") };
+  await assert.rejects(
+    NatsLink.open({ servers: [address], name: "mpcomm", isTls: false, token: "t" }),
+    /refuses the user, password or token/,
   );
 });
 

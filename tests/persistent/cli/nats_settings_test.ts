@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { jetstreamManager, type StreamConfig } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
+import { pause } from "../../../src/core/host/pause.ts";
 import { type Address, formatAddress } from "../../../src/core/protocol/address.ts";
 import { JetStream } from "../../../src/persistent/host/replication/jet_stream.ts";
 import { BEGINNING, emptyEntry } from "../../../src/persistent/protocol/replication/entries.ts";
@@ -176,8 +177,11 @@ ioTest("one unsuitable server of three doesn't stop a start", { ignore: !CAN_SYN
     return (await jetStream.describe())!.cluster!;
   })();
   const odd = leader === "n1" ? 1 : 0;
+  await using moving = await open([cluster.addresses[odd]!]);
   await cluster.killServer(odd);
   await cluster.startServer(odd, { more: "max_payload: 65536" });
+  // It was given only that server, and finds the others.
+  while ((moving.server?.server_name ?? `n${odd + 1}`) === `n${odd + 1}`) await pause(20);
   for (let i = 0; i < 12; i++) {
     await using jetStream = await open(cluster.addresses);
     assert.notEqual(jetStream.server!.server_name, `n${odd + 1}`);

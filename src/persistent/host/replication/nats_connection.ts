@@ -73,10 +73,7 @@ export class NatsLink {
    * @throws {Unusable | Error} in one line; after a plain `Error`, another attempt may succeed. */
   static async open(place: NatsPlace): Promise<NatsLink> {
     const dialer = new Dialer(place, await readCredentials(place));
-    const connection = await dialer.dialAny();
-    const discovered = connection.getServers().map(({ listen }) => listen);
-    connection.setServers([...new Set([...discovered, ...place.servers.map(formatAddress)])]);
-    return new NatsLink(connection, dialer);
+    return new NatsLink(await dialer.connect(), dialer);
   }
 
   private constructor(connection: NatsConnection, dialer: Dialer) {
@@ -156,22 +153,37 @@ class Dialer {
     this.#tls = options;
   }
 
-  /** Tries the servers in random order.
+  /** A connection that can move to all named servers, and to those that the cluster announces.
    *
    * @throws {Unusable | Error} as {@linkcode NatsLink.open}. */
-  async dialAny(): Promise<NatsConnection> {
+  async connect(): Promise<NatsConnection> {
+    const { servers } = this.#place;
+    let [connection, address] = await this.#dialAny();
+    if (connection.info?.cluster) {
+      await connection.close();
+      connection = await this.#dial(address, true).catch((error) => {
+        throw summarize([address], [error], servers.length);
+      });
+    }
+    const announced = connection.getServers().map(({ listen }) => listen);
+    connection.setServers([...new Set([...announced, ...servers.map(formatAddress)])]);
+    return connection;
+  }
+
+  /** Tries the servers in random order. */
+  async #dialAny(): Promise<[NatsConnection, Address]> {
     const { servers } = this.#place;
     const first = Math.floor(Math.random() * servers.length);
     const failures: Error[] = [];
     for (let count = 0; count < servers.length; count++) {
       const index = (first + count) % servers.length;
       try {
-        return await this.#dial(servers[index]!);
+        return [await this.#dial(servers[index]!, false), servers[index]!];
       } catch (error) {
         failures[index] = error as Error;
       }
     }
-    throw summarize(servers, failures);
+    throw summarize(servers, failures, servers.length);
   }
 
   /** Reads the login's files again, and tries them. Null if that works, or if no server is there. */
@@ -184,7 +196,8 @@ class Dialer {
       unreadable = (error as Error).message; // The old login may still work.
     }
     try {
-      await (await this.dialAny()).close();
+      const [connection] = await this.#dialAny();
+      await connection.close();
       return null;
     } catch (error) {
       if (error instanceof Unreachable) return null;
@@ -192,7 +205,9 @@ class Dialer {
     }
   }
 
-  async #dial(address: Address): Promise<NatsConnection> {
+  /** @param discovers Whether to use the servers that this one announces. After a refusal, the library
+   *   then tries those too, and reports only the last one's failure. */
+  async #dial(address: Address, discovers: boolean): Promise<NatsConnection> {
     const server = formatAddress(address);
     const finding = silentPorts.has(server) ? await this.#probe(address) : null;
     if (finding !== null) throw finding;
@@ -200,6 +215,7 @@ class Dialer {
     const hasTls = isTls || isTlsFirst || Object.keys(this.#credentials.tls).length > 0;
     const connection = await connect({
       servers: [server],
+      ignoreClusterUpdates: !discovers,
       name: "mpcomm coordinator",
       authenticator: (nonce) => this.#credentials.authenticator(nonce),
       ...(hasTls ? { tls: this.#tls } : {}),
@@ -314,9 +330,13 @@ function certificateRejected(cert: string | undefined, alert: string): Unusable 
   return new Unusable(`${rejected} (${alert}): it must be for clients, and from its ca_file`);
 }
 
-/** One error for the failures of all servers. It is final only if at least half of them refuse: the
- * others may merely not have started yet. */
-function summarize(servers: readonly Address[], failures: readonly Error[]): Error {
+/** One error for the failures of these servers. It is final only if at least half of all that are
+ * named refuse: the others may merely not have started yet. */
+function summarize(
+  servers: readonly Address[],
+  failures: readonly Error[],
+  namedCount: number,
+): Error {
   const present = failures.filter((failure) => !(failure instanceof Unreachable));
   if (present.length === 0) {
     const reasons = new Set(failures.map(({ message }) => message));
@@ -330,7 +350,7 @@ function summarize(servers: readonly Address[], failures: readonly Error[]): Err
     byReason.size === 1 ? reason : `${group.map(formatAddress).join(", ")}: ${reason}`
   ).join("; ");
   const refusals = failures.filter((failure) => failure instanceof Unusable);
-  if (2 * refusals.length < servers.length) return new Error(message);
+  if (2 * refusals.length < namedCount) return new Error(message);
   return new Unusable(message, { cause: refusals.find(isTransient) });
 }
 

@@ -60,12 +60,15 @@ export async function probe(
     const reply = await replyOf(secured);
     return reply instanceof Error ? { type: "failed", error: reply } : { type: "nats" };
   }
-  const reply = await replyOf(secure(plain));
+  const lateGreeting = replyOf(plain, 2 * STEP_MS);
+  const reply = await replyOf(secure(open()));
   if (reply === null) return { type: "silent" };
   if (reply instanceof Error) {
     if (isTlsAlert(reply) && !isTlsFirst) return { type: "tlsFirst" };
-    // A program that waits for its client to speak, such as a web server, has answered the handshake.
-    return isNotTls(reply) ? { type: "otherProgram" } : { type: "failed", error: reply };
+    if (!isNotTls(reply)) return { type: "failed", error: reply };
+    // Either a stalled server has resumed, or a program such as a web server has answered the handshake.
+    const late = await lateGreeting;
+    return { type: typeof late === "string" && isGreeting(late) ? "nats" : "otherProgram" };
   }
   if (!isGreeting(reply)) return { type: "otherProgram" };
   return { type: isTlsFirst ? "nats" : "tlsFirst" };
@@ -85,9 +88,9 @@ function isGreeting(text: string): boolean {
   return /^INFO\s/i.test(text);
 }
 
-function replyOf(socket: Socket): Promise<Reply> {
+function replyOf(socket: Socket, waitMs: Millis = STEP_MS): Promise<Reply> {
   const { promise, resolve } = Promise.withResolvers<Reply>();
-  const timer = setTimeout(() => resolve(null), STEP_MS);
+  const timer = setTimeout(() => resolve(null), waitMs);
   socket.once("data", (bytes) => resolve(String(bytes)));
   socket.on("error", resolve);
   socket.on("close", () => resolve(new Error("the connection was closed")));
