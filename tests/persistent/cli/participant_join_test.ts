@@ -170,7 +170,12 @@ ioTest("a store restored from an older copy loses nothing that is sent from then
     String((await again.event("warning")).reason),
     /an older copy, which lacks messages that/,
   );
-  await mia.event("warning", ({ reason }) => /has a different store/.test(String(reason)));
+  assert.deepEqual(await mia.event("restored"), { event: "restored", after: 1, upTo: 3 });
   await tell(mia, "msend new");
   assert.equal((await mia.event("message", ({ text }) => text === "new")).seq, 2);
+  const log = await Deno.readTextFile(`${folder}/mia.log`);
+  assert.match(
+    log,
+    /too\n# restored: the store lost all messages after 1, at least up to 3\n# store /,
+  );
 });
