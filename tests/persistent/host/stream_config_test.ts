@@ -65,6 +65,7 @@ Deno.test("an unsafe setting of a stream or bucket is refused by name", () => {
     [["stream"], { allow_rollup_hdrs: true }],
     [["stream"], { deny_purge: true }],
     [["stream"], { allow_direct: false }],
+    [["bucket"], { max_msgs: 1 }],
     [["bucket"], { num_replicas: 1 }],
     [["bucket"], { max_bytes: 1e6, max_msgs_per_subject: 64 }],
   ];
@@ -82,7 +83,7 @@ Deno.test("an unsafe setting of a stream or bucket is refused by name", () => {
 Deno.test("settings that keep every message are accepted", () => {
   const safe = [
     {},
-    { max_bytes: 1e9, max_msgs: 1e6 },
+    { max_bytes: 1e9 },
     { discard: "old" },
     { max_msg_size: 2 ** 20 },
     { compression: "s2", persist_mode: "default" },

@@ -113,7 +113,10 @@ const RULES: Readonly<Record<string, Rule>> = {
     "set it to limits, or if NATS refuses that, restore a backup with --fresh",
   ),
   max_age: unset("a limit by which it drops messages", "set it to 0"),
-  max_msgs: SIZE_LIMIT,
+  max_msgs: (value, context) =>
+    context.part === "bucket" && isLimit(value)
+      ? "which may drop or refuse a checkpoint: set it to -1"
+      : SIZE_LIMIT(value, context),
   max_bytes: SIZE_LIMIT,
   discard: oneOf(["new", "old"], "which mpcomm doesn't know"), // It only matters with a limit.
   // All entries have one subject. The bucket only needs its latest value.
