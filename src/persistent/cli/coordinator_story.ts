@@ -16,6 +16,7 @@ import type {
   CoordinatorEvent,
   CoordinatorStatus,
 } from "../host/coordinator_news.ts";
+import type { Loss } from "../protocol/store_history.ts";
 
 /** What became of a member by its request. */
 const CHANGES = {
@@ -62,9 +63,9 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
       else terminal.warn(`messages can't be stored at the moment: ${event.failure}`);
       return;
     case "restored": {
-      const reason = `the store is an older copy, which lacks messages that ${event.id} has: ` +
-        "the group continues from this copy";
-      return warn(reason, terminal);
+      const { after, upTo } = event.loss;
+      terminal.event({ event: "restored", after, upTo, id: event.id });
+      return warn(describeRestore(event.id, event.loss), terminal);
     }
     default: {
       const [change, words] = CHANGES[event.type];
@@ -72,6 +73,19 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
       terminal.say(`${event.id} ${words}`);
     }
   }
+}
+
+function describeRestore(id: string | null, { after, upTo }: Loss): string {
+  const how = id === null
+    ? "was restored from a copy"
+    : `is an older copy, which lacks messages that ${id} has`;
+  const end = after === 0 ? "before the first message" : `at message ${after}`;
+  const known = upTo === after + 1 ? `message ${upTo}` : `messages ${after + 1} to ${upTo}`;
+  const lost = upTo > after
+    ? `has lost ${known} and any later ones`
+    : "has lost any later messages";
+  return `the store ${how}: it ends ${end}, and ${lost}. ` +
+    "Members are told, and the group continues from this copy";
 }
 
 function warn(reason: string, terminal: Terminal): void {

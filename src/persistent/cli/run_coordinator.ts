@@ -124,12 +124,13 @@ async function openFile(
     throw new UsageError(`--monitor: only works with --store nats://HOST:PORT`);
   }
   if (store === IN_MEMORY) check({ means: "memory" });
-  let log: SqliteMessageLog;
-  try {
-    log = SqliteMessageLog.open(store, { fresh });
-  } catch (error) {
-    throw inputError(error, "--store");
-  }
+  const log = () => {
+    try {
+      return SqliteMessageLog.open(store, { fresh });
+    } catch (error) {
+      throw inputError(error, "--store");
+    }
+  };
   const location = store === IN_MEMORY ? store : resolve(store);
   return await CoordinatorHost.listen(listen, { tdMs, log, location, door, onEvent });
 }

@@ -22,7 +22,7 @@ import {
   type Reply,
   type Request,
 } from "../protocol/messages.ts";
-import type { LogPosition, Timeline } from "../protocol/store_history.ts";
+import type { HistoryLog, LogPosition, Timeline } from "../protocol/store_history.ts";
 import { CoordinatorClients, type RequestHandler } from "./coordinator_clients.ts";
 import type { CoordinatorEvent, CoordinatorStatus } from "./coordinator_news.ts";
 import { DeliveryConnections, type DeliveryHandler } from "./delivery_connections.ts";
@@ -55,7 +55,9 @@ export interface ActingOptions<Core> {
   /** Makes the protocol. */
   begin(outbox: CoordinatorOutbox): Core;
   /** The store's name and numbers. */
-  log(core: Core): Pick<CoordinatorStatus, "store" | "lastSeq" | "kept">;
+  log(
+    core: Core,
+  ): Pick<CoordinatorStatus, "store" | "lastSeq" | "kept"> & Pick<HistoryLog, "history">;
   /** Calls back once it is certain that no other coordinator knows more. */
   confirm(core: Core, onConfirmed: () => void): void;
   /** Why that may take long, as a sentence. */
@@ -304,8 +306,9 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     this.#options.onTurn?.();
     const { deadline } = this.core;
     if (deadline === Infinity) return; // The turn still waits for the servers.
-    const { store } = this.#log;
-    if (store !== this.#store) this.#options.onEvent({ type: "restored", id: this.#doubter ?? "" });
+    const { store, history } = this.#log;
+    const loss = store === this.#store ? undefined : history.restores.at(-1);
+    if (loss) this.#options.onEvent({ type: "restored", id: this.#doubter ?? null, loss });
     this.#store = store;
     this.#doubter = undefined;
     const now = this.#options.now();

@@ -9,6 +9,7 @@ import type { TcpServer } from "../../core/host/tcp_server.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { Coordinator } from "../protocol/coordinator.ts";
+import { type Loss, recordRestore } from "../protocol/store_history.ts";
 import { ActingCoordinator, PUSHING } from "./acting_coordinator.ts";
 import { listenForRequests } from "./coordinator_clients.ts";
 import type {
@@ -20,6 +21,7 @@ import type {
 } from "./coordinator_news.ts";
 import { MachineClock, readBoot } from "./machine_time.ts";
 import type { SqliteMessageLog } from "./sqlite_message_log.ts";
+import { lossSince, MarkerWriter, readMarker } from "./store_marker.ts";
 
 /** How often to look for what can be deleted; and the pause between two steps of that, which leaves
  * most of the time to members. */
@@ -30,8 +32,9 @@ const CLEANING_PAUSE_MS = 10;
 export interface CoordinatorHostOptions {
   /** The persistence threshold. */
   readonly tdMs: Millis;
-  /** The store, which the host closes at the end. */
-  readonly log: SqliteMessageLog;
+  /** The store, which the host closes at the end; or a function that opens it once the port is bound, so
+   * that a start that fails changes nothing. */
+  readonly log: SqliteMessageLog | (() => SqliteMessageLog);
   /** Where the status says that the store is. */
   readonly location?: string;
   /** Lets in who may take part; everybody by default. */
@@ -44,41 +47,64 @@ export interface CoordinatorHostOptions {
 export class CoordinatorHost implements RunningCoordinator {
   readonly acknowledgement: Acknowledgement;
   readonly #options: CoordinatorHostOptions;
+  readonly #log: SqliteMessageLog;
+  readonly #marker: MarkerWriter | null;
+  readonly #server: TcpServer;
   readonly #acting: ActingCoordinator<Coordinator>;
   readonly #failed = Promise.withResolvers<never>();
-  #server: TcpServer | undefined;
   #cleaning: ReturnType<typeof setTimeout> | undefined;
+  #maintainedAt = 0;
   #storeFailure: string | null = null;
   #closed: Promise<void> | undefined;
 
   /**
    * Listens on `address`, port 0 for any, and continues with what is in the store.
    *
-   * @throws {Error} in one line that names the address, if that fails. The store is then closed.
+   * @throws {Error} in one line that names the address or the store, if that fails. The store is then closed.
    */
   static async listen(address: Address, options: CoordinatorHostOptions): Promise<CoordinatorHost> {
-    const host = new CoordinatorHost(options, await readBoot());
-    try {
-      host.#server = await listenForRequests(
-        address,
-        (connection) => host.#acting.serve(connection),
-        options.door,
-        host.#failed.reject,
-      );
-    } catch (error) {
-      await host.close();
-      throw error;
-    }
+    await using cleanup = new AsyncDisposableStack();
+    if (typeof options.log !== "function") cleanup.use(options.log);
+    const boot = await readBoot();
+    let host: CoordinatorHost | undefined;
+    const server = await listenForRequests(
+      address,
+      // No connection is accepted before the host exists: nothing is awaited until then.
+      async (connection) => await (host && host.#acting.serve(connection)),
+      options.door,
+      (error) => host && host.#failed.reject(error),
+    );
+    cleanup.defer(() => server.close());
+    const log = typeof options.log === "function" ? cleanup.use(options.log()) : options.log;
+    host = new CoordinatorHost(options, log, server, boot);
+    cleanup.move();
     host.#acting.wake();
     host.#cleanAfter(CLEANING_MS);
     return host;
   }
 
-  private constructor(options: CoordinatorHostOptions, boot: string) {
-    const { log, tdMs, door } = options;
+  private constructor(
+    options: CoordinatorHostOptions,
+    log: SqliteMessageLog,
+    server: TcpServer,
+    boot: string,
+  ) {
+    const { tdMs, door } = options;
     this.#options = options;
+    this.#log = log;
+    this.#server = server;
     this.acknowledgement = { means: log.isInMemory ? "memory" : "disk" };
     const clock = new MachineClock(boot);
+    const loss = log.isInMemory ? null : recordIfRestored(log, clock.now());
+    // The caller first says that it listens.
+    const tellSoon = (event: CoordinatorEvent) => setImmediate(() => options.onEvent?.(event));
+    if (loss !== null) tellSoon({ type: "restored", id: null, loss });
+    this.#marker = log.isInMemory ? null : new MarkerWriter(
+      log.file.realPath,
+      log,
+      (reason) => tellSoon({ type: "warning", reason }),
+    );
+    log.file.onCheckpoint = (id) => this.#marker?.noteCheckpoint(id);
     const epoch = crypto.randomUUID().slice(-12); // 48 random bits.
     this.#acting = new ActingCoordinator({
       ...{ tdMs, door, now: () => clock.now() },
@@ -86,7 +112,10 @@ export class CoordinatorHost implements RunningCoordinator {
       log: () => log,
       confirm: (_, onConfirmed) => onConfirmed(),
       describe: () => ({ acknowledgement: this.acknowledgement, location: options.location }),
-      onTurn: () => this.#noticeFailure(),
+      onTurn: () => {
+        this.#marker?.update(log);
+        this.#noticeFailure();
+      },
       onEvent: (event) => options.onEvent?.(event),
       onError: this.#failed.reject,
     });
@@ -98,7 +127,7 @@ export class CoordinatorHost implements RunningCoordinator {
   }
 
   get address(): Address {
-    return this.#server!.address;
+    return this.#server.address;
   }
 
   get failed(): Promise<never> {
@@ -113,7 +142,7 @@ export class CoordinatorHost implements RunningCoordinator {
   get figures(): CoordinatorFigures {
     const { delivered } = this.#acting.core;
     const storeFailure = this.#storeFailure;
-    return { ...this.#server!.counters, status: this.status(), delivered, storeFailure };
+    return { ...this.#server.counters, status: this.status(), delivered, storeFailure };
   }
 
   /** Answers what has come first. */
@@ -123,29 +152,55 @@ export class CoordinatorHost implements RunningCoordinator {
 
   async #close(): Promise<void> {
     clearTimeout(this.#cleaning);
-    if (this.#server !== undefined) this.#acting.endTurn();
+    this.#acting.endTurn();
     await this.#acting.close();
-    await this.#server?.close();
-    this.#options.log.close();
+    await this.#server.close();
+    this.#log.close();
+    this.#marker?.flush();
   }
 
   #cleanAfter(ms: Millis): void {
     this.#cleaning = setTimeout(() => {
       let isMore = false;
       try {
-        isMore = this.#options.log.clean();
+        isMore = this.#log.clean();
       } catch {
         // The store says why, and cleaning is retried later.
       }
+      this.#maintain();
       this.#noticeFailure();
       this.#cleanAfter(isMore ? CLEANING_PAUSE_MS : CLEANING_MS);
     }, ms);
   }
 
+  #maintain(): void {
+    if (performance.now() - this.#maintainedAt < CLEANING_MS / 2) return;
+    this.#maintainedAt = performance.now();
+    try {
+      this.#log.file.maintain();
+    } catch (error) {
+      this.#failed.reject(error);
+    }
+  }
+
   #noticeFailure(): void {
-    const { failure } = this.#options.log;
+    const { failure } = this.#log;
     if (failure === this.#storeFailure) return;
     this.#storeFailure = failure;
     this.#options.onEvent?.({ type: "store", failure });
   }
+}
+
+/** Records a restore if the store is a backup, or behind its marker. Returns what was lost, or null.
+ *
+ * @throws {Error} in one line that names the file, if that can't be stored. */
+function recordIfRestored(log: SqliteMessageLog, now: Millis): Loss | null {
+  const marker = readMarker(log.file.realPath);
+  const unknown = log.isBackup ? { after: log.lastSeq, upTo: log.lastSeq } : null;
+  const loss = (marker && lossSince(marker, log)) ?? unknown;
+  if (loss === null) return null;
+  recordRestore(log, crypto.randomUUID(), loss, now);
+  log.markAsBackup(false);
+  log.commit();
+  return loss;
 }

@@ -8,6 +8,7 @@ import type { ServerCounters } from "../../core/host/tcp_server.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { MemberId, Request } from "../protocol/messages.ts";
+import type { Loss } from "../protocol/store_history.ts";
 import type { Acknowledgement, CoordinatorStatus } from "../wire/persistent_messages.ts";
 
 export type { Acknowledgement, CoordinatorStatus };
@@ -22,8 +23,8 @@ export type CoordinatorEvent =
   | { readonly type: "lost"; readonly id: MemberId; readonly reason: string }
   /** Requests fail for this reason; null: they are stored again. */
   | { readonly type: "store"; readonly failure: string | null }
-  /** The store is an older copy: it lacks messages that this member has. */
-  | { readonly type: "restored"; readonly id: MemberId }
+  /** The store is an older copy: this member's log has shown it; null if the store itself has. */
+  | { readonly type: "restored"; readonly id: MemberId | null; readonly loss: Loss }
   | { readonly type: "warning"; readonly reason: string }
   /** Of several coordinators, this one leads now; or that one; or none is known to. */
   | { readonly type: "leading" }

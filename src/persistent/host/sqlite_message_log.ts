@@ -26,17 +26,23 @@ import type { Answer, MemberRecord, MessageLog } from "../protocol/message_log.t
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { pagesOf } from "../protocol/recent_messages.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../protocol/store_history.ts";
-import {
-  decodeAnswers,
-  decodeHistory,
-  decodeMessages,
-  encodeAnswers,
-  encodeMessages,
-  encodePlain,
-} from "../wire/stored_data.ts";
+import { decodeAnswers, encodeAnswers, encodeMessages } from "../wire/stored_data.ts";
 import type { ClockNote } from "./machine_time.ts";
-import { IN_MEMORY, openStoreFile, storeError } from "./sqlite_schema.ts";
-import { prepareStatements, type Statements } from "./sqlite_queries.ts";
+import { storeError } from "./sqlite_errors.ts";
+import { type FileOptions, StoreFile } from "./sqlite_file.ts";
+import {
+  messagesAbove,
+  prepareStatements,
+  readClockNote,
+  readMembers,
+  readState,
+  rowsOf,
+  type Statements,
+  type StoreState,
+  withoutUnrecordedGaps,
+  writeState,
+} from "./sqlite_queries.ts";
+import { IN_MEMORY } from "./sqlite_schema.ts";
 
 /** A row has at most this many messages. */
 const ROW_MESSAGES = 1024;
@@ -49,16 +55,15 @@ const CLEANED_BYTES = 8 * 1024 * 1024;
 const VACUUM_PAGES = 256;
 const EMPTY_PAGES_MAX = 4096;
 
+/** The same limits while space is short: a step must fit into the reserve. */
+const CLEANED_ROWS_WHEN_FULL = 32;
+const VACUUM_PAGES_WHEN_FULL = 8;
+
+/** The most that a message and its answer take besides the payload, with the usual IDs. */
+const MESSAGE_OVERHEAD_BYTES = 200;
+
 /** How to open a store. */
-export interface StoreOptions {
-  /** Starts afresh, discarding whatever it holds.
-   *
-   * @default {false} */
-  readonly fresh?: boolean;
-  /** Nothing will be written, so a store of an earlier format keeps that.
-   *
-   * @default {false} */
-  readonly isOnlyRead?: boolean;
+export interface StoreOptions extends FileOptions {
   /** The most answers to remember: a power of two. Each takes 32 bytes of memory.
    *
    * @default {1048576} */
@@ -73,26 +78,20 @@ interface Row {
   readonly page: Uint8Array;
 }
 
-/** A store's name and history. */
-interface Naming {
-  readonly store: string;
-  readonly history: StoreHistory;
-}
-
 /** A store in one SQLite file. */
 export class SqliteMessageLog implements MessageLog, Disposable {
-  /** The store's name and history as they are in the file; and in the open batch, if that changes them. */
-  #naming: Naming;
-  #newNaming: Naming | null = null;
-  readonly #path: string;
-  readonly #file: string | null;
+  /** The file, for its host to maintain. */
+  readonly file: StoreFile;
+  /** As it is in the file; and in the open batch, if that changes it. */
+  #state: StoreState;
+  #newState: StoreState | null = null;
   readonly #db: DatabaseSync;
   readonly #statements: Statements;
   readonly #index: AnswerIndex;
   readonly #answersKept: number;
   readonly #members = new Map<MemberId, MemberRecord>();
-  /** The first and last that are kept; first = last + 1 if there is none. */
-  #firstSeq = 1;
+  /** The first and last messages that are kept in rows; Infinity and 0 if there is none. */
+  #firstSeq = Infinity;
   #lastSeq = 0;
   #lastAt = 0;
   #lastAnswer = 0;
@@ -104,7 +103,6 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   /** What can be deleted. */
   #prunable = 0;
   #answersBefore = 0;
-  #failure: string | null = null;
   readonly #loaded = new LoadedMessages();
   /** What `firstSince` has found last: a status asks the same for each member. */
   #found = { at: NaN, seq: 0 };
@@ -116,83 +114,92 @@ export class SqliteMessageLog implements MessageLog, Disposable {
    * or can't be read or written. It is then unchanged.
    */
   static open(path: string, options: StoreOptions = {}): SqliteMessageLog {
-    const db = openStoreFile(path, options.isOnlyRead);
-    try {
-      if (options.fresh) empty(db);
-      return new SqliteMessageLog(path, db, options);
-    } catch (error) {
-      db.close();
-      throw storeError(error, path);
-    }
+    return StoreFile.open(path, options, (file) => new SqliteMessageLog(file, options));
   }
 
-  private constructor(path: string, db: DatabaseSync, options: StoreOptions) {
-    const { answersKept = ANSWERS_KEPT } = options;
-    this.#path = path;
-    this.#file = fileUnder(path);
+  private constructor(file: StoreFile, options: StoreOptions) {
+    const { answersKept = ANSWERS_KEPT, fresh = false } = options;
+    const { db } = file;
+    this.file = file;
     this.#db = db;
     this.#answersKept = answersKept;
     this.#statements = prepareStatements(db);
     this.#index = new AnswerIndex(answersKept, crypto.getRandomValues(new Uint32Array(1))[0]!);
-    this.#naming = readNaming(db);
-    this.#loadMembers();
+    if (fresh || file.isNew) empty(db);
+    this.#state = readState(db);
+    if (file.isOlderCopy && !fresh) {
+      this.#state = { ...this.#state, isBackup: true };
+      writeState(db, this.#state);
+    }
+    for (const record of readMembers(db)) this.#members.set(record.id, record);
     this.#loadMessages();
     for (const { request, seq } of this.answers()) this.#index.add(request, seq);
     this.#lastAnswer = (this.#statements.lastAnswer.get() as { last: number | null }).last ?? 0;
   }
 
+  get #currentState(): StoreState {
+    return this.#newState ?? this.#state;
+  }
+
   /** Identifies the store: no other has this name. */
   get store(): string {
-    return (this.#newNaming ?? this.#naming).store;
+    return this.#currentState.store;
   }
 
   /** Its epochs, restores and deletions, including the open batch. */
   get history(): StoreHistory {
-    return (this.#newNaming ?? this.#naming).history;
+    return this.#currentState.history;
+  }
+
+  /** Whether it is marked as a backup, including the open batch. */
+  get isBackup(): boolean {
+    return this.#currentState.isBackup;
+  }
+
+  /** See {@linkcode StoreState.changedAt}. */
+  get changedAt(): number {
+    return this.#state.changedAt;
   }
 
   /** The latest message's number, including the open batch; 0 before the first. */
   get lastSeq(): number {
-    return this.#messages.at(-1)?.seq ?? this.#lastSeq;
+    return Math.max(this.#messages.at(-1)?.seq ?? this.#lastSeq, this.#currentState.lastSeq);
   }
 
   /** The latest message's time, likewise. */
   get lastAt(): number {
-    return this.#messages.at(-1)?.at ?? this.#lastAt;
+    return Math.max(this.#messages.at(-1)?.at ?? this.#lastAt, this.#currentState.lastAt);
   }
 
   /** Whether it ends with the process. */
   get isInMemory(): boolean {
-    return this.#path === IN_MEMORY;
+    return this.file.path === IN_MEMORY;
   }
 
-  /** Why the latest write to the file failed; null if it didn't. */
+  /** Why messages can't be stored; null if they can. */
   get failure(): string | null {
-    return this.#failure;
+    return this.file.failure;
   }
 
   /** How many messages somebody may still need. */
   get kept(): number {
-    return this.#lastSeq - this.#firstSeq + 1;
+    let kept = Math.max(0, this.#lastSeq - this.#firstSeq + 1);
+    for (const { first, last } of this.#state.history.deletions) {
+      kept -= Math.max(0, Math.min(last, this.#lastSeq) - Math.max(first, this.#firstSeq) + 1);
+    }
+    return kept;
   }
 
   /** What {@linkcode noteClock} has kept; null if nothing, as in a store of an earlier version. */
   get clockNote(): ClockNote | null {
-    const isThere = this.#db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'clock'").get();
-    if (isThere === undefined) return null;
-    return (this.#db.prepare("SELECT at, up_ms AS upMs, boot FROM clock").get() ?? null) as
-      | ClockNote
-      | null;
+    return readClockNote(this.#db);
   }
 
-  /** Keeps a moment for the next start, if that is possible now. Earlier versions ignore the table. */
+  /** Keeps a moment for the next start, if that is possible now. */
   noteClock({ at, upMs, boot }: ClockNote): void {
     try {
-      this.#transact(() => {
-        this.#db.exec(
-          "CREATE TABLE IF NOT EXISTS clock (at REAL, up_ms REAL, boot TEXT) STRICT; " +
-            "DELETE FROM clock",
-        );
+      this.file.transact(() => {
+        this.#db.exec("DELETE FROM clock");
         this.#db.prepare("INSERT INTO clock VALUES (?, ?, ?)").run(at, upMs, boot);
       });
     } catch {
@@ -204,7 +211,28 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   /** Replaces the store's name and history. */
   saveHistory(store: string, history: StoreHistory): void {
-    this.#newNaming = { store, history };
+    const lastSeq = Math.max(
+      this.#currentState.lastSeq,
+      ...history.deletions.map(({ last }) => last),
+    );
+    this.#newState = { ...this.#currentState, store, history, lastSeq };
+  }
+
+  /** Sets the number and the time of the latest message, for a store that doesn't have that message. */
+  advanceTo(lastSeq: number, lastAt: number): void {
+    if (lastSeq < this.lastSeq || (lastSeq === this.lastSeq && lastAt <= this.lastAt)) return;
+    this.#newState = { ...this.#currentState, lastSeq, lastAt };
+  }
+
+  /** Marks the store as a backup, or clears the mark. A coordinator that starts on a backup records a
+   * restore. */
+  markAsBackup(isBackup: boolean = true): void {
+    this.#newState = { ...this.#currentState, isBackup };
+  }
+
+  /** Sets space aside for a message in the open batch. Returns why there is none, or null. */
+  makeRoom(payloadBytes: number): string | null {
+    return this.file.admit(payloadBytes + MESSAGE_OVERHEAD_BYTES);
   }
 
   /** Adds a message, the answer to a request. */
@@ -213,7 +241,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.remember(request, message.seq, message.at);
   }
 
-  /** Adds messages whose answers are added separately, or forgotten. */
+  /** Adds messages whose answers are added separately, or forgotten. Gaps between them must be recorded
+   * as deletions. */
   appendAll(messages: readonly Message[]): void {
     for (const message of messages) this.#messages.push(message);
   }
@@ -251,23 +280,30 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     const messages = this.#messages;
     const answers = this.#answers;
     const changes = this.#changes.size === 0 ? [] : [...this.#changes];
-    const naming = this.#newNaming;
-    if (messages.length + answers.length + changes.length === 0 && naming === null) return;
-    this.#newNaming = null;
+    if (messages.length + answers.length + changes.length === 0 && this.#newState === null) return;
+    let state = this.#currentState;
+    if (answers.length > messages.length || changes.some(([, record]) => record === null)) {
+      state = { ...state, changedAt: Math.max(state.changedAt + 1, Math.floor(this.#answeredAt)) };
+    }
+    this.#newState = null;
     this.#messages = [];
     this.#answers = [];
     if (changes.length > 0) this.#changes.clear();
     try {
-      this.#transact(() => {
+      this.file.transact(() => {
         this.#insert(messages, answers);
-        if (naming !== null) writeNaming(this.#db, naming);
+        if (state !== this.#state) writeState(this.#db, state);
         for (const [id, record] of changes) this.#write(id, record);
       });
     } catch (error) {
       this.#index.cutBack(this.#index.count - answers.length);
       throw error;
     }
-    this.#naming = naming ?? this.#naming;
+    const isNewFormat = state.isBackup !== this.#state.isBackup ||
+      state.lastSeq !== this.#state.lastSeq;
+    // Earlier versions look for the format in the main file only.
+    if (isNewFormat) this.file.checkpoint();
+    this.#state = state;
     this.#lastAnswer += answers.length;
     for (const [id, record] of changes) {
       if (record === null) this.#members.delete(id);
@@ -299,7 +335,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
       this.#firstSeq = Math.max(this.#firstSeq, prunable + 1);
       return this.#giveBack();
     }
-    this.#transact(() => {
+    this.file.transact(() => {
       deleteMessages.run(seq);
       deleteAnswers.run(answer);
     });
@@ -309,7 +345,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   /** Closes the file. Uncommitted data is lost. */
   close(): void {
-    this.#db.close();
+    this.file.close();
   }
 
   /** The same as {@linkcode close}. */
@@ -326,30 +362,29 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   /** The answers in the file, oldest first. */
   *answers(): Generator<Answer> {
-    for (const { page } of rowsOf(this.#statements.answers)) {
-      yield* this.#look(() => decodeAnswers(page));
+    try {
+      for (const { page } of rowsOf<Row>(this.#statements.answers)) yield* decodeAnswers(page);
+    } catch (error) {
+      throw storeError(error, this.file.path);
     }
   }
 
-  /** Messages above `after`, in order, from the first one kept. Others may get the same array. */
+  /** Messages above `after`, in order and without gaps, from the next one that is kept. Others may get the
+   * same array.
+   *
+   * @throws {Error} in one line that names the file, if the next one is missing and no deletion says so. */
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[] {
     const from = Math.max(after, this.#firstSeq - 1);
     if (from >= this.#lastSeq) return upTo(this.#messages, after, maxMessages, maxBytes);
     const loaded = this.#loaded.after(from, maxMessages, maxBytes);
     if (loaded !== null) return loaded;
     return this.#look(() => {
-      const messages = upTo(this.#messagesAbove(from), from, LOAD_MESSAGES, LOAD_BYTES);
-      if (messages.at(-1)?.seq !== from + messages.length) throw new TypeError("A gap");
+      const stored = untilGap(messagesAbove(this.#statements.messages, from));
+      const checked = withoutUnrecordedGaps(stored, from, this.history.deletions);
+      const messages = upTo(checked, from, LOAD_MESSAGES, LOAD_BYTES);
       this.#loaded.add(messages);
-      return this.#loaded.after(from, maxMessages, maxBytes)!;
+      return this.#loaded.after(messages[0]!.seq - 1, maxMessages, maxBytes)!;
     });
-  }
-
-  /** With those before it in its row. */
-  *#messagesAbove(seq: number): Generator<Message> {
-    for (const { last, page } of rowsOf(this.#statements.messages, seq)) {
-      yield* decodeMessages(page, last);
-    }
   }
 
   /** The lowest number of a stored message whose `at` is this time or later; `lastSeq + 1` if there
@@ -377,15 +412,17 @@ export class SqliteMessageLog implements MessageLog, Disposable {
       if (row.at >= at) high = middle;
       else low = row.last + 1;
     }
-    return this.#messagesAbove(low - 1).find((message) => message.at >= at)!.seq;
+    return messagesAbove(this.#statements.messages, low - 1).find((message) => message.at >= at)!
+      .seq;
   }
 
   /** Reads from the file, whose damage may only show now. */
   #look<T>(read: () => T): T {
     try {
+      this.file.verify();
       return read();
     } catch (error) {
-      throw storeError(error, this.#path);
+      throw storeError(error, this.file.path);
     }
   }
 
@@ -399,30 +436,21 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   // --- the file
 
-  #loadMembers(): void {
-    for (const row of this.#statements.members.all() as unknown as MemberRow[]) {
-      const { id, host, port, state, session, cursor, offline_since: offlineSince } = row;
-      const address = { host, port };
-      const queued = row.queued_request === null
-        ? {}
-        : { queued: { request: row.queued_request, seq: row.queued_seq } };
-      this.#members.set(id, { id, address, state, session, cursor, offlineSince, ...queued });
-    }
-  }
-
   #loadMessages(): void {
     const row = this.#statements.lastMessage.get() as unknown as Row | undefined;
     if (row === undefined) return;
     this.#lastSeq = row.last;
     this.#lastAt = row.at;
-    this.#firstSeq = this.#messagesAbove(0).find(() => true)!.seq;
+    this.#firstSeq = messagesAbove(this.#statements.messages, 0).find(() => true)!.seq;
   }
 
   #insert(messages: readonly Message[], answers: readonly Answer[]): void {
     const { insertMessages, insertAnswers } = this.#statements;
-    for (const page of pagesOf(messages, ROW_MESSAGES)) {
-      const { seq, at } = page.messages.at(-1)!;
-      insertMessages.run(seq, at, encodeMessages(page.messages));
+    for (const run of runsOf(messages)) {
+      for (const page of pagesOf(run, ROW_MESSAGES)) {
+        const { seq, at } = page.messages.at(-1)!;
+        insertMessages.run(seq, at, encodeMessages(page.messages));
+      }
     }
     if (answers.length === 0) return;
     insertAnswers.run(this.#lastAnswer + answers.length, this.#answeredAt, encodeAnswers(answers));
@@ -435,8 +463,15 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     }
     const { address: { host, port }, state, session, cursor, offlineSince, queued } = record;
     this.#statements.saveMember.run(
-      ...[id, host, port, state, session, cursor, offlineSince],
-      ...[queued?.request ?? null, queued?.seq ?? null],
+      id,
+      host,
+      port,
+      state,
+      session,
+      cursor,
+      offlineSince,
+      queued?.request ?? null,
+      queued?.seq ?? null,
     );
   }
 
@@ -445,7 +480,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     return this.#look(() => {
       let last = 0;
       let bytes = 0;
-      for (const row of rowsOf<Row & { readonly bytes: number }>(oldest, CLEANED_ROWS)) {
+      const rows = this.file.isShortOfSpace ? CLEANED_ROWS_WHEN_FULL : CLEANED_ROWS;
+      for (const row of rowsOf<Row & { readonly bytes: number }>(oldest, rows)) {
         if (bytes >= CLEANED_BYTES || !isNeedless(row)) break;
         last = row.last;
         bytes += row.bytes;
@@ -454,76 +490,46 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     });
   }
 
-  /** Shrinks the file by a step if it is large and mostly empty. Returns whether it still is. */
+  /** Shrinks the file by a step if it is large and mostly empty, or if space is short. Returns whether it
+   * has. */
   #giveBack(): boolean {
     const { empty, whole } = this.#statements.space.get() as { empty: number; whole: number };
-    if (empty < EMPTY_PAGES_MAX || empty < whole / 2) return false;
-    this.#look(() => this.#db.exec(`PRAGMA incremental_vacuum(${VACUUM_PAGES})`));
-    return true;
-  }
-
-  #transact(write: () => void): void {
-    try {
-      if (fileUnder(this.#path) !== this.#file) {
-        throw new Error("moved or deleted; put it back, or restart the coordinator");
-      }
-      this.#statements.begin.run();
-      write();
-      this.#statements.commit.run();
-      this.#failure = null;
-    } catch (error) {
-      try {
-        this.#db.exec("ROLLBACK");
-      } catch {
-        // SQLite has already rolled it back, as it does when the disk is full.
-      }
-      const described = storeError(error, this.#path);
-      this.#failure = described.message;
-      throw described;
-    }
+    const { isShortOfSpace } = this.file;
+    if (isShortOfSpace ? empty === 0 : empty < EMPTY_PAGES_MAX || empty < whole / 2) return false;
+    const pages = isShortOfSpace ? VACUUM_PAGES_WHEN_FULL : VACUUM_PAGES;
+    this.file.transact(() => this.#db.exec(`PRAGMA incremental_vacuum(${pages})`));
+    // A file that another program has rewritten may not be able to shrink.
+    return (this.#statements.space.get()!.empty as number) < empty;
   }
 }
 
-/** The rows that a statement selects, one at a time. */
-function rowsOf<T = Row>(statement: StatementSync, ...values: number[]): Iterable<T> {
-  return statement.iterate(...values) as Iterable<unknown> as Iterable<T>;
+/** Cuts messages at their gaps. */
+function runsOf(messages: readonly Message[]): (readonly Message[])[] {
+  if (messages.length === 0) return [];
+  if (messages.at(-1)!.seq - messages[0]!.seq === messages.length - 1) return [messages];
+  const runs = Map.groupBy(messages, ({ seq }, index) => seq - index);
+  return [...runs.values()];
 }
 
-/** Identifies the file that has a name now; null if there is none. */
-function fileUnder(path: string): string | null {
-  try {
-    const { dev, ino } = Deno.statSync(path);
-    return `${dev} ${ino}`;
-  } catch {
-    return null;
+/** The messages before the first gap between two of them. */
+function* untilGap(messages: Iterable<Message>): Generator<Message> {
+  let next: number | undefined;
+  for (const message of messages) {
+    if (message.seq !== (next ?? message.seq)) return;
+    next = message.seq + 1;
+    yield message;
   }
 }
 
-/** Discards everything; the store gets a new name. */
+/** Discards everything in the open transaction; the store gets a new name. */
 function empty(db: DatabaseSync): void {
-  db.exec("BEGIN; DELETE FROM message_pages; DELETE FROM answer_pages; DELETE FROM members");
-  writeNaming(db, { store: crypto.randomUUID(), history: EMPTY_HISTORY });
-  db.exec("COMMIT");
-}
-
-function readNaming(db: DatabaseSync): Naming {
-  const { id: store } = db.prepare("SELECT id FROM store").get() as { id: string };
-  const hasHistory = db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'history'").get();
-  const row = hasHistory && db.prepare("SELECT history FROM history").get();
-  return { store, history: row ? decodeHistory(row.history as Uint8Array) : EMPTY_HISTORY };
-}
-
-/** Earlier versions ignore the table `history`. */
-function writeNaming(db: DatabaseSync, { store, history }: Naming): void {
-  db.exec("CREATE TABLE IF NOT EXISTS history (history BLOB NOT NULL) STRICT; DELETE FROM history");
-  db.prepare("INSERT INTO history VALUES (?)").run(encodePlain(history));
-  db.prepare("UPDATE store SET id = ?").run(store);
-}
-
-interface MemberRow extends Pick<MemberRecord, "id" | "state" | "session" | "cursor"> {
-  readonly host: string;
-  readonly port: number;
-  readonly offline_since: number | null;
-  readonly queued_request: string | null;
-  readonly queued_seq: number;
+  db.exec("DELETE FROM message_pages; DELETE FROM answer_pages; DELETE FROM members");
+  writeState(db, {
+    store: crypto.randomUUID(),
+    history: EMPTY_HISTORY,
+    lastSeq: 0,
+    lastAt: 0,
+    changedAt: Date.now(),
+    isBackup: false,
+  });
 }

@@ -1,10 +1,44 @@
 /**
- * The prepared statements for a store's file.
+ * Reads and writes the rows of a store's file.
  *
  * @module
  */
 
-import type { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import type { MemberRecord } from "../protocol/message_log.ts";
+import type { Message } from "../protocol/messages.ts";
+import { type Deletion, EMPTY_HISTORY, type StoreHistory } from "../protocol/store_history.ts";
+import { decodeHistory, decodeMessages, encodePlain } from "../wire/stored_data.ts";
+import type { ClockNote } from "./machine_time.ts";
+import {
+  addOptionalTables,
+  hasTable,
+  LATEST_FORMAT,
+  pragma,
+  USUAL_FORMAT,
+} from "./sqlite_schema.ts";
+
+/** What a store knows besides its members, messages and answers. */
+export interface StoreState {
+  /** Its name. */
+  readonly store: string;
+  readonly history: StoreHistory;
+  /** The number and the time of the latest message that may have no row; 0 if there is none. */
+  readonly lastSeq: number;
+  readonly lastAt: number;
+  /** When a request last changed a membership. It grows with each change, whatever the clock does. */
+  readonly changedAt: number;
+  readonly isBackup: boolean;
+}
+
+interface MemberRow extends Pick<MemberRecord, "id" | "state" | "session" | "cursor"> {
+  readonly host: string;
+  readonly port: number;
+  readonly offline_since: number | null;
+  /** Format 1 lacks these two. */
+  readonly queued_request?: string | null;
+  readonly queued_seq: number;
+}
 
 /** One for each operation on the file. */
 export type Statements = Readonly<ReturnType<typeof prepareStatements>>;
@@ -16,8 +50,6 @@ export function prepareStatements(db: DatabaseSync) {
   const answers = (columns: string, rest: string) =>
     db.prepare(`SELECT n AS last, ${columns} FROM answer_pages ${rest}`);
   return {
-    begin: db.prepare("BEGIN"),
-    commit: db.prepare("COMMIT"),
     insertMessages: db.prepare("INSERT INTO message_pages VALUES (?, ?, ?)"),
     insertAnswers: db.prepare("INSERT INTO answer_pages VALUES (?, ?, ?)"),
     messages: messages("messages AS page", "WHERE seq > ? ORDER BY seq"),
@@ -27,7 +59,6 @@ export function prepareStatements(db: DatabaseSync) {
     answers: answers("answers AS page", "ORDER BY n"),
     lastAnswer: db.prepare("SELECT max(n) AS last FROM answer_pages"),
     oldAnswers: answers("at, length(answers) AS bytes", "ORDER BY n LIMIT ?"),
-    members: db.prepare("SELECT * FROM members ORDER BY id"),
     saveMember: db.prepare("INSERT OR REPLACE INTO members VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"),
     removeMember: db.prepare("DELETE FROM members WHERE id = ?"),
     deleteMessages: db.prepare("DELETE FROM message_pages WHERE seq <= ?"),
@@ -37,4 +68,86 @@ export function prepareStatements(db: DatabaseSync) {
         "FROM pragma_freelist_count, pragma_page_count",
     ),
   };
+}
+
+/** The rows that a statement selects, one at a time. */
+export function rowsOf<T>(statement: StatementSync, ...values: number[]): Iterable<T> {
+  return statement.iterate(...values) as Iterable<unknown> as Iterable<T>;
+}
+
+/** The messages above a number.
+ *
+ * @param rows `Statements.messages`. */
+export function* messagesAbove(rows: StatementSync, after: number): Generator<Message> {
+  for (const { last, page } of rowsOf<{ last: number; page: Uint8Array }>(rows, after)) {
+    for (const message of decodeMessages(page, last)) if (message.seq > after) yield message;
+  }
+}
+
+/** Passes on messages that should follow `after`; null stands for wherever they begin.
+ *
+ * @throws {TypeError} at a gap that no deletion explains. */
+export function* withoutUnrecordedGaps(
+  messages: Iterable<Message>,
+  after: number | null,
+  deletions: readonly Deletion[],
+): Generator<Message> {
+  for (const message of messages) {
+    const next = after === null ? message.seq : after + 1;
+    const isExplained = message.seq === next ||
+      deletions.some(({ first, last }) => first <= next && last >= message.seq - 1);
+    if (!isExplained) throw new TypeError(`Message ${next} is missing`);
+    after = message.seq;
+    yield message;
+  }
+}
+
+/** All members, in the order of their IDs. */
+export function readMembers(db: DatabaseSync): MemberRecord[] {
+  const rows = db.prepare("SELECT * FROM members ORDER BY id").all() as unknown as MemberRow[];
+  return rows.map((row) => {
+    const { id, host, port, state, session, cursor, offline_since: offlineSince } = row;
+    const record = { id, address: { host, port }, state, session, cursor, offlineSince };
+    const request = row.queued_request ?? null;
+    return request === null ? record : { ...record, queued: { request, seq: row.queued_seq } };
+  });
+}
+
+/** The latest moment that a coordinator has noted; null if there is none. */
+export function readClockNote(db: DatabaseSync): ClockNote | null {
+  if (!hasTable(db, "clock")) return null;
+  const row = db.prepare("SELECT at, up_ms AS upMs, boot FROM clock").get();
+  return (row ?? null) as ClockNote | null;
+}
+
+/** The store's state. An earlier version that empties or renames a store leaves the row in `history`,
+ * which then has another name and doesn't count. */
+export function readState(db: DatabaseSync): StoreState {
+  const { id: store } = db.prepare("SELECT id FROM store").get() as { id: string };
+  const row = hasTable(db, "history")
+    ? db.prepare("SELECT * FROM history WHERE store = ?").get(store)
+    : undefined;
+  if (row === undefined && pragma(db, "user_version") === LATEST_FORMAT) {
+    throw new TypeError("The history is missing");
+  }
+  return {
+    store,
+    history: row === undefined ? EMPTY_HISTORY : decodeHistory(row.history as Uint8Array),
+    lastSeq: Number(row?.last_seq ?? 0),
+    lastAt: Number(row?.last_at ?? 0),
+    changedAt: Number(row?.changed_at ?? 0),
+    isBackup: row?.is_backup === 1,
+  };
+}
+
+/** Replaces the store's state in the open transaction, and sets the format that it needs. */
+export function writeState(db: DatabaseSync, state: StoreState): void {
+  const { store, history, lastSeq, lastAt, changedAt, isBackup } = state;
+  addOptionalTables(db);
+  db.exec("DELETE FROM history");
+  db.prepare("INSERT INTO history VALUES (?, ?, ?, ?, ?, ?)")
+    .run(store, encodePlain(history), lastSeq, lastAt, changedAt, Number(isBackup));
+  db.prepare("UPDATE store SET id = ?").run(store);
+  const format = isBackup || lastSeq > 0 ? LATEST_FORMAT : USUAL_FORMAT;
+  if (pragma(db, "user_version") !== format) db.exec(`PRAGMA user_version = ${format}`);
 }

@@ -1,27 +1,28 @@
 /**
- * The tables of a coordinator's store, in a SQLite file that one process opens at a time. Other
- * files are left alone.
+ * The format of a coordinator's store in a SQLite file: its header, its tables, and the migration of
+ * earlier formats. Other files are left alone.
  *
  * @module
  */
 
-import { statSync } from "node:fs";
-import { rm } from "node:fs/promises";
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
 import { fileReason } from "../../core/host/files.ts";
-import { TransientError } from "../../core/host/transient_error.ts";
 import { LOAD_BYTES, upTo } from "../protocol/loaded_messages.ts";
 import type { Answer } from "../protocol/message_log.ts";
 import type { Message } from "../protocol/messages.ts";
 import { encodeAnswers, encodeMessages } from "../wire/stored_data.ts";
-import { folderOf, syncFolder } from "./named_file.ts";
+import { DAMAGED, StoreError } from "./sqlite_errors.ts";
 
 /** The path that means a store which ends with the process. */
 export const IN_MEMORY = ":memory:";
 
 /** "mpcm", in the file's header, where `file` and we look for it. */
 const APPLICATION_ID = 0x6d70_636d;
-const FORMAT_VERSION = 2;
+
+/** Format 3 has the tables of format 2. A store has that number only while earlier versions would misread
+ * it: if it has lost messages, or is marked as a backup. */
+export const USUAL_FORMAT = 2;
+export const LATEST_FORMAT = 3;
 
 /** Where a SQLite file's header has its identifying fields. */
 const HEADER = {
@@ -38,39 +39,6 @@ const MAGIC = "SQLite format 3\0";
 
 /** Files up to this size are checked when opened: that takes less than a second. */
 const CHECKED_BYTES = 256 * 1024 * 1024;
-
-/** How to report one of SQLite's errors. Deno passes on its message, but not its number. */
-interface Failure {
-  readonly pattern: RegExp;
-  readonly reason: string;
-  /** Whether a retry may succeed. */
-  readonly isTransient: boolean;
-}
-
-/** SQLite doesn't say why it can't open a file, or only for reading: see {@linkcode accessError}. */
-const NO_ACCESS = /^(unable to open database file|attempt to write a readonly database)/;
-
-const FAILURES: readonly Failure[] = [
-  {
-    pattern: /^(database is locked|locking protocol)/,
-    reason: "another process is using this store",
-    isTransient: true,
-  },
-  { pattern: /^database or disk is full/, reason: "the disk is full", isTransient: true },
-  { pattern: /^disk I\/O error/, reason: "the disk can't be read or written", isTransient: true },
-  { pattern: /^out of memory/, reason: "out of memory", isTransient: true },
-  { pattern: NO_ACCESS, reason: "the file can't be opened for writing", isTransient: true },
-  {
-    pattern: /^(database disk image is malformed|file is not a database)/,
-    reason: "the store is damaged",
-    isTransient: false,
-  },
-  {
-    pattern: /^(malformed database schema|no such (column|table))/,
-    reason: "the store is damaged",
-    isTransient: false,
-  },
-];
 
 const SCHEMA = `
   CREATE TABLE store (id TEXT NOT NULL) STRICT;
@@ -92,92 +60,28 @@ const SCHEMA_2 = `
   ) STRICT;
   ALTER TABLE members ADD COLUMN queued_request TEXT;
   ALTER TABLE members ADD COLUMN queued_seq INTEGER;
-  PRAGMA user_version = ${FORMAT_VERSION};
+  PRAGMA user_version = ${USUAL_FORMAT};
+`;
+
+/** Tables of at most one row, which earlier versions ignore. A store gets them with its next write. */
+const OPTIONAL_TABLES = `
+  CREATE TABLE IF NOT EXISTS clock (at REAL, up_ms REAL, boot TEXT) STRICT;
+  CREATE TABLE IF NOT EXISTS history (
+    store TEXT NOT NULL, history BLOB NOT NULL, last_seq INTEGER NOT NULL, last_at INTEGER NOT NULL,
+    changed_at INTEGER NOT NULL, is_backup INTEGER NOT NULL
+  ) STRICT;
+  CREATE TABLE IF NOT EXISTS stamp (stamp TEXT NOT NULL) STRICT;
 `;
 
 /** How many messages or answers of format 1 become one row at most. */
 const MIGRATED_ROWS = 256;
 
-/**
- * Opens or creates the store at `path`, and migrates one of an earlier format. A commit is durable when it returns.
- *
- * @param isOnlyRead Then a migration is never committed, so the earlier version can still use it.
- * @throws {Error} in one line that names the file: it is not such a store, or damaged, or in use by
- * another process, or can't be read or written. It is then unchanged.
- */
-export function openStoreFile(path: string, isOnlyRead = false): DatabaseSync {
-  const isNew = path === IN_MEMORY || !isStore(path);
-  let db: DatabaseSync | undefined;
-  try {
-    db = new DatabaseSync(path);
-    // Written into the file at once, so only if it holds nothing yet.
-    if (isNew) db.exec("PRAGMA auto_vacuum = INCREMENTAL");
-    lockAndCreate(db);
-    checkContents(db, path);
-    db.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
-    // On macOS, fsync leaves data in the drive's cache. Elsewhere these do nothing.
-    db.exec("PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON");
-    db.exec("PRAGMA journal_size_limit = 16777216; PRAGMA cache_size = -4096");
-    migrate(db, isOnlyRead);
-    return db;
-  } catch (error) {
-    db?.close();
-    const isNoAccess = NO_ACCESS.test((error as Error).message);
-    throw (isNoAccess ? accessError(path) : null) ?? storeError(error, path);
-  }
-}
-
-/** Why SQLite can't write to the store or create its journal beside it: a missing permission, a
- * read-only file system, too many open files. Null if nothing is in the way now. The store must be
- * closed, because closing any descriptor of a file releases the process's locks on it. */
-function accessError(path: string): Error | null {
-  try {
-    Deno.openSync(path, { write: true, create: true }).close();
-    for (const journal of [`${path}-wal`, `${path}-journal`]) {
-      if (statSync(journal, { throwIfNoEntry: false })) {
-        Deno.openSync(journal, { write: true }).close();
-      }
-    }
-    Deno.removeSync(Deno.makeTempFileSync({ dir: folderOf(path) || "." }));
-    return null;
-  } catch (error) {
-    const isForbidden = error instanceof Deno.errors.PermissionDenied;
-    const reason = isForbidden ? "no permission to write" : fileReason(error);
-    return new StoreError(`${path}: ${reason}`, { cause: error });
-  }
-}
-
-/** Gives a closed store the name of another one, durably. A write-ahead log of the other would be taken
- * for its own. */
-export async function replaceStoreFile(path: string, draft: string): Promise<void> {
-  try {
-    await rm(`${path}-wal`, { force: true });
-    await Deno.rename(draft, path);
-    await syncFolder(path);
-  } catch (error) {
-    throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
-  }
-}
-
-/** What went wrong with the store at `path`, in one line. */
-export function storeError(error: unknown, path: string): Error {
-  if (error instanceof StoreError) return error;
-  const [said] = (error as Error).message.split("\n");
-  const isUnreadable = error instanceof SyntaxError || error instanceof TypeError;
-  if (isUnreadable) return new StoreError(`${path}: the store is damaged`, { cause: error });
-  const failure = FAILURES.find(({ pattern }) => pattern.test(said!));
-  const cause = failure?.isTransient ? new TransientError(said, { cause: error }) : error;
-  return new StoreError(`${path}: ${failure?.reason ?? said}`, { cause });
-}
-
-/** A failure already described. */
-class StoreError extends Error {}
-
 /** Whether a store is there; false if nothing is, or an unfinished one. SQLite would write into
- * anything it takes for a database, so we look first.
+ * anything it takes for a database, so we look first. This process must not have the file open, because
+ * closing any descriptor of a file releases the process's locks on it.
  *
  * @throws {StoreError} if something else is there. */
-function isStore(path: string): boolean {
+export function isStore(path: string): boolean {
   const header = new Uint8Array(HEADER.bytes);
   let length = 0;
   try {
@@ -203,10 +107,18 @@ function isStore(path: string): boolean {
     throw new StoreError(`${path}: the database of another program`);
   }
   const version = view.getUint32(HEADER.version);
-  if (version < 1 || version > FORMAT_VERSION) {
+  if (version < 1 || version > LATEST_FORMAT) {
     throw new StoreError(`${path}: made by another version of mpcomm`);
   }
   return true;
+}
+
+/** Whether the header of a store says that it has no write-ahead log. Read it as {@linkcode isStore} does. */
+export function hasRollbackJournal(path: string): boolean {
+  using file = Deno.openSync(path);
+  const header = new Uint8Array(HEADER.bytes);
+  file.readSync(header);
+  return header[HEADER.writeVersion] === ROLLBACK_JOURNAL;
 }
 
 /** Whether a database has never had a schema, an application id or a version. Setting `auto_vacuum`
@@ -228,24 +140,42 @@ function refuseMissingFolder(path: string): void {
   }
 }
 
-/** Holds the file until it is closed: the first access takes the lock, then nobody else can. A new
- * file gets its tables and its application id in one transaction. */
-function lockAndCreate(db: DatabaseSync): void {
-  db.exec("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE");
-  if (db.prepare("SELECT 1 FROM sqlite_schema").get() === undefined) {
-    db.exec(`PRAGMA application_id = ${APPLICATION_ID}`);
-    db.exec(SCHEMA + SCHEMA_2);
-    db.prepare("INSERT INTO store VALUES (?)").run(crypto.randomUUID());
-  }
-  db.exec("COMMIT");
+/** The value of a pragma that is a number. */
+export function pragma(db: DatabaseSync, name: string): number {
+  return Object.values(db.prepare(`PRAGMA ${name}`).get()!)[0] as number;
 }
 
-/** From format 1, which had a row for each message and answer. It is one transaction, so whatever
- * interrupts it leaves the store as it was. */
-function migrate(db: DatabaseSync, isOnlyRead: boolean): void {
-  // The header in the file may be older than the one in the write-ahead log.
-  if (db.prepare("PRAGMA user_version").get()!.user_version !== 1) return;
-  db.exec(`BEGIN; ${SCHEMA_2}`);
+/** Whether the database has this table. */
+export function hasTable(db: DatabaseSync, name: string): boolean {
+  return db.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?").get(name) !== undefined;
+}
+
+/** The store's format. The header in the file may be older than the one in the write-ahead log.
+ *
+ * @throws {StoreError} if this version doesn't know it. */
+export function formatOf(db: DatabaseSync, path: string): number {
+  const format = pragma(db, "user_version");
+  if (format >= 1 && format <= LATEST_FORMAT) return format;
+  throw new StoreError(`${path}: made by another version of mpcomm`);
+}
+
+/** Makes an empty database a store, in the open transaction. Returns whether it was empty. */
+export function createIfEmpty(db: DatabaseSync): boolean {
+  if (db.prepare("SELECT 1 FROM sqlite_schema").get() !== undefined) return false;
+  db.exec(`PRAGMA application_id = ${APPLICATION_ID}`);
+  db.exec(SCHEMA + SCHEMA_2 + OPTIONAL_TABLES);
+  db.prepare("INSERT INTO store VALUES (?)").run(crypto.randomUUID());
+  return true;
+}
+
+/** Adds the tables that a store of an earlier version lacks, in the open transaction. */
+export function addOptionalTables(db: DatabaseSync): void {
+  db.exec(OPTIONAL_TABLES);
+}
+
+/** Migrates format 1, which had a row for each message and answer, in the open transaction. */
+export function migrate(db: DatabaseSync): void {
+  db.exec(SCHEMA_2);
   const selectMessages = db.prepare(`SELECT * FROM messages ORDER BY seq LIMIT ${MIGRATED_ROWS}`);
   const selectAnswers = db.prepare(`SELECT * FROM answers ORDER BY n LIMIT ${MIGRATED_ROWS}`);
   const insertMessages = db.prepare("INSERT INTO message_pages VALUES (?, ?, ?)");
@@ -268,11 +198,11 @@ function migrate(db: DatabaseSync, isOnlyRead: boolean): void {
     insertAnswers.run(last.n, last.at, encodeAnswers(answers));
     deleteAnswers.run(last.n);
   }
-  if (isOnlyRead) return;
-  db.exec("DROP TABLE messages; DROP TABLE answers; COMMIT; PRAGMA wal_checkpoint(TRUNCATE)");
+  db.exec("DROP TABLE messages; DROP TABLE answers");
 }
 
-function checkContents(db: DatabaseSync, path: string): void {
+/** @throws {StoreError} if SQLite finds damage in a small file. */
+export function checkContents(db: DatabaseSync, path: string): void {
   const { bytes } = db.prepare(
     "SELECT page_count * page_size AS bytes FROM pragma_page_count, pragma_page_size",
   ).get() as { bytes: number };
@@ -280,5 +210,5 @@ function checkContents(db: DatabaseSync, path: string): void {
   const { quick_check: found } = db.prepare("PRAGMA quick_check(1)").get() as {
     quick_check: string;
   };
-  if (found !== "ok") throw new StoreError(`${path}: the store is damaged`);
+  if (found !== "ok") throw new StoreError(`${path}: ${DAMAGED}`);
 }

@@ -168,7 +168,7 @@ ioTest("a store restored from an older copy loses nothing that is sent from then
   await using again = await coordinator();
   assert.match(
     String((await again.event("warning")).reason),
-    /an older copy, which lacks messages that/,
+    /the store was restored from a copy: it ends at message/,
   );
   assert.deepEqual(await mia.event("restored"), { event: "restored", after: 1, upTo: 3 });
   await tell(mia, "msend new");

@@ -348,7 +348,7 @@ function makeForeign(path: string): void {
 function makeLater(path: string): void {
   SqliteMessageLog.open(path).close();
   const db = new DatabaseSync(path);
-  db.exec("PRAGMA journal_mode = DELETE; PRAGMA user_version = 3");
+  db.exec("PRAGMA journal_mode = DELETE; PRAGMA user_version = 4");
   db.close();
 }
 

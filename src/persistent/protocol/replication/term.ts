@@ -67,7 +67,7 @@ export class Term implements CoordinatorCore {
   }
 
   /** The store's name and numbers. */
-  get log(): Pick<ReplicatedLog, "store" | "lastSeq" | "kept"> {
+  get log(): Pick<ReplicatedLog, "store" | "history" | "lastSeq" | "kept"> {
     return this.#world.log;
   }
 

@@ -1,0 +1,671 @@
+/**
+ * A store's SQLite file, open for the one process that writes it: its locks, transactions, checkpoints and
+ * disk space. Other processes may read it meanwhile.
+ *
+ * - A second coordinator is kept out by a `flock` on the write-ahead log (WAL), a file on which SQLite takes
+ *   no locks itself. Earlier versions need SQLite's exclusive lock, which no open connection allows.
+ * - Other writers are kept out by SQLite's write lock: the next transaction begins as soon as one ends. A
+ *   writer that gets in between is noticed.
+ * - Checkpoints are run here and not by SQLite, because each needs a stamp: see `sqlite_stamp.ts`.
+ *
+ * @module
+ */
+
+import { realpathSync, rmSync } from "node:fs";
+import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { Worker } from "node:worker_threads";
+import { fileReason } from "../../core/host/files.ts";
+import { syncFolder } from "./named_file.ts";
+import {
+  DAMAGED,
+  IN_USE,
+  type Incompleteness,
+  mayBeFull,
+  openingError,
+  StoreError,
+  storeError,
+  transientError,
+} from "./sqlite_errors.ts";
+import { type Expected, FileGuard, StoreLostError } from "./sqlite_guard.ts";
+import { fileUnder, inspect, type Inspection, isOpenHere, noteOpen } from "./sqlite_open.ts";
+import { fileSizeLimit, Reserve, RESERVE_BYTES } from "./sqlite_reserve.ts";
+import {
+  addOptionalTables,
+  checkContents,
+  createIfEmpty,
+  formatOf,
+  IN_MEMORY,
+  migrate,
+  pragma,
+} from "./sqlite_schema.ts";
+import {
+  isCopyOfRunning,
+  newStampId,
+  readMainStamp,
+  readStamp,
+  type Stamp,
+  usesWal,
+  walBytes,
+  writeStamp,
+} from "./sqlite_stamp.ts";
+
+/** How many frames of the WAL call for a checkpoint: SQLite's default, and what fits into the reserve. */
+const CHECKPOINT_FRAMES = 1000;
+const CHECKPOINT_FRAMES_WHEN_FULL = 16;
+
+/** If a reader has held back more frames than this, another thread copies them. */
+const BLOCKING_FRAMES_MAX = 2500;
+
+/** How large the WAL stays after a checkpoint. A larger one shrinks by as much at a time, since freeing
+ * space takes time too. */
+const WAL_BYTES = 16 * 1024 * 1024;
+const WAL_BYTES_WHEN_FULL = 128 * 1024;
+
+/** How long to wait for SQLite's write lock, which readers may hold for a moment. */
+const BUSY_MS = 50;
+const OPENING_BUSY_MS = 200;
+
+/** Space for messages is set aside in steps of this size. */
+const ADMITTED_BYTES = 64 * 1024;
+
+/** After a message was refused for lack of space, one as large is refused for this long without a look. */
+const REFUSAL_MS = 200;
+
+const SETTINGS = `
+  PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = 0; PRAGMA cache_size = -4096;
+  -- On macOS, fsync leaves data in the drive's cache. Elsewhere these do nothing.
+  PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON;
+`;
+
+/** What the other thread runs. */
+const CHECKPOINT_PROGRAM = `
+  const { workerData } = require("node:worker_threads");
+  const db = new (require("node:sqlite").DatabaseSync)(workerData.path);
+  try {
+    db.exec(workerData.sql);
+  } finally {
+    db.close();
+  }
+`;
+
+/** How to open a store's file. */
+export interface FileOptions {
+  /** Starts afresh, discarding whatever it holds.
+   *
+   * @default {false} */
+  readonly fresh?: boolean;
+  /** Nothing will be written, so a store of an earlier format keeps that.
+   *
+   * @default {false} */
+  readonly isOnlyRead?: boolean;
+  /** Continues from the main file of an incomplete copy, and marks it as a backup. A WAL that doesn't belong
+   * to it is renamed to `FILE-wal.foreign`.
+   *
+   * @default {false} */
+  readonly acceptsIncomplete?: boolean;
+}
+
+/** How far the WAL is, in frames. */
+interface WalPosition {
+  readonly log: number;
+  readonly checkpointed: number;
+}
+
+/** A store's file, or one in memory. */
+export class StoreFile {
+  readonly path: string;
+  /** The path without symbolic links. */
+  readonly realPath: string;
+  /** It is inside a transaction, unless another process has got the write lock. */
+  readonly db: DatabaseSync;
+  /** Whether there was no store. */
+  readonly isNew: boolean;
+  /** Whether it is known to be a copy that may lack the latest changes of its original. */
+  readonly isOlderCopy: boolean;
+  /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
+  onCheckpoint: (id: string | null) => void = () => {};
+  readonly #resources: DisposableStack;
+  readonly #statements: Readonly<Record<"begin" | "commit" | "version" | "wal", StatementSync>>;
+  readonly #reserve: Reserve;
+  readonly #pageBytes: number;
+  #walFile: Deno.FsFile | null = null;
+  /** Null in memory, and for a file that is only read. */
+  #guard: FileGuard | null = null;
+  /** While this connection is open, closing the other one doesn't checkpoint. */
+  #bystander: DatabaseSync | null = null;
+  /** Changes when another connection has written. */
+  #dataVersion = 0;
+  #cookie = 0;
+  #wal: WalPosition = { log: 0, checkpointed: 0 };
+  /** The ID of the stamp in the main file, and of the latest one. They differ until a checkpoint succeeds. */
+  #mainId = "";
+  #stampId = "";
+  /** The state of the latest stamp; null if this process hasn't written one. */
+  #stampState: Stamp["state"] | null = null;
+  /** Where the WAL ended when a checkpoint last fell short; null if the latest one was complete. */
+  #blockedAt: number | null = null;
+  #worker: Worker | null = null;
+  /** The bytes of messages that may still be admitted without a look, and those in the open batch. */
+  #roomBytes = 0;
+  #batchBytes = 0;
+  #refusal: { readonly reason: string; readonly bytes: number; readonly at: number } | null = null;
+  #isShortOfSpace = false;
+  #writeFailure: string | null = null;
+  #lost: StoreLostError | null = null;
+
+  /**
+   * Opens or creates the store at `path`, and migrates one of an earlier format.
+   *
+   * @param load Reads the store, and may write to it. If it throws, the store stays as it was.
+   * @throws {Error} in one line that names the file: it is not such a store, or damaged, or incomplete, or in
+   * use by another process, or can't be read or written.
+   */
+  static open<T>(path: string, options: FileOptions, load: (file: StoreFile) => T): T {
+    const existed = path === IN_MEMORY || fileUnder(path) !== null;
+    const attempt = (isExclusive: boolean): T => {
+      using resources = new DisposableStack();
+      const file = new StoreFile(path, options, isExclusive);
+      resources.defer(() => file.#release());
+      const loaded = load(file);
+      if (!options.isOnlyRead) file.#startWriting(isExclusive);
+      resources.move();
+      return loaded;
+    };
+    try {
+      try {
+        return attempt(false);
+      } catch (error) {
+        if (!mayBeFull(error) || !existed) throw error;
+        new Reserve(realpathSync(path)).shrink(0);
+      }
+      try {
+        return attempt(false);
+      } catch (error) {
+        if (!mayBeFull(error)) throw error;
+      }
+      // There is no space for the WAL's index. With an exclusive lock, SQLite keeps it in memory.
+      return attempt(true);
+    } catch (error) {
+      if (!existed && mayBeFull(error)) removeFiles(path, ["", "-wal", "-shm", "-journal"]);
+      throw isOpenHere(path) ? storeError(error, path) : openingError(error, path);
+    }
+  }
+
+  private constructor(path: string, options: FileOptions, isExclusive: boolean) {
+    const found = path === IN_MEMORY ? null : prepareFiles(path, options);
+    using resources = new DisposableStack();
+    const db = resources.use(new DatabaseSync(path, { timeout: OPENING_BUSY_MS }));
+    if (found !== null) resources.use(noteOpen(path));
+    this.path = path;
+    this.realPath = found === null ? path : realpathSync(path);
+    this.db = db;
+    this.#reserve = new Reserve(this.realPath);
+    if (isExclusive) db.exec("PRAGMA locking_mode = EXCLUSIVE");
+    // Written into the file at once, so only if it holds nothing yet.
+    if (!found?.hasStore) db.exec("PRAGMA auto_vacuum = INCREMENTAL");
+    db.exec(SETTINGS);
+    if (usesWal(db)) this.#lock(resources);
+    db.exec("BEGIN IMMEDIATE");
+    this.isNew = createIfEmpty(db);
+    this.#pageBytes = pragma(db, "page_size");
+    this.isOlderCopy = (found?.incomplete ?? null) !== null || isCopyOfRunning(db, this.realPath);
+    const isCut = found?.hasStore && !walBytes(this.realPath) &&
+      Deno.statSync(path).size % this.#pageBytes !== 0;
+    if (isCut) throw new StoreError(`${path}: ${DAMAGED}`);
+    checkContents(db, path);
+    if (formatOf(db, path) === 1) migrate(db);
+    this.#statements = {
+      begin: db.prepare("BEGIN IMMEDIATE"),
+      commit: db.prepare("COMMIT"),
+      version: db.prepare("PRAGMA data_version"),
+      wal: db.prepare("PRAGMA wal_checkpoint(NOOP)"),
+    };
+    this.#dataVersion = this.#statements.version.get()!.data_version as number;
+    this.#resources = resources.move();
+  }
+
+  /** The connection must have opened the WAL, so that nobody removes it. */
+  #lock(resources: DisposableStack): void {
+    this.#walFile = resources.use(Deno.openSync(`${this.realPath}-wal`));
+    // On Windows a lock would keep SQLite itself from writing to the file.
+    const lock = Deno.build.os === "windows"
+      ? resources.use(Deno.openSync(`${this.realPath}-lock`, { write: true, create: true }))
+      : this.#walFile;
+    if (!lock.tryLockSync(true)) throw transientError(this.path, IN_USE);
+  }
+
+  /** Commits what opening has changed. */
+  #startWriting(isExclusive: boolean): void {
+    const { db, realPath } = this;
+    if (this.path === IN_MEMORY) return db.exec("COMMIT");
+    // The next start mustn't take the same file for an incomplete copy again.
+    if (this.isOlderCopy) this.#clearStamp();
+    this.#stampId = readStamp(db).id;
+    db.exec("COMMIT");
+    if (this.#walFile === null) {
+      db.exec("PRAGMA journal_mode = WAL; SELECT 1 FROM store");
+      this.#lock(this.#resources);
+      this.#dataVersion = this.#statements.version.get()!.data_version as number;
+    }
+    db.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
+    this.#mainId = readMainStamp(realPath).id;
+    this.#cookie = pragma(db, "schema_version");
+    this.#guard = new FileGuard(this.path, realPath, this.#walFile!);
+    if (!isExclusive) {
+      this.#bystander = new DatabaseSync(realPath, { readOnly: true, timeout: OPENING_BUSY_MS });
+      this.#bystander.exec("SELECT 1 FROM store");
+    }
+    this.#readWalPosition();
+    this.checkpoint();
+  }
+
+  #clearStamp(): void {
+    addOptionalTables(this.db);
+    const { id, previous } = readStamp(this.db);
+    writeStamp(this.db, { id, previous, state: "closed" });
+  }
+
+  /** Why messages can't be stored; null if they can. */
+  get failure(): string | null {
+    return this.#writeFailure ?? this.#refusal?.reason ?? null;
+  }
+
+  /** Whether writes should be small, and free pages be given back. */
+  get isShortOfSpace(): boolean {
+    return this.#isShortOfSpace;
+  }
+
+  // --- transactions
+
+  /**
+   * Runs `write` in a transaction, which is durable when this returns. It may be run twice.
+   *
+   * @throws {Error} in one line that names the file. Then nothing is stored.
+   */
+  transact(write: () => void): void {
+    this.#batchBytes = 0;
+    try {
+      if (this.#check() === "moved") {
+        throw new Error("moved or deleted; put it back, or restart the coordinator");
+      }
+      try {
+        this.#commitStamped(write);
+      } catch (error) {
+        if (this.#guard === null || !mayBeFull(error)) throw error;
+        this.#freeSpace();
+        this.#commitStamped(write);
+      }
+      this.#writeFailure = null;
+    } catch (error) {
+      const described = this.#describe(error);
+      this.#writeFailure = described.message;
+      throw described;
+    } finally {
+      if (this.#isCheckpointDue) this.checkpoint();
+      this.#holdWriteLock();
+    }
+  }
+
+  /** Nothing is acknowledged before the main file says that it needs the WAL. */
+  #commitStamped(write: () => void): void {
+    if (this.#guard === null) return this.#commit(write);
+    if (this.#stampState === null) this.#checkpoint("open");
+    // A checkpoint copies only the latest frame of a page. So the other thread's leaves the stamp in the main
+    // file alone, unless it copies everything.
+    if (this.#stampState === "open" && this.#blockedAt === null) this.#commit(write);
+    else this.#commitStamp("open", write);
+  }
+
+  #commitStamp(state: Stamp["state"], write?: () => void): void {
+    let cookie = this.#cookie;
+    this.#commit(() => {
+      if (this.#stampState === null) addOptionalTables(this.db);
+      write?.();
+      writeStamp(this.db, { id: this.#stampId, previous: this.#mainId, state });
+      cookie = pragma(this.db, "schema_version");
+    });
+    this.#cookie = cookie;
+    this.#stampState = state;
+  }
+
+  #commit(write: () => void): void {
+    this.#begin();
+    try {
+      write();
+      this.#statements.commit.run();
+    } catch (error) {
+      // SQLite may have rolled it back already, as it does when the disk is full.
+      this.#rollBack();
+      throw error;
+    } finally {
+      this.#readWalPosition();
+    }
+  }
+
+  #begin(): void {
+    if (this.db.isTransaction) return;
+    this.#statements.begin.run();
+    const version = this.#statements.version.get()!.data_version as number;
+    if (version === this.#dataVersion) return;
+    // A checkpoint that truncates the WAL counts as a change too.
+    const wasTruncated = walBytes(this.realPath) === 0;
+    if (!wasTruncated) {
+      const reason = "another program has written to it while the coordinator was running";
+      throw this.#lost = new StoreLostError(this.path, reason, true);
+    }
+    this.#dataVersion = version;
+    this.#wal = { log: 0, checkpointed: 0 };
+    this.#stampState = null;
+  }
+
+  #holdWriteLock(): void {
+    try {
+      if (this.#lost === null) this.#begin();
+    } catch {
+      // The next transaction tries again, or reports it.
+    }
+  }
+
+  #rollBack(): void {
+    if (this.db.isTransaction) this.db.exec("ROLLBACK");
+  }
+
+  #readWalPosition(): void {
+    if (this.#guard === null) return;
+    const position = this.#statements.wal.get() as unknown as WalPosition;
+    if (position.log >= 0) this.#wal = position;
+  }
+
+  #describe(error: unknown): Error {
+    const largest = Math.max(this.#guard?.mainBytes ?? 0, this.#walFile?.statSync().size ?? 0);
+    const isAtLimit = mayBeFull(error) && largest + this.#pageBytes > fileSizeLimit();
+    return isAtLimit ? transientError(this.path, limitReached()) : storeError(error, this.path);
+  }
+
+  // --- the files
+
+  /** @throws {StoreLostError} if the files no longer hold this store. */
+  verify(): void {
+    this.#check();
+  }
+
+  #check(): "moved" | "present" {
+    if (this.#lost !== null) throw this.#lost;
+    if (this.#guard === null) return "present";
+    const guard = this.#guard;
+    // Without the write lock, another process may be truncating the WAL.
+    this.#begin();
+    const expected: Expected = {
+      stampIds: [this.#mainId, this.#stampId],
+      cookie: this.#stampState === null || this.#blockedAt !== null ? null : this.#cookie,
+      pageBytes: this.#pageBytes,
+      frames: this.#wal.log,
+      leastBytes: () => Math.min(guard.mainBytes, this.#usedBytes),
+    };
+    try {
+      const found = guard.check(expected);
+      if (found === "checkpointed" && this.#blockedAt === null) this.#stampState = null;
+      return found === "moved" ? "moved" : "present";
+    } catch (error) {
+      if (error instanceof StoreLostError) this.#lost = error;
+      throw error;
+    }
+  }
+
+  get #usedBytes(): number {
+    return pragma(this.db, "page_count") * this.#pageBytes;
+  }
+
+  /**
+   * Does what can't wait for the next transaction. Call it about every second.
+   *
+   * @throws {StoreLostError} if the files no longer hold this store.
+   */
+  maintain(): void {
+    if (this.#guard === null) return;
+    try {
+      if (this.#check() === "moved") return;
+      this.#guard.checkIndex();
+    } catch (error) {
+      if (error instanceof StoreLostError) throw this.#lost = error;
+      return; // Another process has the write lock, which the next transaction reports.
+    }
+    const isUnfinished = this.#blockedAt !== null || this.#stampState !== "open";
+    if (isUnfinished || this.#walFile!.statSync().size > WAL_BYTES) this.checkpoint();
+    if (this.#writeFailure !== null) this.#probe();
+    if (this.#isShortOfSpace) this.#setAside(ADMITTED_BYTES);
+    else if (this.#roomBytes === 0) this.#reserve.grow(RESERVE_BYTES);
+    this.#roomBytes = 0;
+  }
+
+  /** Finds out whether writes work again. */
+  #probe(): void {
+    try {
+      this.transact(() => writeStamp(this.db, readStamp(this.db)));
+    } catch {
+      // `failure` says why not.
+    }
+  }
+
+  // --- checkpoints
+
+  get #isCheckpointDue(): boolean {
+    const { log, checkpointed } = this.#wal;
+    if (this.#guard === null || this.#writeFailure !== null) return false;
+    if (this.#blockedAt !== null) return log - this.#blockedAt >= CHECKPOINT_FRAMES;
+    const frames = this.#isShortOfSpace ? CHECKPOINT_FRAMES_WHEN_FULL : CHECKPOINT_FRAMES;
+    return log - checkpointed >= Math.min(frames, fileSizeLimit() / this.#pageBytes / 2);
+  }
+
+  /** Copies the WAL to the main file, as far as readers and the disk allow. */
+  checkpoint(): void {
+    if (this.#guard === null || this.#worker !== null) return;
+    const { log, checkpointed } = this.#wal;
+    if (this.#blockedAt !== null && log - checkpointed > BLOCKING_FRAMES_MAX) {
+      return this.#checkpointInBackground();
+    }
+    try {
+      this.#checkpoint("open");
+    } catch (error) {
+      // Nothing is lost, and the next transaction reports what still fails then.
+      if (mayBeFull(error)) this.#freeSpace();
+    }
+    this.#holdWriteLock();
+  }
+
+  /** @param end The state of the stamp afterwards. */
+  #checkpoint(end: "open" | "closed"): void {
+    if (this.#stampId === this.#mainId) this.#stampId = newStampId();
+    const keptBytes = this.#isShortOfSpace
+      ? WAL_BYTES_WHEN_FULL
+      : Math.max(WAL_BYTES, this.#walFile!.statSync().size - WAL_BYTES);
+    this.onCheckpoint(this.#stampId);
+    try {
+      this.#commitStamp(end === "open" ? "partial" : "closed");
+      this.#blockedAt = this.#wal.log;
+      try {
+        if (this.#copyWal()) {
+          this.#mainId = this.#stampId;
+          this.#blockedAt = null;
+        }
+      } finally {
+        this.db.exec(`PRAGMA journal_size_limit = ${keptBytes}`);
+        if (end === "open") this.#commitStamp("open");
+      }
+    } finally {
+      this.onCheckpoint(null);
+    }
+  }
+
+  /** Returns whether the main file has everything. */
+  #copyWal(): boolean {
+    try {
+      const { busy, log, checkpointed } = this.db.prepare("PRAGMA wal_checkpoint(PASSIVE)").get()!;
+      return busy === 0 && log === checkpointed;
+    } finally {
+      this.#guard!.noteCheckpoint();
+    }
+  }
+
+  #checkpointInBackground(): void {
+    const before = this.#wal.checkpointed;
+    const workerData = { path: this.realPath, sql: `${SETTINGS} PRAGMA wal_checkpoint(PASSIVE)` };
+    const worker = this.#worker = new Worker(CHECKPOINT_PROGRAM, { eval: true, workerData });
+    worker.on("error", () => {}); // It has then made no progress, and is tried again.
+    worker.on("exit", () => {
+      this.#worker = null;
+      if (!this.db.isOpen || this.#lost !== null) return;
+      this.#rollBack();
+      this.#readWalPosition();
+      this.#blockedAt = this.#wal.log;
+      if (this.#wal.checkpointed > before) this.checkpoint();
+      this.#holdWriteLock();
+    });
+  }
+
+  // --- space
+
+  /** Sets space aside for a message in the open batch. Returns why there is none, or null. */
+  admit(bytes: number): string | null {
+    if (this.#guard === null) return null;
+    if (bytes > this.#roomBytes) {
+      const refusal = this.#refusal;
+      const isKnown = refusal !== null && bytes >= refusal.bytes &&
+        performance.now() - refusal.at < REFUSAL_MS;
+      if (isKnown || !this.#setAside(Math.max(bytes, ADMITTED_BYTES))) return this.#refusal!.reason;
+    }
+    this.#roomBytes -= bytes;
+    this.#batchBytes += bytes;
+    return null;
+  }
+
+  /** Returns whether there is room for this many more bytes of messages. */
+  #setAside(bytes: number): boolean {
+    let reason = this.#growReserve(bytes);
+    if (reason !== null) {
+      this.#freeSpace();
+      reason = this.#growReserve(bytes);
+    }
+    this.#isShortOfSpace = reason !== null;
+    this.#roomBytes = reason === null ? bytes : 0;
+    this.#refusal = reason === null ? null : {
+      reason: `${this.path}: ${reason}`,
+      bytes: bytes > ADMITTED_BYTES ? bytes : 0,
+      at: performance.now(),
+    };
+    if (reason !== null) this.#reserve.shrink(RESERVE_BYTES);
+    return reason === null;
+  }
+
+  /** The reserve must cover the batch in the WAL, and what the next checkpoint adds to the main file.
+   * Returns why it can't, or null. */
+  #growReserve(bytes: number): string | null {
+    const batchBytes = this.#batchBytes + bytes;
+    const freeBytes = pragma(this.db, "freelist_count") * this.#pageBytes;
+    const usedBytes = this.#usedBytes;
+    const limitBytes = fileSizeLimit();
+    const spareBytes = Math.min(RESERVE_BYTES, limitBytes / 4);
+    if (usedBytes - freeBytes + batchBytes + spareBytes > limitBytes) return limitReached();
+    const laterBytes = usedBytes + Math.max(0, batchBytes - freeBytes);
+    const growthBytes = Math.max(0, laterBytes - this.#guard!.mainBytes);
+    return this.#reserve.grow(RESERVE_BYTES + batchBytes + growthBytes);
+  }
+
+  /** Releases the reserve, and empties and shortens the WAL. */
+  #freeSpace(): void {
+    this.#isShortOfSpace = true;
+    this.#roomBytes = 0;
+    this.#reserve.shrink(0);
+    try {
+      if (this.#check() === "moved" || this.#worker !== null) return;
+      try {
+        this.#checkpoint("open");
+      } catch (error) {
+        if (!mayBeFull(error)) throw error;
+        // The WAL may have no room for the stamp until it is restarted.
+        if (this.#copyWal()) this.#checkpoint("open");
+      }
+    } catch {
+      // The next transaction reports it.
+    }
+    this.#holdWriteLock();
+  }
+
+  // --- the end
+
+  /** Closes the file. If it is whole and nobody reads it, the main file then has everything. */
+  close(): void {
+    if (!this.db.isOpen) return;
+    if (this.#guard !== null && this.#mayCheckpoint()) {
+      try {
+        this.#reserve.shrink(this.#isShortOfSpace ? 0 : RESERVE_BYTES);
+        this.#checkpoint("closed");
+        // A reader keeps SQLite from removing the WAL, which would be in the way of a restore.
+        this.db.exec("PRAGMA wal_checkpoint(TRUNCATE)");
+        this.#bystander?.close();
+      } catch {
+        // The WAL stays, as after a crash.
+      }
+    }
+    this.#release();
+    if (this.#isShortOfSpace) this.#reserve.grow(RESERVE_BYTES);
+  }
+
+  #mayCheckpoint(): boolean {
+    try {
+      return this.#check() === "present";
+    } catch {
+      return this.#lost?.canCheckpoint ?? false;
+    }
+  }
+
+  #release(): void {
+    this.db.close();
+    if (this.#bystander?.isOpen) this.#bystander.close();
+    this.#resources.dispose();
+  }
+}
+
+function limitReached(): string {
+  return `the file size limit of ${fileSizeLimit()} bytes is reached`;
+}
+
+/** Refuses an incomplete copy, or gets out of the way what doesn't belong to the store. */
+function prepareFiles(path: string, { fresh, acceptsIncomplete }: FileOptions): Inspection {
+  const accepted: Incompleteness[] = fresh || acceptsIncomplete
+    ? ["missing-wal", "foreign-wal"]
+    : [];
+  const found = inspect(path, fresh ? [...accepted, "empty"] : accepted);
+  const { realPath, hasStore, incomplete } = found;
+  if (walBytes(realPath) !== null && (incomplete !== null || !hasStore)) {
+    // A coordinator may still be running on a file that was deleted or overwritten.
+    using wal = Deno.openSync(`${realPath}-wal`);
+    if (!wal.tryLockSync(true)) throw transientError(path, IN_USE);
+  }
+  if (incomplete === "foreign-wal") Deno.renameSync(`${realPath}-wal`, `${realPath}-wal.foreign`);
+  // A crash during the creation would otherwise leave an empty file where a store seems to have been.
+  if (!hasStore) removeFiles(realPath, ["-marker"]);
+  return found;
+}
+
+function removeFiles(path: string, suffixes: readonly string[]): void {
+  for (const suffix of suffixes) {
+    try {
+      rmSync(path + suffix, { force: true });
+    } catch {
+      // What stays is found again by the next start.
+    }
+  }
+}
+
+/** Gives a closed store the name of another one, durably. The other's marker stays: it shows what is lost. */
+export async function replaceStoreFile(path: string, draft: string): Promise<void> {
+  try {
+    const realPath = fileUnder(path) === null ? path : realpathSync(path);
+    for (const suffix of ["-wal", "-shm"]) rmSync(realPath + suffix, { force: true });
+    await Deno.rename(draft, path);
+    await syncFolder(path);
+  } catch (error) {
+    throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
+  }
+}

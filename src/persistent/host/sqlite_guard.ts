@@ -1,0 +1,143 @@
+/**
+ * Notices when the files of a running store are moved, overwritten, truncated or deleted. SQLite would go on
+ * committing to them, and nothing could be read back.
+ *
+ * @module
+ */
+
+import { StoreError } from "./sqlite_errors.ts";
+import { fileUnder } from "./sqlite_open.ts";
+import { hasFrame, readMainStamp, WAL } from "./sqlite_stamp.ts";
+
+/** The files no longer hold the store that this process has open, and won't again. */
+export class StoreLostError extends StoreError {
+  /** Whether the open files are whole, so that a checkpoint saves everything. */
+  readonly canCheckpoint: boolean;
+
+  constructor(path: string, reason: string, canCheckpoint: boolean) {
+    super(`${path}: ${reason}`);
+    this.canCheckpoint = canCheckpoint;
+  }
+}
+
+/** What the files should hold. */
+export interface Expected {
+  /** The stamps that the main file may have. */
+  readonly stampIds: readonly string[];
+  /** Its schema cookie; null if that may be out of date. */
+  readonly cookie: number | null;
+  readonly pageBytes: number;
+  /** The committed frames in the WAL. */
+  readonly frames: number;
+  /** The least size of the main file. */
+  leastBytes(): number;
+}
+
+/** Watches one store. */
+export class FileGuard {
+  readonly #path: string;
+  readonly #realPath: string;
+  readonly #walPath: string;
+  readonly #wal: Deno.FsFile;
+  readonly #walIno: number | null;
+  readonly #shm: string | null;
+  /** The main file when it was last known to be right. */
+  #main: Deno.FileInfo;
+
+  /** @param wal The WAL, open for reading. */
+  constructor(path: string, realPath: string, wal: Deno.FsFile) {
+    this.#path = path;
+    this.#realPath = realPath;
+    this.#walPath = `${realPath}-wal`;
+    this.#wal = wal;
+    this.#walIno = wal.statSync().ino;
+    this.#shm = fileUnder(`${realPath}-shm`);
+    this.#main = Deno.statSync(path);
+  }
+
+  /** The size of the main file when it was last looked at. */
+  get mainBytes(): number {
+    return this.#main.size;
+  }
+
+  /** This process has written to the main file. */
+  noteCheckpoint(): void {
+    this.#main = this.#statMain() ?? this.#main;
+  }
+
+  /**
+   * Looks at the files; unless the main file has changed, that takes two system calls.
+   *
+   * @returns `checkpointed` if another connection has copied the WAL's stamp to the main file.
+   * @throws {StoreLostError}
+   */
+  check(expected: Expected): "unchanged" | "moved" | "checkpointed" {
+    const main = this.#statMain();
+    if (main === null) return "moved";
+    const frameBytes = WAL.frameHeaderBytes + expected.pageBytes;
+    const lastFrame = WAL.headerBytes + (expected.frames - 1) * frameBytes;
+    const named = statOrNull(this.#walPath);
+    const wal = named?.ino === this.#walIno ? named : this.#wal.statSync();
+    if (expected.frames > 0 && wal.size < lastFrame + frameBytes) {
+      throw this.#overwritten(`${this.#path}-wal was truncated`);
+    }
+    let isCheckpointed = false;
+    if (main.size !== this.#main.size || main.ctime?.getTime() !== this.#main.ctime?.getTime()) {
+      isCheckpointed = this.#checkMain(main, expected);
+      if (expected.frames > 0 && !hasFrame(this.#wal, lastFrame)) {
+        throw this.#overwritten(`${this.#path}-wal was overwritten`);
+      }
+      this.#main = main;
+    }
+    if (wal !== named) throw this.#deleted("wal");
+    return isCheckpointed ? "checkpointed" : "unchanged";
+  }
+
+  /** Without the WAL's index, other processes don't see this one's locks.
+   *
+   * @throws {StoreLostError} */
+  checkIndex(): void {
+    if (fileUnder(`${this.#realPath}-shm`) !== this.#shm) throw this.#deleted("shm");
+  }
+
+  /** `touch`, `chmod` and checkpoints change the file's times too, so look at what it holds. Returns
+   * whether it claims to be complete. */
+  #checkMain(main: Deno.FileInfo, { stampIds, cookie, leastBytes }: Expected): boolean {
+    if (main.size >= leastBytes()) {
+      try {
+        const { id, state, actualCookie } = readMainStamp(this.#realPath);
+        if (stampIds.includes(id) && actualCookie === (cookie ?? actualCookie)) {
+          return state !== "partial";
+        }
+      } catch (error) {
+        // Without a free descriptor, or permission, the next check looks again.
+        if (/^unable to open/.test((error as Error).message)) throw error;
+      }
+    }
+    throw this.#overwritten("the file was overwritten or truncated");
+  }
+
+  #statMain(): Deno.FileInfo | null {
+    const main = statOrNull(this.#path);
+    return main?.ino === this.#main.ino && main.dev === this.#main.dev ? main : null;
+  }
+
+  #overwritten(what: string): StoreLostError {
+    const reason = `${what} while the coordinator was running. Stop it before you restore a store`;
+    return new StoreLostError(this.#path, reason, false);
+  }
+
+  #deleted(suffix: string): StoreLostError {
+    const reason = `${this.#path}-${suffix} was deleted or replaced while the coordinator was ` +
+      "running. Start it again";
+    return new StoreLostError(this.#path, reason, true);
+  }
+}
+
+function statOrNull(path: string): Deno.FileInfo | null {
+  try {
+    return Deno.statSync(path);
+  } catch {
+    return null;
+  }
+}

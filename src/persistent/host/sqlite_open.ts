@@ -1,0 +1,76 @@
+/**
+ * What readers and writers of a store's file do before SQLite opens it: see what is there, without
+ * disturbing the locks that this process holds.
+ *
+ * @module
+ */
+
+import { realpathSync, statSync } from "node:fs";
+import { type Incompleteness, IncompleteStoreError } from "./sqlite_errors.ts";
+import { hasRollbackJournal, isStore } from "./sqlite_schema.ts";
+import { findIncompleteness, WAL, walBytes } from "./sqlite_stamp.ts";
+import { readMarker } from "./store_marker.ts";
+
+/** How often to look at files that seem not to belong together: a running coordinator may have
+ * checkpointed in between. */
+const LOOKS = 5;
+
+/** How many connections this process has to each file. */
+const openFiles = new Map<string, number>();
+
+/** Identifies the file that has a name now; null if there is none. */
+export function fileUnder(path: string): string | null {
+  try {
+    const { dev, ino } = Deno.statSync(path);
+    return `${dev} ${ino}`;
+  } catch {
+    return null;
+  }
+}
+
+/** Notes that SQLite has a file open, until the result is disposed of. */
+export function noteOpen(path: string): Disposable {
+  const file = fileUnder(path) ?? path;
+  openFiles.set(file, (openFiles.get(file) ?? 0) + 1);
+  return { [Symbol.dispose]: () => openFiles.set(file, openFiles.get(file)! - 1) };
+}
+
+/** Whether SQLite has this file open in this process. */
+export function isOpenHere(path: string): boolean {
+  return (openFiles.get(fileUnder(path) ?? path) ?? 0) > 0;
+}
+
+/** What is at a store's path. */
+export interface Inspection {
+  /** The path without symbolic links, beside which SQLite keeps the WAL. */
+  readonly realPath: string;
+  /** False if there is no file, or one without contents. */
+  readonly hasStore: boolean;
+  readonly incomplete: Incompleteness | null;
+}
+
+/** Looks at the files of a store.
+ *
+ * @param accepted The kinds of incompleteness that the caller deals with.
+ * @throws {Error} if something else is there, or an incomplete copy. */
+export function inspect(path: string, accepted: readonly Incompleteness[]): Inspection {
+  const hasStore = isOpenHere(path) || isStore(path);
+  const exists = statSync(path, { throwIfNoEntry: false }) !== undefined;
+  const realPath = exists ? realpathSync(path) : path;
+  let incomplete: Incompleteness | null = null;
+  const hasWal = (walBytes(realPath) ?? 0) >= WAL.headerBytes;
+  if (hasStore && hasWal && !isOpenHere(path) && hasRollbackJournal(path)) {
+    incomplete = "foreign-wal";
+  } else if (hasStore) {
+    for (let look = 0; look < LOOKS; look++) {
+      incomplete = findIncompleteness(realPath);
+      if (incomplete === null) break;
+    }
+  } else if (exists) {
+    if (hasWal || readMarker(realPath) !== null) incomplete = "empty";
+  }
+  if (incomplete !== null && !accepted.includes(incomplete)) {
+    throw new IncompleteStoreError(path, incomplete);
+  }
+  return { realPath, hasStore, incomplete };
+}

@@ -1,0 +1,204 @@
+/**
+ * Reads a store's file as of one moment, in any format, whether a coordinator runs on it or not. It changes
+ * nothing in the store. A running store's WAL grows until the reader is closed.
+ *
+ * @module
+ */
+
+import { accessSync, constants } from "node:fs";
+import { dirname } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import type { Answer, MemberRecord } from "../protocol/message_log.ts";
+import type { Message } from "../protocol/messages.ts";
+import type { StoreHistory } from "../protocol/store_history.ts";
+import { decodeAnswers } from "../wire/stored_data.ts";
+import type { ClockNote } from "./machine_time.ts";
+import { type Incompleteness, StoreError, storeError } from "./sqlite_errors.ts";
+import { inspect, type Inspection, noteOpen } from "./sqlite_open.ts";
+import {
+  messagesAbove,
+  readClockNote,
+  readMembers,
+  readState,
+  rowsOf,
+  type StoreState,
+  withoutUnrecordedGaps,
+} from "./sqlite_queries.ts";
+import { formatOf } from "./sqlite_schema.ts";
+import { isCopyOfRunning, openMainFile, walBytes } from "./sqlite_stamp.ts";
+
+/** How long to wait for a coordinator that is starting or stopping. */
+const BUSY_MS = 1000;
+
+/** An answer, and when it or a later one of its commit was given. */
+export interface TimedAnswer extends Answer {
+  readonly at: number;
+}
+
+/** A snapshot of a store. Whatever finds damage throws an error in one line that names the file. */
+export class StoreReader implements Disposable {
+  /** The connection, inside the snapshot's transaction. */
+  readonly db: DatabaseSync;
+  readonly format: number;
+  /** If not null, this reads the main file alone. */
+  readonly incomplete: Incompleteness | null;
+  readonly #path: string;
+  readonly #realPath: string;
+  readonly #resources: DisposableStack;
+  #loadedState: StoreState | undefined;
+
+  /**
+   * Takes a snapshot of the store at `path`.
+   *
+   * @throws {Error} in one line that names the file: there is no store, or an incomplete copy that isn't
+   * accepted, or a coordinator of an earlier version has locked it.
+   */
+  static open(path: string, options: { readonly acceptsIncomplete?: boolean } = {}): StoreReader {
+    try {
+      const found = inspect(path, options.acceptsIncomplete ? ["missing-wal", "foreign-wal"] : []);
+      if (!found.hasStore) throw new StoreError(`${path}: no such store`);
+      return new StoreReader(path, found);
+    } catch (error) {
+      throw storeError(error, path);
+    }
+  }
+
+  private constructor(path: string, found: Inspection) {
+    using resources = new DisposableStack();
+    resources.use(noteOpen(path));
+    this.db = resources.use(connect(found));
+    this.db.exec("BEGIN");
+    this.format = formatOf(this.db, path);
+    this.incomplete = found.incomplete;
+    this.#path = path;
+    this.#realPath = found.realPath;
+    this.#resources = resources.move();
+  }
+
+  /** The store's name. */
+  get store(): string {
+    return this.#state.store;
+  }
+
+  get history(): StoreHistory {
+    return this.#state.history;
+  }
+
+  /** Whether it is marked as a backup, or is SQLite's copy of a running store. */
+  get isBackup(): boolean {
+    return this.#state.isBackup || this.#read(() => isCopyOfRunning(this.db, this.#realPath));
+  }
+
+  /** See {@linkcode StoreState.changedAt}. */
+  get changedAt(): number {
+    return this.#state.changedAt;
+  }
+
+  /** The latest message's number, even if the message is lost; 0 before the first. */
+  get lastSeq(): number {
+    return Math.max(this.#lastRow.seq, this.#state.lastSeq);
+  }
+
+  /** The latest message's time, likewise. */
+  get lastAt(): number {
+    return Math.max(this.#lastRow.at, this.#state.lastAt);
+  }
+
+  get clockNote(): ClockNote | null {
+    return this.#read(() => readClockNote(this.db));
+  }
+
+  /** All members, in the order of their IDs. */
+  members(): MemberRecord[] {
+    return this.#read(() => readMembers(this.db));
+  }
+
+  /** The stored messages above a number, in order. A gap that the history doesn't record is damage. */
+  *messages(after: number = 0): Generator<Message> {
+    try {
+      const stored = this.format === 1
+        ? rowsOf<Message>(
+          this.db.prepare(
+            "SELECT seq, at, sender, payload FROM messages WHERE seq > ? ORDER BY seq",
+          ),
+          after,
+        )
+        : messagesAbove(
+          this.db.prepare(
+            "SELECT seq AS last, messages AS page FROM message_pages WHERE seq > ? ORDER BY seq",
+          ),
+          after,
+        );
+      yield* withoutUnrecordedGaps(stored, null, this.history.deletions);
+    } catch (error) {
+      throw storeError(error, this.#path);
+    }
+  }
+
+  /** The stored answers, oldest first. */
+  *answers(): Generator<TimedAnswer> {
+    try {
+      if (this.format === 1) {
+        yield* rowsOf<TimedAnswer>(
+          this.db.prepare("SELECT request, seq, at FROM answers ORDER BY n"),
+        );
+        return;
+      }
+      const rows = this.db.prepare("SELECT at, answers FROM answer_pages ORDER BY n");
+      for (const { at, answers } of rowsOf<{ at: number; answers: Uint8Array }>(rows)) {
+        for (const { request, seq } of decodeAnswers(answers)) yield { request, seq, at };
+      }
+    } catch (error) {
+      throw storeError(error, this.#path);
+    }
+  }
+
+  /** Ends the snapshot. */
+  close(): void {
+    this.#resources.dispose();
+  }
+
+  /** The same as {@linkcode close}. */
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  get #state(): StoreState {
+    return this.#loadedState ??= this.#read(() => readState(this.db));
+  }
+
+  get #lastRow(): Pick<Message, "seq" | "at"> {
+    const table = this.format === 1 ? "messages" : "message_pages";
+    const query = `SELECT seq, at FROM ${table} ORDER BY seq DESC LIMIT 1`;
+    const row = this.#read(() => this.db.prepare(query).get());
+    return { seq: Number(row?.seq ?? 0), at: Number(row?.at ?? 0) };
+  }
+
+  #read<T>(read: () => T): T {
+    try {
+      return read();
+    } catch (error) {
+      throw storeError(error, this.#path);
+    }
+  }
+}
+
+function connect({ realPath, incomplete }: Inspection): DatabaseSync {
+  if (incomplete !== null) return openMainFile(realPath);
+  // A connection that may write would checkpoint the WAL of a crashed store when it closes.
+  if (walBytes(realPath) !== null) {
+    return new DatabaseSync(realPath, { readOnly: true, timeout: BUSY_MS });
+  }
+  if (!isWritable(realPath) || !isWritable(dirname(realPath))) return openMainFile(realPath);
+  // SQLite creates a WAL and its index, and only a connection that may write removes them.
+  return new DatabaseSync(realPath, { timeout: BUSY_MS });
+}
+
+function isWritable(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,165 @@
+/**
+ * Tells whether a store's main file and its write-ahead log (WAL) are complete and belong together. SQLite
+ * can't: it opens a main file without its WAL as an older state, and applies any WAL to any main file.
+ *
+ * So a store has a **stamp**, a row that changes around each checkpoint:
+ *
+ * 1. commit a stamp with a new ID and the state `partial`;
+ * 2. checkpoint, which copies that stamp to the main file;
+ * 3. commit the state `open`, which stays in the WAL.
+ *
+ * The main file alone therefore reads as `partial`. Whatever includes the WAL reads as `open`: both files,
+ * SQLite's own backups, and a main file that another program has checkpointed. The stamp in the WAL also
+ * names the stamps that its main file may have.
+ *
+ * @module
+ */
+
+import { statSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
+import { pathToFileURL } from "node:url";
+import type { Incompleteness } from "./sqlite_errors.ts";
+import { hasTable, pragma } from "./sqlite_schema.ts";
+import { readMarker } from "./store_marker.ts";
+
+/** A stamp as it is stored. */
+export interface Stamp {
+  readonly id: string;
+  /** The ID in the main file until a checkpoint has copied this stamp. */
+  readonly previous: string;
+  /** `closed` after a clean stop. */
+  readonly state: "partial" | "open" | "closed";
+  /** SQLite's schema cookie at the time. `.backup` and `VACUUM INTO` give their copies another one. */
+  readonly cookie: number;
+}
+
+/** The stamp that a connection sees, and the schema cookie that it sees. */
+export interface SeenStamp extends Stamp {
+  readonly actualCookie: number;
+}
+
+/** The ID of a store that has no stamp. */
+const NO_ID = "0".repeat(16);
+
+/** Stamps have one length, so that SQLite overwrites them in place. */
+const STAMP = /mpcomm stamp (\w{16}) (\w{16}) (partial|open|closed) +(-?\d+)\./;
+
+/** The layout of a WAL: see https://sqlite.org/fileformat.html#the_write_ahead_log. */
+export const WAL = { headerBytes: 32, frameHeaderBytes: 24, salts: 16, frameSalts: 8 } as const;
+
+/** A new ID. */
+export function newStampId(): string {
+  return crypto.getRandomValues(new Uint8Array(8)).toHex();
+}
+
+/** Replaces the stamp in the open transaction. */
+export function writeStamp(db: DatabaseSync, { id, previous, state }: Omit<Stamp, "cookie">): void {
+  const cookie = String(pragma(db, "schema_version"));
+  // An UPDATE that changes nothing wouldn't put the page into the WAL.
+  db.exec("DELETE FROM stamp");
+  db.prepare("INSERT INTO stamp VALUES (?)")
+    .run(`mpcomm stamp ${id} ${previous} ${state.padEnd(7)} ${cookie.padStart(11)}.`);
+}
+
+/** The stamp of the store, including its WAL. */
+export function readStamp(db: DatabaseSync): SeenStamp {
+  const actualCookie = pragma(db, "schema_version");
+  const row = hasTable(db, "stamp") ? db.prepare("SELECT stamp FROM stamp").get() : undefined;
+  const stamp = parseStamp(String(row?.stamp)) ??
+    { id: NO_ID, previous: NO_ID, state: "closed", cookie: actualCookie };
+  return { ...stamp, actualCookie };
+}
+
+function parseStamp(text: string): Stamp | null {
+  const [, id, previous, state, cookie] = STAMP.exec(text) ?? [];
+  if (id === undefined) return null;
+  return { id, previous: previous!, state: state as Stamp["state"], cookie: Number(cookie) };
+}
+
+/** Opens the main file without its WAL, for reading. It takes no locks, and keeps those of this process. */
+export function openMainFile(path: string): DatabaseSync {
+  const options = { readOnly: true, defensive: false };
+  const db = new DatabaseSync(`${pathToFileURL(path).href}?immutable=1`, options);
+  // During a checkpoint, the header may count pages that the file doesn't have yet.
+  db.exec("PRAGMA writable_schema = ON");
+  return db;
+}
+
+/** The stamp in the main file alone. */
+export function readMainStamp(path: string): SeenStamp {
+  using db = openMainFile(path);
+  return readStamp(db);
+}
+
+/** Whether SQLite made this file as a copy of a store that was running. `VACUUM INTO` makes a file without
+ * a WAL, and `.backup` counts schema changes from 1. */
+export function isCopyOfRunning(db: DatabaseSync, path: string): boolean {
+  const { state, cookie, actualCookie } = readStamp(db);
+  if (state === "closed" || actualCookie === cookie) return false;
+  return actualCookie < cookie || (walBytes(path) === null && !usesWal(db));
+}
+
+/** Whether a connection is in WAL mode. */
+export function usesWal(db: DatabaseSync): boolean {
+  return db.prepare("PRAGMA journal_mode").get()!.journal_mode === "wal";
+}
+
+/** The size of a store's WAL; null if there is none. */
+export function walBytes(path: string): number | null {
+  return statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? null;
+}
+
+/** What is wrong with the files of a store; null if nothing. It changes neither of them. While a
+ * coordinator checkpoints, the answer may be wrong.
+ *
+ * @param path Without symbolic links, since the WAL is beside the real file. */
+export function findIncompleteness(path: string): Incompleteness | null {
+  if ((walBytes(path) ?? 0) < WAL.headerBytes) return lacksWal(path) ? "missing-wal" : null;
+  const main = readMainStamp(path);
+  const first = firstStampInWal(path);
+  const isCopy = main.cookie !== main.actualCookie;
+  if (first !== null) {
+    const isRelated = [first.id, first.previous].includes(main.id) || main.previous === first.id;
+    if (!isRelated || (first.id === main.id && first.cookie !== main.actualCookie && isCopy)) {
+      return "foreign-wal";
+    }
+  }
+  // A read-only connection never checkpoints.
+  using db = new DatabaseSync(path, { readOnly: true, timeout: 200 });
+  const whole = readStamp(db);
+  return [whole.id, whole.previous].includes(main.id) ? null : "foreign-wal";
+}
+
+/** Whether the main file says that a WAL has its latest changes. */
+export function lacksWal(path: string): boolean {
+  const { id, state, cookie, actualCookie } = readMainStamp(path);
+  // After a crash between steps 1 and 3, another program may have finished the checkpoint.
+  return state === "partial" && cookie === actualCookie && readMarker(path)?.checkpoint !== id;
+}
+
+/** The stamp in the first frame. Step 3 restarts the WAL, so ours usually begin with one. */
+function firstStampInWal(path: string): Stamp | null {
+  using file = Deno.openSync(`${path}-wal`);
+  if (!hasFrame(file, WAL.headerBytes)) return null;
+  const header = readAt(file, 0, WAL.headerBytes + WAL.frameHeaderBytes);
+  const pageBytes = Math.min(65_536, new DataView(header.buffer).getUint32(8));
+  const page = readAt(file, header.length, pageBytes);
+  // A table leaf with one cell of a stamp's length can't be a message that quotes a stamp.
+  const isOneRow = page[0] === 0x0d && page[3] === 0 && page[4] === 1;
+  const cell = isOneRow ? page.subarray(new DataView(page.buffer).getUint16(5)) : null;
+  return cell !== null && cell.length < 80 ? parseStamp(new TextDecoder().decode(cell)) : null;
+}
+
+/** Whether a frame of the WAL's current generation begins at this offset. */
+export function hasFrame(wal: Deno.FsFile, offset: number): boolean {
+  const salts = readAt(wal, WAL.salts, 8).toHex();
+  return salts !== "0".repeat(16) && readAt(wal, offset + WAL.frameSalts, 8).toHex() === salts;
+}
+
+/** Bytes beyond the end are zero. */
+function readAt(file: Deno.FsFile, offset: number, length: number): Uint8Array {
+  const bytes = new Uint8Array(length);
+  file.seekSync(offset, Deno.SeekMode.Start);
+  file.readSync(bytes);
+  return bytes;
+}
