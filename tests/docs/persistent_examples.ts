@@ -8,6 +8,7 @@ import type {
   CoordinatorReply,
   CoordinatorRequest,
   DeliveryReply,
+  Receive,
 } from "../../src/persistent/wire/persistent_messages.ts";
 
 const STORE = "8c0f6f1e";
@@ -73,4 +74,5 @@ export const PERSISTENT_FRAMES: Readonly<Record<string, object>> = {
   ...REPLIES,
   ...DELIVERIES,
   ...DELIVERY_REPLIES,
+  receive: { type: "receive", id: "ada", session: SESSION } satisfies Receive,
 };

@@ -10,13 +10,14 @@ import { formatSeconds } from "../../core/cli/values/numbers.ts";
 import { describeRefusals } from "../../core/cli/warnings.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
 import { formatTable } from "../../report/table.ts";
-import { shownState } from "../host/coordinator_client.ts";
+import { shownMember, shownState } from "../host/coordinator_client.ts";
 import type {
   Acknowledgement,
   CoordinatorEvent,
   CoordinatorStatus,
 } from "../host/coordinator_news.ts";
 import type { Loss } from "../protocol/store_history.ts";
+import { isOutbound } from "../protocol/outbound_address.ts";
 
 /** What became of a member by its request. */
 const CHANGES = {
@@ -55,7 +56,11 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
       return;
     case "lost":
       terminal.event({ event: "link", id: event.id, state: "lost", reason: event.reason });
-      terminal.say(`${event.id} can't be reached (${event.reason}); trying again`);
+      terminal.say(
+        event.isOutbound
+          ? `The connection from ${event.id} has ended (${event.reason}); waiting for a new one`
+          : `${event.id} can't be reached (${event.reason}); trying again`,
+      );
       return;
     case "store":
       terminal.event({ event: "store", works: event.failure === null, reason: event.failure });
@@ -122,11 +127,7 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
   terminal.event({
     event: "status",
     ...status,
-    members: status.members.map((member) => ({
-      ...member,
-      state: shownState(member),
-      address: formatAddress(member.address),
-    })),
+    members: status.members.map(shownMember),
   });
   const { tdMs, lastSeq, kept, rates, members, acknowledgement, leader } = status;
   const means = acknowledgement === undefined ? "" : `; acknowledged: ${acknowledgement.means}`;
@@ -150,7 +151,7 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
     members.map((member) => [
       member.id,
       shownState(member),
-      formatAddress(member.address),
+      isOutbound(member.address) ? "outbound" : formatAddress(member.address),
       member.connected ? "yes" : "no",
       String(member.backlog),
       String(member.inFlight),

@@ -82,9 +82,14 @@ const parser = merge(
     advertise: maybe(
       "--advertise",
       listenAddress(),
-      "The address where the coordinator reaches this participant, if it is behind NAT or in " +
-        "a cloud; port 0 stands for the port that it listens on (default: the address of " +
-        "--listen)",
+      "The address where the coordinator reaches this participant, if a port is forwarded to it " +
+        "or it is in a cloud; port 0 stands for the port that it listens on (default: the " +
+        "address of --listen)",
+    ),
+    noListen: toggle(
+      ["--no-listen"],
+      "Open no port, and get messages over an outbound connection to the coordinator; join " +
+        "falls back to that by itself if the coordinator can't reach the port",
     ),
     exec: maybe(
       "--exec",
@@ -124,6 +129,9 @@ export const command: Command<ParticipantOptions> = {
     "the same sequence for all members.",
     "Start it with join, each time: the first time, it becomes a member; after that, it " +
     "continues where its log ends. If the coordinator can't be reached yet, join waits.",
+    "The coordinator delivers to a port of the participant. If it can't reach that port, as " +
+    "behind NAT or a firewall, join gets the messages over an outbound connection instead. " +
+    "register and reconnect only warn.",
     "CONFIG has three lines: the ID, the log file, and the coordinator's HOST PORT (or " +
     "several, with commas between them). --id, --log and --coordinator override it.",
     "Commands, one per line: join [port], disconnect, deregister, msend [message], status, " +
@@ -139,13 +147,14 @@ export const command: Command<ParticipantOptions> = {
     "process keeps online; it needs no log. The bytes of each line are sent as they are, " +
     "without the line break (LF or CR LF).",
     "Without a terminal, stdout has lines of NUMBER SENDER: TEXT, and the answers. With " +
-    "--json, stdout has the events ready, listening, connected, unconnected, message, sent, " +
-    "ok, error, changed and warning.",
+    "--json, stdout has the events ready, listening, outbound, connected, unconnected, message, " +
+    "sent, ok, error, changed and warning.",
   ],
   parser,
   examples: {
     "participant --id a --log a.log --coordinator 127.0.0.1:5000": "type join, then msend hello",
     "participant a.conf --exec join": "the same with a file, and online at once",
+    "participant a.conf --no-listen --exec join": "the same without opening a port",
     "participant a.conf msend --stdin": "meanwhile, multicast the lines of stdin",
   },
   check(options) {
@@ -157,6 +166,10 @@ export const command: Command<ParticipantOptions> = {
     if (isSending && !stdin) throw new UsageError("msend: needs --stdin");
     if (stdin && !isSending) {
       throw new UsageError("--stdin: only works with msend, as in msend --stdin");
+    }
+    for (const name of ["listen", "advertise"] as const) {
+      if (!options.noListen || options[name] === undefined) continue;
+      throw new UsageError(`--${name}: can't be used with --no-listen`);
     }
     for (const name of ["exec", "metrics", "rotate"] as const) {
       if (!isSending || options[name] === undefined) continue;

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { formatAddress } from "../../core/protocol/address.ts";
+import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import type {
   Gap,
   Message,
@@ -13,7 +13,7 @@ import type {
   ParticipantStatus,
 } from "../host/participant_host.ts";
 import type { LossRemark } from "../protocol/log_state.ts";
-import { shownState } from "../host/coordinator_client.ts";
+import { shownMember, shownState } from "../host/coordinator_client.ts";
 import { describeLoss, describeRange } from "../host/log_remarks.ts";
 import { decodeUtf8 } from "../host/participant_log_line.ts";
 import { describeQueued } from "../host/participant_news.ts";
@@ -43,8 +43,8 @@ export function lossEvent(loss: LossRemark): Record<string, unknown> {
 
 /** Prints for one participant. */
 export class ParticipantOutput extends SessionOutput {
-  /** Whether the coordinator has been reported as gone, and not yet as back. */
-  #isGone = false;
+  /** Whether the user has been told of an outage, and not yet of its end. */
+  #isOutageTold = false;
   #log = "";
   /** The latest sender, and how its lines say so. */
   #sender = "";
@@ -89,15 +89,24 @@ export class ParticipantOutput extends SessionOutput {
       case "listening":
         this.event({ event: "listening", address: formatAddress(event.address) });
         return;
+      case "outbound":
+        this.event({ event: "outbound" });
+        return;
       case "connected":
         this.event({ event: "connected" });
-        if (this.#isGone) this.terminal.notice("The coordinator is back");
-        this.#isGone = false;
+        if (this.#isOutageTold) this.terminal.notice("Connected to the coordinator again");
+        this.#isOutageTold = false;
         return;
       case "unconnected":
         this.event({ event: "unconnected", reason: event.reason });
-        this.#isGone = true;
-        this.terminal.notice("The coordinator is gone; it will reconnect when it is back");
+        this.#isOutageTold = true;
+        this.terminal.notice(
+          printable(`Connection lost (${event.reason}); waiting for a new one`),
+        );
+        return;
+      case "unanswered":
+        this.#isOutageTold = true;
+        this.terminal.notice(printable(`${event.reason}; trying again`));
         return;
       case "changed":
         this.#changed(event);
@@ -141,22 +150,19 @@ export class ParticipantOutput extends SessionOutput {
 
   /** Answers `status`. */
   status(status: ParticipantStatus): void {
-    const { state, address, connected, logged, queued, coordinator } = status;
+    const { state, address, outbound, connected, logged, queued, coordinator } = status;
     const where = address === null ? null : formatAddress(address);
     this.ok("status", describeStatus(this.self, status), {
       id: this.self,
       state,
       address: where,
+      outbound,
       connected,
       logged,
       queued,
       coordinator: coordinator === null ? null : {
         ...coordinator,
-        members: coordinator.members.map((member) => ({
-          ...member,
-          state: shownState(member),
-          address: formatAddress(member.address),
-        })),
+        members: coordinator.members.map(shownMember),
       },
     });
   }
@@ -184,7 +190,7 @@ export class ParticipantOutput extends SessionOutput {
   }
 
   #changed({ state, why }: ParticipantEvent & { readonly type: "changed" }): void {
-    this.#isGone = false;
+    this.#isOutageTold = false;
     this.event({ event: "changed", state, why });
     if (why === "replaced") {
       this.terminal.warn(`another process has taken over ${this.self}, which is ${state} here now`);
@@ -196,13 +202,20 @@ export class ParticipantOutput extends SessionOutput {
   }
 }
 
+/** How messages come: to the address where it listens, or over an outbound connection if there is none. */
+export function describeRoute(address: Address | null): string {
+  return address === null
+    ? "receiving over an outbound connection"
+    : `listening at ${formatAddress(address)}`;
+}
+
 function describeLogged(logged: number): string {
   return logged === 0 ? "no messages yet" : `messages up to ${logged}`;
 }
 
 function describeStatus(id: string, status: ParticipantStatus): string {
-  const { state, address, connected, logged, queued, coordinator } = status;
-  const where = address === null ? "" : `, listening at ${formatAddress(address)}`;
+  const { state, address, outbound, connected, logged, queued, coordinator } = status;
+  const where = address === null && !outbound ? "" : `, ${describeRoute(address)}`;
   const link = state !== "online" || connected ? "" : ", not connected to the coordinator";
   const log = logged === 0 ? "no messages logged" : `logged up to message ${logged}`;
   const queue = queued === 0 ? "" : `; ${describeQueued(queued)} to send`;

@@ -5,14 +5,13 @@
  * @module
  */
 
-import { formatAddress } from "../../core/protocol/address.ts";
 import type {
   CommandOutcome,
   ParticipantEvent,
   ParticipantHost,
 } from "../host/participant_host.ts";
 import { MAX_TEXT_BYTES } from "../protocol/messages.ts";
-import type { ParticipantOutput } from "./participant_output.ts";
+import { describeRoute, type ParticipantOutput } from "./participant_output.ts";
 import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { parseWholeNumber } from "../../core/cli/values/numbers.ts";
@@ -81,7 +80,8 @@ export class ParticipantSession {
   readonly #encoder = new TextEncoder();
   readonly #quit = Promise.withResolvers<void>();
   #last: Promise<unknown> = Promise.resolve();
-  #address = "";
+  /** How messages come, in words. */
+  #route = "";
   /** A command waits for the coordinator, for as long as it takes. */
   #isWaiting = false;
   /** Whether to join again if the coordinator puts it offline. */
@@ -102,7 +102,8 @@ export class ParticipantSession {
 
   /** Follows what happens to the participant. */
   follow(event: ParticipantEvent): void {
-    if (event.type === "listening") this.#address = formatAddress(event.address);
+    if (event.type === "listening") this.#route = describeRoute(event.address);
+    if (event.type === "outbound") this.#route = describeRoute(null);
     this.output.report(event);
     if (event.type !== "changed") return;
     // The coordinator gave it up while this machine slept, for instance, or has lost its store.
@@ -142,14 +143,14 @@ export class ParticipantSession {
     await this.goodbye();
   }
 
-  /** Becomes a member, or comes back, and gets messages at a port. */
+  /** Becomes a member, or comes back, and gets messages. */
   async listen(command: "join" | "register" | "reconnect", rest: string): Promise<void> {
     const port = parsePort(rest);
     this.#isWaiting = true;
     const outcome = await this.#port[command](port).finally(() => this.#isWaiting = false);
     if (outcome.ok) this.#isJoined = command === "join";
     const story = (seq: number) =>
-      `${command}ed, listening at ${this.#address}; you will get the messages after ${seq}`;
+      `${command}ed, ${this.#route}; you will get the messages after ${seq}`;
     this.#answer(command, outcome, story);
     if (outcome.ok && this.#port.queued > 0 && !this.#hasEnded) await this.#port.sendQueued();
   }

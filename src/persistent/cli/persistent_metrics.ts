@@ -72,7 +72,7 @@ export const PARTICIPANT_METRICS: Metrics<
     ({ state }) => Number(state === "online"),
   ),
   mpcomm_participant_connected: gauge(
-    "1 while the coordinator is connected to it",
+    "1 while it has a delivery connection",
     ({ isConnected }) => Number(isConnected),
   ),
   mpcomm_participant_latest_message: gauge(

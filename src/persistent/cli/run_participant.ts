@@ -118,7 +118,7 @@ async function configOf(
 }
 
 async function openHost(
-  { log, listen, advertise, takeOver, timeout, rotate }: ParticipantOptions,
+  { log, listen, advertise, noListen, takeOver, timeout, rotate }: ParticipantOptions,
   config: ParticipantConfig,
   door: Door,
   onEvent: ParticipantHostOptions["onEvent"],
@@ -128,6 +128,7 @@ async function openHost(
       ...config,
       ...(listen === undefined ? {} : { listen }),
       ...(advertise === undefined ? {} : { advertise }),
+      noListen,
       takeOver,
       rotate,
       door,

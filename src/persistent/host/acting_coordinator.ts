@@ -23,7 +23,7 @@ import {
   type Request,
 } from "../protocol/messages.ts";
 import type { HistoryLog, LogPosition, Timeline } from "../protocol/store_history.ts";
-import { CoordinatorClients, type RequestHandler } from "./coordinator_clients.ts";
+import { CoordinatorClients, leadingReceive, type RequestHandler } from "./coordinator_clients.ts";
 import type { CoordinatorEvent, CoordinatorStatus } from "./coordinator_news.ts";
 import { DeliveryConnections, type DeliveryHandler } from "./delivery_connections.ts";
 
@@ -138,9 +138,15 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     this.#delivered = new RateMeter(this.#startedAt, 0);
   }
 
-  /** Answers a connection's requests until it ends: see {@linkcode CoordinatorClients.serve}. */
-  serve(connection: TcpConnection, first?: Uint8Array): Promise<void> {
-    return this.#clients.serve(connection, first);
+  /** Serves a connection until it ends: answers its requests, or delivers over it.
+   *
+   * @param first Frames that have been received already. */
+  async serve(connection: TcpConnection, first?: Uint8Array): Promise<void> {
+    first ??= await connection.receiveFrames();
+    if (first === undefined || this.#isClosed) return;
+    const receive = leadingReceive(connection, first);
+    if (receive === null) await this.#clients.serve(connection, first);
+    else await this.#links.accept(connection, receive);
   }
 
   /** Its status and its members', as far as it knows. */
@@ -157,6 +163,7 @@ export class ActingCoordinator<Core extends CoordinatorCore>
       members: this.core.members(now),
       refused: door?.refused,
       acceptsMove: true,
+      acceptsReceive: true,
       ...this.#options.describe(),
     };
   }
@@ -211,6 +218,10 @@ export class ActingCoordinator<Core extends CoordinatorCore>
 
   // --- DeliveryHandler
 
+  awaits(id: MemberId, session: string): boolean {
+    return this.core.awaits(id, session);
+  }
+
   linkOpened(
     link: number,
     id: MemberId,
@@ -225,8 +236,8 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     this.wake();
   }
 
-  linkFailed(id: MemberId, session: string, reason: string, isGone: boolean): void {
-    this.#tellLost(id, reason);
+  linkFailed(id: MemberId, session: string, reason: string | null, isGone: boolean): void {
+    if (reason !== null) this.#tellLost({ type: "lost", id, reason });
     this.core.linkFailed(id, session, this.#options.now(), isGone);
     this.wake();
   }
@@ -236,9 +247,10 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     this.wake();
   }
 
-  linkClosed(link: number, id: MemberId, reason: string): void {
+  linkClosed(link: number, id: MemberId, reason: string, isOutbound: boolean): void {
     if (this.#isClosed) return;
-    this.#tellLost(id, reason);
+    const lost = { type: "lost", id, reason } as const;
+    this.#tellLost(isOutbound ? { ...lost, isOutbound } : lost);
     this.core.linkClosed(link, this.#options.now());
     this.wake();
   }
@@ -319,9 +331,9 @@ export class ActingCoordinator<Core extends CoordinatorCore>
   }
 
   /** Once, however many attempts fail. */
-  #tellLost(id: MemberId, reason: string): void {
-    if (this.#lost.has(id)) return;
-    this.#lost.add(id);
-    this.#options.onEvent({ type: "lost", id, reason });
+  #tellLost(event: CoordinatorEvent & { readonly type: "lost" }): void {
+    if (this.#lost.has(event.id)) return;
+    this.#lost.add(event.id);
+    this.#options.onEvent(event);
   }
 }

@@ -11,7 +11,8 @@ import { addAbortListener } from "node:events";
 import { Backoff } from "../protocol/backoff.ts";
 import { ConnectionFence } from "../protocol/fencing.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
-import { type Address, isLoopback } from "../../core/protocol/address.ts";
+import { isOutbound } from "../protocol/outbound_address.ts";
+import { type Address, formatAddress, isLoopback } from "../../core/protocol/address.ts";
 import {
   type CoordinatorReply,
   type CoordinatorRequest,
@@ -66,6 +67,13 @@ export function shownState(
   { state, offlineMs }: Pick<CoordinatorStatus["members"][number], "state" | "offlineMs">,
 ): "online" | "offline" {
   return offlineMs === null ? state : "offline";
+}
+
+/** A member as `--json` shows it. */
+export function shownMember(member: CoordinatorStatus["members"][number]): Record<string, unknown> {
+  const { address } = member;
+  const state = shownState(member);
+  return { ...member, state, address: formatAddress(address), outbound: isOutbound(address) };
 }
 
 /** An answer in a coordinator's words, but not one that fits: it is no other kind of server. */

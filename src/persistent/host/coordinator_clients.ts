@@ -29,8 +29,8 @@ const WAITING_BYTES = 4 * 1024 * 1024;
  * normal. */
 const FIRST_REQUEST_MS = 10_000;
 
-/** Members that keep a connection, plus one for each short-lived one. */
-const MAX_CONNECTIONS = 2048;
+/** A member may keep two connections, for `msend` and for deliveries; the rest is for short-lived ones. */
+const MAX_CONNECTIONS = 4096;
 
 /** Who answers. */
 export interface RequestHandler {
@@ -130,7 +130,7 @@ export class CoordinatorClients {
   /** Answers a connection's requests until it ends.
    *
    * @param first Frames that have been received already. */
-  async serve(connection: TcpConnection, first?: Uint8Array): Promise<void> {
+  async serve(connection: TcpConnection, first: Uint8Array | undefined): Promise<void> {
     const client: Client = {
       ...{ number: ++this.#clientsMade, connection, changes: [], onAnswered: null },
       ...{ waiting: 0, waitingBytes: 0, unread: 0, taken: Promise.resolve(true) },
@@ -239,6 +239,13 @@ export function typed(
   } catch (error) {
     return { type: "error", request: requestOf(message), reason: (error as Error).message };
   }
+}
+
+/** A connection's first message if it is a `receive`, which makes it a delivery connection. */
+export function leadingReceive(connection: TcpConnection, first: Uint8Array): object | null {
+  const end = HEADER_BYTES + readFrameLength(first, 0);
+  const message = connection.decode(first.subarray(HEADER_BYTES, end));
+  return (message as { type?: unknown } | null | undefined)?.type === "receive" ? message! : null;
 }
 
 /** The request's ID, if it can be read from a malformed request; otherwise "". */

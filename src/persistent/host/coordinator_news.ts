@@ -19,8 +19,13 @@ export type CoordinatorEvent =
   | { readonly type: Exclude<Request["type"], "msend" | "move">; readonly id: MemberId }
   /** Messages go to it from now on. */
   | { readonly type: "connected"; readonly id: MemberId }
-  /** It gets no messages until it is reached again. */
-  | { readonly type: "lost"; readonly id: MemberId; readonly reason: string }
+  /** It gets no messages until it is reached again, or connects again if it is outbound. */
+  | {
+    readonly type: "lost";
+    readonly id: MemberId;
+    readonly reason: string;
+    readonly isOutbound?: true;
+  }
   /** Requests fail for this reason; null: they are stored again. */
   | { readonly type: "store"; readonly failure: string | null }
   /** The store is an older copy: this member's log has shown it; null if the store itself has. */

@@ -1,22 +1,28 @@
 /**
- * The connections on which a coordinator sends messages to participants.
+ * The connections on which a coordinator sends messages to participants. It opens them, unless a
+ * participant has an outbound address: then it waits for that participant's connection.
  *
  * @module
  */
 
 import type { Address } from "../../core/protocol/address.ts";
 import { type LinkEnd, MAX_MEMBERS, type MemberId, type Message } from "../protocol/messages.ts";
+import { isOutbound } from "../protocol/outbound_address.ts";
 import type { LogPosition } from "../protocol/store_history.ts";
 import { DeliverFrames } from "../wire/deliver_frames.ts";
 import {
+  type CoordinatorReply,
   decodeDeliveryReply,
+  decodeReceive,
   type DeliveryMessage,
   type Open,
+  type Receive,
 } from "../wire/persistent_messages.ts";
 import type { Door } from "../../core/host/door.ts";
 import { hasExited, type ProcessIdentity } from "../../core/host/process_identity.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
+import { IncomingConnections } from "./incoming_connections.ts";
 
 /** How long a participant has to accept the connection, and then again to answer. */
 const OPENING_MS = 5000;
@@ -30,8 +36,18 @@ const SIGN_OF_LIFE_MS = 1000;
 /** Whom a connection is for, and which messages will come. */
 type Opening = Omit<Open, "type" | "alive">;
 
+/** An attempt to get a connection, until the participant has answered `open`. */
+interface Attempt {
+  readonly open: Opening;
+  readonly isOutbound: boolean;
+  /** Ends it without a call of the handler. */
+  readonly dropped: AbortController;
+}
+
 /** Hears what becomes of the connections. */
 export interface DeliveryHandler {
+  /** Whether this session may open a delivery connection itself. */
+  awaits(id: MemberId, session: string): boolean;
   /** A participant answered as expected. `at`: when its message `logged` was sent, if it says so. */
   linkOpened(
     link: number,
@@ -41,12 +57,12 @@ export interface DeliveryHandler {
     at?: number,
     diverged?: LogPosition,
   ): void;
-  /** An attempt failed. `isGone`: the local kernel says that the participant's process has exited. */
-  linkFailed(id: MemberId, session: string, reason: string, isGone: boolean): void;
+  /** An attempt failed; without a reason if it only waited for the participant. `isGone`: the local kernel says that the participant's process has exited. */
+  linkFailed(id: MemberId, session: string, reason: string | null, isGone: boolean): void;
   /** A participant has everything up to `seq`. */
   acknowledged(link: number, seq: number): void;
   /** The other side or the network has closed it. */
-  linkClosed(link: number, id: MemberId, reason: string): void;
+  linkClosed(link: number, id: MemberId, reason: string, isOutbound: boolean): void;
 }
 
 /** All delivery connections of a coordinator. */
@@ -62,6 +78,9 @@ export class DeliveryConnections {
     MemberId,
     { readonly session: string; readonly identity: ProcessIdentity }
   >();
+  /** The latest attempt for each member, while it lasts. */
+  readonly #attempts = new Map<MemberId, Attempt>();
+  readonly #incoming = new IncomingConnections();
   readonly #frames = new DeliverFrames();
   /** All members at the same position get the same array, encoded only once. */
   readonly #encoded = new WeakMap<readonly Message[], Uint8Array[]>();
@@ -69,7 +88,10 @@ export class DeliveryConnections {
   readonly #running = new Set<Promise<void>>();
   /** Those whose participants notice if the coordinator's machine vanishes. */
   readonly #watched = new Set<TcpConnection>();
-  readonly #pulse = setInterval(() => this.#giveSignsOfLife(), SIGN_OF_LIFE_MS);
+  readonly #pulse = setInterval(() => {
+    this.#giveSignsOfLife();
+    this.#endFutileWaits();
+  }, SIGN_OF_LIFE_MS);
   #linksMade = 0;
 
   /** Connects to nobody yet.
@@ -80,13 +102,35 @@ export class DeliveryConnections {
     this.#door = door;
   }
 
-  /** Connects to a participant and says `open`. Ends in one call of `linkOpened` or
-   * `linkFailed`. */
+  /** Connects to a participant, or waits for it to connect, and says `open`: see
+   * {@linkcode CoordinatorOutbox.connect}. */
   connect(address: Address, open: Opening): void {
-    const running: Promise<void> = this.#run(address, open).finally(() =>
+    const attempt = { open, isOutbound: isOutbound(address), dropped: new AbortController() };
+    const previous = this.#attempts.get(open.id);
+    if (previous?.isOutbound || attempt.isOutbound) previous?.dropped.abort();
+    this.#attempts.set(open.id, attempt);
+    const running: Promise<void> = this.#run(address, attempt).finally(() =>
       this.#running.delete(running)
     );
     this.#running.add(running);
+  }
+
+  /** Takes a connection that a participant has opened with `receive`. Resolves when it has ended. */
+  async accept(connection: TcpConnection, message: unknown): Promise<void> {
+    const refuse = (reason: string) =>
+      void connection.send({ type: "error", request: "", reason } satisfies CoordinatorReply);
+    let receive: Receive;
+    try {
+      receive = decodeReceive(message);
+    } catch (error) {
+      refuse((error as Error).message);
+      return await connection.reject("malformed");
+    }
+    // Only the member's process knows its session, so nobody else can replace its connection.
+    if (this.#handler.awaits(receive.id, receive.session)) {
+      return await this.#incoming.offer(receive, connection);
+    }
+    refuse(`${receive.id} isn't online with this session and an outbound address`);
   }
 
   /** Sends messages on a connection, unless it is closed. */
@@ -116,37 +160,48 @@ export class DeliveryConnections {
     clearInterval(this.#pulse);
     this.#giveUp.abort(new Error("The coordinator is stopping"));
     for (const { connection } of this.#links.values()) connection.close();
+    this.#incoming.close();
     await Promise.all(this.#running);
   }
 
-  async #run(address: Address, open: Opening): Promise<void> {
+  async #run(address: Address, attempt: Attempt): Promise<void> {
+    const { open, isOutbound, dropped } = attempt;
     const { id, session } = open;
+    const signal = AbortSignal.any([this.#giveUp.signal, dropped.signal]);
     let connection: TcpConnection | undefined;
     let link: number;
     try {
-      connection = await connectTcp(`participant ${id}`, address, {
-        timeoutMs: OPENING_MS,
-        signal: this.#giveUp.signal,
-        maxQueuedBytes: MAX_QUEUED_BYTES,
-        door: this.#door,
-      });
-      const { logged, at, diverged, process } = await this.#open(connection, open);
+      connection = isOutbound
+        ? await this.#incoming.claim(open, signal)
+        : await connectTcp(`participant ${id}`, address, {
+          timeoutMs: OPENING_MS,
+          signal,
+          maxQueuedBytes: MAX_QUEUED_BYTES,
+          door: this.#door,
+        });
+      const { logged, at, diverged, process } = await this.#open(connection, open, signal);
       if (process !== undefined) this.#remember(open, process);
-      this.#giveUp.signal.throwIfAborted();
+      signal.throwIfAborted();
       link = ++this.#linksMade;
       this.#links.set(link, { id, connection });
       this.#handler.linkOpened(link, id, session, logged, at, diverged);
     } catch (error) {
-      connection?.close();
-      if (!this.#giveUp.signal.aborted) {
-        this.#handler.linkFailed(id, session, (error as Error).message, this.#hasExited(open));
-      }
-      return;
+      if (connection !== undefined) this.#release(connection);
+      if (signal.aborted) return;
+      const reason = isOutbound ? null : (error as Error).message;
+      return this.#handler.linkFailed(id, session, reason, this.#hasExited(open));
+    } finally {
+      if (this.#attempts.get(id) === attempt) this.#attempts.delete(id);
     }
     const reason = await this.#listen(connection, link);
+    this.#release(connection);
+    if (this.#links.delete(link)) this.#handler.linkClosed(link, id, reason, isOutbound);
+  }
+
+  #release(connection: TcpConnection): void {
     this.#watched.delete(connection);
     connection.close();
-    if (this.#links.delete(link)) this.#handler.linkClosed(link, id, reason);
+    this.#incoming.release(connection);
   }
 
   #remember({ id, session }: Opening, identity: ProcessIdentity): void {
@@ -165,13 +220,14 @@ export class DeliveryConnections {
   }
 
   /** Returns how the participant answers. */
-  async #open(connection: TcpConnection, open: Opening) {
+  async #open(connection: TcpConnection, open: Opening, signal: AbortSignal) {
     void connection.send({ type: "open", ...open, alive: true } satisfies DeliveryMessage);
     const close = () => connection.close();
     const timer = setTimeout(close, OPENING_MS);
-    this.#giveUp.signal.addEventListener("abort", close);
+    signal.addEventListener("abort", close);
+    if (signal.aborted) close();
     const message = await connection.receive();
-    this.#giveUp.signal.removeEventListener("abort", close);
+    signal.removeEventListener("abort", close);
     clearTimeout(timer);
     if (message === undefined) {
       throw new Error(`No answer from participant ${open.id} (${connection.ending})`);
@@ -188,6 +244,17 @@ export class DeliveryConnections {
   #giveSignsOfLife(): void {
     for (const connection of this.#watched) {
       void connection.send({ type: "alive" } satisfies DeliveryMessage);
+    }
+  }
+
+  /** Stops waiting for sessions that have ended, and for processes that have exited. */
+  #endFutileWaits(): void {
+    for (const { open, isOutbound, dropped } of this.#attempts.values()) {
+      if (!isOutbound) continue;
+      const isGone = this.#hasExited(open);
+      if (!isGone && this.#handler.awaits(open.id, open.session)) continue;
+      dropped.abort();
+      this.#handler.linkFailed(open.id, open.session, null, isGone);
     }
   }
 

@@ -1,8 +1,8 @@
 /**
  * A participant of a persistent multicast: its protocol on real sockets, a real clock and a file.
  *
- * It listens before it asks to register or reconnect, writes incoming messages to its log, and
- * acknowledges them once on disk. Its port is closed with the session. What it multicasts while
+ * It opens a delivery route before it asks to register or reconnect, writes incoming messages to its log,
+ * and acknowledges them once on disk. The route is closed with the session. What it multicasts while
  * offline waits in a queue, which goes out first when it is online again.
  *
  * @module
@@ -13,15 +13,10 @@ import type { LinkEnd, MemberId, Message, Reply } from "../protocol/messages.ts"
 import { type Command, Participant } from "../protocol/participant.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import {
-  type Address,
-  advertisedAddress,
-  formatAddress,
-  isUnspecified,
-} from "../../core/protocol/address.ts";
+import type { Address } from "../../core/protocol/address.ts";
 import type { CoordinatorStatus } from "../wire/persistent_messages.ts";
 import { newRequestId } from "./coordinator_client.ts";
-import { DeliveryPort } from "./delivery_port.ts";
+import { DeliveryRoute } from "./delivery_route.ts";
 import {
   type CommandOutcome,
   describeQueued,
@@ -30,8 +25,6 @@ import {
   type ParticipantStatus,
 } from "./participant_news.ts";
 import { ParticipantLog } from "./participant_log.ts";
-import { isOwnHost } from "../../core/host/own_addresses.ts";
-import { isIP, resolveAll } from "../../core/host/resolve.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { ParticipantHostOptions } from "./participant_options.ts";
 import { ParticipantRequests } from "./participant_requests.ts";
@@ -51,10 +44,6 @@ export type {
   ParticipantStatus,
 };
 
-/** The coordinator tries to connect at least every two seconds. If it hasn't for this long, ask
- * whether it still knows this member, and at the right address. */
-const UNCONNECTED_MS: Millis = 5000;
-
 /** The coordinator needs up to this long to notice that another process with this ID has died.
  * Until then, `join` asks again this often. */
 const TAKEN_MS: Millis = 5000;
@@ -72,21 +61,13 @@ export class ParticipantHost {
   readonly #requests: ParticipantRequests;
   readonly #log: ParticipantLog;
   readonly #participant: Participant;
-  readonly #port: DeliveryPort;
+  readonly #route: DeliveryRoute;
   readonly #queue: QueueFile;
   readonly #sender: QueueSender;
   #isCommanded = false;
   /** Whether the user knows that the current command can't reach the coordinator. */
   #isTroubleTold = false;
-  /** How many more inquiries must find the coordinator answering but not connecting before the user is
-   * warned. After a connection that is two, because a coordinator that restarts answers first. */
-  #inquiriesUntilWarning = 1;
-  /** Runs while it is online but unconnected. */
-  #inquiry: ReturnType<typeof setTimeout> | undefined;
-  #isClosing = false;
   #state: ParticipantState;
-  /** The port that the latest session was asked to listen at; 0 for any. */
-  #wantedPort = 0;
   #closed: Promise<void> | null = null;
 
   /** The files from which a line was cut off that a crash had torn. */
@@ -126,22 +107,17 @@ export class ParticipantHost {
     this.#log = log;
     this.#participant = new Participant(options.id, log.state);
     this.#state = this.#participant.state;
-    this.#port = new DeliveryPort(this.#participant, log, {
-      onConnected: () => {
-        this.#inquiriesUntilWarning = 2;
-        this.#watch();
-        options.onEvent({ type: "connected" });
-      },
+    this.#route = new DeliveryRoute({
+      options,
+      participant: this.#participant,
+      log,
+      requests: this.#requests,
+      inquire: () => this.#inquire(),
       onUpdate: (update) => this.#update(update),
-      onUnconnected: (reason) => {
-        this.#watch();
-        if (this.state === "online") options.onEvent({ type: "unconnected", reason });
-      },
-      // When closed, the port waits for this connection.
-      onLinkClosed: (why) => void this.#settle(why),
-    }, options);
+      settle: (why) => this.#settle(why),
+    });
     log.follow({
-      onDurable: (seq) => this.#port.logged(seq),
+      onDurable: (seq) => this.#route.logged(seq),
       onLogged: (messages) => {
         for (const message of messages) options.onEvent({ type: "message", message });
       },
@@ -154,9 +130,9 @@ export class ParticipantHost {
     return this.#participant.state;
   }
 
-  /** Whether the coordinator has a connection to it, on which messages come. */
+  /** Whether a delivery connection is up. */
   get isConnected(): boolean {
-    return this.#port.isConnected;
+    return this.#route.isConnected;
   }
 
   /** The latest message number in its log, on disk or not. */
@@ -181,7 +157,8 @@ export class ParticipantHost {
 
   /**
    * Goes online in any case: like `reconnect` if the coordinator knows this ID, otherwise like
-   * `register`. Listens at `port`, or where the options say.
+   * `register`. Listens at `port`, or where the options say, and falls back to an outbound connection if
+   * the coordinator doesn't reach that port. Waits until it is connected, unless that can't be helped.
    */
   join(port?: number): Promise<CommandOutcome> {
     return this.#begin("join", port);
@@ -240,20 +217,15 @@ export class ParticipantHost {
   /** Its status, and the coordinator's; waits a little for that. If the coordinator has forgotten
    * it, or put it offline, its state changes too. */
   async status(): Promise<ParticipantStatus> {
-    const { changes } = this.#participant;
-    const coordinator = await this.#requests.status();
-    if (coordinator !== null) {
-      const member = coordinator.members.find(({ id }) => id === this.#options.id);
-      this.#participant.told(this.#participant.standingOf(member), changes);
-      await this.#settle(null);
-    }
+    const coordinator = await this.#inquire();
     return {
       state: this.state,
-      address: this.#port.address,
-      connected: this.#port.isConnected,
+      address: this.#route.address,
+      outbound: this.#route.isOutbound,
+      connected: this.#route.isConnected,
       logged: this.lastSeq,
       queued: this.queued,
-      coordinator,
+      coordinator: coordinator instanceof Error ? null : coordinator,
     };
   }
 
@@ -277,20 +249,29 @@ export class ParticipantHost {
   // --- commands
 
   async #begin(type: Start["type"], port: number | undefined): Promise<CommandOutcome> {
+    const { signal } = this.#requests;
     const reason = await this.#claimLog(type === "join");
     if (reason !== null) return { ok: false, reason };
     const outcome = await this.#exclusively(type, async () => {
       const { takeOver } = this.#options;
       let address: Address;
       try {
-        address = await this.#listen(port);
+        address = await this.#route.open(port, type === "join");
       } catch (error) {
         return { ok: false, reason: (error as Error).message };
       }
       const start = { type, address, takeOver };
       return type === "join" ? await this.#join(start) : await this.#ask(start);
     });
-    if (outcome.ok && this.queued > 0) void this.#sender.flush();
+    if (!outcome.ok) return outcome;
+    // Otherwise a short script would quit before any message could come.
+    if (type === "join" || this.#route.isOutbound) {
+      await this.#route.established(signal);
+      if (this.state !== "online") {
+        return { ok: false, reason: `${this.#options.id} became ${this.state} while connecting` };
+      }
+    }
+    if (this.queued > 0) void this.#sender.flush();
     return outcome;
   }
 
@@ -359,16 +340,6 @@ export class ParticipantHost {
     }
   }
 
-  /** Opens the port. Returns the address for the coordinator. */
-  async #listen(port: number | undefined): Promise<Address> {
-    const { listen, advertise } = this.#options;
-    const { host, port: usual } = listen ?? { host: await this.#requests.localHost(), port: 0 };
-    this.#wantedPort = port ?? usual;
-    const address = await this.#port.listen({ host, port: this.#wantedPort });
-    this.#options.onEvent({ type: "listening", address });
-    return advertisedAddress(address, advertise);
-  }
-
   async #ask(
     command: Command,
     patienceMs = "address" in command ? this.#options.startPatienceMs : undefined,
@@ -414,7 +385,7 @@ export class ParticipantHost {
     this.#options.onEvent({ type: "warning", reason: `${reason}; trying again` });
   }
 
-  /** Opens or closes the port as needed, and reports unrequested changes. */
+  /** Closes the route when the session is over, and reports unrequested changes. */
   async #settle(why: LinkEnd | null): Promise<void> {
     if (this.#isCommanded) return;
     const { state } = this;
@@ -422,85 +393,26 @@ export class ParticipantHost {
       this.#state = state;
       this.#options.onEvent({ type: "changed", state, why });
     }
-    this.#watch();
-    if (this.#participant.isListening || this.#port.address === null) return;
-    await Promise.all([this.#port.close(), this.#requests.dropStream()]);
+    this.#route.watch();
+    if (this.#participant.isListening || !this.#route.isOpen) return;
+    await Promise.all([this.#route.close(), this.#requests.dropStream()]);
     await this.#log.flush();
   }
 
-  /** Has the coordinator asked if it doesn't connect. */
-  #watch(): void {
-    if (this.state !== "online" || this.#port.isConnected || this.#isClosing) {
-      clearTimeout(this.#inquiry);
-      this.#inquiry = undefined;
-      return;
-    }
-    const { unconnectedMs = UNCONNECTED_MS } = this.#options;
-    this.#inquiry ??= setTimeout(() => void this.#inquire(), unconnectedMs);
-  }
-
-  async #inquire(): Promise<void> {
+  /** Asks for the coordinator's status, and adopts what it says about this member. */
+  async #inquire(): Promise<CoordinatorStatus | Error> {
     const { changes } = this.#participant;
-    const isStillWaiting = () =>
-      this.#participant.changes === changes && !this.#port.isConnected && !this.#isClosing;
-    const { coordinator } = await this.status();
-    const known = coordinator?.members.find(({ id }) => id === this.#options.id)?.address;
-    if (known !== undefined && isStillWaiting()) {
-      const isMovable = coordinator!.acceptsMove === true;
-      const hasMoved = isMovable && await this.#rebind(isStillWaiting);
-      if (isMovable && isStillWaiting()) await this.#tellAddress(known);
-      if (!hasMoved && isStillWaiting() && --this.#inquiriesUntilWarning === 0) {
-        this.#tellBlocked(known);
-      }
-    }
-    this.#inquiry = undefined;
-    this.#watch();
-  }
-
-  /** Listens at this machine's new address, if that has changed. Returns whether it has. */
-  async #rebind(isStillWaiting: () => boolean): Promise<boolean> {
-    const { listen, onEvent } = this.#options;
-    if (listen !== undefined && isIP(listen.host) !== 0) return false;
-    const host = listen?.host ?? await this.#requests.localHostOnce();
-    if (host === null) return false;
-    try {
-      const hosts = await resolveAll(host);
-      if (!isStillWaiting() || hosts.includes(this.#port.address!.host)) return false;
-      if (!await this.#port.moveTo({ host, port: this.#wantedPort })) return false;
-    } catch (error) {
-      onEvent({ type: "warning", reason: `${(error as Error).message}; trying again` });
-      return false;
-    }
-    onEvent({ type: "listening", address: this.#port.address! });
-    return true;
-  }
-
-  /** Tells the coordinator where to connect, unless that is the address that it knows. */
-  async #tellAddress(known: Address): Promise<void> {
-    const { changes } = this.#participant;
-    const own = advertisedAddress(this.#port.address!, this.#options.advertise);
-    // For an unspecified host, the coordinator takes the one that the request comes from.
-    const address = isUnspecified(own.host) && isOwnHost(known.host) ? known : own;
-    const request = this.#participant.move(address, known, newRequestId());
-    const reply = request === null ? null : await this.#requests.sendOnce(request);
-    if (reply?.type !== "error" || reply.standing === undefined) return;
-    this.#participant.told(reply.standing, changes);
+    const status = await this.#requests.status();
+    if (status instanceof Error) return status;
+    const member = status.members.find(({ id }) => id === this.#options.id);
+    this.#participant.told(this.#participant.standingOf(member), changes);
     await this.#settle(null);
-  }
-
-  /** Says that the coordinator answers, but doesn't get through to this side. */
-  #tellBlocked(address: Address): void {
-    const reason = `the coordinator can't connect to ${formatAddress(address)}, so no ` +
-      "messages come: open a TCP port to this machine, and name it with --listen, or behind NAT " +
-      "with --advertise too";
-    this.#options.onEvent({ type: "warning", reason });
+    return status;
   }
 
   async #close(): Promise<void> {
-    this.#isClosing = true;
-    this.#watch();
     this.giveUp();
-    await Promise.all([this.#port.close(), this.#sender.stop()]);
+    await Promise.all([this.#route.close(), this.#sender.stop()]);
     await this.#queue.close();
     await this.#log.close();
   }

@@ -15,6 +15,8 @@ export type ParticipantEvent =
   | { readonly type: "gap"; readonly gap: Gap }
   /** Its port is open. */
   | { readonly type: "listening"; readonly address: Address }
+  /** It has no port, and gets its messages over a connection that it opens. */
+  | { readonly type: "outbound" }
   /** A message is in the log and on disk. */
   | { readonly type: "message"; readonly message: Message }
   /** A queued message is stored under this number, and so many still wait. */
@@ -24,10 +26,12 @@ export type ParticipantEvent =
     readonly payload: Uint8Array;
     readonly waiting: number;
   }
-  /** The coordinator has connected; messages can come. */
+  /** A delivery connection is up; messages can come. */
   | { readonly type: "connected" }
-  /** The coordinator is gone; it will return by itself. */
+  /** The delivery connection has ended; another follows when that is possible. */
   | { readonly type: "unconnected"; readonly reason: string }
+  /** It is unconnected, and no coordinator answers requests either. */
+  | { readonly type: "unanswered"; readonly reason: string }
   /** Its state has changed without a command. */
   | { readonly type: "changed"; readonly state: ParticipantState; readonly why: LinkEnd | null }
   | { readonly type: "warning"; readonly reason: string };
@@ -50,7 +54,9 @@ export interface ParticipantStatus {
   readonly state: ParticipantState;
   /** Where it listens; null if it doesn't. */
   readonly address: Address | null;
-  /** Whether the coordinator is connected to it. */
+  /** Whether messages come over a connection that it opens. */
+  readonly outbound: boolean;
+  /** Whether a delivery connection is up. */
   readonly connected: boolean;
   /** The latest message number in its log. */
   readonly logged: number;

@@ -25,6 +25,8 @@ export interface ParticipantHostOptions {
   readonly listen?: Address;
   /** Where the coordinator should connect, if not to where it listens. Port 0 is that port. */
   readonly advertise?: Address;
+  /** Whether to open no port, and get messages over an outbound connection from the start. */
+  readonly noListen?: boolean;
   /** Whether it may replace another process with the same ID. */
   readonly takeOver: boolean;
   /** How long to try to reach the coordinator per command, in milliseconds. */
@@ -33,12 +35,12 @@ export interface ParticipantHostOptions {
    *
    * @default {patienceMs} */
   readonly startPatienceMs?: Millis;
-  /** How long to be online but unconnected before asking the coordinator how it sees this member,
+  /** The longest time to be online but unconnected before asking the coordinator how it sees this member,
    * in milliseconds.
    *
    * @default {5000} */
   readonly unconnectedMs?: Millis;
-  /** How long the coordinator may be silent before it counts as gone, in milliseconds.
+  /** How long the coordinator may be silent before its connection is closed, in milliseconds.
    *
    * @default {10000} */
   readonly silentMs?: Millis;

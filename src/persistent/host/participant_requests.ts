@@ -33,6 +33,11 @@ export class ParticipantRequests {
     this.#client = new CoordinatorClient(this.#choice, options.door);
   }
 
+  /** Whose turn it is among the coordinators. */
+  get choice(): CoordinatorChoice {
+    return this.#choice;
+  }
+
   /** Aborted by the next `giveUp`. */
   get signal(): AbortSignal {
     return this.#stopping.signal;
@@ -57,9 +62,16 @@ export class ParticipantRequests {
     }
   }
 
-  /** The coordinator's status; null if none gives it soon. */
-  status(): Promise<CoordinatorStatus | null> {
-    return this.#client.status(this.#once()).catch(() => null);
+  /** The coordinator's status, or why none gives it soon. */
+  status(): Promise<CoordinatorStatus | Error> {
+    return this.#client.status(this.#once()).catch((error: Error) => error);
+  }
+
+  /** The coordinator's status, with the patience of a command that goes online.
+   *
+   * @throws {Error} in one line, if there is no answer. */
+  awaitStatus(): Promise<CoordinatorStatus> {
+    return this.#client.status(this.#patience(this.#options.startPatienceMs));
   }
 
   /** Sends a request to each coordinator at most once; null if none answers soon. */

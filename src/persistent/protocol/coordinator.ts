@@ -7,7 +7,7 @@
  * connections, and pushes messages. So an answer means that it is on disk, and nobody sees anything
  * that might still be lost.
  *
- * - Getters: `deadline`, `delivered`, `members`.
+ * - Getters: `deadline`, `delivered`, `members`, `awaits`.
  * - Network input: `request`, `linkOpened`, `linkFailed`, `acknowledged`, `linkClosed`.
  * - The store: `messagesLoaded`.
  * - Time: `tick` when the deadline is reached, before `endTurn`; `clockSetAhead`.
@@ -27,6 +27,7 @@ import { FencingTokens } from "./fencing.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
 import { COORDINATOR_LIMITS, type CoordinatorLimits } from "./limits.ts";
 import { MembershipRules } from "./membership_rules.ts";
+import { isOutbound } from "./outbound_address.ts";
 import { Presence } from "./presence.ts";
 import { Pushes, type PushOptions } from "./pushes.ts";
 import { Recovery } from "./recovery.ts";
@@ -102,6 +103,7 @@ export type CoordinatorCore = Pick<
   | "deadline"
   | "delivered"
   | "members"
+  | "awaits"
   | "request"
   | "linkOpened"
   | "linkFailed"
@@ -228,6 +230,13 @@ export class Coordinator {
       });
     }
     return views.sort((one, other) => (one.id < other.id ? -1 : 1));
+  }
+
+  /** Whether this is a member's current session, and gets its messages over a connection that the
+   * participant opens. */
+  awaits(id: MemberId, session: string): boolean {
+    const record = this.#roster.get(id)?.record;
+    return record?.state === "online" && record.session === session && isOutbound(record.address);
   }
 
   // --- requests

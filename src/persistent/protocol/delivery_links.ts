@@ -9,6 +9,7 @@ import type { DeliveryLink } from "./delivery_link.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
 import type { CoordinatorOutbox } from "./message_log.ts";
 import type { LinkEnd, MemberId } from "./messages.ts";
+import { isOutbound } from "./outbound_address.ts";
 import type { Presence } from "./presence.ts";
 import type { Pushes } from "./pushes.ts";
 import type { Recovery } from "./recovery.ts";
@@ -193,7 +194,10 @@ export class DeliveryLinks {
     if (link !== null && !isWanted(member, link.session)) this.#drop(member, whyOver(member));
     if (record?.state !== "online") {
       member.retryAt = Infinity;
-    } else if (member.dialed !== record.session) {
+    } else if (
+      member.dialed !== record.session || member.isAwaited !== isOutbound(record.address)
+    ) {
+      if (member.link !== null) this.#drop(member, "invalid"); // The direction has changed.
       member.backoff.reset();
       this.#connect(member);
     } else if (member.link === null && member.connecting === null && member.retryAt === Infinity) {
@@ -215,6 +219,7 @@ export class DeliveryLinks {
     const { id, address, session } = member.record!;
     member.retryAt = Infinity;
     member.dialed = member.connecting = session;
+    member.isAwaited = isOutbound(address);
     const { timeline } = this.#world.recovery;
     member.dialedStore = timeline.store;
     this.#world.outbox.connect(id, address, session, member.cursor, timeline);
@@ -228,7 +233,8 @@ export class DeliveryLinks {
   }
 
   #retryLater(member: Member, now: Millis): void {
-    member.retryAt = member.backoff.after(now);
+    // Waiting costs nothing, and a participant that connects has a backoff of its own.
+    member.retryAt = member.isAwaited ? now : member.backoff.after(now);
     this.#retryAt = Math.min(this.#retryAt, member.retryAt);
   }
 }

@@ -17,6 +17,7 @@ import type { MessageLog } from "./message_log.ts";
 import type { Member, Roster } from "./roster.ts";
 import type { cursorAfterReturn } from "./td_rule.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+import { describePlace } from "./outbound_address.ts";
 import type { Presence } from "./presence.ts";
 import type { Recovery } from "./recovery.ts";
 
@@ -201,22 +202,18 @@ function refusePlace(
   const { address: other } = living.record!;
   if (takeOver || isSame(address, other)) return null;
   PERSISTENT_LANDMARKS.placeRefused.pass();
-  return { reason: `${id} is already online at ${format(other)}`, standing: "online" };
+  return { reason: `${id} is already online ${describePlace(other)}`, standing: "online" };
 }
 
 /** Without a session, a request may come from an old process: it must not end a living one. */
 function refuseStranger({ id, record }: Member, type: "disconnect" | "deregister"): Refusal {
   const { address } = record!;
   return {
-    reason: `${id} is online at ${format(address)}: only the process there can ${type} it`,
+    reason: `${id} is online ${describePlace(address)}: only the process there can ${type} it`,
     standing: "online",
   };
 }
 
 function isSame(one: Address, other: Address): boolean {
   return one.host === other.host && one.port === other.port;
-}
-
-function format({ host, port }: Address): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -89,6 +89,9 @@ export interface CoordinatorOutbox {
    * `linkOpened` with the participant's answer, or `linkFailed`, whatever goes wrong, within some
    * seconds. There is no second attempt for a session before that. A refusal is a failure too.
    *
+   * For an outbound address, it waits for the participant to connect, however long that takes. An
+   * attempt is dropped without a call if another follows for the member, and either one is outbound.
+   *
    * @param after Messages above this number will come. */
   connect(id: MemberId, address: Address, session: string, after: number, timeline: Timeline): void;
   /** Sends messages, in order and without gaps. All members at the same point get the same array,

@@ -7,7 +7,7 @@
  * repeated ones aren't written again. `open` and `answered` return remarks, which it appends in the
  * same order.
  *
- * - Getters: `state`, `isListening`, `queues`, `sessionStart`, `deadline`.
+ * - Getters: `state`, `isListening`, `queues`, `session`, `sessionStart`, `deadline`.
  * - User commands: `command`, and its outcome: `answered` or `unanswered`.
  * - Status: `changes` when asking for it; `standingOf`, `told` and `move` when it is answered.
  * - Delivery connections: `open`, `deliver`, `linkClosed`.
@@ -154,6 +154,11 @@ export class Participant {
    * here must learn that its messages won't go out. */
   get queues(): boolean {
     return "queues" in COMMAND_TABLE[this.#state].msend && !this.#isReplaced;
+  }
+
+  /** The request that began its latest session; null before the first. */
+  get session(): string | null {
+    return this.#session;
   }
 
   /** The latest session brings the messages above this number; null if that isn't known yet. */

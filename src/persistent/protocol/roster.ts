@@ -42,6 +42,8 @@ export class Member implements Progress {
   dialed: string | null = null;
   /** The store's name at that attempt. */
   dialedStore: string | null = null;
+  /** Whether that attempt waits for the participant to connect. */
+  isAwaited = false;
   /** When to retry connecting. */
   retryAt: Millis = Infinity;
   readonly backoff = new Backoff();

@@ -1,7 +1,7 @@
 /**
  * What participants and the coordinator of a persistent multicast say to each other, over two kinds
  * of connections: requests, which a participant opens to the coordinator, and deliveries, which the
- * coordinator opens to the participant's port.
+ * coordinator opens to the participant's port, or a participant without a port opens with `receive`.
  *
  * ```ts
  * import { decodeCoordinatorRequest } from "./persistent_messages.ts";
@@ -112,6 +112,8 @@ export interface CoordinatorStatus {
   readonly location?: string | undefined;
   /** Whether it understands `move`. Earlier versions don't. */
   readonly acceptsMove?: boolean | undefined;
+  /** Whether it understands outbound addresses and `receive`. Earlier versions don't. */
+  readonly acceptsReceive?: boolean | undefined;
 }
 
 /** Every reply of a coordinator. An error's `request` is empty if the request itself could not be
@@ -119,6 +121,14 @@ export interface CoordinatorStatus {
 export type CoordinatorReply = Reply | ({ readonly type: "status" } & CoordinatorStatus);
 
 // --- deliveries: coordinator to participant
+
+/** The first message of a participant that opens a delivery connection itself. The coordinator answers
+ * with `open`, or with an `error` and closes. */
+export interface Receive {
+  readonly type: "receive";
+  readonly id: MemberId;
+  readonly session: string;
+}
 
 /** Opens a delivery connection: messages after number `after` will follow. */
 export interface Open extends OpenWords {
@@ -271,7 +281,15 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
     leader: optional(text(1, 300)),
     location: optional(text(1, 10_000)),
     acceptsMove: optional(boolean),
+    acceptsReceive: optional(boolean),
   },
+});
+
+/** Types a decoded `receive`.
+ *
+ * @throws {TypeError} naming the field that is wrong. */
+export const decodeReceive: (value: unknown) => Receive = messages<Receive>({
+  receive: { id: memberId, session },
 });
 
 /** Types what a participant says on a delivery connection.

@@ -303,7 +303,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "report": ["DIR"],
   "coordinator": ["CONFIG", "--acknowledge LEVEL", "--monitor HOST:PORT", "--advertise HOST:PORT"],
   "coordinator migrate": ["--from STORE", "--to STORE", "--fresh"],
-  "participant": ["CONFIG", "--rotate WHEN"],
+  "participant": ["CONFIG", "--rotate WHEN", "--no-listen"],
   "tokenring": [
     "ACTION",
     "COMMAND",

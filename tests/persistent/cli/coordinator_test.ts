@@ -67,6 +67,7 @@ ioTest(
         connected: false,
         backlog: 1,
         inFlight: 0,
+        outbound: false,
       });
       assert.ok(Number(offlineMs) >= 0);
       await coordinator.type("dance\n");

@@ -108,15 +108,20 @@ Deno.test("help says what each command does", async () => {
   assert.doesNotMatch(streams.err, /undefined/);
 });
 
-Deno.test("that the coordinator is back is said once, and only after it was gone", () => {
+Deno.test("a lost connection isn't blamed on the coordinator, and its return is said once", () => {
   const streams = new FakeStreams();
   const output = new ParticipantOutput(new Terminal({ command: "mpcomm", streams }), "a");
   output.report({ type: "connected" });
   output.report({ type: "unconnected", reason: "reset" });
+  output.report({ type: "unanswered", reason: "No coordinator at a:1 (refused)" });
   output.report({ type: "connected" });
   output.report({ type: "connected" });
-  const gone = "The coordinator is gone; it will reconnect when it is back";
-  assert.equal(streams.err, `${gone}\nThe coordinator is back\n`);
+  assert.deepEqual(streams.err.split("\n"), [
+    "Connection lost (reset); waiting for a new one",
+    "No coordinator at a:1 (refused); trying again",
+    "Connected to the coordinator again",
+    "",
+  ]);
 });
 
 Deno.test("a program gets each message's exact bytes", async () => {

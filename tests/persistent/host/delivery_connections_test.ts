@@ -11,6 +11,7 @@ ioTest(
     let opened = 0;
     const closed = Promise.withResolvers<void>();
     const connections = new DeliveryConnections({
+      awaits: () => false,
       linkOpened: () => opened++,
       ...{ linkFailed() {}, acknowledged() {}, linkClosed() {} },
     });
@@ -39,6 +40,7 @@ async function isGoneAfter(
   const closed = Promise.withResolvers<void>();
   const failed = Promise.withResolvers<boolean>();
   const connections = new DeliveryConnections({
+    awaits: () => false,
     linkOpened() {},
     acknowledged() {},
     linkClosed: () => closed.resolve(),

@@ -298,9 +298,14 @@ for (const acceptsMove of [true, undefined]) {
 
 ioTest("who is put offline can come back at once, with the same port", async () => {
   const back = Promise.withResolvers<unknown>();
-  await using stage = await Stage.open(
-    (request) => request.type === "status" ? status("offline") : ok(request),
+  let asked = 0;
+  await using stage: Stage = await Stage.open(
+    (request) => {
+      if (request.type !== "status") return ok(request);
+      return ++asked === 1 ? status("offline") : status("online", stage.session.address.port);
+    },
     {
+      unconnectedMs: 20,
       listen: { host: "127.0.0.1", port: freePort() },
       onEvent: ({ type }) => type === "changed" && back.resolve(stage.host.join()),
     },

@@ -1,6 +1,7 @@
 /**
  * How a coordinator that doesn't lead serves a client: it passes the requests on to the leader, and the
- * answers back. So clients needn't know who leads, nor that there are several.
+ * answers back. So clients needn't know who leads, nor that there are several. A delivery connection
+ * that a participant opens is passed on as it is.
  *
  * @module
  */
@@ -12,7 +13,7 @@ import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import { bodiesOf, frameOf } from "../../../core/wire/framing.ts";
 import { encodeValue } from "../../../core/wire/msgpack.ts";
 import { MsendReader } from "../../wire/request_frames.ts";
-import { typed } from "../coordinator_clients.ts";
+import { leadingReceive, typed } from "../coordinator_clients.ts";
 
 /** How long the leader has to accept a connection. */
 const CONNECT_MS = 2000;
@@ -49,6 +50,35 @@ export async function relay(
   };
   signal.addEventListener("abort", stop);
   if (signal.aborted) stop();
+  if (leadingReceive(client, first) === null) await relayRequests(client, first, leader, stop);
+  else await relayDeliveries(client, first, leader);
+  signal.removeEventListener("abort", stop);
+  stop();
+}
+
+/** Copies frames in both directions until either side ends. */
+async function relayDeliveries(
+  client: TcpConnection,
+  first: Uint8Array,
+  leader: TcpConnection,
+): Promise<void> {
+  const copy = async (from: TcpConnection, to: TcpConnection) => {
+    for (;;) {
+      const frames = await from.receiveFrames();
+      if (frames === undefined || !await to.sendFrame(frames)) return await to.finish();
+    }
+  };
+  void leader.sendFrame(first);
+  await Promise.all([copy(client, leader), copy(leader, client)]);
+}
+
+/** @param stop Closes the connection to the leader. */
+async function relayRequests(
+  client: TcpConnection,
+  first: Uint8Array,
+  leader: TcpConnection,
+  stop: () => void,
+): Promise<void> {
   let unanswered = 0;
   let isAsking = true;
   const passRequests = async () => {
@@ -77,7 +107,6 @@ export async function relay(
     if (frames === undefined || !await client.sendFrame(frames)) break;
     unanswered -= bodiesOf(frames).length;
   }
-  signal.removeEventListener("abort", stop);
   stop();
   await client.finish();
   await asking;

@@ -91,6 +91,10 @@ export class Term implements CoordinatorCore {
     return this.#core.members(this.#isInTurn ? this.#turnTime : time);
   }
 
+  awaits(id: MemberId, session: string): boolean {
+    return this.#core.awaits(id, session);
+  }
+
   // --- input
 
   /** Even a refusal waits for an entry: a leader that has been replaced would give wrong ones. */
