@@ -231,6 +231,7 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     diverged?: LogPosition,
   ): void {
     this.#lost.delete(id);
+    if (diverged !== undefined || logged > this.#log.lastSeq) this.#doubter ??= id;
     this.#options.onEvent({ type: "connected", id });
     this.core.linkOpened(link, id, session, logged, this.#options.now(), at, diverged);
     this.wake();

@@ -144,6 +144,8 @@ export class Coordinator {
   #batch: Message[] = [];
   #isBatchOpen = false;
   #replies: HeldReply[] = [];
+  /** The members whose messages found no room in this turn, and why. */
+  readonly #refusedSenders = new Map<MemberId, string>();
   #upkeepAt: Millis;
   /** 0 after a failed batch, which may have included the pruning. */
   #prunedUpTo = 0;
@@ -275,11 +277,20 @@ export class Coordinator {
     }
     const refusal = this.#rules.refuse(request, now);
     if (refusal !== null) return { type: "error", request: request.request, ...refusal };
+    const full = request.type === "msend" ? this.#makeRoom(request) : null;
+    if (full !== null) return notStored(request.request, full);
     this.#isBatchOpen = true;
     if (request.type === "msend") return this.#ok(request.request, this.#append(request, key, now));
     const seq = this.#rules.apply(request, now);
     this.#log.remember(key, seq, now);
     return this.#ok(request.request, seq);
+  }
+
+  /** Returns why there is no room for a message, or null. A smaller one doesn't overtake it in its turn. */
+  #makeRoom({ id, payload }: MsendRequest): string | null {
+    const reason = this.#refusedSenders.get(id) ?? this.#log.makeRoom?.(payload.length) ?? null;
+    if (reason !== null) this.#refusedSenders.set(id, reason);
+    return reason;
   }
 
   #append({ request, id, payload, queued }: MsendRequest, key: string, at: Millis): number {
@@ -413,6 +424,7 @@ export class Coordinator {
     const changed = failure === null ? this.#roster.commit() : this.#roster.rollBack();
     const replies = this.#replies;
     this.#replies = [];
+    if (this.#refusedSenders.size > 0) this.#refusedSenders.clear();
     for (const held of replies) {
       const reply = failure === null ? held.reply : this.#failed(held, failure);
       const isGranted = reply.type === "ok" && isStart(held.request);
@@ -446,8 +458,12 @@ export class Coordinator {
   #failed({ reply, request }: HeldReply, failure: string): Reply {
     const isDone = this.#answerTo(request, requestKey(request)) !== undefined;
     if (reply.type === "error" || isDone) return reply;
-    return { type: "error", request: reply.request, reason: `Not stored: ${failure}` };
+    return notStored(reply.request, failure);
   }
+}
+
+function notStored(request: string, failure: string): Reply {
+  return { type: "error", request, reason: `Not stored: ${failure}` };
 }
 
 /** Request IDs are unique per member. A member's ID has no white space. */

@@ -43,6 +43,9 @@ export interface MessageLog extends HistoryLog {
   /** The latest message's time, likewise; 0 before the first. */
   readonly lastAt: number;
 
+  /** Sets space aside for a message. Returns why there is none, or null. A full store refuses messages
+   * here, so that the other requests of the batch still succeed. */
+  makeRoom?(payloadBytes: number): string | null;
   /** Adds a message, the answer to the request of this key. Its number is `lastSeq + 1`. */
   append(message: Message, request: string): void;
   /** Keeps an answer that is no message, for the request with this key. `at` is when it was given,

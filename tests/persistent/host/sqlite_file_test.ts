@@ -1,0 +1,425 @@
+/**
+ * What operators do to a store's files: read, copy, restore and damage them, while it runs or not.
+ *
+ * @module
+ */
+
+import assert from "node:assert/strict";
+import { copyFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
+import { gunzipSync } from "node:zlib";
+import { IncompleteStoreError } from "../../../src/persistent/host/sqlite_errors.ts";
+import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
+import { StoreReader } from "../../../src/persistent/host/sqlite_reader.ts";
+import { MarkerWriter } from "../../../src/persistent/host/store_marker.ts";
+import { recordDeletion } from "../../../src/persistent/protocol/store_history.ts";
+import { ioTest } from "../../permissions.ts";
+import { TemporaryFolder } from "../../temporary_folder.ts";
+
+/** Runs a test with the paths of two stores that don't exist yet. */
+function withPaths(name: string, test: (path: string, copy: string) => void | Promise<void>): void {
+  ioTest(`a store's file: ${name}`, async () => {
+    using folder = new TemporaryFolder();
+    await test(`${folder}/store.db`, `${folder}/copy.db`);
+  });
+}
+
+function open(path: string): SqliteMessageLog {
+  return SqliteMessageLog.open(path, { answersKept: 1024 });
+}
+
+function message(seq: number, sizeBytes = 10) {
+  return { seq, at: 1000 + seq, sender: "ada", payload: new Uint8Array(sizeBytes).fill(seq) };
+}
+
+function store(log: SqliteMessageLog, count: number, sizeBytes?: number): void {
+  for (let i = 0; i < count; i++) {
+    log.append(message(log.lastSeq + 1, sizeBytes), `ada ${log.lastSeq + 1}`);
+  }
+  log.commit();
+}
+
+/** Makes a store that was stopped cleanly. */
+function make(path: string, count: number): void {
+  using log = open(path);
+  store(log, count);
+}
+
+function lastSeqOf(path: string): number {
+  using log = open(path);
+  return log.lastSeq;
+}
+
+/** Copies the files of a running store, which gives what a crash leaves. */
+function copyBoth(from: string, to: string): void {
+  for (const suffix of ["", "-wal"]) copyFileSync(from + suffix, to + suffix);
+}
+
+function sql(path: string, statements: string): void {
+  using db = new DatabaseSync(path);
+  db.exec(statements);
+}
+
+function formatOf(path: string): number {
+  return readFileSync(path).readUInt32BE(60);
+}
+
+/** Readers and writers refuse it, and leave it as it is. */
+function assertIncomplete(path: string, kind: string): void {
+  const contents = () =>
+    [path, `${path}-wal`].map((file) => existsSync(file) && readFileSync(file));
+  const before = contents();
+  for (const attempt of [open, StoreReader.open]) {
+    assert.throws(() => attempt(path), (error) => {
+      assert.ok(error instanceof IncompleteStoreError, String(error));
+      return error.kind === kind;
+    });
+  }
+  assert.deepEqual(contents(), before);
+}
+
+// --- readers and writers
+
+withPaths("a reader sees one moment of a running store", (path) => {
+  using log = open(path);
+  store(log, 3);
+  using reader = StoreReader.open(path);
+  store(log, 2);
+  assert.deepEqual([reader.store, reader.lastSeq, reader.isBackup], [log.store, 3, false]);
+  assert.deepEqual([...reader.messages(1)], [message(2), message(3)]);
+  assert.deepEqual([...reader.answers()].at(-1), { request: "ada 3", seq: 3, at: 1003 });
+});
+
+withPaths("a reader changes nothing, in any format, even after a crash", (path, copy) => {
+  const packed = readFileSync(new URL("store_of_format_1.db.gz", import.meta.url));
+  writeFileSync(path, gunzipSync(packed));
+  {
+    using reader = StoreReader.open(path);
+    assert.deepEqual([reader.format, reader.lastSeq, reader.members().length], [1, 700, 2]);
+    assert.equal([...reader.messages()].length, 697);
+  }
+  assert.deepEqual(readFileSync(path), gunzipSync(packed));
+  assert.ok(!existsSync(`${path}-wal`));
+
+  using log = open(path);
+  store(log, 1);
+  copyBoth(path, copy);
+  const before = readFileSync(copy);
+  {
+    using reader = StoreReader.open(copy);
+    assert.equal(reader.lastSeq, 701);
+  }
+  assert.deepEqual(readFileSync(copy), before);
+});
+
+withPaths("a coordinator starts while somebody reads, and keeps other writers out", (path) => {
+  make(path, 1);
+  using _reader = StoreReader.open(path);
+  using log = open(path);
+  assert.throws(() => sql(path, "DELETE FROM message_pages"), /database is locked/);
+  store(log, 1);
+  assert.throws(() => sql(path, "BEGIN IMMEDIATE"), /database is locked/);
+});
+
+withPaths(
+  "earlier versions, which lock it exclusively, and this one exclude each other",
+  (path) => {
+    const lock = "PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE; COMMIT";
+    {
+      using _log = open(path);
+      assert.throws(() => sql(path, lock), /database is locked/);
+    }
+    using earlier = new DatabaseSync(path);
+    earlier.exec(lock);
+    assert.throws(() => open(path), /another process is using this store$/);
+  },
+);
+
+withPaths(
+  "a second coordinator is refused between two transactions, and by another name",
+  (path, copy) => {
+    using log = open(path);
+    log.file.db.exec("ROLLBACK");
+    Deno.symlinkSync(path, copy);
+    for (const name of [path, copy]) assert.throws(() => open(name), /another process is using/);
+    store(log, 1);
+  },
+);
+
+withPaths("a writer that gets in between two transactions is noticed", (path) => {
+  using log = open(path);
+  store(log, 2);
+  log.file.db.exec("ROLLBACK");
+  sql(path, "DELETE FROM message_pages");
+  assert.throws(() => store(log, 1), /another program has written to it/);
+  assert.throws(() => log.file.maintain(), /another program has written to it/);
+});
+
+for (const mode of ["PASSIVE", "TRUNCATE"]) {
+  withPaths(`another program's ${mode} checkpoint does no harm`, (path, copy) => {
+    using log = open(path);
+    store(log, 2, 10_000);
+    log.file.db.exec("ROLLBACK");
+    sql(path, `PRAGMA wal_checkpoint(${mode})`);
+    store(log, 1);
+    copyFileSync(path, copy);
+    assertIncomplete(copy, "missing-wal");
+    copyBoth(path, copy);
+    assert.equal(lastSeqOf(copy), 3);
+  });
+}
+
+withPaths("what a long reader has held back is copied by another thread", async (path, copy) => {
+  using log = open(path);
+  {
+    using _reader = StoreReader.open(path);
+    for (let i = 0; i < 20; i++) store(log, 1, 1_000_000);
+  }
+  // This thread sees the WAL before any result of the other one.
+  const generation = () => readFileSync(`${path}-wal`).readUInt32BE(16);
+  const before = generation();
+  log.file.maintain();
+  assert.equal(generation(), before);
+  while (generation() === before) {
+    await new Promise((resolve) => setTimeout(resolve, 50));
+    log.file.maintain();
+  }
+  store(log, 1);
+  copyFileSync(path, copy);
+  assertIncomplete(copy, "missing-wal");
+  copyBoth(path, copy);
+  assert.equal(lastSeqOf(copy), 21);
+});
+
+// --- gaps and backups
+
+withPaths("recorded gaps are skipped, also at the end", (path) => {
+  {
+    using log = open(path);
+    log.appendAll([1, 2, 5, 6].map((seq) => message(seq)));
+    recordDeletion(log, { first: 3, last: 4 });
+    recordDeletion(log, { first: 7, last: 9 });
+    log.advanceTo(9, 1009);
+    log.commit();
+  }
+  assert.equal(formatOf(path), 3);
+  using log = open(path);
+  const seqs = (after: number) => log.read(after, 100, 1e6).map(({ seq }) => seq);
+  assert.deepEqual([log.lastSeq, log.lastAt, log.kept], [9, 1009, 4]);
+  assert.deepEqual([0, 2, 3, 6, 8].map(seqs), [[1, 2], [5, 6], [5, 6], [], []]);
+  assert.deepEqual([1002, 1003, 1007].map((at) => log.firstSince(at)), [2, 5, 10]);
+  store(log, 1);
+  assert.deepEqual([seqs(6), log.kept], [[10], 5]);
+  log.prune(9, 0);
+  while (log.clean());
+  assert.deepEqual([seqs(0), log.kept], [[10], 1]);
+});
+
+withPaths("a gap that isn't recorded is damage", (path) => {
+  for (let i = 0; i < 3; i++) make(path, 2);
+  sql(path, "DELETE FROM message_pages WHERE seq = 4");
+  using reader = StoreReader.open(path);
+  using log = open(path);
+  assert.equal(log.read(0, 100, 1e6).length, 2);
+  assert.throws(() => log.read(2, 100, 1e6), /damaged; `mpcomm coordinator check --repair`/);
+  assert.throws(() => [...reader.messages()], /damaged/);
+});
+
+withPaths(
+  "earlier versions can open a store of theirs, unless it is marked as a backup",
+  (path) => {
+    const packed = readFileSync(new URL("store_of_format_1.db.gz", import.meta.url));
+    writeFileSync(path, gunzipSync(packed));
+    for (const isBackup of [true, false]) {
+      using log = open(path);
+      assert.equal(log.isBackup, !isBackup);
+      log.markAsBackup(isBackup);
+      log.commit();
+      assert.equal(formatOf(path), isBackup ? 3 : 2);
+    }
+  },
+);
+
+// --- copies
+
+withPaths(
+  "the main file of a running store is refused until the loss is accepted",
+  (path, copy) => {
+    using log = open(path);
+    for (const count of [0, 1, 400]) {
+      for (let i = 0; i < count; i++) store(log, 1, 10_000);
+      copyFileSync(path, copy);
+      assertIncomplete(copy, "missing-wal");
+    }
+    sql(copy, "SELECT * FROM members");
+    assertIncomplete(copy, "missing-wal");
+    writeFileSync(`${copy}-wal`, "");
+    assertIncomplete(copy, "missing-wal");
+
+    SqliteMessageLog.open(copy, { acceptsIncomplete: true }).close();
+    using accepted = open(copy);
+    assert.ok(accepted.isBackup && accepted.lastSeq > 1 && accepted.lastSeq < 401);
+  },
+);
+
+withPaths(
+  "what a crash leaves opens whole, also after another program has opened it",
+  (path, copy) => {
+    using log = open(path);
+    for (let i = 1; i <= 12; i++) {
+      store(log, 1, 500_000);
+      copyBoth(path, copy);
+      if (i % 2 === 0) sql(copy, i % 4 === 0 ? "VACUUM" : "SELECT * FROM members");
+      using recovered = open(copy);
+      assert.deepEqual([recovered.lastSeq, recovered.isBackup], [i, false]);
+    }
+  },
+);
+
+withPaths("so does what a crash during a checkpoint leaves", (path, copy) => {
+  using log = open(path);
+  store(log, 3);
+  const marker = new MarkerWriter(path, log, assert.fail);
+  log.file.onCheckpoint = (id) => marker.noteCheckpoint(id);
+  const { db } = log.file;
+  const { exec } = db;
+  db.exec = (statement) => {
+    // The WAL has just been copied, and the stamp is still `partial`.
+    if (statement.includes("journal_size_limit")) {
+      for (const to of [copy, `${copy}2`]) copyBoth(path, to);
+      copyFileSync(`${path}-marker`, `${copy}2-marker`);
+    }
+    exec.call(db, statement);
+  };
+  log.file.checkpoint();
+  sql(`${copy}2`, "SELECT * FROM members");
+  assert.deepEqual([copy, `${copy}2`].map(lastSeqOf), [3, 3]);
+});
+
+withPaths(
+  "SQLite's copy of a running store is a backup, and that of a stopped one isn't",
+  (path, copy) => {
+    {
+      using log = open(path);
+      store(log, 3);
+      sql(path, `VACUUM INTO '${copy}'`);
+    }
+    sql(path, `VACUUM INTO '${copy}2'`);
+    for (const [name, isBackup] of [[copy, true], [`${copy}2`, false]] as const) {
+      using reader = StoreReader.open(name);
+      assert.equal(reader.isBackup, isBackup);
+      reader.close();
+      using log = open(name);
+      assert.deepEqual([log.lastSeq, log.isBackup], [3, isBackup]);
+    }
+  },
+);
+
+const OLDER_COPIES: Readonly<Record<string, (path: string, copy: string) => void>> = {
+  "a copy of the stopped store": copyFileSync,
+  "a copy by VACUUM INTO": (path, copy) => sql(path, `VACUUM INTO '${copy}'`),
+  "a copy from an earlier version": (path, copy) => {
+    copyFileSync(path, copy);
+    sql(copy, "DROP TABLE stamp");
+  },
+  "another store": (_, copy) => make(copy, 2),
+};
+
+for (const [what, makeCopy] of Object.entries(OLDER_COPIES)) {
+  withPaths(`a WAL that is left beside ${what} is refused`, (path, copy) => {
+    make(path, 2);
+    makeCopy(path, copy);
+    using log = open(path);
+    store(log, 5);
+    copyFileSync(`${path}-wal`, `${copy}-wal`);
+    assertIncomplete(copy, "foreign-wal");
+    using accepted = SqliteMessageLog.open(copy, { acceptsIncomplete: true });
+    assert.deepEqual([accepted.lastSeq, accepted.isBackup], [2, true]);
+    assert.ok(existsSync(`${copy}-wal.foreign`));
+  });
+}
+
+withPaths(
+  "a WAL that was copied before a checkpoint doesn't fit the main file after it",
+  (path, copy) => {
+    using log = open(path);
+    store(log, 2);
+    copyFileSync(`${path}-wal`, `${copy}-wal`);
+    store(log, 2);
+    log.file.checkpoint();
+    copyFileSync(path, copy);
+    assertIncomplete(copy, "foreign-wal");
+  },
+);
+
+withPaths(
+  "an empty file is refused where a store has been, unless that is to be discarded",
+  (path) => {
+    {
+      using log = open(path);
+      new MarkerWriter(path, log, assert.fail);
+    }
+    writeFileSync(path, "");
+    assertIncomplete(path, "empty");
+    SqliteMessageLog.open(path, { fresh: true }).close();
+    assert.equal(lastSeqOf(path), 0);
+  },
+);
+
+withPaths("a copy that lacks its last bytes is refused", (path) => {
+  make(path, 2);
+  Deno.truncateSync(path, Deno.statSync(path).size - 1);
+  assert.throws(() => open(path), /damaged/);
+});
+
+// --- while it runs
+
+withPaths(
+  "nothing is stored in a file that was overwritten, nor written into it at the end",
+  (path, copy) => {
+    make(path, 2);
+    copyFileSync(path, copy);
+    {
+      using log = open(path);
+      store(log, 3);
+      // Times are compared in milliseconds.
+      const { ctimeMs } = statSync(path);
+      while (statSync(path).ctimeMs < ctimeMs + 2) copyFileSync(copy, path);
+      assert.throws(
+        () => store(log, 1),
+        /overwritten or truncated while the coordinator was running/,
+      );
+    }
+    assert.deepEqual(readFileSync(path), readFileSync(copy));
+    assertIncomplete(path, "foreign-wal");
+  },
+);
+
+for (const suffix of ["", "-wal"]) {
+  withPaths(`nothing is stored after store.db${suffix} was truncated`, (path) => {
+    using log = open(path);
+    store(log, 3);
+    Deno.truncateSync(path + suffix, 8192);
+    assert.throws(() => store(log, 1), /truncated/);
+    assert.throws(() => log.file.maintain(), /truncated/);
+  });
+}
+
+withPaths("nothing is stored after the WAL was deleted, and what it held is saved", (path) => {
+  {
+    using log = open(path);
+    store(log, 3);
+    rmSync(`${path}-wal`);
+    assert.throws(() => store(log, 1), /store\.db-wal was deleted/);
+  }
+  assert.equal(lastSeqOf(path), 3);
+});
+
+withPaths("new times and permissions do no harm", (path) => {
+  using log = open(path);
+  const { ctimeMs } = statSync(path);
+  while (statSync(path).ctimeMs < ctimeMs + 2) Deno.utimeSync(path, 1, 1);
+  store(log, 1);
+  log.file.maintain();
+  assert.equal(log.failure, null);
+});
