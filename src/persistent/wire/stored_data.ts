@@ -11,6 +11,7 @@ import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
 import {
   address,
   array,
+  boolean,
   type Check,
   integer,
   nullable,
@@ -151,6 +152,8 @@ const entry = record<Omit<Entry, "messages"> & { readonly messages: readonly unk
   store: nullable(name),
   history: optional(storeHistory),
   leader,
+  isSnapshot: optional(boolean),
+  rosterIndex: optional(count),
 });
 
 const checkpoint = record<Checkpoint>({

@@ -174,7 +174,7 @@ withServer("if the servers have lost messages, the group goes on and says so", a
     await cp(copy, cluster.storeOf(0), { recursive: true });
   });
   await group.coordinators[0]!.complaint(/an older copy, which lacks messages that ada has/);
-  await ada!.complaint(/the coordinator has a different store/);
+  await ada!.complaint(/restored/);
   await tell(ada!, "msend later");
   await got(ada!, "later");
   assert.deepEqual(group.texts("ada"), ["lost", "later"]);

@@ -75,10 +75,20 @@ for (const server of [NATS_SERVER, OLD_SERVER]) {
     await get(3, entry(3));
     assert.equal(await until({ type: "get", index: 4 }), null);
     await until({ type: "purge", before: 1 });
-    assert.deepEqual(await until({ type: "bounds" }), { first: 1, last: 3 });
+    assert.deepEqual(await until({ type: "bounds" }), {
+      first: 1,
+      last: 3,
+      holes: 0,
+      isRestored: false,
+    });
     await until({ type: "purge", before: 3 });
     await get(2, null);
-    assert.deepEqual(await until({ type: "bounds" }), { first: 3, last: 3 });
+    assert.deepEqual(await until({ type: "bounds" }), {
+      first: 3,
+      last: 3,
+      holes: 0,
+      isRestored: false,
+    });
 
     const checkpoint = (store: string) => ({
       ...BEGINNING,

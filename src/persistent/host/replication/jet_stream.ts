@@ -11,13 +11,22 @@ import {
   type JetStreamClient,
   type JetStreamManager,
   jetstreamManager,
+  type StoredMsg,
   type StreamInfo,
 } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
 import { errors, type NatsConnection } from "@nats-io/transport-node";
 import type { Millis } from "../../../core/protocol/process.ts";
-import type { Pong } from "../../protocol/replication/entries.ts";
-import { type Call, StreamFailure } from "../../protocol/replication/tasks.ts";
+import type { Entry, Pong } from "../../protocol/replication/entries.ts";
+import {
+  type Bounds,
+  type Call,
+  type CheckpointKey,
+  MissingFailure,
+  type StoredCheckpoint,
+  StreamFailure,
+  type Unreadable,
+} from "../../protocol/replication/tasks.ts";
 import {
   decodeCheckpoint,
   decodeEntry,
@@ -30,8 +39,8 @@ import { codeOf, explain, Unusable } from "./nats_errors.ts";
 import { isOptionalSubject, StreamAdmin } from "./stream_admin.ts";
 import { entrySubject } from "./stream_config.ts";
 
-/** The one key of the bucket. */
-const KEY = "checkpoint";
+/** Every entry is published with this header, so a message without it is another program's. */
+const INDEX_HEADER = "Nats-Expected-Last-Sequence";
 
 /** How long a call may take; a ping, which waits for no disk, half as long. */
 const CALL_MS: Millis = 2000;
@@ -153,9 +162,17 @@ export class JetStream {
     if (call.type === "pause") return promise.then(() => null);
     (WRITES.has(call.type) ? this.#write(call) : this.#ask(call)).then(end, (error) => {
       const isConflict = CONFLICTS.includes(codeOf(error)!);
-      end(isConflict ? false : new StreamFailure(this.#link.problem ?? explain(error)));
+      end(isConflict ? false : this.#failureOf(call, error));
     });
     return promise;
+  }
+
+  #failureOf({ type }: Call, error: unknown): StreamFailure {
+    if (codeOf(error) === JetStreamApiCodes.StreamNotFound) {
+      const part = type === "getCheckpoint" || type === "putCheckpoint" ? "bucket" : "stream";
+      return new MissingFailure(`the ${part} ${this.#place.name} has been deleted`);
+    }
+    return new StreamFailure(this.#link.problem ?? explain(error));
   }
 
   /** Ends all calls, and the connection. */
@@ -183,7 +200,11 @@ export class JetStream {
     switch (call.type) {
       case "append": {
         // Without Nats-Msg-Id: 2.10 calls a repetition a duplicate while the first is only proposed.
-        const expect = { lastSequence: call.entry.index - 1 };
+        const lastSequence = call.entry.index - 1;
+        // A purge keeps the stream's last number, but not that of the subject.
+        const expect = call.entry.leader === null
+          ? { lastSequence, lastSubjectSequence: lastSequence }
+          : { lastSequence };
         const data = encodeEntry(call.entry);
         if (this.admin.mayOverflow) await this.admin.refuseOverflow(call.entry.index, data.length);
         const { seq } = await this.#client.publish(this.#subject, data, { expect });
@@ -192,28 +213,47 @@ export class JetStream {
       case "get": {
         this.admin.requireReadable();
         const stored = await this.#manager.direct.getMessage(name, { seq: call.index });
-        return stored && decoded(`entry ${call.index}`, decodeEntry, stored.data);
+        // A mirror may answer too, with what this stream had before it was deleted.
+        return stored?.header.last("Nats-Stream") === name ? entryOf(stored) : null;
       }
-      case "bounds": {
-        const { state } = await this.#manager.streams.info(name);
-        return { first: state.first_seq, last: state.last_seq };
+      case "locate": {
+        const query = { seq: call.index, next_by_subj: this.#subject };
+        return (await this.#manager.streams.getMessage(name, query))?.seq ?? null;
       }
+      case "bounds":
+        return boundsOf(await this.#manager.streams.info(name));
       case "purge":
         // Below 2, older servers delete everything.
         if (call.before > 1) await this.#manager.streams.purge(name, { seq: call.before });
         return null;
       case "getCheckpoint": {
-        const stored = await this.#bucket.get(KEY);
-        return stored && {
-          checkpoint: decoded("the checkpoint", decodeCheckpoint, stored.value),
-          revision: stored.revision,
-        };
+        const stored = await this.#readKey(call.key ?? "checkpoint");
+        return stored.checkpoint === undefined ? null : stored;
       }
-      case "putCheckpoint":
-        await this.#bucket.put(KEY, encodePlain(call.checkpoint), { previousSeq: call.revision });
+      case "putCheckpoint": {
+        const { key = "checkpoint", checkpoint, revision } = call;
+        const stored = revision === 0 ? await this.#readKey(key) : { revision };
+        if (stored.checkpoint !== undefined) return false;
+        await this.#bucket.put(key, encodePlain(checkpoint), { previousSeq: stored.revision ?? 0 });
         return true;
+      }
+      case "create":
+        await this.admin.create();
+        return null;
       case "ping":
         return await this.#ping(call.name);
+    }
+  }
+
+  /** A key that was deleted or overwritten has a revision, but no checkpoint. */
+  async #readKey(key: CheckpointKey): Promise<Partial<StoredCheckpoint>> {
+    const stored = await this.#bucket.get(key);
+    if (stored === null) return {};
+    const { value, revision } = stored;
+    try {
+      return { checkpoint: decodeCheckpoint(new Uint8Array(value)), revision };
+    } catch {
+      return { revision };
     }
   }
 
@@ -248,6 +288,27 @@ export class JetStream {
   #cancelAll(reason: string): void {
     for (const cancel of [...this.#cancels]) cancel(new StreamFailure(reason));
   }
+}
+
+function entryOf({ seq, data, header }: StoredMsg): Entry | Unreadable {
+  try {
+    const entry = decodeEntry(new Uint8Array(data));
+    if (entry.index === seq) return entry;
+  } catch {
+    // The header tells whether it ever was an entry.
+  }
+  return header.get(INDEX_HEADER) === `${seq - 1}` ? "damaged" : "foreign";
+}
+
+function boundsOf({ created, state }: StreamInfo): Bounds {
+  const { first_seq: first, last_seq: last, messages } = state;
+  return {
+    first,
+    last,
+    holes: messages === 0 ? 0 : last - first + 1 - messages,
+    // A cluster dates a restored stream to the restore. A single server keeps the original date.
+    isRestored: messages > 0 && Date.parse(created) > Date.parse(state.last_ts),
+  };
 }
 
 /** The library's buffers are views that it may reuse. */

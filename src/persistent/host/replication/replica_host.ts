@@ -198,6 +198,10 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     this.#reportStore();
   }
 
+  warn(reason: string): void {
+    this.#options.onEvent({ type: "warning", reason });
+  }
+
   #reportStore(): void {
     const failure = this.#options.jetStream.problem ?? this.#trouble;
     if (failure === this.#storeFailure) return;

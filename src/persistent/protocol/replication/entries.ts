@@ -1,9 +1,12 @@
 /**
- * What a replicated store consists of: a stream of entries, and one checkpoint beside it.
+ * What a replicated store consists of: a stream of entries, and a bucket with two checkpoints.
  *
  * An entry is what a coordinator made durable in one step. Entries never change, and each one is
  * appended on the condition that the stream ends where its author thinks it does. So whoever appends
  * has seen everything before: that alone keeps two coordinators from contradicting each other.
+ *
+ * The roster (the members, and the store's name and history) is stored twice, because an operator may
+ * delete either copy: the stream always has a snapshot entry, and the bucket has the latest change.
  *
  * @module
  */
@@ -54,10 +57,15 @@ export interface Entry extends Mark {
   readonly history?: StoreHistory | undefined;
   /** Only in the first entry of a term. */
   readonly leader: Leader | null;
+  /** It has the whole roster, and replaces whatever came before. Its messages and answers, if any, are
+   * copies of those in entries that were deleted. Earlier versions write none. */
+  readonly isSnapshot?: boolean | undefined;
+  /** The latest earlier entry that changed the roster, other than by a member's progress. It tells a
+   * reader whether missing entries matter. Earlier versions write none. */
+  readonly rosterIndex?: number | undefined;
 }
 
-/** What the entries up to a mark amount to, once their answers aren't needed any more. Of them, only
- * those with messages that somebody may need must stay in the stream. */
+/** What the entries up to a mark amount to, without their messages and answers. */
 export interface Checkpoint extends Mark {
   readonly term: string;
   /** Identifies the store; empty until a migration has filled it. */
@@ -88,6 +96,20 @@ export const BEGINNING: Mark = {
   prunedUpTo: 0,
 };
 
+/** The state of a store of which nothing is known. */
+export const UNKNOWN_STATE: Checkpoint = {
+  ...BEGINNING,
+  term: "",
+  store: "",
+  leader: null,
+  members: [],
+};
+
+/** Whether one mark was written after another. Indexes alone don't tell, since a restore reuses them. */
+export function isLater(one: Mark, other: Mark): boolean {
+  return one.time === other.time ? one.index > other.index : one.time > other.time;
+}
+
 /** The mark alone, so that keeping it keeps no messages. */
 export function markOf({ index, lastSeq, lastAt, time, answered, prunedUpTo }: Mark): Mark {
   return { index, lastSeq, lastAt, time, answered, prunedUpTo };
@@ -96,7 +118,21 @@ export function markOf({ index, lastSeq, lastAt, time, answered, prunedUpTo }: M
 /** An entry that follows a mark and changes nothing. */
 export function emptyEntry(before: Mark, term: string, time: Millis): Entry {
   return {
-    ...{ ...markOf(before), index: before.index + 1, time: Math.max(before.time, time), term },
-    ...{ messages: [], answers: [], members: [], removed: [], store: null, leader: null },
+    ...markOf(before),
+    index: before.index + 1,
+    time: Math.max(before.time, time),
+    term,
+    messages: [],
+    answers: [],
+    members: [],
+    removed: [],
+    store: null,
+    leader: null,
   };
+}
+
+/** A snapshot entry that follows a state. */
+export function snapshotEntry(state: Checkpoint, term: string, time: Millis): Entry {
+  const { members, store, history } = state;
+  return { ...emptyEntry(state, term, time), members, store, history, isSnapshot: true };
 }

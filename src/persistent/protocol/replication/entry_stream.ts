@@ -1,6 +1,6 @@
 /**
  * The stream of entries, over calls that fail and servers that lag: appends with a certain outcome,
- * reads, and finds entries without reading those between.
+ * reads, and finds entries without reading those between. Any entry may have been deleted or damaged.
  *
  * @module
  */
@@ -8,9 +8,11 @@
 import type { Millis } from "../../../core/protocol/process.ts";
 import { REPLICATION_LANDMARKS } from "../landmarks.ts";
 import { LOAD_BYTES, LOAD_MESSAGES } from "../loaded_messages.ts";
+import type { Message } from "../messages.ts";
+import type { Deletion } from "../store_history.ts";
 import { type Entry, type Mark, markOf } from "./entries.ts";
 import type { ReplicationLimits } from "./limits.ts";
-import { attempt, type Bounds, call, StreamFailure, type Task } from "./tasks.ts";
+import { attempt, type Bounds, call, MissingFailure, StreamFailure, type Task } from "./tasks.ts";
 
 /** The most entries to ask for at once. Each may have a megabyte, and a server drops a client that
  * leaves 64 MB unread. */
@@ -25,6 +27,12 @@ export interface StreamWorld {
   trouble(reason: string | null): void;
 }
 
+/** What follows a message: some messages without a gap, or else those that the stream has lost. */
+export interface Following {
+  readonly messages: readonly Message[];
+  readonly missing: Deletion | null;
+}
+
 /** The stream. Its tasks throw a {@linkcode StreamFailure} when their patience is over. */
 export class EntryStream {
   readonly #world: StreamWorld;
@@ -32,6 +40,11 @@ export class EntryStream {
   #marks: Mark[] = [];
   /** Entries before this one are known to be deleted. */
   #first = 1;
+  #holes = 0;
+  /** The indexes at which another program's messages were found. */
+  readonly #foreign = new Set<number>();
+  /** Null unless the stream didn't exist when its bounds were last asked for. */
+  #missing: MissingFailure | null = null;
   /** How many entries to ask for next. */
   #runLength = 2;
 
@@ -41,13 +54,17 @@ export class EntryStream {
 
   /** Where it begins and ends, or did a moment ago. */
   *bounds(): Task<Bounds> {
-    const bounds = yield* call("bounds", {});
-    this.#first = Math.max(this.#first, bounds.first);
+    const bounds = yield* attempt("bounds", {});
+    this.#missing = bounds instanceof MissingFailure ? bounds : null;
+    if (bounds instanceof StreamFailure) throw bounds;
+    this.#first = Math.max(1, bounds.first);
+    this.#holes = bounds.holes;
     this.#marks.splice(0, this.#countWhile(({ index }) => index < this.#first));
     return bounds;
   }
 
-  /** Appends an entry. Returns false if another coordinator has written meanwhile.
+  /** Appends an entry. Returns false if another coordinator has written meanwhile, or if the stream has
+   * lost its end. It may be stored all the same.
    *
    * Repeating it is safe, since only one attempt can find the stream's end where it is expected. If a
    * repetition is refused, the entry at that index shows whose it is. */
@@ -57,39 +74,76 @@ export class EntryStream {
       const outcome = yield* attempt("append", { entry });
       if (typeof outcome === "boolean" && (outcome || !isInDoubt)) return outcome;
       const found = outcome === false ? yield* attempt("get", { index: entry.index }) : outcome;
+      if (found === null && !(yield* this.#mayHave(entry.index - 1))) return false;
       if (found === null || found instanceof StreamFailure) {
         yield* this.#waitAfter(found ?? lacking(entry.index), since);
         continue;
       }
-      const isOwn = found.term === entry.term;
+      const isOwn = typeof found === "object" && found.term === entry.term;
       if (isOwn) REPLICATION_LANDMARKS.appendedUnheard.pass();
       return isOwn;
     }
   }
 
-  /** Reads an entry that has been appended; null if it has been deleted since. */
-  *get(index: number): Task<Entry | null> {
-    const since = this.#world.now();
-    while (index >= this.#first) {
+  *#mayHave(index: number): Task<boolean> {
+    const bounds = yield* attempt("bounds", {});
+    if (bounds instanceof StreamFailure) return true;
+    return bounds.first <= Math.max(1, index) && index <= bounds.last && bounds.holes === 0;
+  }
+
+  /** Reads an entry that has been appended; null if it has been deleted or damaged since. */
+  get(index: number): Task<Entry | null> {
+    return this.next(index, index);
+  }
+
+  /** Reads the first entry from `from` to `last` that is still there; null if none is. */
+  *next(from: number, last: number): Task<Entry | null> {
+    let since = this.#world.now();
+    for (let index = Math.max(from, this.#first); index <= last;) {
       const outcome = yield* attempt("get", { index });
-      if (outcome !== null && !(outcome instanceof StreamFailure)) return this.note(outcome);
-      // A server that lags doesn't have it either.
-      if (outcome === null) yield* this.bounds();
-      if (index >= this.#first) yield* this.#waitAfter(outcome ?? lacking(index), since);
+      if (isEntry(outcome)) return this.note(outcome);
+      if (outcome === "foreign") this.#foreign.add(index);
+      let next = typeof outcome === "string" ? index + 1 : index;
+      if (outcome === null) next = yield* this.skipDeleted(index, since);
+      if (next > index) {
+        index = next;
+        since = this.#world.now();
+      } else {
+        yield* this.#waitAfter(outcome instanceof StreamFailure ? outcome : lacking(index), since);
+      }
     }
     return null;
   }
 
-  /** Reads some entries from `from` on, up to `last` at most. None, if the first has been deleted. */
+  /** Where to go on when a server doesn't have an entry: at the same index, if that server may lag.
+   *
+   * @param since When the entry was first asked for. */
+  protected *skipDeleted(index: number, since: Millis): Task<number> {
+    const { last, holes } = yield* this.bounds();
+    if (index < this.#first) return this.#first;
+    // A server that can't read a block of its disk may still count the entries in it.
+    const isOverdue = this.#world.now() - since >= this.#world.limits.silenceMs;
+    if (index > last || holes === 0 && !isOverdue) return index;
+    return (yield* call("locate", { index })) ?? index + 1;
+  }
+
+  /** Whether all from `from` to `last` has been read, and found to be another program's. */
+  isForeign(from: number, last: number): boolean {
+    while (from <= last && this.#foreign.has(from)) from++;
+    return from > last;
+  }
+
+  /** Reads the next few entries from `from` to `last` that are still there. None, if none is. */
   *run(from: number, last: number): Task<Entry[]> {
-    if (from > last) return []; // A later leader has deleted all that this one knows of.
+    from = Math.max(from, this.#first);
+    if (from > last) return [];
     const length = Math.min(this.#runLength, last - from + 1);
     const outcomes = yield Array.from({ length }, (_, i) => ({ type: "get", index: from + i }));
     const entries: Entry[] = [];
     let load = 0;
-    for (const outcome of outcomes as readonly (Entry | StreamFailure | null)[]) {
-      const isThere = outcome !== null && !(outcome instanceof StreamFailure);
-      const entry = isThere ? this.note(outcome) : yield* this.get(from + entries.length);
+    for (const [i, outcome] of outcomes.entries()) {
+      if (from + i <= (entries.at(-1)?.index ?? 0)) continue; // Skipped as deleted.
+      const entry = isEntry(outcome) ? this.note(outcome) : yield* this.next(from + i, last);
       if (entry === null) break;
       entries.push(entry);
       for (const { payload } of entry.messages) {
@@ -100,7 +154,40 @@ export class EntryStream {
     return entries;
   }
 
-  /** The index of the first entry that is there and has reached something, by bisection. The entry
+  /** Reads what follows a message, which must be before the last one of `end`. */
+  *messagesAfter(after: number, end: Mark): Task<Following> {
+    const isBeyond = (mark: Mark) => mark.lastSeq > after;
+    // A member that catches up usually needs the entries after those that it got last.
+    const previous = this.#endingWith(after);
+    let entries = previous === undefined ? [] : yield* this.run(previous + 1, end.index);
+    if (!entries.some(isBeyond)) {
+      entries = yield* this.run(yield* this.find(isBeyond, end.index), end.index);
+    }
+    const messages: Message[] = [];
+    for (const entry of entries.filter(isBeyond)) {
+      const before = entry.lastSeq - entry.messages.length;
+      if (before > after + messages.length) {
+        if (messages.length > 0) break;
+        return { messages, missing: { first: after + 1, last: before } };
+      }
+      for (const message of entry.messages) {
+        if (message.seq > after + messages.length) messages.push(message);
+      }
+    }
+    const missing = messages.length > 0 ? null : { first: after + 1, last: end.lastSeq };
+    return { messages, missing };
+  }
+
+  /** The messages that are known to be missing just before an entry; null if none are. */
+  *missingBefore({ index, lastSeq, messages }: Entry): Task<Deletion | null> {
+    if (index > this.#first && this.#holes === 0) return null;
+    let previous: Entry | null = null;
+    while (previous === null && --index >= this.#first) previous = yield* this.get(index);
+    const missing = { first: (previous?.lastSeq ?? 0) + 1, last: lastSeq - messages.length };
+    return missing.first <= missing.last ? missing : null;
+  }
+
+  /** The index from which on the entries that are there have reached something, by bisection. The entry
    * `last` must have. */
   *find(hasReached: (mark: Mark) => boolean, last: number): Task<number> {
     const before = this.#countWhile((mark) => !hasReached(mark));
@@ -111,14 +198,14 @@ export class EntryStream {
       if (high <= low + 1) return low + 1;
       REPLICATION_LANDMARKS.bisected.pass();
       const middle = Math.floor((low + high) / 2);
-      const entry = yield* this.get(middle);
-      if (entry !== null && hasReached(entry)) high = middle;
-      else low = middle;
+      const entry = yield* this.next(middle, high - 1);
+      if (entry === null || hasReached(entry)) high = middle;
+      else low = entry.index;
     }
   }
 
   /** The latest entry known to end with this message; undefined if none is known. */
-  endingWith(seq: number): number | undefined {
+  #endingWith(seq: number): number | undefined {
     const mark = this.#marks[this.#countWhile(({ lastSeq }) => lastSeq <= seq) - 1];
     return mark?.lastSeq === seq ? mark.index : undefined;
   }
@@ -148,10 +235,14 @@ export class EntryStream {
   *#waitAfter(failure: StreamFailure, since: Millis): Task<void> {
     const { patienceMs, retryMs, silenceMs } = this.#world.limits;
     const waitedMs = this.#world.now() - since;
-    if (waitedMs >= patienceMs) throw failure;
+    if (this.#missing !== null || waitedMs >= patienceMs) throw this.#missing ?? failure;
     if (waitedMs >= silenceMs) this.#world.trouble(failure.message);
     yield* call("pause", { ms: retryMs });
   }
+}
+
+function isEntry(outcome: unknown): outcome is Entry {
+  return typeof outcome === "object" && outcome !== null && !(outcome instanceof StreamFailure);
 }
 
 function lacking(index: number): StreamFailure {

@@ -28,6 +28,9 @@ export interface ReplicationLimits {
   readonly aloofMs: Millis;
   /** How often the leader looks for what can be deleted. */
   readonly upkeepMs: Millis;
+  /** How long a deleted stream or bucket is left for an operator to restore, before it is created
+   * anew. Without the stream, the group waits that long. */
+  readonly recreateMs: Millis;
   /** An entry takes no further message beyond this size. */
   readonly entryBytes: number;
   /** The most answers to remember: a power of two. */
@@ -45,10 +48,11 @@ export const REPLICATION_LIMITS: ReplicationLimits = {
   pulseMs: 1000,
   aloofMs: 2500,
   upkeepMs: 5000,
+  recreateMs: 10_000,
   entryBytes: 256 * 1024,
   answersKept: ANSWERS_KEPT,
   marksKept: 16_384,
 };
 
-/** The largest entry: what NATS takes by default, less room for a header. */
+/** The largest entry: what NATS takes by default, less room for two headers. */
 export const MAX_ENTRY_BYTES = 1024 * 1024 - 128;

@@ -20,7 +20,7 @@ const MESSAGE_BYTES = 16;
 const ANSWER_BYTES = 12;
 const RECORD_BYTES = 132;
 
-/** The most that a history takes when it is encoded. */
+/** The most that a store's name and history take when they are encoded. */
 const HISTORY_BYTES = 64 * 1024;
 
 /** The most that a UTF-16 unit takes. */
@@ -75,8 +75,7 @@ export class OpenBatch {
 
   /** Adds a message, the answer to a request. */
   append(message: Message, request: string): void {
-    const bytes = MESSAGE_BYTES + bytesOf(message.sender) + message.payload.length;
-    this.#partFor(bytes, this.#entryBytes).messages.push(message);
+    this.#partFor(messageBytes(message), this.#entryBytes).messages.push(message);
     this.messages.push(message);
     this.remember(request, message.seq);
     this.#justAppended = message.seq;
@@ -86,14 +85,13 @@ export class OpenBatch {
   remember(request: string, seq: number): void {
     const part = this.#parts.at(-1)!;
     part.answers.push({ request, seq });
-    part.bytes += ANSWER_BYTES + bytesOf(request);
+    part.bytes += answerBytes(request);
     this.#seqs.set(request, seq);
   }
 
   /** Replaces a member's record; null removes it. */
   change(id: MemberId, record: MemberRecord | null): void {
-    const texts = [id, record?.session, record?.queued?.request, record?.address.host];
-    const bytes = texts.reduce((sum, text = "") => sum + bytesOf(text), RECORD_BYTES);
+    const bytes = recordBytes(id, record);
     // That a message came from a queue belongs to its entry, and no answer follows that needs room.
     const seq = this.#justAppended;
     const isOfMessage = seq !== null && record?.queued?.seq === seq;
@@ -104,7 +102,10 @@ export class OpenBatch {
 
   /** Replaces the store's name and history, no later than what is added afterwards. */
   saveHistory(store: string, history: StoreHistory): void {
-    const part = this.#partFor(HISTORY_BYTES, MAX_ENTRY_BYTES - ANSWER_MAX_BYTES);
+    const bytes = this.#parts.at(-1)!.naming === null ? HISTORY_BYTES : 0;
+    const part = bytes === 0
+      ? this.#parts.at(-1)!
+      : this.#partFor(bytes, MAX_ENTRY_BYTES - ANSWER_MAX_BYTES);
     this.naming = part.naming = { store, history };
   }
 
@@ -145,6 +146,42 @@ export class OpenBatch {
     part.bytes += bytes;
     return part;
   }
+}
+
+/** Adds to a snapshot entry as many of the latest answers and messages of some entries as fit. It gets
+ * only messages that lead up to its `lastSeq` without a gap, and that aren't pruned. */
+export function withCopies(snapshot: Entry, sources: readonly Entry[], limitBytes: number): Entry {
+  let room = limitBytes - HEAD_BYTES - RECORD_BYTES - HISTORY_BYTES;
+  for (const record of snapshot.members) room -= recordBytes(record.id, record);
+  const messages: Message[] = [];
+  const answers = new Map<string, Answer>();
+  for (const source of sources.toReversed()) {
+    for (const answer of source.answers.toReversed()) {
+      if (answers.has(answer.request) || answerBytes(answer.request) > room) continue;
+      room -= answerBytes(answer.request);
+      answers.set(answer.request, answer);
+    }
+    for (const message of source.messages.toReversed()) {
+      const isNext = message.seq === snapshot.lastSeq - messages.length;
+      if (!isNext || message.seq <= snapshot.prunedUpTo || messageBytes(message) > room) continue;
+      room -= messageBytes(message);
+      messages.push(message);
+    }
+  }
+  return { ...snapshot, messages: messages.reverse(), answers: [...answers.values()].reverse() };
+}
+
+function messageBytes({ sender, payload }: Message): number {
+  return MESSAGE_BYTES + bytesOf(sender) + payload.length;
+}
+
+function answerBytes(request: string): number {
+  return ANSWER_BYTES + bytesOf(request);
+}
+
+function recordBytes(id: MemberId, record: MemberRecord | null): number {
+  const texts = [id, record?.session, record?.queued?.request, record?.address.host];
+  return texts.reduce((sum, text = "") => sum + bytesOf(text), RECORD_BYTES);
 }
 
 function emptyPart(): Part {

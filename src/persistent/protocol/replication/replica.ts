@@ -18,17 +18,29 @@
 
 import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
+import { Backoff } from "../backoff.ts";
 import { Coordinator, type CoordinatorOptions } from "../coordinator.ts";
 import { REPLICATION_LANDMARKS } from "../landmarks.ts";
 import type { CoordinatorOutbox } from "../message_log.ts";
 import { latestTime } from "../td_rule.ts";
-import { BEGINNING, emptyEntry, type Leader, type Pong } from "./entries.ts";
+import { type Leader, type Pong, UNKNOWN_STATE } from "./entries.ts";
 import { EntryStream, type StreamWorld } from "./entry_stream.ts";
 import { GroupClock } from "./group_clock.ts";
-import { Ledger } from "./ledger.ts";
+import type { Ledger } from "./ledger.ts";
 import { REPLICATION_LIMITS, type ReplicationLimits } from "./limits.ts";
 import { ReplicatedLog } from "./replicated_log.ts";
-import { attempt, type Call, call, failureOf, StreamFailure, type Task, Tasks } from "./tasks.ts";
+import { type Salvage, StoreReader } from "./store_reader.ts";
+import { StoreUpkeep, type UpkeepWorld } from "./store_upkeep.ts";
+import {
+  attempt,
+  type Call,
+  call,
+  failureOf,
+  MissingFailure,
+  StreamFailure,
+  type Task,
+  Tasks,
+} from "./tasks.ts";
 import { Term, type TermWorld } from "./term.ts";
 
 /** How a replica works. */
@@ -55,6 +67,8 @@ export interface ReplicaOutbox {
   follow(leader: Leader | null): void;
   /** Why the store can't be used at the moment; null: it can again. */
   trouble(reason: string | null): void;
+  /** The store was found damaged, or has been repaired. */
+  warn(reason: string): void;
 }
 
 /** The parts of a replica that a simulated mistake replaces. */
@@ -63,6 +77,8 @@ export interface ReplicaParts {
   makeStream(world: StreamWorld): EntryStream;
   makeLog(ledger: Ledger, stream: EntryStream, entryBytes: number): ReplicatedLog;
   makeClock(): GroupClock;
+  makeUpkeep(world: UpkeepWorld): StoreUpkeep;
+  salvage(reader: StoreReader, ownTerm: string | null): Salvage;
 }
 
 /** The real parts. */
@@ -71,13 +87,9 @@ export const REPLICA_PARTS: ReplicaParts = {
   makeStream: (world) => new EntryStream(world),
   makeLog: (ledger, stream, entryBytes) => new ReplicatedLog(ledger, stream, entryBytes),
   makeClock: () => new GroupClock(),
+  makeUpkeep: (world) => new StoreUpkeep(world),
+  salvage: (reader, ownTerm) => reader.salvage(ownTerm),
 };
-
-/** What has been read of the store. */
-interface Copy {
-  readonly ledger: Ledger;
-  readonly stream: EntryStream;
-}
 
 /** A coordinator of a replicated store. */
 export class Replica {
@@ -89,7 +101,16 @@ export class Replica {
   readonly #clock: GroupClock;
   #address: Address;
   /** Null until it is read, and whenever it must be read anew. */
-  #copy: Copy | null = null;
+  #reader: StoreReader | null = null;
+  /** What it had read before that. */
+  #former: Ledger | undefined;
+  /** When it found that the stream doesn't exist, or has lost its end; null while that isn't so. */
+  #missingSince: Millis | null = null;
+  #damagedSince: Millis | null = null;
+  /** The latest term that it has led, and when it may ask for the next. */
+  #ledTerm: string | null = null;
+  #nextTermAt: Millis = -Infinity;
+  readonly #backoff = new Backoff();
   /** Its term, from when it asks for it; null while it follows. */
   #term: string | null = null;
   #terms = 0;
@@ -135,7 +156,7 @@ export class Replica {
 
   /** Another coordinator asks whether this one leads. */
   pinged(now: Millis): Pong {
-    return { term: this.#term, index: this.#copy?.ledger.mark.index ?? 0, time: this.#time(now) };
+    return { term: this.#term, index: this.#reader?.ledger.mark.index ?? 0, time: this.#time(now) };
   }
 
   /** Other coordinators reach this one at another address from now on. */
@@ -187,30 +208,46 @@ export class Replica {
       yield* this.#stayAloof();
       if (failure === null && this.#term !== null) return this.#lead();
       this.#term = null;
+      if (!(failure instanceof MissingFailure)) this.#missingSince = null;
       if (failure === null) continue;
       this.#tellLeader(null);
-      this.#tellTrouble(failure);
+      if (failure instanceof MissingFailure) yield* this.#recreate(failure);
+      else this.#tellTrouble(failure.message);
       yield* call("pause", { ms: this.#world.limits.pingMs });
     }
   }
 
+  /** NATS restores a snapshot only where no stream exists, so an operator gets time for that. */
+  *#recreate({ message }: MissingFailure): Task<void> {
+    const { recreateMs } = this.#world.limits;
+    this.#missingSince ??= this.#now;
+    if (this.#now - this.#missingSince < recreateMs) {
+      const seconds = Math.ceil(recreateMs / 1000);
+      return this.#tellTrouble(
+        `${message}: it is created anew unless restored within ${seconds} s`,
+      );
+    }
+    const outcome = yield* attempt("create", {});
+    if (outcome instanceof StreamFailure) this.#tellTrouble(`${message}, and ${outcome.message}`);
+  }
+
   *#followAndTakeOver(): Task<void> {
-    const copy = this.#copy ??= yield* this.#readCheckpoint();
-    if (copy === null) return void (yield* call("pause", { ms: this.#world.limits.retryMs }));
-    yield* this.#readToEnd(copy);
-    const { term, leader } = copy.ledger;
+    const reader = this.#reader ??= yield* this.#open();
+    if (reader === null) return void (yield* call("pause", { ms: this.#world.limits.retryMs }));
+    yield* this.#require(reader.readToEnd());
+    const { term, leader } = reader.ledger;
     if (leader !== null && leader.name !== this.#options.name) {
-      yield* this.#follow(copy, leader, term);
-      const { index } = copy.ledger.mark;
-      yield* this.#readToEnd(copy);
-      if (copy.ledger.mark.index > index) return; // It is alive after all, or already replaced.
+      yield* this.#follow(reader, leader, term);
+      const { index } = reader.ledger.mark;
+      yield* this.#require(reader.readToEnd());
+      if (reader.ledger.mark.index > index) return; // It is alive after all, or already replaced.
     }
     this.#tellLeader(null);
-    if (!this.#isAloof) yield* this.#takeOver(copy);
+    if (!this.#isAloof) yield* this.#takeOver(reader);
   }
 
   /** Returns when the leader seems to be gone, or this coordinator has been stopped. */
-  *#follow(copy: Copy, { name }: Leader, term: string): Task<void> {
+  *#follow(reader: StoreReader, { name }: Leader, term: string): Task<void> {
     const { pingMs, silenceMs } = this.#world.limits;
     let heardAt = this.#now;
     for (let wasAbsent = false;;) {
@@ -226,9 +263,10 @@ export class Replica {
       } else {
         if (pong.term !== term) return;
         this.#clock.heard(pong.time, askedAt, this.#now);
-        this.#tellLeader(copy.ledger);
+        this.#tellLeader(reader.ledger);
+        this.#damagedSince = null;
         this.#tellTrouble(null);
-        yield* this.#read(copy, pong.index);
+        yield* this.#require(reader.readTo(pong.index));
         heardAt = this.#now;
       }
       wasAbsent = pong === null;
@@ -236,87 +274,85 @@ export class Replica {
     }
   }
 
-  *#takeOver({ ledger, stream }: Copy): Task<void> {
+  *#takeOver(reader: StoreReader): Task<void> {
+    const { retryMs } = this.#world.limits;
+    yield* this.#require(reader.verify());
+    const salvage = this.#parts.salvage(reader, this.#ledTerm);
+    if (this.#mustWait(salvage)) return void (yield* call("pause", { ms: retryMs }));
     const { name, tdMs } = this.#options;
-    // After a power cut, the stream may have other entries than those that were read.
-    const last = ledger.mark.index === 0 ? null : yield* stream.get(ledger.mark.index);
-    if (last !== null && last.term !== ledger.term) throw this.#forget();
-    this.#term = `${name}-${++this.#terms}`;
-    const { lastAt, time } = ledger.mark;
-    const latest = latestTime({ lastAt, members: () => ledger.members() });
-    this.#clock.begin(Math.max(time, latest), this.#now);
-    const entry = {
-      ...emptyEntry(ledger.mark, this.#term, Math.floor(this.#time())),
-      leader: { name, address: this.#address, tdMs },
-    };
-    if (yield* stream.append(entry)) return ledger.apply(stream.note(entry));
+    const term = this.#term = `${name}-${++this.#terms}`;
+    const { lastAt, time, members } = salvage.state;
+    this.#clock.begin(Math.max(time, latestTime({ lastAt, members: () => members })), this.#now);
+    const leader = { name, address: this.#address, tdMs };
+    const start = { term, leader, time: Math.floor(this.#time()), name: term };
+    if (yield* reader.beginTerm(salvage, start)) {
+      this.#ledTerm = term;
+      this.#damagedSince = null;
+      if (salvage.problems.length > 0) this.#outbox.warn(describeSalvage(salvage));
+      return;
+    }
     REPLICATION_LANDMARKS.raceLost.pass();
     this.#term = null;
-    yield* call("pause", { ms: this.#world.limits.retryMs });
+    yield* call("pause", { ms: retryMs });
+  }
+
+  /** The previous leader knows most, so it gets the first chance to repair a store without loss. */
+  #mustWait({ state, loss }: Salvage): boolean {
+    if (loss === null) this.#damagedSince = null;
+    else if (state.term !== this.#ledTerm) {
+      this.#damagedSince ??= this.#now;
+      if (this.#now - this.#damagedSince < this.#world.limits.silenceMs) return true;
+    }
+    return this.#now < this.#nextTermAt;
   }
 
   // --- reading
 
-  /** The first coordinator writes the first checkpoint, and names the store after itself. Null if another
-   * one was faster. */
-  *#readCheckpoint(): Task<Copy | null> {
+  /** The first coordinator writes the first checkpoint, and names the store after itself. Null if the
+   * store must be read again. */
+  *#open(): Task<StoreReader | null> {
     const { name, seed } = this.#options;
-    const stream = this.#parts.makeStream(this.#world);
-    const stored = yield* call("getCheckpoint", {});
-    const checkpoint = stored?.checkpoint ??
-      { ...BEGINNING, term: "", store: name, leader: null, members: [] };
-    if (checkpoint.store === "") throw new StreamFailure("a migration to it hasn't finished");
-    if (stored === null) {
-      if ((yield* stream.bounds()).last > 0) throw new StreamFailure("its bucket is empty");
-      const isFirst = yield* call("putCheckpoint", { checkpoint, revision: 0 });
-      if (!isFirst) return null;
-    }
-    return { ledger: new Ledger(checkpoint, this.#world.limits, seed), stream };
+    const options = { limits: this.#world.limits, seed, former: this.#former };
+    const reader = yield* StoreReader.open(this.#parts.makeStream(this.#world), options);
+    this.#former = undefined;
+    if (!reader.isBlank) return reader;
+    const checkpoint = { ...UNKNOWN_STATE, store: name };
+    const isFirst = yield* call("putCheckpoint", { checkpoint, revision: 0 });
+    return isFirst ? yield* StoreReader.open(reader.stream, options) : null;
   }
 
-  /** A stream that seems shorter than what was read is usually that of a server that lags. */
-  *#readToEnd(copy: Copy): Task<void> {
-    const { silenceMs, retryMs } = this.#world.limits;
-    for (const since = this.#now;;) {
-      const { last } = yield* copy.stream.bounds();
-      if (last >= copy.ledger.mark.index) return yield* this.#read(copy, last);
-      if (this.#now - since >= silenceMs) throw this.#forget();
-      yield* call("pause", { ms: retryMs });
-    }
-  }
-
-  *#read({ ledger, stream }: Copy, last: number): Task<void> {
-    while (ledger.mark.index < last) {
-      const entries = yield* stream.run(ledger.mark.index + 1, last);
-      if (entries.length === 0) throw this.#forget();
-      for (const entry of entries) {
-        if (!ledger.isNext(entry)) throw this.#forget();
-        ledger.apply(entry);
-      }
-    }
-  }
-
-  /** The stream doesn't continue what has been read: this coordinator was away for too long, or the
-   * servers have lost something. It begins again at the checkpoint. */
-  #forget(): StreamFailure {
+  /** Begins again at the checkpoint if the stream doesn't continue what has been read: this coordinator
+   * was away for too long, or the stream has lost something. */
+  *#require(reading: Task<boolean>): Task<void> {
+    if (yield* reading) return;
     REPLICATION_LANDMARKS.readAnew.pass();
-    this.#copy = null;
-    return new StreamFailure("the stream lacks entries that it had; reading it anew");
+    this.#former = this.#reader!.latestLedger;
+    this.#reader = null;
+    throw new StreamFailure("the stream lacks entries that it had; reading it anew");
   }
 
   // --- leading
 
   #lead(): void {
-    const { ledger, stream } = this.#copy!;
+    const { ledger, stream } = this.#reader!;
+    const beganAt = this.#now;
     const log = this.#parts.makeLog(ledger, stream, this.#world.limits.entryBytes);
     const address = formatAddress(ledger.leader!.address);
     const world: TermWorld = {
-      ...{ ...this.#world, tdMs: this.#options.tdMs, ledger, stream, log },
+      ...this.#world,
+      tdMs: this.#options.tdMs,
+      ledger,
+      stream,
+      log,
+      warn: (reason) => this.#outbox.warn(reason),
       time: (now) => this.#time(now),
       isTroubled: () => this.#trouble !== null,
       hasMoved: () => formatAddress(this.#address) !== address,
       run: (task) => this.#tasks.run(task),
       end: () => {
+        // Whatever keeps ending terms must not fill the stream with new ones.
+        if (this.#now - beganAt >= this.#world.limits.silenceMs) this.#backoff.reset();
+        this.#nextTermAt = this.#backoff.after(beganAt);
         this.#term = null;
         this.#tellLeader(null);
         this.#tasks.run(this.#standBy());
@@ -329,6 +365,7 @@ export class Replica {
       new Term(
         world,
         this.#parts.makeCoordinator({ ...this.#options, log, epoch }, outbox, this.#time()),
+        this.#parts.makeUpkeep(world),
       )
     );
   }
@@ -345,4 +382,13 @@ export class Replica {
     this.#trouble = reason;
     this.#outbox.trouble(reason);
   }
+}
+
+/** What was wrong with a store, and how a term has gone on from it. */
+function describeSalvage({ state, loss, problems }: Salvage): string {
+  const found = problems.join(", and ");
+  if (state.store === "") return `${found}: the group goes on as a new store`;
+  if (loss === null) return `${found}: the store has been repaired`;
+  const lost = loss.upTo > loss.after ? `, at least up to ${loss.upTo},` : ", if there were any,";
+  return `${found}: messages after ${loss.after}${lost} are lost, and members are told`;
 }

@@ -13,11 +13,12 @@ import { REPLICATION_LANDMARKS } from "../landmarks.ts";
 import { LoadedMessages } from "../loaded_messages.ts";
 import type { MemberRecord, MessageLog } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
-import type { StoreHistory } from "../store_history.ts";
+import { type Deletion, recordDeletion, type StoreHistory } from "../store_history.ts";
+import { type Entry, snapshotEntry } from "./entries.ts";
 import type { EntryStream } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";
 import { OpenBatch } from "./open_batch.ts";
-import { call, StreamFailure, type Task } from "./tasks.ts";
+import type { Task } from "./tasks.ts";
 
 /** The first message since any time from `from` to `to`. */
 interface Finding {
@@ -41,12 +42,17 @@ export class ReplicatedLog implements MessageLog {
   #findings: Finding[] = [];
   #batch: OpenBatch;
   #answersBefore: Millis = 0;
+  /** Messages that were found missing, and that the history doesn't have yet. */
+  #missing: Deletion[] = [];
+  #snapshotIndex: number;
+  #needsSnapshot = false;
 
-  /** For the term of the ledger's latest entry. */
+  /** For the term that the ledger's latest entry has begun. */
   constructor(ledger: Ledger, stream: EntryStream, entryBytes: number) {
     this.#ledger = ledger;
     this.#stream = stream;
     this.#term = ledger.term;
+    this.#snapshotIndex = ledger.mark.index;
     this.#entryBytes = entryBytes;
     this.#batch = new OpenBatch(entryBytes);
   }
@@ -77,7 +83,45 @@ export class ReplicatedLog implements MessageLog {
     return lastSeq - prunedUpTo;
   }
 
+  /** Answers from before this time aren't needed any more. */
+  get answersBefore(): Millis {
+    return this.#answersBefore;
+  }
+
+  /** The latest snapshot entry. */
+  get snapshotIndex(): number {
+    return this.#snapshotIndex;
+  }
+
+  /** Whether there is something to write that no input has caused. */
+  get isDue(): boolean {
+    return this.#needsSnapshot || this.#missing.length > 0;
+  }
+
   // --- writing
+
+  /** The next write ends with a snapshot entry. */
+  requestSnapshot(): void {
+    this.#needsSnapshot = true;
+  }
+
+  /** Records the messages that were found missing, and returns them. Only during a turn: between two,
+   * the history of a batch that is being written would be overlooked. */
+  recordMissing(): Deletion[] {
+    const recorded: Deletion[] = [];
+    for (const missing of this.#missing.splice(0)) {
+      const { last } = missing;
+      const first = Math.max(missing.first, this.#ledger.mark.prunedUpTo + 1);
+      if (first > last || this.#isRecorded(first, last)) continue;
+      recordDeletion(this, { first, last });
+      recorded.push({ first, last });
+    }
+    return recorded;
+  }
+
+  #isRecorded(first: number, last: number): boolean {
+    return this.history.deletions.some((known) => known.first <= first && last <= known.last);
+  }
 
   saveHistory(store: string, history: StoreHistory): void {
     this.#batch.saveHistory(store, history);
@@ -111,14 +155,23 @@ export class ReplicatedLog implements MessageLog {
    * @param isForced Whether to write even an empty batch, which proves that nobody has taken over. */
   *write(time: Millis, isForced: boolean): Task<boolean> {
     const { mark } = this.#ledger;
-    if (!isForced && !this.#batch.changes(mark)) return true;
-    if (this.#batch.isLarge) REPLICATION_LANDMARKS.batchCut.pass();
-    const entries = this.#batch.entries(mark, this.#term, time);
-    this.#batch = new OpenBatch(this.#entryBytes);
-    for (const entry of entries) {
-      if (!(yield* this.#stream.append(entry))) return false;
-      this.#ledger.apply(this.#stream.note(entry));
+    if (isForced || this.#batch.changes(mark)) {
+      if (this.#batch.isLarge) REPLICATION_LANDMARKS.batchCut.pass();
+      const entries = this.#batch.entries(mark, this.#term, time);
+      this.#batch = new OpenBatch(this.#entryBytes);
+      for (const entry of entries) if (!(yield* this.#append(entry))) return false;
     }
+    if (!this.#needsSnapshot) return true;
+    if (!(yield* this.#append(snapshotEntry(this.#ledger.state, this.#term, time)))) return false;
+    this.#snapshotIndex = this.#ledger.mark.index;
+    this.#needsSnapshot = false;
+    return true;
+  }
+
+  *#append(contents: Entry): Task<boolean> {
+    const entry = { ...contents, rosterIndex: this.#ledger.rosterIndex };
+    if (!(yield* this.#stream.append(entry))) return false;
+    this.#ledger.apply(this.#stream.note(entry));
     return true;
   }
 
@@ -142,28 +195,31 @@ export class ReplicatedLog implements MessageLog {
     const { lastSeq, prunedUpTo } = this.#ledger.mark;
     const from = Math.max(after, prunedUpTo);
     const messages = this.#loaded.after(from, maxMessages, maxBytes);
-    if (messages === null && from < lastSeq) this.wanted.add(from);
+    const isWanted = messages === null && from < lastSeq && !this.#isRecorded(from + 1, from + 1);
+    if (isWanted) this.wanted.add(from);
     return messages ?? [];
   }
 
   /** Fetches the messages above a number, unless they are at hand or gone. */
   *load(after: number): Task<void> {
-    const { index, lastSeq, prunedUpTo } = this.#ledger.mark;
-    if (after < prunedUpTo || after >= lastSeq || this.#loaded.after(after, 1, 0) !== null) return;
-    // A member that catches up usually needs the entries after those that it got last.
-    const previous = this.#stream.endingWith(after);
-    if (previous !== undefined && (yield* this.#loadFrom(previous + 1, index, after))) return;
-    const from = yield* this.#stream.find((mark) => mark.lastSeq > after, index);
-    if ((yield* this.#loadFrom(from, index, after)) || after < this.#ledger.mark.prunedUpTo) return;
-    throw new StreamFailure(`message ${after + 1} has been deleted from the stream`);
+    const { mark } = this.#ledger;
+    if (after < mark.prunedUpTo || after >= mark.lastSeq) return;
+    if (this.#loaded.after(after, 1, 0) !== null) return;
+    const { messages, missing } = yield* this.#stream.messagesAfter(after, mark);
+    if (missing === null) this.#loaded.add(messages);
+    else this.#missing.push(missing);
   }
 
-  *#loadFrom(from: number, last: number, after: number): Task<boolean> {
-    const entries = yield* this.#stream.run(from, last);
-    const messages = entries.flatMap(({ messages }) => messages).filter(({ seq }) => seq > after);
-    if (messages[0]?.seq !== after + 1) return false;
-    this.#loaded.add(messages);
-    return true;
+  /** Finds out whether the oldest messages that somebody may need are missing. */
+  *checkOldest(): Task<void> {
+    const oldest = yield* this.#stream.next(1, this.#ledger.mark.index);
+    if (oldest !== null) yield* this.#checkBefore(oldest);
+  }
+
+  *#checkBefore(entry: Entry): Task<void> {
+    const missing = yield* this.#stream.missingBefore(entry);
+    if (missing === null || missing.last <= this.#ledger.mark.prunedUpTo) return;
+    this.#missing.push(missing);
   }
 
   firstSince(at: Millis): number {
@@ -180,38 +236,17 @@ export class ReplicatedLog implements MessageLog {
     const { index, lastSeq, lastAt } = this.#ledger.mark;
     if (lastSeq === 0 || at > lastAt) return;
     let finding = this.#findings.find(({ from, to }) => from <= at && at <= to);
-    while (finding === undefined) {
-      const entry = yield* this.#stream.get(
-        yield* this.#stream.find((mark) => mark.lastAt >= at, index),
-      );
-      if (entry === null) continue; // Deleted just now.
+    if (finding === undefined) {
+      const from = yield* this.#stream.find((mark) => mark.lastAt >= at, index);
+      const entry = yield* this.#stream.next(from, index);
+      if (entry === null) return; // The stream has lost its end, so the next append is refused.
+      // A member that goes on from here must be told of messages that it would have got.
+      yield* this.#checkBefore(entry);
       const message = entry.messages.find((message) => message.at >= at);
       // Without one, the message was in an entry that is deleted.
       finding = { from: at, to: message?.at ?? at, seq: message?.seq ?? entry.lastSeq + 1 };
     }
     const others = this.#findings.filter((other) => other !== finding);
     this.#findings = [finding, ...others.slice(0, FINDINGS_KEPT - 1)];
-  }
-
-  // --- deleting
-
-  /** Writes a later checkpoint if there is one, and deletes the entries that nobody needs any more.
-   * That is safe even if another coordinator has taken over: it needs no more than this one. */
-  *clean(firstIndex: number): Task<void> {
-    const checkpoint = this.#ledger.checkpoint(this.#answersBefore);
-    if (checkpoint === undefined || checkpoint.index <= firstIndex) return;
-    const stored = yield* call("getCheckpoint", {});
-    if (stored === null) return; // A server that lags has answered.
-    if (stored.checkpoint.index < checkpoint.index) {
-      if (!(yield* call("putCheckpoint", { checkpoint, revision: stored.revision }))) return;
-    }
-    const { index, lastSeq, prunedUpTo } = this.#ledger.mark;
-    const needed = lastSeq === 0
-      ? index
-      : yield* this.#stream.find((mark) => mark.lastSeq > prunedUpTo, index);
-    const before = Math.min(checkpoint.index, needed);
-    if (before <= Math.max(1, firstIndex)) return;
-    REPLICATION_LANDMARKS.purged.pass();
-    yield* call("purge", { before });
   }
 }

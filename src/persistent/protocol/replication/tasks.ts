@@ -12,18 +12,23 @@ import type { Checkpoint, Entry, Pong } from "./entries.ts";
 /** What can be asked, and how it is answered. Whatever is read may be out of date, and a call that
  * has failed may still take effect, at any later time. */
 export interface Calls {
-  /** Appends an entry if the stream ends just before its index. False if it seems to end elsewhere. */
+  /** Appends an entry if the stream ends just before its index and, unless the entry begins a term, still
+   * has the entry there. False if that doesn't seem to be so. */
   append: { readonly words: { readonly entry: Entry }; readonly outcome: boolean };
   /** Reads an entry; null if the server that answers doesn't have it. */
-  get: { readonly words: { readonly index: number }; readonly outcome: Entry | null };
+  get: { readonly words: { readonly index: number }; readonly outcome: Entry | Unreadable | null };
+  /** The lowest index from this one on that the stream's leader can read; null if there is none. */
+  locate: { readonly words: { readonly index: number }; readonly outcome: number | null };
   /** Where the stream begins and ends. */
   bounds: { readonly words: unknown; readonly outcome: Bounds };
   /** Deletes the entries before an index. */
   purge: { readonly words: { readonly before: number }; readonly outcome: null };
-  /** Reads the checkpoint; null if there is none. */
-  getCheckpoint: { readonly words: unknown; readonly outcome: StoredCheckpoint | null };
+  /** Reads a checkpoint; null if there is none, or if it is damaged. */
+  getCheckpoint: { readonly words: Keyed; readonly outcome: StoredCheckpoint | null };
   /** Replaces the checkpoint of this revision, 0 for none. False if there is another one. */
-  putCheckpoint: { readonly words: StoredCheckpoint; readonly outcome: boolean };
+  putCheckpoint: { readonly words: Keyed & StoredCheckpoint; readonly outcome: boolean };
+  /** Creates the stream and the bucket, unless they exist. */
+  create: { readonly words: unknown; readonly outcome: null };
   /** Asks another coordinator. Null if the servers have no connection to it. */
   ping: { readonly words: { readonly name: string }; readonly outcome: Pong | null };
   /** Waits. */
@@ -34,6 +39,22 @@ export interface Calls {
 export interface Bounds {
   readonly first: number;
   readonly last: number;
+  /** How many entries between them have been deleted. */
+  readonly holes: number;
+  /** Whether the stream was created after its last entry was stored, as only a restore can do. */
+  readonly isRestored: boolean;
+}
+
+/** A message in the stream that is no entry: a coordinator's that was damaged, or another program's. */
+export type Unreadable = "damaged" | "foreign";
+
+/** The keys of the bucket. The entries after `checkpoint` have all answers that are still needed.
+ * `latest` has the latest change of the roster. */
+export type CheckpointKey = "checkpoint" | "latest";
+
+interface Keyed {
+  /** `checkpoint`, if left out. */
+  readonly key?: CheckpointKey;
 }
 
 /** A checkpoint, and a number that is different for each one that is written. */
@@ -50,6 +71,9 @@ export type Call = { [Type in keyof Calls]: { readonly type: Type } & Calls[Type
 /** The outcome of a call that got no answer in time, or an error. Its message is a sentence for
  * users. */
 export class StreamFailure extends Error {}
+
+/** The stream or the bucket doesn't exist. */
+export class MissingFailure extends StreamFailure {}
 
 /** Work that yields calls which may run side by side, and ends with a `T`. */
 export type Task<T> = Generator<readonly Call[], T, readonly unknown[]>;
@@ -75,13 +99,13 @@ export function* call<Type extends keyof Calls>(
   return outcome;
 }
 
-/** Does a task. Returns why it failed, or null. */
-export function* failureOf(task: Task<unknown>): Task<string | null> {
+/** Does a task. Returns its failure, or null. */
+export function* failureOf(task: Task<unknown>): Task<StreamFailure | null> {
   try {
     yield* task;
     return null;
   } catch (error) {
-    if (error instanceof StreamFailure) return error.message;
+    if (error instanceof StreamFailure) return error;
     throw error;
   }
 }

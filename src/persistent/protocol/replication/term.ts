@@ -13,18 +13,14 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import type { Coordinator, CoordinatorCore, MemberView } from "../coordinator.ts";
 import { REPLICATION_LANDMARKS } from "../landmarks.ts";
 import { isStart, type MemberId, type Request } from "../messages.ts";
-import type { LogPosition } from "../store_history.ts";
-import type { EntryStream, StreamWorld } from "./entry_stream.ts";
-import type { Ledger } from "./ledger.ts";
+import type { Deletion, LogPosition } from "../store_history.ts";
 import type { ReplicatedLog } from "./replicated_log.ts";
+import type { StoreUpkeep, UpkeepWorld } from "./store_upkeep.ts";
 import { call, failureOf, type Task } from "./tasks.ts";
 
 /** What a term needs of its coordinator. */
-export interface TermWorld extends StreamWorld {
+export interface TermWorld extends UpkeepWorld {
   readonly tdMs: Millis;
-  readonly ledger: Ledger;
-  readonly stream: EntryStream;
-  readonly log: ReplicatedLog;
   /** Takes a reading of the host's clock. Returns the group's time. */
   time(now?: Millis): Millis;
   /** Whether the host was told that the store can't be used. */
@@ -48,6 +44,7 @@ interface Input {
 export class Term implements CoordinatorCore {
   readonly #world: TermWorld;
   readonly #core: Coordinator;
+  readonly #upkeep: StoreUpkeep;
   #inputs: Input[] = [];
   /** Who waits for the proof that this coordinator still leads. */
   #confirmations: (() => void)[] = [];
@@ -60,9 +57,10 @@ export class Term implements CoordinatorCore {
   #isOver = false;
 
   /** @param core Has the world's log as its store, and the group's time as its clock. */
-  constructor(world: TermWorld, core: Coordinator) {
+  constructor(world: TermWorld, core: Coordinator, upkeep: StoreUpkeep) {
     this.#world = world;
     this.#core = core;
+    this.#upkeep = upkeep;
     world.run(this.#keepUp());
   }
 
@@ -76,7 +74,7 @@ export class Term implements CoordinatorCore {
   get deadline(): Millis {
     if (this.#isInTurn || this.#isOver) return Infinity;
     const now = this.#world.now();
-    if (this.#inputs.length > 0 || this.#isForced) return now;
+    if (this.#inputs.length > 0 || this.#isForced || this.#world.log.isDue) return now;
     return now + this.#core.deadline - this.#world.time();
   }
 
@@ -181,7 +179,7 @@ export class Term implements CoordinatorCore {
     this.#isInTurn = false;
     if (failure !== null) {
       REPLICATION_LANDMARKS.leaderGaveUp.pass();
-      this.#world.trouble(failure);
+      this.#world.trouble(failure.message);
       this.#isOver = true;
     }
     // Followers relay requests to the address in the term's first entry, so a new one needs a new term.
@@ -201,6 +199,7 @@ export class Term implements CoordinatorCore {
       handle(time);
     }
     this.#core.tick(time);
+    const deletions = log.recordMissing();
     const isForced = this.#isForced;
     this.#isForced = false;
     const { index } = ledger.mark;
@@ -210,6 +209,8 @@ export class Term implements CoordinatorCore {
       return;
     }
     if (ledger.mark.index > index) this.#world.trouble(null);
+    for (const deletion of deletions) this.#world.warn(describeDeletion(deletion));
+    yield* this.#upkeep.saveRoster();
     this.#core.endTurn(this.#world.time());
     for (const onConfirmed of this.#confirmations.splice(0)) onConfirmed();
     if (log.wanted.size > 0 && !this.#isLoading) this.#world.run(this.#load());
@@ -224,7 +225,7 @@ export class Term implements CoordinatorCore {
     const [after] = log.wanted;
     const failure = yield* failureOf(log.load(after!));
     if (failure !== null && !this.#isOver) {
-      this.#world.trouble(failure);
+      this.#world.trouble(failure.message);
       yield* call("pause", { ms: limits.silenceMs });
     }
     log.wanted.delete(after!);
@@ -243,12 +244,14 @@ export class Term implements CoordinatorCore {
   }
 
   *#lookAfterStream(): Task<void> {
-    const { stream, ledger, log } = this.#world;
-    const { index } = ledger.mark;
-    const { first, last } = yield* stream.bounds();
-    // An idle leader wouldn't notice otherwise that it has been replaced.
-    if (last < index || last > ledger.mark.index) this.#isForced = true;
-    if (log.kept > 1) yield* this.#lookUpTd(ledger.mark.lastAt); // What pruning goes by.
-    yield* log.clean(first);
+    const { ledger, log } = this.#world;
+    // An idle leader wouldn't notice otherwise that it has been replaced, or the stream purged.
+    if (!(yield* this.#upkeep.run())) this.#isForced = true;
+    else if (log.kept > 1) yield* this.#lookUpTd(ledger.mark.lastAt); // What pruning goes by.
   }
+}
+
+function describeDeletion({ first, last }: Deletion): string {
+  const what = first === last ? `message ${first} is` : `messages ${first} to ${last} are`;
+  return `${what} missing from the stream: members that still need any are told, and go on`;
 }

@@ -8,10 +8,9 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import { Coordinator, type CoordinatorOptions } from "../../protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../../protocol/message_log.ts";
 import type { Request } from "../../protocol/messages.ts";
-import type { Entry } from "../../protocol/replication/entries.ts";
 import { EntryStream } from "../../protocol/replication/entry_stream.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
-import { call, type Task } from "../../protocol/replication/tasks.ts";
+import type { Task } from "../../protocol/replication/tasks.ts";
 import type { PersistentBug } from "../persistent_bugs.ts";
 import { type PersistentMakers, REAL_PROTOCOLS } from "../persistent_simulation_options.ts";
 import type { SendCall, ServerCall } from "./replication_options.ts";
@@ -138,9 +137,9 @@ class CurtCoordinator extends Coordinator {
 
 /** Believes the first server that answers. */
 class CredulousStream extends EntryStream {
-  override *get(index: number): Task<Entry | null> {
-    const entry = yield* call("get", { index });
-    return entry === null ? null : this.note(entry);
+  // deno-lint-ignore require-yield
+  protected override *skipDeleted(index: number): Task<number> {
+    return index + 1;
   }
 }
 

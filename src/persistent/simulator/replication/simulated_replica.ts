@@ -104,6 +104,7 @@ export class SimulatedReplica implements TermProcess {
         },
         follow: (leader) => this.#follow(leader),
         trouble: (reason) => this.trouble = reason,
+        warn: () => {}, // The checkers judge what members are told.
       },
       this.now(),
       this.#parts(),

@@ -13,8 +13,7 @@ import type { Random } from "../../../core/protocol/random.ts";
 import type { Entry } from "../../protocol/replication/entries.ts";
 import { StreamFailure } from "../../protocol/replication/tasks.ts";
 import type { PersistentSimulation } from "../persistent_simulation.ts";
-import type { ServerCall } from "./replication_options.ts";
-import { type StreamState, StreamStates } from "./stream_states.ts";
+import { type Read, read, type StoreState, StreamStates, type Write } from "./stream_states.ts";
 
 /** What isn't on disk gets there within this time, on servers that don't sync each write. */
 const SYNC_INTERVAL_MS: Millis = 120_000;
@@ -31,9 +30,6 @@ export interface Server {
   behindSince: Millis;
   behindUntil: Millis;
 }
-
-type Write = Extract<ServerCall, { type: "append" | "putCheckpoint" | "purge" }>;
-type Read = Extract<ServerCall, { type: "get" | "bounds" | "getCheckpoint" }>;
 
 /** A call that has reached a server. */
 export interface Arrived<Type = Write | Read> {
@@ -92,7 +88,10 @@ export class SimulatedServers {
     if (server.outage === "crashed") return;
     const { type } = arrived.call;
     if (server.outage === "stopped" || this.isUnlucky()) this.#holdUp(server, arrived);
-    else if (type === "get" || type === "bounds" || type === "getCheckpoint") {
+    else if (type === "locate") {
+      const hasLeader = this.#leader !== null && server.outage !== "cut";
+      if (hasLeader) arrived.answer(read(this.#states.latest, arrived.call as Read));
+    } else if (type === "get" || type === "bounds" || type === "getCheckpoint") {
       arrived.answer(this.#read(this.#stateFor(server), arrived.call as Read));
     } else this.#write(server, arrived as Arrived<Write>);
   }
@@ -107,15 +106,13 @@ export class SimulatedServers {
 
   // --- reads
 
-  #read(state: StreamState, call: Read): unknown {
+  #read(state: StoreState, call: Read): unknown {
     if (state !== this.#states.latest) this.#world.counts.staleReads++;
-    if (call.type === "get") return this.#states.entry(state, call.index);
-    if (call.type === "getCheckpoint") return this.#states.checkpoint(state);
-    return { first: state.first, last: state.last };
+    return read(state, call);
   }
 
   /** What the server has that answers a client of this one: any that it is connected to. */
-  #stateFor(own: Server): StreamState {
+  #stateFor(own: Server): StoreState {
     const { time: { nowMs }, options: { faults: { lagRate, lagMaxMs } } } = this.#world;
     const server = own.outage === "cut" ? own : this.#pick(this.#connected)!;
     if (nowMs < server.behindUntil) return this.#states.at(server.behindSince);
@@ -136,7 +133,8 @@ export class SimulatedServers {
       counts.failedCommits++;
       return arrived.answer(new StreamFailure("the disk is full"));
     }
-    if (!this.#isExpected(call)) return arrived.answer(false);
+    const verdict = this.#states.check(call);
+    if (verdict !== true) return arrived.answer(verdict);
     const isChecked = call.type === "append" && !call.isUnconditional;
     if (isChecked && this.#underWay !== null) {
       this.#underWay.refused++;
@@ -156,27 +154,14 @@ export class SimulatedServers {
     });
   }
 
-  #isExpected(call: Write): boolean {
-    const { last, revision } = this.#states.latest;
-    if (call.type === "append") return call.isUnconditional ?? call.entry.index === last + 1;
-    return call.type === "purge" || call.revision === revision;
-  }
-
-  #apply({ call, hasFailed }: Arrived<Write>): boolean | null {
+  #apply({ call, hasFailed }: Arrived<Write>): unknown {
     const { time, counts } = this.#world;
-    if (!this.#isExpected(call)) return false;
-    if (call.type === "purge") {
-      this.#states.purge(call.before, time.nowMs);
-      return null;
-    }
-    if (call.type === "putCheckpoint") this.#states.putCheckpoint(call.checkpoint, time.nowMs);
-    else {
-      const entry = { ...call.entry, index: this.#states.latest.last + 1 };
+    const outcome = this.#states.write(call, time.nowMs);
+    if (call.type === "append" && outcome === true) {
       if (hasFailed) counts.lateAppends++;
-      this.#states.append(entry, time.nowMs);
-      this.#observer.stored(entry);
+      this.#observer.stored({ ...call.entry, index: this.#states.latest.stream!.last });
     }
-    return true;
+    return outcome;
   }
 
   // --- faults
@@ -197,7 +182,7 @@ export class SimulatedServers {
     }
     if (options.faults.isSynced) return;
     this.#states.loseAfter(this.#random.between(Math.max(0, nowMs - SYNC_INTERVAL_MS), nowMs));
-    this.#observer.lostAfter(this.#states.latest.last);
+    this.#observer.lostAfter(this.#states.latest.stream?.last ?? 0);
   }
 
   /** Writes fail until then. */

@@ -6,62 +6,178 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import type { Checkpoint, Entry } from "../../protocol/replication/entries.ts";
-import type { Bounds, StoredCheckpoint } from "../../protocol/replication/tasks.ts";
+import type { Entry } from "../../protocol/replication/entries.ts";
+import {
+  type Call,
+  type CheckpointKey,
+  MissingFailure,
+  StreamFailure,
+  type Unreadable,
+} from "../../protocol/replication/tasks.ts";
 import { decodeCheckpoint, decodeEntry, encodeEntry, encodePlain } from "../../wire/stored_data.ts";
 
-/** The stream and the bucket, from some moment on. */
-export interface StreamState extends Bounds {
+/** A call that changes the store, and one that doesn't. */
+export type Write = Extract<Call, { type: "append" | "putCheckpoint" | "purge" | "create" }> & {
+  readonly isUnconditional?: true;
+  /** The previous entry needn't exist. */
+  readonly ignoresPurge?: true;
+};
+export type Read = Extract<Call, { type: "get" | "locate" | "bounds" | "getCheckpoint" }>;
+
+/** The stream at some moment. */
+export interface StreamState {
+  /** By index - 1. States share the array, so it may have more. */
+  readonly slots: (Uint8Array | Unreadable)[];
+  readonly first: number;
+  readonly last: number;
+  /** The deleted indexes from `first` to `last`. */
+  readonly holes: readonly number[];
+  readonly isRestored: boolean;
+}
+
+/** The bucket at some moment. */
+export type BucketState = Partial<
+  Record<CheckpointKey, { readonly bytes: Uint8Array; readonly revision: number }>
+>;
+
+/** The stream and the bucket, from some moment on; null for one that doesn't exist. */
+export interface StoreState {
   readonly since: Millis;
-  /** Of the checkpoint; 0 if there is none. */
-  readonly revision: number;
+  readonly stream: StreamState | null;
+  readonly bucket: BucketState | null;
 }
 
 /** All states. */
 export class StreamStates {
-  readonly #entries: Uint8Array[] = [];
-  readonly #checkpoints: Uint8Array[] = [];
-  readonly #states: StreamState[] = [{ since: -Infinity, first: 1, last: 0, revision: 0 }];
+  readonly #states: StoreState[] = [{ since: -Infinity, stream: emptyStream(), bucket: {} }];
+  #revisions = 0;
 
-  get latest(): StreamState {
+  get latest(): StoreState {
     return this.#states.at(-1)!;
   }
 
   /** The state at a moment. */
-  at(time: Millis): StreamState {
+  at(time: Millis): StoreState {
     return this.#states.findLast(({ since }) => since <= time)!;
   }
 
-  /** Reads an entry; null if that state doesn't have it. */
-  entry({ first, last }: StreamState, index: number): Entry | null {
-    return index < first || index > last ? null : decodeEntry(this.#entries[index - 1]!);
+  /** Whether the latest state takes a write: false if its condition fails. */
+  check(call: Write): boolean | StreamFailure {
+    const { stream, bucket } = this.latest;
+    if (call.type === "create") return true;
+    if (call.type === "putCheckpoint") {
+      if (bucket === null) return NO_RESPONDER;
+      return call.revision === (bucket[call.key ?? "checkpoint"]?.revision ?? 0);
+    }
+    if (stream === null) return call.type === "purge" ? NO_STREAM : NO_RESPONDER;
+    if (call.type === "purge" || call.isUnconditional) return true;
+    const { index, leader } = call.entry;
+    return index === stream.last + 1 &&
+      (leader !== null || call.ignoresPurge === true || index === 1 || has(stream, index - 1));
   }
 
-  /** Reads the checkpoint; null if that state has none. */
-  checkpoint({ revision }: StreamState): StoredCheckpoint | null {
-    if (revision === 0) return null;
-    return { checkpoint: decodeCheckpoint(this.#checkpoints[revision - 1]!), revision };
+  /** Performs a write, and returns its outcome. */
+  write(call: Write, now: Millis): boolean | null | StreamFailure {
+    const verdict = this.check(call);
+    if (verdict !== true) return verdict;
+    const { stream, bucket } = this.latest;
+    switch (call.type) {
+      case "append":
+        this.publish(encodeEntry({ ...call.entry, index: stream!.last + 1 }), now);
+        return true;
+      case "putCheckpoint": {
+        const value = { bytes: encodePlain(call.checkpoint), revision: ++this.#revisions };
+        this.change({ bucket: { ...bucket, [call.key ?? "checkpoint"]: value } }, now);
+        return true;
+      }
+      case "purge":
+        this.purge(call.before, now);
+        return null;
+      case "create":
+        this.change({ stream: stream ?? emptyStream(), bucket: bucket ?? {} }, now);
+        return null;
+    }
   }
 
-  append(entry: Entry, now: Millis): void {
-    this.#states.push({ ...this.latest, since: now, last: this.#entries.push(encodeEntry(entry)) });
+  /** Adds a message to the stream, which must exist. */
+  publish(message: Uint8Array | Unreadable, now: Millis): void {
+    const stream = this.latest.stream!;
+    const isShared = stream.slots.length > stream.last;
+    const slots = isShared ? stream.slots.slice(0, stream.last) : stream.slots;
+    this.change(
+      { stream: { ...stream, slots, last: slots.push(message), isRestored: false } },
+      now,
+    );
   }
 
-  putCheckpoint(checkpoint: Checkpoint, now: Millis): void {
-    const revision = this.#checkpoints.push(encodePlain(checkpoint));
-    this.#states.push({ ...this.latest, since: now, revision });
-  }
-
+  /** Deletes the entries before an index. */
   purge(before: number, now: Millis): void {
-    const { first, last } = this.latest;
-    const kept = Math.max(first, Math.min(before, last + 1));
-    this.#states.push({ ...this.latest, since: now, first: kept });
+    const stream = this.latest.stream!;
+    const first = Math.max(stream.first, Math.min(before, stream.last + 1));
+    this.change({ stream: withoutLeadingHoles({ ...stream, first }) }, now);
+  }
+
+  /** Deletes one entry. */
+  delete(index: number, now: Millis): void {
+    const stream = this.latest.stream!;
+    if (!has(stream, index)) return;
+    const holes = [...stream.holes, index];
+    this.change({ stream: withoutLeadingHoles({ ...stream, holes }) }, now);
+  }
+
+  /** Replaces or deletes the stream, the bucket, or both. */
+  change(parts: Partial<StoreState>, now: Millis): void {
+    this.#states.push({ ...this.latest, ...parts, since: now });
+  }
+
+  /** From now on no server answers from the past: all have dropped their copies. */
+  forgetPast(): void {
+    this.#states.splice(0, Infinity, { ...this.latest, since: -Infinity });
   }
 
   /** Loses all that happened after a moment. */
   loseAfter(time: Millis): void {
     this.#states.length = this.#states.indexOf(this.at(time)) + 1;
-    this.#entries.length = this.latest.last;
-    this.#checkpoints.length = this.latest.revision;
   }
+}
+
+/** What a server in this state answers. */
+export function read({ stream, bucket }: StoreState, call: Read): unknown {
+  if (call.type === "getCheckpoint") {
+    if (bucket === null) return NO_BUCKET;
+    const value = bucket[call.key ?? "checkpoint"];
+    return value ? { checkpoint: decodeCheckpoint(value.bytes), revision: value.revision } : null;
+  }
+  if (stream === null) return call.type === "get" ? NO_RESPONDER : NO_STREAM;
+  const { first, last, holes, isRestored } = stream;
+  if (call.type === "bounds") return { first, last, holes: holes.length, isRestored };
+  if (call.type === "get") return entryAt(stream, call.index);
+  let index = Math.max(first, call.index);
+  while (holes.includes(index)) index++;
+  return index <= last ? index : null;
+}
+
+/** Reads an entry; null if the stream doesn't have it. */
+export function entryAt(stream: StreamState, index: number): Entry | Unreadable | null {
+  if (!has(stream, index)) return null;
+  const slot = stream.slots[index - 1]!;
+  return typeof slot === "string" ? slot : decodeEntry(slot);
+}
+
+const NO_STREAM = new MissingFailure("the stream has been deleted");
+const NO_BUCKET = new MissingFailure("the bucket has been deleted");
+const NO_RESPONDER = new StreamFailure("the stream has no leader");
+
+function emptyStream(): StreamState {
+  return { slots: [], first: 1, last: 0, holes: [], isRestored: false };
+}
+
+function has({ first, last, holes }: StreamState, index: number): boolean {
+  return first <= index && index <= last && !holes.includes(index);
+}
+
+function withoutLeadingHoles(stream: StreamState): StreamState {
+  let { first } = stream;
+  while (stream.holes.includes(first)) first++;
+  return { ...stream, first, holes: stream.holes.filter((index) => index > first) };
 }

@@ -22,7 +22,7 @@ function ledgerOf(entries: number, answersKept: number): Ledger {
 
 Deno.test("a checkpoint leaves out only answers from before a time", () => {
   const ledger = ledgerOf(100, 1024);
-  assert.equal(ledger.checkpoint(0), undefined);
+  assert.equal(ledger.checkpoint(0)?.index, 0);
   assert.equal(ledger.checkpoint(50_000)?.index, 45);
   assert.equal(ledger.checkpoint(100_001)?.index, 100);
 });

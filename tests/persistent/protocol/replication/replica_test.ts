@@ -3,12 +3,14 @@
  */
 
 import assert from "node:assert/strict";
+import type { Entry } from "../../../../src/persistent/protocol/replication/entries.ts";
+import { entryAt, read } from "../../../../src/persistent/simulator/replication/stream_states.ts";
 import { type Actor, NO_ANSWER, Stage } from "./stage.ts";
 
 /** The times of all messages in the stream. */
 function timesIn({ states }: Stage): number[] {
-  const { latest } = states;
-  return Array.from({ length: latest.last }, (_, i) => states.entry(latest, i + 1)?.messages ?? [])
+  const stream = states.latest.stream!;
+  return Array.from({ length: stream.last }, (_, i) => (entryAt(stream, i + 1) as Entry).messages)
     .flat().map(({ at }) => at);
 }
 
@@ -112,7 +114,7 @@ Deno.test("a replaced leader ends its term when what it looks for was deleted by
   two.outcomeOf = (call) => call.type === "ping" ? null : stage.perform(call);
   stage.pass(400);
   send(two, 5);
-  stage.states.purge(stage.states.latest.last, stage.time.nowMs);
+  stage.states.purge(stage.states.latest.stream!.last, stage.time.nowMs);
   one.term!.linkOpened(1, "ada", "session", 10, one.now, 0);
   one.watchDeadline();
   stage.pass(100);
@@ -170,11 +172,12 @@ Deno.test("a server that lags doesn't make a follower read everything anew", () 
   one.ask("register", "ada");
   stage.pass(400);
   let lags = 3;
-  two.outcomeOf = (call) => call.type === "bounds" && lags-- > 0 ? before : stage.perform(call);
+  two.outcomeOf = (call) =>
+    call.type === "bounds" && lags-- > 0 ? read(before, call) : stage.perform(call);
   one.kill();
   stage.pass(1500);
   assert.equal(two.ask("msend", "ada"), 1);
-  assert.equal(two.count("getCheckpoint"), 1);
+  assert.equal(two.calls.filter((call) => "key" in call && call.key === "checkpoint").length, 1);
 });
 
 Deno.test("servers that have lost entries do", () => {
@@ -186,7 +189,7 @@ Deno.test("servers that have lost entries do", () => {
   stage.pass(400);
   one.kill();
   stage.states.loseAfter(syncedAt);
-  stage.pass(4000);
+  stage.pass(6500);
   assert.equal(two.ask("msend", "ada"), 1);
 });
 
@@ -196,7 +199,11 @@ Deno.test("whoever isn't first at a new store waits for a server that has its ch
   stage.start("one");
   const two = stage.add("two");
   two.outcomeOf = (call) =>
-    call.type === "getCheckpoint" ? null : call.type === "bounds" ? empty : stage.perform(call);
+    call.type === "getCheckpoint"
+      ? null
+      : call.type === "bounds"
+      ? read(empty, call)
+      : stage.perform(call);
   stage.pass(1000);
   assert.ok(two.calls.length < 50, `${two.calls.length} calls`);
   two.outcomeOf = (call) => stage.perform(call);

@@ -14,7 +14,10 @@ import {
 } from "../../../../src/persistent/protocol/replication/replica.ts";
 import { type Call, StreamFailure } from "../../../../src/persistent/protocol/replication/tasks.ts";
 import type { Term } from "../../../../src/persistent/protocol/replication/term.ts";
-import { StreamStates } from "../../../../src/persistent/simulator/replication/stream_states.ts";
+import {
+  read,
+  StreamStates,
+} from "../../../../src/persistent/simulator/replication/stream_states.ts";
 import { VirtualTime } from "../../../../src/simulation/simulator/virtual_time.ts";
 
 /** What a call takes, unless a story says otherwise. */
@@ -62,25 +65,17 @@ export class Stage {
   /** What good servers answer. */
   perform(call: Call): unknown {
     const { states, time: { nowMs } } = this;
-    const { latest } = states;
     switch (call.type) {
       case "append":
-        if (call.entry.index !== latest.last + 1) return false;
-        states.append(call.entry, nowMs);
-        return true;
       case "putCheckpoint":
-        if (call.revision !== latest.revision) return false;
-        states.putCheckpoint(call.checkpoint, nowMs);
-        return true;
       case "purge":
-        states.purge(call.before, nowMs);
-        return null;
+      case "create":
+        return states.write(call, nowMs);
       case "get":
-        return states.entry(latest, call.index);
+      case "locate":
       case "bounds":
-        return latest;
       case "getCheckpoint":
-        return states.checkpoint(latest);
+        return read(states.latest, call);
       case "ping":
         return this.actors.get(call.name)?.pinged() ?? null;
       case "pause":
@@ -97,8 +92,9 @@ export class Actor {
   leader: Leader | null = null;
   trouble: string | null = null;
   readonly replies: Reply[] = [];
-  /** The last message that it has sent on each delivery connection. */
-  readonly sent = new Map<number, number>();
+  readonly warnings: string[] = [];
+  /** The numbers of the messages that it has sent on delivery connections. */
+  readonly delivered: number[] = [];
   /** All calls but pauses. */
   readonly calls: Call[] = [];
   /** How long its next calls take, and how they end. */
@@ -121,13 +117,14 @@ export class Actor {
     const outbox: CoordinatorOutbox = {
       reply: (_, reply) => this.replies.push(reply),
       ...{ connect: ignore, closeLink: ignore },
-      deliver: (link, messages) => this.sent.set(link, messages.at(-1)!.seq),
+      deliver: (_, messages) => this.delivered.push(...messages.map(({ seq }) => seq)),
     };
     this.#replica = new Replica(options, {
       call: (number, call) => this.#call(number, call),
       lead: (begin) => [this.term, this.leader] = [begin(outbox), null],
       follow: (leader) => [this.term, this.leader] = [null, leader],
       trouble: (reason) => this.trouble = reason,
+      warn: (reason) => this.warnings.push(reason),
     }, this.now);
   }
 

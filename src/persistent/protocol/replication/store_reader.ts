@@ -1,0 +1,385 @@
+/**
+ * Reads whatever is left of a replicated store, and works out how to go on from it. Coordinators,
+ * backups and checks all read a store this way.
+ *
+ * The stream decides which messages exist. Three **witnesses** may know of entries that it lacks: the two
+ * checkpoints in the bucket, and what a running coordinator had read before. A witness fills in the roster
+ * where entries are missing; one that is ahead of the whole stream proves a restore.
+ *
+ * A server that lags can make the stream seem shorter than it is. That does no harm, because a repair
+ * is an entry like any other: it is refused unless the stream really ends there.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../../core/protocol/process.ts";
+import { EMPTY_HISTORY, type HistoryLog, recordRestore, type Restore } from "../store_history.ts";
+import {
+  type Checkpoint,
+  type Entry,
+  isLater,
+  type Leader,
+  snapshotEntry,
+  UNKNOWN_STATE,
+} from "./entries.ts";
+import type { EntryStream } from "./entry_stream.ts";
+import { Ledger } from "./ledger.ts";
+import { MAX_ENTRY_BYTES, type ReplicationLimits } from "./limits.ts";
+import { withCopies } from "./open_batch.ts";
+import { saveCheckpoint } from "./store_upkeep.ts";
+import {
+  attempt,
+  type Bounds,
+  call,
+  type CheckpointKey,
+  MissingFailure,
+  StreamFailure,
+  type Task,
+} from "./tasks.ts";
+
+/** How a store is read. */
+export interface ReaderOptions {
+  readonly limits: ReplicationLimits;
+  /** Any 32 bits. */
+  readonly seed: number;
+  /** What this coordinator had read before the stream stopped continuing it. */
+  readonly former?: Ledger | undefined;
+  /** Sees the entries after the checkpoint, which have the answers. */
+  readonly onEntry?: (entry: Entry) => void;
+}
+
+/** How to go on from what has been read. */
+export interface Salvage {
+  /** As of the stream's last index. It has no store's name if that is unknown. */
+  readonly state: Checkpoint;
+  /** What to record with `recordRestore`; null if the store hasn't lost its latest state. */
+  readonly loss: Omit<Restore, "store" | "at"> | null;
+  /** What is wrong with the stream's end, the entries after the checkpoint, or the bucket. Messages
+   * before the checkpoint aren't read. */
+  readonly problems: readonly string[];
+}
+
+/** Who begins a term. */
+export interface TermStart {
+  readonly term: string;
+  readonly leader: Leader;
+  readonly time: Millis;
+  /** The store's new name, if it needs one. No other store may have it. */
+  readonly name: string;
+}
+
+/** A store, as far as it has been read. Its tasks throw a `StreamFailure` if the servers don't answer, if
+ * the stream doesn't exist, or if a migration to it hasn't finished; never because of damage. */
+export class StoreReader {
+  readonly stream: EntryStream;
+  readonly #options: ReaderOptions;
+  #ledger: Ledger;
+  #former: Ledger | undefined;
+  readonly #bucket = new Map<CheckpointKey, Checkpoint>();
+  #bounds: Bounds = { first: 1, last: 0, holes: 0, isRestored: false };
+  /** Whether entries were skipped since the roster was last replaced as a whole. */
+  #hasSkipped = false;
+  #problems: string[] = [];
+  /** Where the stream ended when it was opened. */
+  #openedTo = 0;
+
+  /** Reads a store up to its end. */
+  static *open(stream: EntryStream, options: ReaderOptions): Task<StoreReader> {
+    const reader = new StoreReader(stream, options);
+    yield* reader.#open();
+    return reader;
+  }
+
+  private constructor(stream: EntryStream, options: ReaderOptions) {
+    this.stream = stream;
+    this.#options = { ...options, former: undefined };
+    this.#former = options.former;
+    this.#ledger = new Ledger(UNKNOWN_STATE, options.limits, options.seed);
+  }
+
+  /** What the entries that were read amount to. */
+  get ledger(): Ledger {
+    return this.#ledger;
+  }
+
+  /** The ledger that knows most: to be kept as a witness if the store must be read anew. */
+  get latestLedger(): Ledger {
+    const former = this.#former;
+    return former !== undefined && isLater(former.mark, this.#ledger.mark) ? former : this.#ledger;
+  }
+
+  /** Whether no coordinator has ever written to the store, for all that is known. */
+  get isBlank(): boolean {
+    return this.#bounds.last === 0 && this.#witnesses.length === 0;
+  }
+
+  get #isEmpty(): boolean {
+    const { first, last } = this.#bounds;
+    return first > last || last === 0;
+  }
+
+  get #witnesses(): Checkpoint[] {
+    const former = this.#former?.isComplete ? [this.#former.state] : [];
+    return [...former, ...this.#bucket.values()];
+  }
+
+  // --- reading
+
+  /** The bucket is read first, so that it is ahead of the stream only after a restore. */
+  *#open(): Task<void> {
+    yield* this.#readBucket("checkpoint");
+    yield* this.#readBucket("latest");
+    const checkpoint = this.#bucket.get("checkpoint");
+    if (checkpoint?.store === "") {
+      throw new StreamFailure("a migration to it hasn't finished: run it again, or use --fresh");
+    }
+    const { last } = this.#bounds = yield* this.stream.bounds();
+    this.#openedTo = last;
+    if (checkpoint !== undefined) yield* this.#beginAt(checkpoint);
+    for (let from = this.#ledger.mark.index + 1; from <= last;) {
+      const entries = yield* this.stream.run(from, last);
+      for (const entry of entries) this.#take(entry);
+      from = (entries.at(-1)?.index ?? last) + 1;
+    }
+    if (this.#bucket.size === 0 && last > 0) this.#problems.push("the bucket has no checkpoint");
+  }
+
+  *#readBucket(key: CheckpointKey): Task<void> {
+    const stored = yield* attempt("getCheckpoint", { key });
+    if (stored instanceof MissingFailure || stored === null) return;
+    if (stored instanceof StreamFailure) throw stored;
+    this.#bucket.set(key, stored.checkpoint);
+  }
+
+  /** Begins at a checkpoint, if the stream goes on from it. */
+  *#beginAt(checkpoint: Checkpoint): Task<void> {
+    const { limits, seed, onEntry } = this.#options;
+    if (checkpoint.index > this.#bounds.last) return;
+    const entry = yield* this.stream.next(checkpoint.index, this.#bounds.last);
+    const isOwn = entry?.index === checkpoint.index;
+    if (isOwn ? entry.term !== checkpoint.term : entry && entry.time < checkpoint.time) return;
+    this.#ledger = new Ledger(checkpoint, limits, seed);
+    if (!isOwn || !entry.isSnapshot) return;
+    // It may have copies of answers.
+    this.#ledger.apply(entry);
+    onEntry?.(entry);
+  }
+
+  /** Takes the next entry that exists, whatever is missing before it. */
+  #take(entry: Entry): void {
+    const ledger = this.#ledger;
+    const { index } = ledger.mark;
+    if (index === 0 && entry.index === 1 && !ledger.isComplete && entry.leader !== null) {
+      // Earlier versions have the name only in the bucket, and took it from their first leader.
+      ledger.adopt({ ...UNKNOWN_STATE, store: entry.leader.name });
+    }
+    if (entry.index > index + 1 && !ledger.isNext(entry)) this.#skipTo(entry);
+    // After a restore, a replaced leader may have found the stream's end where it expected it.
+    const isStray = entry.index === index + 1 && ledger.isComplete && !ledger.isNext(entry);
+    if (isStray && !entry.isSnapshot) return;
+    ledger.apply(entry);
+    this.#options.onEntry?.(entry);
+    if (entry.isSnapshot) {
+      // Its author has dealt with what came before.
+      this.#hasSkipped = false;
+      this.#problems = [];
+      if (entry.index === this.#bounds.first) ledger.ripen();
+    }
+    if (!this.#hasSkipped && ledger.isComplete) return;
+    const same = [...this.#bucket.values()]
+      .find(({ index, term }) => index === entry.index && term === entry.term);
+    if (same !== undefined) this.#adopt(same);
+  }
+
+  #skipTo(entry: Entry): void {
+    const { mark, isComplete } = this.#ledger;
+    if (isComplete) this.#problems.push(lacks(mark.index + 1, entry.index - 1));
+    const witness = latestOf(
+      this.#witnesses.filter((one) =>
+        mark.index < one.index && one.index < entry.index &&
+        mark.time <= one.time && one.time <= entry.time
+      ),
+    );
+    if (witness !== undefined) this.#adopt(witness);
+    this.#hasSkipped = true;
+  }
+
+  #adopt(witness: Checkpoint): void {
+    this.#ledger.adopt(witness);
+    this.#hasSkipped = false;
+  }
+
+  /** Reads on up to an index. Returns false if the stream doesn't continue what has been read: then the
+   * store must be opened anew. */
+  *readTo(last: number): Task<boolean> {
+    const ledger = this.#ledger;
+    while (Math.max(ledger.mark.index, this.#openedTo) < last) {
+      const from = Math.max(ledger.mark.index, this.#openedTo) + 1;
+      const entries = yield* this.stream.run(from, last);
+      if (entries.length === 0) break;
+      for (const entry of entries) {
+        if (!ledger.isNext(entry)) return false;
+        ledger.apply(entry);
+        this.#problems = [];
+      }
+    }
+    if (this.latestLedger === ledger) this.#former = undefined;
+    return true;
+  }
+
+  /** The same up to the stream's end. A stream that seems shorter than what was read is usually that of
+   * a server that lags, so it is asked again for a while. */
+  *readToEnd(): Task<boolean> {
+    const { silenceMs, retryMs } = this.#options.limits;
+    for (let waitedMs = 0; waitedMs < silenceMs; waitedMs += retryMs) {
+      const { last } = this.#bounds = yield* this.stream.bounds();
+      if (last >= Math.max(this.#ledger.mark.index, this.#openedTo)) {
+        return yield* this.readTo(last);
+      }
+      yield* call("pause", { ms: retryMs });
+    }
+    return false;
+  }
+
+  /** Looks at the bucket and the stream's end once more, before a term begins. Returns false if the store
+   * must be opened anew. */
+  *verify(): Task<boolean> {
+    const { index } = this.#ledger.mark;
+    // A takeover doesn't wait for the bucket unless the stream's end is missing.
+    if (index < this.#bounds.last) yield* this.#readBucket("latest");
+    const entry = index === 0 ? null : yield* this.stream.get(index);
+    return entry === null || entry.term === this.#ledger.term;
+  }
+
+  // --- going on
+
+  /** Works out how to go on.
+   *
+   * @param ownTerm The latest term that this coordinator has led. Its leader knows all of its entries. */
+  salvage(ownTerm: string | null = null): Salvage {
+    const { first, last, isRestored } = this.#bounds;
+    const ledger = this.#ledger;
+    const read = ledger.state;
+    const witness = latestOf(this.#witnesses.filter((one) => isLater(one, read)));
+    const problems = [...this.#problems];
+    let state = read;
+    let isLost = false;
+    let upTo = 0;
+    let lostMembers = {};
+    if (witness !== undefined && (witness.index > last || witness.index <= read.index)) {
+      const isOwn = witness.term === ownTerm;
+      const isEmpty = this.#isEmpty;
+      problems.push(isEmpty ? "the stream is empty" : "the stream is an older copy");
+      const isSame = witness.lastSeq === read.lastSeq && witness.store === read.store;
+      if (isEmpty || isOwn && isSame) {
+        state = witness;
+        isLost = !isOwn;
+      } else {
+        state = ledger.isComplete ? read : rolledBack(witness, read);
+        isLost = true;
+      }
+      state = { ...state, time: witness.time + 1 };
+      upTo = witness.lastSeq;
+    } else {
+      state = witness ?? read;
+      if (first > last && last > 0) problems.push("the stream has been purged");
+      else if (!this.stream.isForeign(read.index + 1, last)) {
+        problems.push(lacks(read.index + 1, last));
+      }
+      isLost = !this.stream.isForeign(state.index + 1, last);
+      if (witness === undefined && !ledger.isComplete && last > 0) {
+        problems.push("changes to the members may be lost");
+        lostMembers = { membersAfter: state.prunedUpTo };
+        isLost = true;
+      }
+      if (isRestored && state.term !== ownTerm) {
+        problems.push("the stream has been restored from a snapshot");
+        isLost = true;
+      }
+    }
+    const after = state.lastSeq;
+    const loss = isLost && state.store !== ""
+      ? { after, upTo: Math.max(after, upTo), ...lostMembers }
+      : null;
+    return { state: { ...state, index: last }, loss, problems };
+  }
+
+  /** Appends the first entry of a term: a snapshot of a salvage, with copies of the messages and answers
+   * that this coordinator has in memory and the stream's end has lost. Returns false if it is refused. */
+  *beginTerm({ state, loss }: Salvage, { term, leader, time, name }: TermStart): Task<boolean> {
+    let { store, history = EMPTY_HISTORY } = state;
+    const log: HistoryLog = {
+      store,
+      history,
+      saveHistory(newName, newHistory): void {
+        store = newName;
+        history = newHistory;
+      },
+    };
+    if (loss !== null) recordRestore(log, name, loss, time);
+    const snapshot = snapshotEntry({ ...state, store: store || name, history }, term, time);
+    // The former ledger has the answers, unless the store goes on from before them.
+    const { mark } = this.latestLedger;
+    const ledger = mark.answered <= state.answered ? this.latestLedger : this.#ledger;
+    const lost = yield* this.#lostEntries(ledger);
+    const entry = withCopies({ ...snapshot, leader }, lost, MAX_ENTRY_BYTES);
+    if (!(yield* this.stream.append(entry))) return false;
+    ledger.apply(this.stream.note(entry));
+    if (this.#isEmpty) ledger.ripen();
+    this.#ledger = ledger;
+    this.#former = undefined;
+    this.#problems = [];
+    this.#bucket.clear();
+    return true;
+  }
+
+  /** Does what a coordinator does when it starts, for a store that none serves: stores a salvage in the
+   * stream and in the bucket. Returns false if a coordinator has written meanwhile. */
+  *repair(salvage: Salvage, start: TermStart): Task<boolean> {
+    if (!(yield* this.beginTerm(salvage, start))) return false;
+    const checkpoint = this.#ledger.checkpoint(0);
+    if (checkpoint !== undefined && !(yield* saveCheckpoint("checkpoint", checkpoint))) {
+      return false;
+    }
+    return yield* saveCheckpoint("latest", this.#ledger.state);
+  }
+
+  /** The latest entries of a ledger that the stream no longer has. */
+  *#lostEntries(ledger: Ledger): Task<readonly Entry[]> {
+    const { recent } = ledger;
+    const { first, last, holes } = this.#bounds;
+    if (this.#isEmpty) return recent;
+    if (ledger !== this.#ledger) return recent.filter(({ index }) => index > last);
+    // Messages must stay in order, so only those after the last one that exists can be written again.
+    let { index } = ledger.mark;
+    if (holes > 0) {
+      while (index >= first && (yield* this.stream.get(index)) === null) index--;
+    }
+    return recent.filter((entry) => entry.index > index);
+  }
+}
+
+function latestOf(states: readonly Checkpoint[]): Checkpoint | undefined {
+  return states.reduce<Checkpoint | undefined>(
+    (latest, state) => latest === undefined || isLater(state, latest) ? state : latest,
+    undefined,
+  );
+}
+
+/** A witness's roster, in a store that has gone back to an earlier state whose roster is unknown. */
+function rolledBack(witness: Checkpoint, earlier: Checkpoint): Checkpoint {
+  const { lastSeq } = earlier;
+  const members = witness.members.map(({ queued, ...record }) => ({
+    ...record,
+    cursor: Math.min(record.cursor, lastSeq),
+    ...(queued !== undefined && queued.seq <= lastSeq ? { queued } : {}),
+  }));
+  const { store, history = EMPTY_HISTORY } = witness;
+  return { ...earlier, members, store, history: { ...history, deletions: [] } };
+}
+
+function lacks(first: number, last: number): string {
+  return first === last
+    ? `entry ${first} of the stream is missing or damaged`
+    : `entries ${first} to ${last} of the stream are missing or damaged`;
+}

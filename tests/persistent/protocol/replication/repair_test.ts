@@ -1,0 +1,234 @@
+/**
+ * Stories of coordinators whose stream or bucket an operator purges, trims, deletes or restores.
+ */
+
+import assert from "node:assert/strict";
+import type { Entry } from "../../../../src/persistent/protocol/replication/entries.ts";
+import type { StoreHistory } from "../../../../src/persistent/protocol/store_history.ts";
+import { entryAt } from "../../../../src/persistent/simulator/replication/stream_states.ts";
+import { type Actor, Stage } from "./stage.ts";
+
+/** A leader of Ada, who has sent three messages, and of Ben, who has got none. */
+function group(options: ConstructorParameters<typeof Stage>[0] = {}): [Stage, Actor] {
+  const stage = new Stage({ tdMs: 1e6, ...options });
+  const one = stage.start("one");
+  one.ask("register", "ben", "ben's");
+  one.ask("register", "ada");
+  for (const request of ["a", "b", "c"]) one.ask("msend", "ada", request);
+  return [stage, one];
+}
+
+/** Repeats a request, as a client does, until some leader answers. */
+function insist(stage: Stage, request: string): number | undefined {
+  for (let i = 0; i < 300; i++, stage.pass(100)) {
+    const leader = leaderOf(stage);
+    const count = leader?.replies.length;
+    leader?.ask("msend", "ada", request);
+    if (leader?.replies.length !== count) return leader!.seq;
+  }
+  assert.fail(`no answer to ${request}`);
+}
+
+function leaderOf(stage: Stage): Actor | undefined {
+  return [...stage.actors.values()].find(({ term }) => term !== null);
+}
+
+/** Kills all coordinators, and starts one. */
+function restart(stage: Stage): Actor {
+  for (const actor of [...stage.actors.values()]) actor.kill();
+  const actor = stage.start(`new${Math.floor(stage.time.nowMs)}`);
+  stage.pass(3000);
+  assert.notEqual(actor.term, null, actor.trouble ?? "it doesn't lead");
+  return actor;
+}
+
+/** Ben connects with an empty log. Returns the messages that he gets. */
+function deliverToBen(stage: Stage, session = "ben's"): number[] {
+  const leader = leaderOf(stage)!;
+  const { term } = leader;
+  for (let link = 1; link <= 4; link++) {
+    term!.linkOpened(link, "ben", session, leader.delivered.at(-1) ?? 0, leader.now);
+    leader.watchDeadline();
+    stage.pass(200);
+    term!.acknowledged(link, leader.delivered.at(-1) ?? 0);
+    leader.watchDeadline();
+    stage.pass(200);
+  }
+  assert.equal(leader.term, term, "the term goes on");
+  return leader.delivered;
+}
+
+function entriesOf({ states }: Stage): Entry[] {
+  const stream = states.latest.stream!;
+  return Array.from({ length: stream.last }, (_, i) => entryAt(stream, i + 1))
+    .filter((entry) => typeof entry === "object" && entry !== null);
+}
+
+function historyOf(stage: Stage): StoreHistory {
+  return entriesOf(stage).findLast(({ history }) => history !== undefined)!.history!;
+}
+
+function lossesOf(stage: Stage): number[][] {
+  return historyOf(stage).restores.map(({ after, upTo }) => [after, upTo]);
+}
+
+function indexOf(stage: Stage, seq: number): number {
+  return entriesOf(stage).find(({ lastSeq }) => lastSeq === seq)!.index;
+}
+
+type Act = (stage: Stage, now: number) => void;
+
+const purge: Act = ({ states }, now) => states.purge(Infinity, now);
+const deleteStream: Act = ({ states }, now) => states.change({ stream: null }, now);
+const deleteBucket: Act = ({ states }, now) => states.change({ bucket: null }, now);
+
+const HARMLESS: Record<string, Act[]> = {
+  "a purge": [purge],
+  "the deletion of the stream": [deleteStream],
+  "the deletion of the bucket": [deleteBucket],
+  "the deletion of both": [deleteStream, deleteBucket],
+  "a purge of both": [purge, ({ states }, now) => states.change({ bucket: {} }, now)],
+  "the deletion of the last entry": [({ states }, now) => {
+    states.delete(states.latest.stream!.last, now);
+  }],
+  "another program's message": [({ states }, now) => states.publish("foreign", now)],
+};
+
+for (const [name, acts] of Object.entries(HARMLESS)) {
+  for (const hasFollower of [false, true]) {
+    Deno.test(`a leader ${hasFollower ? "with a follower " : ""}loses nothing by ${name}`, () => {
+      const [stage] = group();
+      if (hasFollower) stage.start("two");
+      for (const act of acts) act(stage, stage.time.nowMs);
+      assert.equal(insist(stage, "d"), 4);
+      const next = restart(stage);
+      assert.equal(next.ask("msend", "ada", "c"), 3, "a repeated request is known");
+      assert.deepEqual(deliverToBen(stage), [1, 2, 3, 4]);
+      assert.deepEqual([lossesOf(stage), historyOf(stage).deletions], [[], []]);
+    });
+  }
+}
+
+Deno.test("an idle leader repairs a purged stream and a deleted bucket, and says so", () => {
+  const [stage, one] = group();
+  purge(stage, stage.time.nowMs);
+  deleteBucket(stage, stage.time.nowMs);
+  stage.pass(30_000);
+  assert.match(one.warnings.join(), /purged: the store has been repaired.*bucket has been deleted/);
+  assert.deepEqual(Object.keys(stage.states.latest.bucket!).sort(), ["checkpoint", "latest"]);
+});
+
+Deno.test("a message survives if the stream was trimmed past every member's registration", () => {
+  const [stage, one] = group();
+  stage.states.purge(indexOf(stage, 3), stage.time.nowMs);
+  assert.equal(one.ask("msend", "ada"), 4);
+  restart(stage);
+  assert.deepEqual(deliverToBen(stage), [3, 4]);
+  assert.deepEqual([lossesOf(stage), historyOf(stage).deletions], [[], [{ first: 1, last: 2 }]]);
+});
+
+for (const damage of ["deleted", "damaged"] as const) {
+  Deno.test(`a member skips only the message of an entry that is ${damage}`, () => {
+    const [stage] = group();
+    const index = indexOf(stage, 2);
+    if (damage === "deleted") stage.states.delete(index, stage.time.nowMs);
+    else stage.states.latest.stream!.slots[index - 1] = damage;
+    restart(stage);
+    assert.deepEqual(deliverToBen(stage), [1, 3]);
+    assert.deepEqual([lossesOf(stage), historyOf(stage).deletions], [[], [{ first: 2, last: 2 }]]);
+  });
+}
+
+Deno.test("after a purge while no coordinator ran, members stay and the loss is recorded", () => {
+  const [stage, one] = group();
+  one.kill();
+  purge(stage, stage.time.nowMs);
+  assert.equal(restart(stage).ask("msend", "ada"), 2);
+  assert.deepEqual(deliverToBen(stage), [2]);
+  assert.deepEqual([lossesOf(stage), historyOf(stage).deletions], [[[1, 1]], [{
+    first: 1,
+    last: 1,
+  }]]);
+});
+
+Deno.test("the stream alone is enough, also after its beginning was cleaned up", () => {
+  const [stage, one] = group({ limits: { rememberMs: 2000 } });
+  stage.pass(3100);
+  for (const id of ["ada", "ben"]) one.ask("deregister", id);
+  one.ask("register", "ben", "second");
+  one.ask("register", "ada");
+  stage.pass(20_000);
+  assert.ok(stage.states.latest.stream!.first > 4);
+  const { store } = one.term!.log;
+  deleteBucket(stage, stage.time.nowMs);
+  const next = restart(stage);
+  assert.deepEqual([next.ask("msend", "ada"), next.term!.log.store], [4, store]);
+  assert.deepEqual(deliverToBen(stage, "second"), [4]);
+});
+
+for (const isRunning of [false, true]) {
+  for (const bucketAge of ["older", "later", "missing"] as const) {
+    const where = isRunning ? "under a running leader" : "while no coordinator runs";
+    Deno.test(`a stream is restored ${where}, and the bucket is ${bucketAge}`, () => {
+      const [stage, one] = group({ limits: { rememberMs: 2000 } });
+      const older = stage.states.latest.bucket;
+      one.ask("msend", "ada");
+      const { stream } = stage.states.latest;
+      for (const request of ["lost", "lost too"]) one.ask("msend", "ada", request);
+      stage.pass(20_000);
+      const bucket = { older, later: stage.states.latest.bucket, missing: null }[bucketAge];
+      if (!isRunning) one.kill();
+      stage.states.change({ stream, bucket }, stage.time.nowMs);
+      if (!isRunning) restart(stage);
+      assert.equal(insist(stage, "lost"), 5);
+      // Without a witness, it is the members' logs that show the restore.
+      const losses = isRunning || bucketAge === "later" ? [[4, 6]] : [];
+      assert.deepEqual(lossesOf(stage), losses);
+      restart(stage);
+      assert.deepEqual(deliverToBen(stage), [1, 2, 3, 4, 5]);
+      assert.deepEqual(lossesOf(stage), losses, "it is recorded once");
+    });
+  }
+}
+
+Deno.test("an older bucket alone is no restore", () => {
+  const [stage, one] = group({ limits: { rememberMs: 2000 } });
+  const { bucket } = stage.states.latest;
+  one.ask("register", "cy");
+  stage.pass(20_000);
+  stage.states.change({ bucket }, stage.time.nowMs);
+  assert.equal(restart(stage).ask("msend", "cy"), 4);
+  assert.deepEqual(lossesOf(stage), []);
+});
+
+Deno.test("a stream that is younger than its last entry has been restored", () => {
+  const [stage] = group();
+  const stream = { ...stage.states.latest.stream!, isRestored: true };
+  stage.states.change({ stream }, stage.time.nowMs);
+  restart(stage);
+  assert.deepEqual(lossesOf(stage), [[3, 3]]);
+});
+
+Deno.test("a deleted stream is left for a restore before it is created anew", () => {
+  const [stage, one] = group();
+  const { stream } = stage.states.latest;
+  deleteStream(stage, stage.time.nowMs);
+  stage.pass(9000);
+  assert.match(one.trouble!, /has been deleted: it is created anew unless restored within 10 s/);
+  assert.equal(stage.states.latest.stream, null);
+  stage.states.change({ stream: { ...stream!, isRestored: true } }, stage.time.nowMs);
+  assert.equal(insist(stage, "d"), 4);
+  assert.deepEqual(lossesOf(stage), [], "nothing was lost");
+});
+
+Deno.test("terms that keep ending begin less and less often", () => {
+  const [stage, one] = group();
+  one.outcomeOf = (call) =>
+    call.type === "append" && call.entry.leader === null ? false : stage.perform(call);
+  for (let i = 0; i < 1000; i++) {
+    if (one.term !== null) one.give("msend", "ada");
+    stage.pass(20);
+  }
+  const terms = entriesOf(stage).filter(({ leader }) => leader !== null).length;
+  assert.ok(terms < 20, `${terms} terms`);
+});
