@@ -71,6 +71,14 @@ export const COMMANDS: CommandTable = {
     brief: "Remove a member that won't come back",
     load: () => import("./src/persistent/cli/coordinator_remove_command.ts"),
   },
+  "coordinator backup": {
+    brief: "Back up its store while it runs",
+    load: () => import("./src/persistent/cli/coordinator_backup_command.ts"),
+  },
+  "coordinator restore": {
+    brief: "Make its store from a backup",
+    load: () => import("./src/persistent/cli/coordinator_restore_command.ts"),
+  },
   "coordinator migrate": {
     brief: "Copy its store to NATS, or back",
     load: () => import("./src/persistent/cli/coordinator_migrate_command.ts"),

@@ -24,6 +24,7 @@ const SYSTEM_TESTS: readonly string[] = [
   // NATS.
   "persistent/*/{acknowledge,jet_stream,migrate,nats_*,replicated}_test.ts",
   "persistent/cli/outbound_replicated_test.ts",
+  "persistent/**/{backup,stream_copy}_test.ts",
   // Packaging, mutation testing, and the test runner itself.
   "scripts/{compile,deno_install,mutate,npm,release,run_tests,self_extracting}_test.ts",
   "scripts/release/*_test.ts",

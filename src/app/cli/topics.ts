@@ -29,6 +29,8 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
       "coordinator",
       "coordinator status",
       "coordinator remove",
+      "coordinator backup",
+      "coordinator restore",
       "coordinator migrate",
       "participant",
       "log",

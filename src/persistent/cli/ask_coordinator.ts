@@ -35,7 +35,8 @@ const PATIENCE_MS = 3000;
 /** How often `--watch` asks by default. */
 const INTERVAL_MS = 1000;
 
-function patienceFor(coordinators: Coordinators): number {
+/** How long to wait for an answer from any of these. */
+export function patienceFor(coordinators: Coordinators): number {
   return PATIENCE_MS * [coordinators].flat().length;
 }
 

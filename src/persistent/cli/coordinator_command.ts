@@ -15,7 +15,7 @@ import { file } from "../../core/cli/values/path.ts";
 import { connectAddresses, listenAddress } from "../../core/cli/values/address.ts";
 import { seconds } from "../../core/cli/values/numbers.ts";
 import { word } from "../../core/cli/values/words.ts";
-import { storePlace } from "./store_option.ts";
+import { DEFAULT_STORE, storePlace } from "./store_option.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -35,7 +35,7 @@ const parser = merge(
     store: defaulted(
       "--store",
       storePlace(),
-      "coordinator.db",
+      DEFAULT_STORE,
       "Where messages and members are stored: a file, created if it doesn't exist; " +
         "nats://HOST:PORT,HOST:PORT,... for NATS JetStream, which several coordinators " +
         "can share; or :memory:",

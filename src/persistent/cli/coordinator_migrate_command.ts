@@ -39,6 +39,6 @@ export const command: Command<CoordinatorMigrateOptions> = {
       "and back, over the old file",
   },
   async run(options, terminal) {
-    return await (await import("./run_migration.ts")).runMigration(options, terminal);
+    return await (await import("./run_copy.ts")).runMigration(options, terminal);
   },
 };

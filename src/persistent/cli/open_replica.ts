@@ -19,10 +19,10 @@ import {
 } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Acknowledgement, CoordinatorEvent } from "../host/coordinator_news.ts";
+import { ReplicatedStore } from "../host/copy/stream_source.ts";
 import { JetStream } from "../host/replication/jet_stream.ts";
 import type { NatsPlace } from "../host/replication/nats_connection.ts";
 import { Unusable } from "../host/replication/nats_errors.ts";
-import { Disturbed, ReplicatedStore } from "../host/replication/migration.ts";
 import { ReplicaHost } from "../host/replication/replica_host.ts";
 import {
   findAcknowledgement,
@@ -143,12 +143,17 @@ export async function atServers<T>(
   try {
     return await act();
   } catch (error) {
-    if (error instanceof UsageError) throw error;
-    const message = `${formatNatsPlace(place)}: ${(error as Error).message}`;
-    throw error instanceof Unusable
-      ? inputError(error, option, message)
-      : new Error(message, { cause: error });
+    throw serverError(option, place, error as Error);
   }
+}
+
+/** An error that names the servers. */
+export function serverError(option: string, place: NatsPlace, error: Error): Error {
+  if (error instanceof UsageError) return error;
+  const message = `${formatNatsPlace(place)}: ${error.message}`;
+  return error instanceof Unusable
+    ? inputError(error, option, message)
+    : new Error(message, { cause: error });
 }
 
 /** Why a store that a coordinator serves must be left alone; null if none does. */
@@ -159,14 +164,8 @@ export async function whyInUse(store: ReplicatedStore): Promise<string | null> {
     "stop all of its coordinators first";
 }
 
-/** A store that can't be read any more has no leader. */
 async function refuseIfInUse(jetStream: JetStream): Promise<void> {
-  const { stream, bucket } = await jetStream.admin.inspect();
-  if (stream === null || bucket === null) return;
-  const reason = await whyInUse(new ReplicatedStore(jetStream)).catch((error) => {
-    if (!(error instanceof Disturbed)) throw error;
-    return null;
-  });
+  const reason = await whyInUse(new ReplicatedStore(jetStream));
   // Not transient: a service manager that retried would erase the store at the next failover.
   if (reason !== null) throw new UsageError(`--fresh: ${reason}`);
 }

@@ -15,6 +15,9 @@ import type { FileVariable, NatsLogin } from "../host/replication/nats_login.ts"
 /** Looks up an environment variable; undefined if it is empty or not set. */
 type Variables = (name: string) => string | undefined;
 
+/** The store of a command that names none. */
+export const DEFAULT_STORE = "coordinator.db";
+
 /** The port and the name, unless the URL has others. */
 const NATS_PORT = 4222;
 const NAME = "mpcomm";

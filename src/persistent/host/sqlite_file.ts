@@ -16,6 +16,7 @@ import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { Worker } from "node:worker_threads";
 import { fileReason } from "../../core/host/files.ts";
 import { syncFolder } from "./named_file.ts";
+import { dropChecksum, hasChecksum, verifyChecksum } from "./sqlite_backup.ts";
 import {
   DAMAGED,
   IN_USE,
@@ -27,7 +28,14 @@ import {
   transientError,
 } from "./sqlite_errors.ts";
 import { type Expected, FileGuard, StoreLostError } from "./sqlite_guard.ts";
-import { fileUnder, inspect, type Inspection, isOpenHere, noteOpen } from "./sqlite_open.ts";
+import {
+  fileUnder,
+  inspect,
+  type Inspection,
+  isOpenHere,
+  lockWal,
+  noteOpen,
+} from "./sqlite_open.ts";
 import { fileSizeLimit, Reserve, RESERVE_BYTES } from "./sqlite_reserve.ts";
 import {
   addOptionalTables,
@@ -213,6 +221,10 @@ export class StoreFile {
       Deno.statSync(path).size % this.#pageBytes !== 0;
     if (isCut) throw new StoreError(`${path}: ${DAMAGED}`);
     checkContents(db, path);
+    if (hasChecksum(db)) {
+      if (!options.fresh) Array.from(verifyChecksum(db, path));
+      dropChecksum(db);
+    }
     if (formatOf(db, path) === 1) migrate(db);
     this.#statements = {
       begin: db.prepare("BEGIN IMMEDIATE"),
@@ -227,11 +239,7 @@ export class StoreFile {
   /** The connection must have opened the WAL, so that nobody removes it. */
   #lock(resources: DisposableStack): void {
     this.#walFile = resources.use(Deno.openSync(`${this.realPath}-wal`));
-    // On Windows a lock would keep SQLite itself from writing to the file.
-    const lock = Deno.build.os === "windows"
-      ? resources.use(Deno.openSync(`${this.realPath}-lock`, { write: true, create: true }))
-      : this.#walFile;
-    if (!lock.tryLockSync(true)) throw transientError(this.path, IN_USE);
+    resources.use(lockWal(this.path));
   }
 
   /** Commits what opening has changed. */

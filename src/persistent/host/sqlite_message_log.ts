@@ -24,13 +24,14 @@ import { AnswerIndex, ANSWERS_KEPT } from "../protocol/answer_index.ts";
 import { LOAD_BYTES, LOAD_MESSAGES, LoadedMessages, upTo } from "../protocol/loaded_messages.ts";
 import type { Answer, MemberRecord, MessageLog } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
-import { pagesOf } from "../protocol/recent_messages.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../protocol/store_history.ts";
-import { decodeAnswers, encodeAnswers, encodeMessages } from "../wire/stored_data.ts";
+import { decodeAnswers } from "../wire/stored_data.ts";
 import type { ClockNote } from "./machine_time.ts";
 import { storeError } from "./sqlite_errors.ts";
 import { type FileOptions, StoreFile } from "./sqlite_file.ts";
 import {
+  insertAnswers,
+  insertMessages,
   messagesAbove,
   prepareStatements,
   readClockNote,
@@ -40,12 +41,10 @@ import {
   type Statements,
   type StoreState,
   withoutUnrecordedGaps,
+  writeMember,
   writeState,
 } from "./sqlite_queries.ts";
 import { IN_MEMORY } from "./sqlite_schema.ts";
-
-/** A row has at most this many messages. */
-const ROW_MESSAGES = 1024;
 
 /** How much of a table one step of cleaning deletes at most: more than a disk takes between two. */
 const CLEANED_ROWS = 1024;
@@ -291,9 +290,15 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     if (changes.length > 0) this.#changes.clear();
     try {
       this.file.transact(() => {
-        this.#insert(messages, answers);
+        insertMessages(this.#statements, messages);
+        insertAnswers(
+          this.#statements,
+          answers,
+          this.#lastAnswer + answers.length,
+          this.#answeredAt,
+        );
         if (state !== this.#state) writeState(this.#db, state);
-        for (const [id, record] of changes) this.#write(id, record);
+        for (const [id, record] of changes) writeMember(this.#statements, id, record);
       });
     } catch (error) {
       this.#index.cutBack(this.#index.count - answers.length);
@@ -444,37 +449,6 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#firstSeq = messagesAbove(this.#statements.messages, 0).find(() => true)!.seq;
   }
 
-  #insert(messages: readonly Message[], answers: readonly Answer[]): void {
-    const { insertMessages, insertAnswers } = this.#statements;
-    for (const run of runsOf(messages)) {
-      for (const page of pagesOf(run, ROW_MESSAGES)) {
-        const { seq, at } = page.messages.at(-1)!;
-        insertMessages.run(seq, at, encodeMessages(page.messages));
-      }
-    }
-    if (answers.length === 0) return;
-    insertAnswers.run(this.#lastAnswer + answers.length, this.#answeredAt, encodeAnswers(answers));
-  }
-
-  #write(id: MemberId, record: MemberRecord | null): void {
-    if (record === null) {
-      this.#statements.removeMember.run(id);
-      return;
-    }
-    const { address: { host, port }, state, session, cursor, offlineSince, queued } = record;
-    this.#statements.saveMember.run(
-      id,
-      host,
-      port,
-      state,
-      session,
-      cursor,
-      offlineSince,
-      queued?.request ?? null,
-      queued?.seq ?? null,
-    );
-  }
-
   /** The last number in the rows that one step deletes of a table; 0 if there are none. */
   #excess(oldest: StatementSync, isNeedless: (row: Omit<Row, "page">) => boolean): number {
     return this.#look(() => {
@@ -501,14 +475,6 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     // A file that another program has rewritten may not be able to shrink.
     return (this.#statements.space.get()!.empty as number) < empty;
   }
-}
-
-/** Cuts messages at their gaps. */
-function runsOf(messages: readonly Message[]): (readonly Message[])[] {
-  if (messages.length === 0) return [];
-  if (messages.at(-1)!.seq - messages[0]!.seq === messages.length - 1) return [messages];
-  const runs = Map.groupBy(messages, ({ seq }, index) => seq - index);
-  return [...runs.values()];
 }
 
 /** The messages before the first gap between two of them. */

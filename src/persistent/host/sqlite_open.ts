@@ -6,9 +6,15 @@
  */
 
 import { realpathSync, statSync } from "node:fs";
-import { type Incompleteness, IncompleteStoreError } from "./sqlite_errors.ts";
+import { hasChecksum } from "./sqlite_backup.ts";
+import {
+  IN_USE,
+  type Incompleteness,
+  IncompleteStoreError,
+  transientError,
+} from "./sqlite_errors.ts";
 import { hasRollbackJournal, isStore } from "./sqlite_schema.ts";
-import { findIncompleteness, WAL, walBytes } from "./sqlite_stamp.ts";
+import { findIncompleteness, openMainFile, WAL, walBytes } from "./sqlite_stamp.ts";
 import { readMarker } from "./store_marker.ts";
 
 /** How often to look at files that seem not to belong together: a running coordinator may have
@@ -40,6 +46,23 @@ export function isOpenHere(path: string): boolean {
   return (openFiles.get(fileUnder(path) ?? path) ?? 0) > 0;
 }
 
+/** Keeps coordinators away from a store, until the result is disposed of. Without a WAL there is nothing to
+ * lock: SQLite creates one when it opens a store that a coordinator has used.
+ *
+ * @throws {Error} in one line that names the file, if another process has the lock. */
+export function lockWal(path: string): Disposable {
+  using resources = new DisposableStack();
+  const realPath = fileUnder(path) === null ? path : realpathSync(path);
+  if (walBytes(realPath) !== null) {
+    // On Windows a lock would keep SQLite itself from writing to the file.
+    const lock = Deno.build.os === "windows"
+      ? resources.use(Deno.openSync(`${realPath}-lock`, { write: true, create: true }))
+      : resources.use(Deno.openSync(`${realPath}-wal`));
+    if (!lock.tryLockSync(true)) throw transientError(path, IN_USE);
+  }
+  return resources.move();
+}
+
 /** What is at a store's path. */
 export interface Inspection {
   /** The path without symbolic links, beside which SQLite keeps the WAL. */
@@ -69,8 +92,15 @@ export function inspect(path: string, accepted: readonly Incompleteness[]): Insp
   } else if (exists) {
     if (hasWal || readMarker(realPath) !== null) incomplete = "empty";
   }
-  if (incomplete !== null && !accepted.includes(incomplete)) {
+  // A backup was copied over a store that had crashed.
+  const isRestore = incomplete === "foreign-wal" && isUnusedBackup(realPath);
+  if (incomplete !== null && !accepted.includes(incomplete) && !isRestore) {
     throw new IncompleteStoreError(path, incomplete);
   }
   return { realPath, hasStore, incomplete };
+}
+
+function isUnusedBackup(path: string): boolean {
+  using db = openMainFile(path);
+  return hasChecksum(db);
 }

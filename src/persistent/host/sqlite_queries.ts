@@ -5,10 +5,17 @@
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import type { MemberRecord } from "../protocol/message_log.ts";
-import type { Message } from "../protocol/messages.ts";
+import type { Answer, MemberRecord } from "../protocol/message_log.ts";
+import type { MemberId, Message } from "../protocol/messages.ts";
+import { pagesOf } from "../protocol/recent_messages.ts";
 import { type Deletion, EMPTY_HISTORY, type StoreHistory } from "../protocol/store_history.ts";
-import { decodeHistory, decodeMessages, encodePlain } from "../wire/stored_data.ts";
+import {
+  decodeHistory,
+  decodeMessages,
+  encodeAnswers,
+  encodeMessages,
+  encodePlain,
+} from "../wire/stored_data.ts";
 import type { ClockNote } from "./machine_time.ts";
 import {
   addOptionalTables,
@@ -17,6 +24,9 @@ import {
   pragma,
   USUAL_FORMAT,
 } from "./sqlite_schema.ts";
+
+/** A row has at most this many messages. */
+const ROW_MESSAGES = 1024;
 
 /** What a store knows besides its members, messages and answers. */
 export interface StoreState {
@@ -100,6 +110,58 @@ export function* withoutUnrecordedGaps(
     after = message.seq;
     yield message;
   }
+}
+
+/** Adds messages in the open transaction. */
+export function insertMessages(statements: Statements, messages: readonly Message[]): void {
+  for (const run of runsOf(messages)) {
+    for (const page of pagesOf(run, ROW_MESSAGES)) {
+      const { seq, at } = page.messages.at(-1)!;
+      statements.insertMessages.run(seq, at, encodeMessages(page.messages));
+    }
+  }
+}
+
+/** Cuts messages at their gaps. */
+function runsOf(messages: readonly Message[]): (readonly Message[])[] {
+  if (messages.length === 0) return [];
+  if (messages.at(-1)!.seq - messages[0]!.seq === messages.length - 1) return [messages];
+  const runs = Map.groupBy(messages, ({ seq }, index) => seq - index);
+  return [...runs.values()];
+}
+
+/** Adds answers in the open transaction. The last one has this number and time. */
+export function insertAnswers(
+  statements: Statements,
+  answers: readonly Answer[],
+  last: number,
+  at: number,
+): void {
+  if (answers.length > 0) statements.insertAnswers.run(last, at, encodeAnswers(answers));
+}
+
+/** Replaces a member's record in the open transaction; null removes it. */
+export function writeMember(
+  statements: Statements,
+  id: MemberId,
+  record: MemberRecord | null,
+): void {
+  if (record === null) {
+    statements.removeMember.run(id);
+    return;
+  }
+  const { address: { host, port }, state, session, cursor, offlineSince, queued } = record;
+  statements.saveMember.run(
+    id,
+    host,
+    port,
+    state,
+    session,
+    cursor,
+    offlineSince,
+    queued?.request ?? null,
+    queued?.seq ?? null,
+  );
 }
 
 /** All members, in the order of their IDs. */

@@ -33,6 +33,8 @@ const BUSY_MS = 1000;
 /** An answer, and when it or a later one of its commit was given. */
 export interface TimedAnswer extends Answer {
   readonly at: number;
+  /** Its place among the store's answers. */
+  readonly n: number;
 }
 
 /** A snapshot of a store. Whatever finds damage throws an error in one line that names the file. */
@@ -135,22 +137,39 @@ export class StoreReader implements Disposable {
     }
   }
 
-  /** The stored answers, oldest first. */
-  *answers(): Generator<TimedAnswer> {
+  /** The place of the latest answer; 0 if there is none. */
+  get lastAnswer(): number {
+    const query = `SELECT max(n) AS n FROM ${this.format === 1 ? "answers" : "answer_pages"}`;
+    return Number(this.#read(() => this.db.prepare(query).get())!.n);
+  }
+
+  /** The stored answers after a place, oldest first. */
+  *answers(after: number = 0): Generator<TimedAnswer> {
     try {
       if (this.format === 1) {
         yield* rowsOf<TimedAnswer>(
-          this.db.prepare("SELECT request, seq, at FROM answers ORDER BY n"),
+          this.db.prepare("SELECT n, request, seq, at FROM answers WHERE n > ? ORDER BY n"),
+          after,
         );
         return;
       }
-      const rows = this.db.prepare("SELECT at, answers FROM answer_pages ORDER BY n");
-      for (const { at, answers } of rowsOf<{ at: number; answers: Uint8Array }>(rows)) {
-        for (const { request, seq } of decodeAnswers(answers)) yield { request, seq, at };
+      const rows = this.db.prepare("SELECT * FROM answer_pages WHERE n > ? ORDER BY n");
+      for (const row of rowsOf<{ n: number; at: number; answers: Uint8Array }>(rows, after)) {
+        const answers = decodeAnswers(row.answers);
+        let n = row.n - answers.length;
+        for (const { request, seq } of answers) {
+          if (++n > after) yield { request, seq, at: row.at, n };
+        }
       }
     } catch (error) {
       throw storeError(error, this.#path);
     }
+  }
+
+  /** Ends the snapshot. The next read takes a new one. */
+  renew(): void {
+    this.#loadedState = undefined;
+    this.#read(() => this.db.exec("COMMIT; BEGIN"));
   }
 
   /** Ends the snapshot. */

@@ -24,6 +24,9 @@ const APPLICATION_ID = 0x6d70_636d;
 export const USUAL_FORMAT = 2;
 export const LATEST_FORMAT = 3;
 
+/** The format of a copy that is still being written. */
+export const NO_FORMAT = 0;
+
 /** Where a SQLite file's header has its identifying fields. */
 const HEADER = {
   bytes: 100,
@@ -107,7 +110,8 @@ export function isStore(path: string): boolean {
     throw new StoreError(`${path}: the database of another program`);
   }
   const version = view.getUint32(HEADER.version);
-  if (version < 1 || version > LATEST_FORMAT) {
+  if (version === NO_FORMAT) throw new StoreError(`${path}: an incomplete copy of a store`);
+  if (version > LATEST_FORMAT) {
     throw new StoreError(`${path}: made by another version of mpcomm`);
   }
   return true;

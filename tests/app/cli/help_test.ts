@@ -40,6 +40,7 @@ const MEMBERS = new Set([
   "member status",
   "member remove",
   ...["coordinator", "coordinator status", "coordinator remove", "participant"],
+  "coordinator backup",
 ]);
 
 /** The commands that run until they are stopped. */
@@ -302,6 +303,8 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   ],
   "report": ["DIR"],
   "coordinator": ["CONFIG", "--acknowledge LEVEL", "--monitor HOST:PORT", "--advertise HOST:PORT"],
+  "coordinator backup": ["--store STORE", "--coordinator HOST:PORT", "--fresh"],
+  "coordinator restore": ["--store STORE", "--fresh"],
   "coordinator migrate": ["--from STORE", "--to STORE", "--fresh"],
   "participant": ["CONFIG", "--rotate WHEN", "--no-listen"],
   "tokenring": [

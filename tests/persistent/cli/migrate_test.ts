@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
+import { writeReplicatedStore } from "../../../src/persistent/host/copy/stream_target.ts";
 import { JetStream } from "../../../src/persistent/host/replication/jet_stream.ts";
-import { ReplicatedStore } from "../../../src/persistent/host/replication/migration.ts";
 import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
 import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
 import { runToEnd } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
+import { fileSource } from "../host/copy/stores.ts";
 import { NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
 import { got, tell } from "./persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
@@ -144,16 +145,14 @@ withServer(
 withServer("half a copy serves nobody, and is made again", async (cluster, folder) => {
   const path = `${folder}/a.db`;
   makeStore(path, 10_000);
-  const jetStream = await JetStream.connect({
-    ...{ servers: cluster.addresses, name: "mpcomm", isTls: false },
-  });
-  {
-    using log = SqliteMessageLog.open(path);
-    const stop = new AbortController();
-    const how = { signal: stop.signal, onProgress: () => stop.abort() };
-    await assert.rejects(new ReplicatedStore(jetStream).fill(log, how));
-    await jetStream.close();
-  }
+  const place = { servers: cluster.addresses, name: "mpcomm", isTls: false };
+  const jetStream = await JetStream.connect(place);
+  const stop = new AbortController();
+  await assert.rejects(writeReplicatedStore(jetStream, fileSource(path), {
+    signal: stop.signal,
+    onProgress: (step) => step === "copied" && stop.abort(),
+  }));
+  await jetStream.close();
   await using group = new ReplicatedGroup(cluster.words(), 1);
   const coordinator = await group.startCoordinator(0);
   await coordinator.complaint(/a migration to it hasn't finished/);
@@ -164,8 +163,8 @@ withServer("half a copy serves nobody, and is made again", async (cluster, folde
   assert.equal((await group.status()).lastSeq, 10_000);
 });
 
-ioTest("coordinator migrate needs a file on one side and servers on the other", async () => {
-  for (const [from, to] of [["a.db", "b.db"], ["nats://a", "nats://b"], [":memory:", "nats://b"]]) {
+ioTest("coordinator migrate needs a file on one side", async () => {
+  for (const [from, to] of [["nats://a", "nats://b"], [":memory:", "nats://b"]]) {
     const { code, stderr } = await runHere([
       "coordinator",
       "migrate",
@@ -175,6 +174,6 @@ ioTest("coordinator migrate needs a file on one side and servers on the other", 
       to!,
     ]);
     assert.equal(code, 2);
-    assert.match(stderr, /one of --from and --to must be a file/);
+    assert.match(stderr, /must be a file|in memory can't be copied/);
   }
 });

@@ -1,0 +1,159 @@
+/**
+ * What a backup costs: how long it delays acknowledgements, and how much memory it takes as the store
+ * grows. Linux only.
+ *
+ * `deno run -A bench/backup.ts [--messages 1000000] [--rate 10000] [--store file|nats] [--executable FILE]`
+ *
+ * One member is away, so all messages stay in the store. Another one is online, and logs what a sender
+ * multicasts at a fixed rate. The backup goes to the disk that has the store. JetStream is one server
+ * that syncs.
+ *
+ * @module
+ */
+
+import { parseArgs } from "node:util";
+import { pause } from "../src/core/host/pause.ts";
+import { CoordinatorClient } from "../src/persistent/host/coordinator_client.ts";
+import { RequestStream } from "../src/persistent/host/request_stream.ts";
+import { formatTable } from "../src/report/table.ts";
+import { NatsCluster } from "../tests/persistent/nats_cluster.ts";
+import { write } from "./peers/output.ts";
+import { endServer } from "./peers/persistent/broker.ts";
+import { compile, EXECUTABLE, memoryOf } from "./peers/persistent/executable.ts";
+import { now, payloadOf } from "./peers/persistent/measurement.ts";
+import { startCoordinator } from "./peers/persistent/mpcomm.ts";
+
+/** How long the sender runs without a backup. */
+const BASELINE_MS = 5000;
+
+const { values } = parseArgs({
+  options: {
+    messages: { type: "string", default: "1000000" },
+    rate: { type: "string", default: "10000" },
+    store: { type: "string", multiple: true, default: ["file", "nats"] },
+    executable: { type: "string" },
+  },
+});
+const executable = values.executable ?? EXECUTABLE;
+
+/** Multicasts messages of 100 bytes in the name of the online member. */
+class Sender implements AsyncDisposable {
+  sent = 0;
+  readonly #stream: RequestStream;
+  readonly #prefix = crypto.randomUUID();
+
+  constructor(port: number) {
+    this.#stream = new RequestStream({ host: "127.0.0.1", port });
+  }
+
+  /** Sends as fast as it can, until the store has this many. */
+  async fill(count: number): Promise<void> {
+    let last: Promise<unknown> | undefined;
+    while (this.sent < count) {
+      await this.#stream.untilRoom();
+      last = this.#send();
+    }
+    await last;
+  }
+
+  /** Sends at the fixed rate while some work runs. Returns the time of each acknowledgement in ms,
+   * sorted. */
+  async during(work: Promise<unknown>): Promise<Float64Array> {
+    let isDone = false;
+    const done = work.finally(() => isDone = true);
+    const times: Promise<number>[] = [];
+    for (const begin = now(); !isDone; await pause(1)) {
+      while (times.length < (now() - begin) * Number(values.rate) / 1000) times.push(this.#send());
+    }
+    await done;
+    return Float64Array.from(await Promise.all(times)).sort();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#stream.close();
+  }
+
+  async #send(): Promise<number> {
+    const [begin, request] = [now(), `${this.#prefix}-${++this.sent}`];
+    const payload = payloadOf(this.sent);
+    const reply = await this.#stream.send({ type: "msend", request, id: "online", payload });
+    if (reply.type !== "ok") throw new Error(reply.reason);
+    return now() - begin;
+  }
+}
+
+/** Makes a backup. Returns its messages, its seconds, and its peak memory in MiB. */
+async function backUp(path: string, store: string) {
+  const begin = now();
+  const args = ["coordinator", "backup", path, "--store", store, "--json", "--quiet"];
+  const child = new Deno.Command(executable, { args, stdout: "piped" }).spawn();
+  let peakMiB = 0;
+  const timer = setInterval(() => {
+    try {
+      peakMiB = memoryOf(child.pid).peak;
+    } catch {
+      // It has just ended.
+    }
+  }, 10);
+  const { success, stdout } = await child.output();
+  clearInterval(timer);
+  if (!success) throw new Error("The backup has failed");
+  const { messages } = JSON.parse(new TextDecoder().decode(stdout)) as { messages: number };
+  return { messages, seconds: (now() - begin) / 1000, peakMiB };
+}
+
+async function measure(kind: string): Promise<string[][]> {
+  await using running = new AsyncDisposableStack();
+  const folder = await Deno.makeTempDir({ prefix: "backup_" });
+  running.defer(() => Deno.remove(folder, { recursive: true }));
+  const cluster = kind === "nats"
+    ? running.use(await NatsCluster.start({ size: 1 }, folder))
+    : null;
+  const words = cluster?.words() ?? ["--store", `${folder}/messages.db`];
+  const { coordinator, port } = await startCoordinator(folder, executable, words);
+  running.defer(() => endServer(coordinator));
+  const join = (id: string, commands: string) => {
+    const place = ["--coordinator", `127.0.0.1:${port}`, "--log", `${folder}/${id}.log`];
+    const args = ["participant", "--id", id, ...place, "--quiet", "--exec", commands];
+    return new Deno.Command(executable, { args, stdin: "null", stdout: "null" }).spawn();
+  };
+  await join("away", "join; quit").status;
+  const online = join("online", "join");
+  running.defer(() => endServer(online));
+  const client = new CoordinatorClient({ host: "127.0.0.1", port });
+  const untilCaughtUp = async () => {
+    while (!(await client.status()).members.some((one) => one.connected && one.backlog === 0)) {
+      await pause(20);
+    }
+  };
+  await untilCaughtUp();
+
+  const sender = running.use(new Sender(port));
+  const rows: string[][] = [];
+  for (const count of [Number(values.messages) / 10, Number(values.messages)]) {
+    await sender.fill(count);
+    await untilCaughtUp();
+    const backup = backUp(`${folder}/backup.db`, words[1]!);
+    const during = await sender.during(backup);
+    const without = await sender.during(pause(BASELINE_MS));
+    const { messages, seconds, peakMiB } = await backup;
+    const figures = [seconds, peakMiB, ...[without, during].flatMap(tailOf)];
+    rows.push([kind, messages.toLocaleString("en-US"), ...figures.map((one) => one.toFixed(1))]);
+  }
+  return rows;
+}
+
+/** The 99th percentile and the maximum. */
+function tailOf(sorted: Float64Array): number[] {
+  return [sorted[Math.floor(0.99 * sorted.length)]!, sorted.at(-1)!];
+}
+
+if (values.executable === undefined) await compile();
+const rows: string[][] = [];
+for (const kind of values.store) rows.push(...await measure(kind));
+write(`Acknowledgements in ms, at ${values.rate} messages a second, without and with a backup:`);
+write(formatTable(
+  ["store", "messages", "seconds", "peak MiB", "p99 without", "longest", "p99 with", "longest"],
+  rows,
+  { alignRight: [1, 2, 3, 4, 5, 6, 7] },
+));

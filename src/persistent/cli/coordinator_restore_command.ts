@@ -1,0 +1,50 @@
+/**
+ * `mpcomm coordinator restore`: makes a store from a backup.
+ *
+ * @module
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import { text } from "@optique/core/message";
+import type { InferValue } from "@optique/core/parser";
+import { argument } from "@optique/core/primitives";
+import type { Command } from "../../core/cli/command.ts";
+import { defaulted, outputOptions, toggle } from "../../core/cli/options.ts";
+import { file } from "../../core/cli/values/path.ts";
+import { DEFAULT_STORE, storePlace } from "./store_option.ts";
+
+const parser = merge(
+  object("Arguments", { file: argument(file(), { description: [text("The backup to read")] }) }),
+  object("Options", {
+    store: defaulted(
+      "--store",
+      storePlace(),
+      DEFAULT_STORE,
+      "The store to write: a file, or nats://HOST:PORT,...",
+    ),
+    fresh: toggle(["--fresh"], "Replace a store that is already there, instead of refusing"),
+  }),
+  outputOptions,
+);
+
+/** The options of `mpcomm coordinator restore`. */
+export type CoordinatorRestoreOptions = InferValue<typeof parser>;
+
+export const command: Command<CoordinatorRestoreOptions> = {
+  usage: ["coordinator restore FILE [--store STORE]"],
+  description: [
+    "Makes a coordinator's store from a backup, in a file or on NATS JetStream. Whatever was " +
+    "stored after the backup is lost. Participants may keep running: each is told of the " +
+    "restore, records it in its log, and gets everything that is sent from then on.",
+    "Stop all coordinators of the store first. The whole backup is checked before the store is " +
+    "touched, and it stays as it is. With --json, the command prints one event, ok.",
+  ],
+  parser,
+  examples: {
+    "coordinator restore monday.db --store group.db --fresh": "over a damaged file",
+    "coordinator restore monday.db --store nats://10.0.0.1,10.0.0.2,10.0.0.3": "to new servers",
+  },
+  async run(options, terminal) {
+    return await (await import("./run_copy.ts")).runRestore(options, terminal);
+  },
+};

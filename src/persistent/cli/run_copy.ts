@@ -1,0 +1,158 @@
+/**
+ * What `mpcomm coordinator backup`, `restore` and `migrate` do. Each chooses a source and a target, and
+ * copies the one into the other.
+ *
+ * @module
+ */
+
+import { UsageError } from "../../core/cli/exit_codes.ts";
+import { catchSignals } from "../../core/cli/signals.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { type Copy, restored, SourceError } from "../host/copy/store_copy.ts";
+import type { CoordinatorBackupOptions } from "./coordinator_backup_command.ts";
+import type { CoordinatorMigrateOptions } from "./coordinator_migrate_command.ts";
+import type { CoordinatorRestoreOptions } from "./coordinator_restore_command.ts";
+import { openSource, openSourceOfCoordinator, type Source } from "./copy_sources.ts";
+import { openBackupTarget, openTarget, type Target } from "./copy_targets.ts";
+import { DEFAULT_STORE, parseNatsPlace } from "./store_option.ts";
+
+/** One command's copy. */
+interface Plan {
+  readonly command: "backup" | "restore" | "migrate";
+  openSource(signal: AbortSignal): Promise<Source>;
+  openTarget(source: Source, signal: AbortSignal): Promise<Target>;
+  /** Says for people what has been done. */
+  summary(from: string, to: string, contents: string): string;
+}
+
+/** Writes a backup; returns the exit code. */
+export function runBackup(options: CoordinatorBackupOptions, terminal: Terminal): Promise<number> {
+  const { file, store = DEFAULT_STORE, coordinator, fresh } = options;
+  requireFile(file);
+  return runPlan({
+    command: "backup",
+    openSource: (signal) =>
+      coordinator === undefined
+        ? openSource("--store", store, { mayRun: true, signal, terminal })
+        : openSourceOfCoordinator(coordinator, options, terminal, signal),
+    openTarget: (source) => Promise.resolve(openBackupTarget(file, source, fresh)),
+    summary: (from, to, contents) => `Backed up ${from} to ${to} (${contents})`,
+  }, terminal);
+}
+
+/** Makes a store from a backup; returns the exit code. */
+export function runRestore(
+  options: CoordinatorRestoreOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const { file, store, fresh } = options;
+  requireFile(file);
+  return runPlan({
+    command: "restore",
+    openSource: (signal) => openSource(undefined, file, { mayRun: false, signal, terminal }),
+    openTarget: (source, signal) =>
+      openTarget("--store", store, { source, isFresh: fresh, signal }),
+    summary: (from, to, contents) =>
+      `Restored ${from} to ${to} (${contents}). Start coordinators with --store ${to}`,
+  }, terminal);
+}
+
+/** Moves a store; returns the exit code. */
+export function runMigration(
+  { from, to, fresh }: CoordinatorMigrateOptions,
+  terminal: Terminal,
+): Promise<number> {
+  // Two URLs may name the same stream, which --fresh would destroy.
+  if (parseNatsPlace("--from", from) !== null && parseNatsPlace("--to", to) !== null) {
+    throw new UsageError("one of --from and --to must be a file: migrate to a file, and from that");
+  }
+  return runPlan({
+    command: "migrate",
+    openSource: (signal) => openSource("--from", from, { mayRun: false, signal, terminal }),
+    openTarget: (source, signal) => openTarget("--to", to, { source, isFresh: fresh, signal }),
+    summary: (from, to, contents) =>
+      `Copied ${from} to ${to} (${contents}). From now on, start coordinators only with --store ${to}`,
+  }, terminal);
+}
+
+function requireFile(path: string): void {
+  if (parseNatsPlace("FILE", path) === null) return;
+  throw new UsageError("a backup is a file: give the URL to --store");
+}
+
+async function runPlan(plan: Plan, terminal: Terminal): Promise<number> {
+  let target: Target | undefined;
+  using signals = catchSignals({ terminal, onSecond: () => target?.abandon() });
+  await using ends = new AsyncDisposableStack();
+  try {
+    const source = ends.use(await plan.openSource(signals.stop));
+    target = ends.use(await plan.openTarget(source, signals.stop));
+    const copy = await copyBetween(source, target, plan, signals.stop, terminal);
+    report(plan, source, target, copy, terminal);
+    return 0;
+  } catch (error) {
+    if (target?.isSpoiled) {
+      terminal.warn(`${target.name} can't be used until this command has been run again`);
+    }
+    if (!signals.stop.aborted) throw error;
+    if (!target?.isSpoiled) terminal.warn("stopped; nothing has changed");
+    return signals.exitCode(1);
+  }
+}
+
+/** A copy, and whether it was recorded as a restore. */
+interface Outcome extends Copy {
+  readonly isRestore: boolean;
+}
+
+async function copyBetween(
+  source: Source,
+  target: Target,
+  { command }: Plan,
+  signal: AbortSignal,
+  terminal: Terminal,
+): Promise<Outcome> {
+  let isRestore = false;
+  try {
+    const copy = await target.write(async (sink) => {
+      const state = await source.read(sink);
+      if (command === "backup") return state;
+      const upTo = Math.max(target.lostUpTo(state), source.lostUpTo ?? 0);
+      // A migration is a restore too if it copies a backup, or replaces a later state of the store.
+      isRestore = command === "restore" || source.lostUpTo !== null || upTo > state.lastSeq;
+      return isRestore ? restored(state, upTo) : state;
+    }, {
+      signal,
+      onProgress: (step, messages) => terminal.progress(`${messages} messages ${step}`),
+    });
+    return { ...copy, isRestore };
+  } catch (error) {
+    throw error instanceof SourceError ? source.blame(error.cause) : target.blame(error as Error);
+  } finally {
+    terminal.progress("");
+  }
+}
+
+function report(plan: Plan, source: Source, target: Target, outcome: Outcome, terminal: Terminal) {
+  const { state: { store, lastSeq, members, history }, messages, answers, isRestore } = outcome;
+  const restore = isRestore ? history.restores.at(-1)! : undefined;
+  terminal.event({
+    event: "ok",
+    command: plan.command,
+    from: source.name,
+    to: target.name,
+    messages,
+    members: members.length,
+    answers,
+    ...(plan.command === "migrate" && !isRestore ? {} : { store, lastSeq }),
+    ...(restore === undefined ? {} : { lostUpTo: restore.upTo }),
+  });
+  const contents = `members: ${members.length}, messages: ${messages}`;
+  terminal.say(plan.summary(source.name, target.name, contents));
+  if (restore === undefined) return;
+  terminal.say(
+    restore.upTo > lastSeq
+      ? `Messages ${lastSeq + 1} to ${restore.upTo} are lost. Members will be told.`
+      : `Any messages after number ${lastSeq} are lost. Members will be told.`,
+  );
+}
