@@ -51,7 +51,17 @@ export interface Flight {
  * - `cut`: some links deliver nothing; `clog`: what is sent over them waits.
  * - `store`: a store can't commit.
  * - `clock`: a clock was set while its process was down; this takes no time. */
-export type FaultKind = "late" | "crash" | "leave" | "pause" | "cut" | "clog" | "store" | "clock";
+export type FaultKind =
+  | "late"
+  | "crash"
+  | "leave"
+  | "pause"
+  | "cut"
+  | "clog"
+  | "store"
+  | "clock"
+  | "restore"
+  | "deletion";
 
 /** Something that went wrong. */
 export interface FaultSpan {

@@ -1,265 +1,328 @@
 /**
- * The td rule, implemented again, from the outside and without regard to speed: for each message
- * and member, whether the member must get it, may get it, or must not.
- *
- * A member that disconnected is offline from then on. One that just stopped is offline since its
- * last sign of life; but the observer can't always tell when the coordinator could know that, so
- * there are two readings: since the last sign of life that arrived, or since a later moment when it
- * may still have counted as alive. What both promise is promised, and what both forbid is
- * forbidden.
+ * Checks who gets which messages, and who may act for a member. `membership.ts` has the td rule for one
+ * timeline of the store. `member_ledger.ts` has what a restore doesn't change, and lists what it makes
+ * unknowable.
  *
  * @module
  */
 
+import type { Millis } from "../../core/protocol/process.ts";
 import type {
   MemberNumber,
   MembershipChange,
   PersistentEvent,
   PersistentHistory,
+  Reconciled,
   Stored,
 } from "../history/persistent_history.ts";
-import { breach, type PersistentViolation } from "./verdict.ts";
+import { MemberLedger } from "./member_ledger.ts";
+import { Membership } from "./membership.ts";
+import type { KnownRestore, Timeline, Timelines } from "./timelines.ts";
+import { breach, type PersistentProperty, type PersistentViolation } from "./verdict.ts";
 
-type Right = "must" | "may" | "never";
+/** Checks that nobody gets what is forbidden, and that everybody gets what is promised: before anything
+ * later, and at the end if online then. Returns at most one violation per property. */
+export function checkTdRule(
+  history: PersistentHistory,
+  timelines: Timelines,
+): PersistentViolation[] {
+  const checker = new TdChecker(history, timelines);
+  for (const [index, event] of history.events.entries()) checker.observe(event, index);
+  return checker.finish();
+}
 
-/** What the rule says about one member at one moment. */
-class Membership {
-  readonly #tdMs: number;
-  readonly #silenceMs: number;
-  readonly #giveUpMs: number;
-  readonly #stored: ReadonlyMap<number, Stored>;
-  /** In the logs of all its processes. */
-  readonly #logged = new Set<number>();
-  /** It gets messages above this number; null if it is no member. */
-  #from: number | null = null;
-  /** Messages up to here have been looked for. */
-  #lookedUpTo = 0;
-  /** Those that it should have had by then, but hadn't. */
-  readonly #missed: number[] = [];
-  /** The last message of its membership, once that is over. */
-  #until = Infinity;
-  /** Where the rule has taken a right away. */
-  #rights = new Map<number, Right>();
-  #session = "";
-  /** The log of the process that it has now. */
-  log: MemberNumber;
-  isOnline = false;
-  /** Whether its connection has failed since its last sign of life. */
-  #isLost = false;
-  /** Whether nobody can tell from outside what the coordinator remembers of it after a crash. */
-  #isVague = false;
-  /** The earliest and latest moments since when it may count as offline. */
-  #earliest = 0;
-  #latest = 0;
-  /** The last sign of life that a crash of the coordinator doesn't erase. */
-  #saved = 0;
+/** Follows a history. Indexes are those of its events. */
+class TdChecker {
+  readonly #history: PersistentHistory;
+  readonly #timelines: Timelines;
+  readonly #ledgers: readonly MemberLedger[];
+  /** The members as each timeline has them so far. */
+  readonly #memberships = new Map<Timeline, readonly Membership[]>();
+  readonly #deleted = new Set<Stored>();
+  readonly #found = new Map<PersistentProperty, PersistentViolation>();
+  #timeline!: Timeline;
+  /** The restores that the current timeline knows of, oldest first. */
+  #known: KnownRestore[] = [];
+  /** Members that the current timeline didn't inherit, and that haven't come back since. */
+  #forgotten = new Set<MemberNumber>();
 
-  constructor(
-    { tdMs, silenceMs, giveUpMs = tdMs }: PersistentHistory,
-    stored: ReadonlyMap<number, Stored>,
-    member: MemberNumber,
-  ) {
-    this.log = member;
-    this.#tdMs = tdMs;
-    this.#silenceMs = silenceMs;
-    this.#giveUpMs = giveUpMs;
-    this.#stored = stored;
+  constructor(history: PersistentHistory, timelines: Timelines) {
+    this.#history = history;
+    this.#timelines = timelines;
+    this.#ledgers = history.members.map(() => new MemberLedger());
+    this.#enter(timelines.at(0));
   }
 
-  /** What it says about a message. */
-  right(seq: number): Right {
-    if (this.#from === null || seq <= this.#from || seq > this.#until) return "never";
-    return this.#rights.get(seq) ?? "must";
+  get #current(): readonly Membership[] {
+    return this.#memberships.get(this.#timeline)!;
   }
 
-  /** It should have everything up to here by now. Logs are in order, so what is missing before a message
-   * won't come any more. */
-  expectUpTo(seq: number): void {
-    while (this.#lookedUpTo < seq) {
-      const next = ++this.#lookedUpTo;
-      if (!this.#logged.has(next) && this.right(next) === "must") this.#missed.push(next);
+  observe(event: PersistentEvent, index: number): void {
+    switch (event.event) {
+      case "restored":
+        this.#leave(index);
+        this.#enter(this.#timelines.at(index));
+        return this.#noteRecord(event);
+      case "renamed":
+        return this.#noteRecord(event);
+      case "restart":
+        for (const membership of this.#current) membership.observe(event);
+        return;
+      case "deleted":
+        for (const [seq, message] of this.#timeline.messages) {
+          if (event.first <= seq && seq <= event.last) this.#deleted.add(message);
+        }
+        return;
+      case "taken":
+        return this.#taken(
+          event.member,
+          event.seq,
+          this.#timelines.find(index, event.seq, event.at),
+        );
+      case "logged": {
+        const message = this.#timelines.find(index, event.seq, event.at, event.text);
+        // `logs.ts` reports a message that differs from the stored one.
+        return this.#logged(event.member, message ?? this.#timeline.messages.get(event.seq));
+      }
+      case "remarked":
+        return this.#ledgers[this.#ownerOf(event.member)]!.remarked(event, this.#deleted);
+      case "asked":
+      case "refused":
+      case "acknowledged":
+        return; // They change nothing that a member is owed.
+      default:
+        return this.#observeMember(event, "member" in event ? event.member : event.sender, index);
     }
   }
 
-  /** The first message that it should have got, but never did; null if there is none. */
-  get missing(): number | null {
-    return this.#missed.find((seq) => !this.#logged.has(seq)) ?? null;
+  finish(): PersistentViolation[] {
+    for (const [member, ledger] of this.#ledgers.entries()) {
+      const membership = this.#current[member]!;
+      if (this.#history.isSettled && membership.isOnline && ledger.isMember) {
+        membership.expectUpTo(this.#timeline.messages.size);
+      }
+      const seq = ledger.missing?.seq;
+      if (seq === undefined) continue;
+      this.#report(
+        "promised",
+        member,
+        seq,
+        (name) => `${name} is online and never got message ${seq}`,
+      );
+    }
+    return [...this.#found.values()];
   }
 
-  /** Handles an event of the member or the coordinator. */
-  observe(event: PersistentEvent): void {
+  #ownerOf(log: MemberNumber): MemberNumber {
+    return this.#history.owners?.[log] ?? log;
+  }
+
+  #report(
+    property: PersistentProperty,
+    member: MemberNumber,
+    seq: number,
+    describe: (name: string) => string,
+  ): void {
+    const witness = describe(this.#history.members[member]!);
+    this.#found.getOrInsert(property, breach(property, witness, seq, member));
+  }
+
+  // --- deliveries
+
+  /** A member as the latest timeline with this message has it. */
+  #membershipFor(log: MemberNumber, message: Stored | undefined): Membership {
+    const isCurrent = message === undefined || this.#timeline.messages.get(message.seq) === message;
+    const timeline = isCurrent
+      ? this.#timeline
+      : [...this.#memberships.keys()].findLast(({ messages }) =>
+        messages.get(message.seq) === message
+      );
+    return this.#memberships.get(timeline ?? this.#timeline)![this.#ownerOf(log)]!;
+  }
+
+  #taken(log: MemberNumber, seq: number, message: Stored | undefined): void {
+    const membership = this.#membershipFor(log, message);
+    // One that has been replaced may still be reading what it was sent before.
+    if (membership.log !== log) return;
+    const isOutside = message !== undefined &&
+      this.#ledgers[this.#ownerOf(log)]!.outside.has(message);
+    if (membership.right(seq) !== "never" && !isOutside) return;
+    this.#report(
+      "forbidden",
+      log,
+      seq,
+      (name) => `${name} got message ${seq}, which it shouldn't get`,
+    );
+  }
+
+  #logged(log: MemberNumber, message: Stored | undefined): void {
+    if (message === undefined) return;
+    this.#ledgers[this.#ownerOf(log)]!.logged.add(message);
+    const membership = this.#membershipFor(log, message);
+    if (membership.log === log) membership.expectUpTo(message.seq);
+  }
+
+  // --- members
+
+  #observeMember(event: PersistentEvent, member: MemberNumber, index: number): void {
+    const membership = this.#current[member]!;
+    const ledger = this.#ledgers[member]!;
+    const misplaced = misplacement(event, membership, this.#history.members[member]!);
+    if (misplaced !== null) this.#report("place", member, latestIn(event), () => misplaced);
+    membership.observe(event);
     switch (event.event) {
-      case "register":
-        this.#from = event.lastSeq;
-        this.#until = Infinity;
-        this.#rights = new Map();
-        return this.#begin(event);
-      case "reconnect":
-        this.#return(event);
-        return this.#begin(event);
-      case "disconnect":
-        this.isOnline = false;
-        this.#earliest = this.#latest = event.at;
-        return;
-      case "givenUp":
-        this.isOnline = false;
-        return;
-      case "deregister":
-        this.isOnline = false;
-        this.#until = event.lastSeq;
+      case "stored":
+        if (this.#timelines.firstRestoreIndex === Infinity) return;
+        for (const { isMember, outside } of this.#ledgers) if (!isMember) outside.add(event);
         return;
       case "alive":
-        if (!this.isOnline || event.session !== this.#session) return;
-        this.#isLost = this.#isVague = false;
-        this.#earliest = this.#latest = event.at;
-        if (!event.isUnsaved) this.#saved = event.at;
+        // Its process still has the session that the backup has.
+        if (!ledger.isMember && membership.isServing(event.session)) ledger.revive();
         return;
-      case "lost":
-        if (event.session === this.#session) this.#isLost = true;
-        return;
-      case "restart":
-        if (this.isOnline) this.#restart(event.at, event.sleptMs ?? null);
-        return;
-      case "logged":
-        this.#logged.add(event.seq);
-        return;
+      case "readmitted":
+      case "removed":
+        return this.#reconciled(event, index);
+      case "register":
+      case "reconnect":
+        this.#returned(event, index);
+        return ledger.changed(event, membership.log, index);
+      case "disconnect":
+      case "deregister":
+        return ledger.changed(event, membership.log, index);
     }
   }
 
-  /** Whether the coordinator has reason to think that it is alive, beyond doubt. */
-  #isSurelyAlive(at: number): boolean {
-    const isHeard = at - this.#latest <= this.#silenceMs;
-    return this.isOnline && !this.#isLost && !this.#isVague && isHeard;
-  }
+  // --- restores
 
-  #restart(at: number, sleptMs: number | null): void {
-    if (sleptMs !== null && sleptMs > this.#silenceMs / 2 && this.#isSurelyAlive(at - sleptMs)) {
-      // The coordinator notices that it couldn't hear anybody for so long.
-      this.#earliest = this.#latest = at;
-      return;
-    }
-    this.#isVague = true;
-    // A crash may have made the coordinator forget that it had failed to reach it.
-    if (sleptMs === null) this.#isLost = false;
-    // It was online as far as the coordinator knew, which may not have noticed its death yet. And a
-    // clock that was set back shows that much less time since the last sign of life.
-    this.#latest = at;
-    this.#earliest = Math.min(this.#earliest, this.#saved, at);
-  }
-
-  /** Whether a process takes the place of a living one without having been told to. */
-  isIntruder(event: PersistentEvent): boolean {
-    if (event.event !== "register" && event.event !== "reconnect") return false;
-    const { member, log = member, takeOver = true, at } = event;
-    return !takeOver && log !== this.log && this.#isSurelyAlive(at);
-  }
-
-  /** Whether it is given up though it was heard not long ago. */
-  isGivenUpEarly(event: PersistentEvent): boolean {
-    return event.event === "givenUp" && this.isOnline && event.at - this.#earliest < this.#giveUpMs;
-  }
-
-  /** Whether its process is told that its session is over, though it isn't. */
-  isDismissedWrongly(event: PersistentEvent): boolean {
-    return event.event === "dismissed" && this.isOnline && event.session === this.#session;
-  }
-
-  /** Whether a request is from a process that had been replaced. */
-  isFromReplaced(event: PersistentEvent): boolean {
-    const isRequest = event.event === "stored" || event.event === "disconnect" ||
-      event.event === "deregister";
-    return isRequest && event.session !== undefined && event.session !== this.#session;
-  }
-
-  #begin({ request, at, member, log = member }: MembershipChange): void {
-    this.log = log;
-    this.isOnline = true;
-    this.#isLost = this.#isVague = false;
-    this.#session = request;
-    this.#earliest = this.#latest = this.#saved = at;
-  }
-
-  /** It returns after an absence. */
-  #return({ at, lastSeq }: MembershipChange): void {
-    if (this.#isSurelyAlive(at)) return;
-    const isMaybeAlive = this.isOnline && !this.#isLost && at - this.#latest <= this.#silenceMs;
-    const longest = at - this.#earliest;
-    const shortest = isMaybeAlive ? 0 : at - this.#latest;
-    if (longest <= this.#tdMs) return;
-    const right = shortest > this.#tdMs ? "never" : "may";
-    for (let seq = this.#from! + 1; seq <= lastSeq; seq++) {
-      const isOld = this.#stored.get(seq)!.at < at - this.#tdMs;
-      if (isOld && !this.#logged.has(seq) && this.#rights.get(seq) !== "never") {
-        this.#rights.set(seq, right);
+  /** What a member had no claim to in one timeline, it has none to in another. */
+  #leave(index: number): void {
+    for (const [seq, message] of this.#timeline.messages) {
+      if (this.#timelines.indexOf(message) > index) continue;
+      for (const [member, membership] of this.#current.entries()) {
+        const isStillOwed = this.#forgotten.has(member) && this.#ledgers[member]!.isMember;
+        if (membership.right(seq) !== "must" && !isStillOwed) {
+          this.#ledgers[member]!.waived.add(message);
+        }
       }
     }
+  }
+
+  /** Begins with the members that a timeline inherits. */
+  #enter(timeline: Timeline): void {
+    const memberships = this.#ledgers.map((ledger, member) =>
+      new Membership(this.#history, timeline.messages, member, ledger)
+    );
+    for (const event of timeline.inherited) {
+      if (event.event === "restart") {
+        for (const membership of memberships) membership.observe(event);
+      } else if ("member" in event) {
+        // The backup may lack any heartbeat.
+        const inherited = event.event === "alive" ? { ...event, isUnsaved: true } : event;
+        memberships[event.member]!.observe(inherited);
+      }
+    }
+    this.#timeline = timeline;
+    this.#memberships.set(timeline, memberships);
+    this.#known = this.#timelines.knownIn(timeline);
+    this.#forgotten = new Set(
+      memberships.keys().filter((member) => !memberships[member]!.isMember),
+    );
+  }
+
+  #noteRecord(event: PersistentEvent): void {
+    const known = this.#timelines.recordedBy(event);
+    if (known !== undefined) this.#known.push(known);
+    else if (event.event === "renamed") {
+      const witness = "the store was renamed, but there was no restore";
+      const place = { message: null, processes: [], at: null };
+      this.#found.getOrInsert("loss", { property: "loss", witness, place });
+    }
+  }
+
+  /** The first recorded restore since a member's latest request, if the log of this process shows what
+   * the member is. */
+  #knowableTo(member: MemberNumber, log: MemberNumber): KnownRestore | undefined {
+    const ledger = this.#ledgers[member]!;
+    if (!ledger.isKnownTo(log)) return undefined;
+    return this.#known.find(({ restoredIndex }) => restoredIndex > ledger.contact!.index);
+  }
+
+  /** The coordinator has readmitted or removed a member, as a log says. */
+  #reconciled(event: Reconciled, index: number): void {
+    const { member, log, lastSeq } = event;
+    const ledger = this.#ledgers[member]!;
+    const isReadmitted = event.event === "readmitted";
+    if (this.#known.length === 0 || ledger.claimOf(log) !== isReadmitted) {
+      this.#report("loss", member, lastSeq, (name) => `${name} was ${event.event} without cause`);
+    }
+    if (!isReadmitted) return void (ledger.isMember = false);
+    const kept = new Set(this.#keptFor(member, log, index));
+    for (const message of this.#storedBefore(index)) {
+      if (!kept.has(message)) ledger.waived.add(message);
+    }
+  }
+
+  /** A session begins. The store may have been wrong about the member until now. */
+  #returned({ event, member, log = member, at }: MembershipChange, index: number): void {
+    const ledger = this.#ledgers[member]!;
+    if (!ledger.isMember && event === "reconnect" && !this.#knowableTo(member, log)) {
+      ledger.revive();
+    }
+    if (!this.#forgotten.delete(member)) return;
+    const owed = this.#keptFor(member, log, index).find((message) =>
+      message.at >= at - this.#history.tdMs && !this.#deleted.has(message) &&
+      !ledger.logged.has(message)
+    );
+    if (owed === undefined || this.#current[member]!.right(owed.seq) !== "never") return;
+    this.#report(
+      "promised",
+      member,
+      owed.seq,
+      (name) => `${name} was forgotten in a restore, and never got message ${owed.seq}`,
+    );
+  }
+
+  /** The messages that the store must have kept for a member that it has forgotten, as far as td reaches. */
+  #keptFor(member: MemberNumber, log: MemberNumber, index: number): Stored[] {
+    const known = this.#ledgers[member]!.isMember ? this.#knowableTo(member, log) : undefined;
+    if (known === undefined) return [];
+    const { tdMs, giveUpMs = tdMs } = this.#history;
+    const kept = this.#storedBefore(index)
+      .filter((message) => this.#timelines.indexOf(message) > known.knownIndex);
+    const isTooLate = kept.length > 0 && kept.at(-1)!.at - this.#timeOf(known) > giveUpMs;
+    return isTooLate ? [] : kept;
+  }
+
+  #storedBefore(index: number): Stored[] {
+    return [...this.#timeline.messages.values()]
+      .filter((message) => this.#timelines.indexOf(message) < index);
+  }
+
+  /** When a restore was recorded, on the coordinator's clock. */
+  #timeOf({ knownIndex }: KnownRestore): Millis {
+    for (const event of this.#history.events.slice(knownIndex)) {
+      if (event.event === "renamed" || event.event === "restart") return event.at;
+    }
+    return Infinity;
   }
 }
 
-/** Checks that nobody gets what is forbidden, and that everybody gets what is promised: before anything
- * later, and at the end if online then. */
-export function checkTdRule(
-  history: PersistentHistory,
-  stored: ReadonlyMap<number, Stored>,
-): PersistentViolation[] {
-  const { events, members, owners = [...members.keys()] } = history;
-  const all = members.map((_, member) => new Membership(history, stored, member));
-  const memberships = owners.map((owner) => all[owner]!);
-  let forbidden: PersistentViolation | null = null;
-  let misplaced: PersistentViolation | null = null;
-  for (const event of events) {
-    if (event.event === "restart") {
-      for (const membership of all) membership.observe(event);
-    } else if (event.event === "taken") {
-      const { member, seq } = event;
-      const membership = memberships[member]!;
-      // One that has been replaced may still be reading what it was sent before.
-      if (forbidden !== null || membership.log !== member) continue;
-      if (membership.right(seq) !== "never") continue;
-      const witness = `${members[member]} got message ${seq}, which it shouldn't get`;
-      forbidden = breach("forbidden", witness, seq, member);
-    } else if (event.event !== "restored" && event.event !== "deleted") {
-      const member = "member" in event ? event.member : event.sender;
-      const membership = memberships[member]!;
-      if (membership.isFromReplaced(event)) {
-        const witness = `a process of ${members[member]} that had been replaced was granted ` +
-          (event.event === "stored" ? `message ${event.seq}` : `its ${event.event}`);
-        misplaced ??= breach("place", witness, latestIn(event), member);
-      } else if (membership.isGivenUpEarly(event)) {
-        const witness = `${members[member]} was given up although it had been heard`;
-        misplaced ??= breach("place", witness, latestIn(event), member);
-      } else if (membership.isDismissedWrongly(event)) {
-        const witness = `${members[member]} was told that its session is over, which it wasn't`;
-        misplaced ??= breach("place", witness, latestIn(event), member);
-      } else if (membership.isIntruder(event)) {
-        const witness = `another process took the place of ${members[member]}, which was alive`;
-        misplaced ??= breach("place", witness, latestIn(event), member);
-      }
-      membership.observe(event);
-      if (event.event === "logged" && membership.log === member) membership.expectUpTo(event.seq);
-    }
+/** Describes how the wrong process acts for a member, or the right one is kept from it; null if neither. */
+function misplacement(event: PersistentEvent, membership: Membership, name: string): string | null {
+  if (membership.isFromReplaced(event)) {
+    const what = event.event === "stored" ? `message ${event.seq}` : `its ${event.event}`;
+    return `a process of ${name} that had been replaced was granted ${what}`;
   }
-  if (history.isSettled) {
-    for (const membership of all) if (membership.isOnline) membership.expectUpTo(stored.size);
+  if (membership.isGivenUpEarly(event)) return `${name} was given up although it had been heard`;
+  if (membership.isDismissedWrongly(event)) {
+    return `${name} was told that its session is over, which it wasn't`;
   }
-  const missing = findMissing(history, all);
-  return [forbidden, misplaced, missing].filter((violation) => violation !== null);
+  if (!membership.isIntruder(event)) return null;
+  return `another process took the place of ${name}, which was alive`;
 }
 
 /** The latest message when a request was granted. */
 function latestIn(event: PersistentEvent): number {
   if ("lastSeq" in event) return event.lastSeq;
   return "seq" in event ? event.seq : 0;
-}
-
-function findMissing(
-  { members }: PersistentHistory,
-  memberships: readonly Membership[],
-): PersistentViolation | null {
-  for (const [member, { missing }] of memberships.entries()) {
-    if (missing === null) continue;
-    const witness = `${members[member]} is online and never got message ${missing}`;
-    return breach("promised", witness, missing, member);
-  }
-  return null;
 }

@@ -9,11 +9,13 @@ import type { MemberNumber } from "../history/persistent_history.ts";
 
 /** What a persistent multicast promises.
  *
- * - `durable`: what was acknowledged to a sender stays stored.
+ * - `durable`: what was acknowledged to a sender stays stored, unless the store is restored or messages are deleted.
  * - `once`: no request is stored twice, and no message is in a log twice.
  * - `order`: all logs follow the one sequence and say what was sent; its times never go back.
  * - `forbidden`: nobody gets what was sent before it registered, after it deregistered, or what the
  *   td rule withholds.
+ * - `fifo`: a participant's requests take effect in its own order or not at all, and a refused one never.
+ * - `loss`: logs record what restores and deletions have lost, and no loss that didn't happen.
  * - `place`: only the latest process of a member acts for it.
  * - `pace`: nobody waits for longer than the run's network, disks and faults explain.
  * - `promised`: members have all that the td rule promises.
@@ -26,6 +28,8 @@ export const PERSISTENT_PROPERTIES = [
   "order",
   "forbidden",
   "promised",
+  "fifo",
+  "loss",
   "place",
   "pace",
   "leader",

@@ -176,6 +176,27 @@ export const PERSISTENT_FAULT_KNOBS = {
     share,
     "Share of granted requests that arrive a second time",
   ],
+  "--late-requests": [
+    "lateRate",
+    share,
+    "Share of requests that are held up on their way, and arrive after they were given up",
+  ],
+  "--late-max": ["lateMaxMs", spell, "Longest time that such a request is held up"],
+  "--restores": [
+    "restores",
+    times,
+    "How often the coordinator's file is restored from a backup of any earlier moment",
+  ],
+  "--recorded-restores": [
+    "recordedRestoreRate",
+    share,
+    "Share of restores that the coordinator knows of when it starts; only logs show the others",
+  ],
+  "--deletions": [
+    "deletions",
+    times,
+    "How often messages are deleted from the coordinator's file: the oldest, some, or all",
+  ],
   "--coordinator-crashes": [
     "coordinatorCrashes",
     times,

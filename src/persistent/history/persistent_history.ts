@@ -69,12 +69,42 @@ export interface Deleted {
   readonly last: number;
 }
 
+/** The coordinator repaired a membership after a restore, when the process with this log asked to come
+ * online. `lastSeq` is the number of the latest message. */
+export type Reconciled =
+  & { readonly member: MemberNumber; readonly log: MemberNumber; readonly lastSeq: number }
+  & (
+    /** It is an offline member again since this time, and needs the messages above `after`. */
+    | { readonly event: "readmitted"; readonly after: number; readonly since: Millis }
+    | { readonly event: "removed" }
+  );
+
+/** A line that isn't a message is in a participant's log to stay. */
+export interface Remarked {
+  readonly event: "remarked";
+  readonly member: MemberNumber;
+  readonly remark:
+    /** It is a member of the store with this name, and goes on above `after`. */
+    | { readonly type: "store"; readonly store: string; readonly after: number }
+    | { readonly type: "deregistered" }
+    | { readonly type: "restored"; readonly after: number; readonly upTo: number }
+    | { readonly type: "deleted"; readonly first: number; readonly last: number };
+}
+
 /** Something that happened. */
 export type PersistentEvent =
   | Stored
   | MembershipChange
   | Restored
   | Deleted
+  | Reconciled
+  | Remarked
+  /** The coordinator noticed a restore and gave the store a new name, at this time of its clock. */
+  | { readonly event: "renamed"; readonly at: Millis }
+  /** A participant's process sends a new request. It has one at a time. */
+  | { readonly event: "asked"; readonly member: MemberNumber; readonly request: string }
+  /** It was told that the request is refused. */
+  | { readonly event: "refused"; readonly member: MemberNumber; readonly request: string }
   /** A member's sign of life reached the coordinator. `session` is the request that began the session
    * it was given in, `at` a time of the coordinator's clock. After a crash the coordinator may have
    * forgotten it if `isUnsaved`. */
@@ -103,8 +133,14 @@ export type PersistentEvent =
     readonly request: string;
     readonly seq: number;
   }
-  /** A participant took a message, to write it to its log. */
-  | { readonly event: "taken"; readonly member: MemberNumber; readonly seq: number }
+  /** A participant took a message, to write it to its log. Its time tells it from others that got the
+   * same number after a restore. */
+  | {
+    readonly event: "taken";
+    readonly member: MemberNumber;
+    readonly seq: number;
+    readonly at?: Millis;
+  }
   | Logged;
 
 /** What somebody waited for: a message, an answer, a sign of life, that the coordinator notices a dead

@@ -22,11 +22,11 @@ export class MemoryMessageLog implements MessageLog {
   /** Why the next commits fail; null if they don't. */
   failure: string | null = null;
   /** In order and without gaps; the first one has the number `#first`. */
-  readonly #messages: Message[] = [];
+  #messages: Message[] = [];
   #first = 1;
   #lastAt: Millis = 0;
-  readonly #answers = new Map<string, Answer>();
-  readonly #members = new Map<MemberId, MemberRecord>();
+  #answers = new Map<string, Answer>();
+  #members = new Map<MemberId, MemberRecord>();
   /** How to undo the open batch, in reverse order. */
   #undo: (() => void)[] = [];
   /** Pruned when the batch is committed. */
@@ -118,6 +118,18 @@ export class MemoryMessageLog implements MessageLog {
     }
     this.#undo = [];
     this.#prune();
+  }
+
+  /** Replaces everything by the contents of another log. Neither may have an open batch. */
+  copyFrom(other: MemoryMessageLog): void {
+    this.store = other.store;
+    this.history = other.history;
+    this.#messages = [...other.#messages];
+    this.#first = other.#first;
+    this.#lastAt = other.#lastAt;
+    this.#answers = new Map(other.#answers);
+    this.#members = new Map(other.#members);
+    this.#pruneUpTo = this.#answersBefore = 0;
   }
 
   /** Drops the open batch. */

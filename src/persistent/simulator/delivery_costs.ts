@@ -41,6 +41,12 @@ export class DeliveryCosts {
     this.#restartedAt = this.#time.nowMs;
   }
 
+  /** The store went back to a state with this last message. */
+  restored(lastSeq: number): void {
+    this.#storedAt.splice(lastSeq + 1);
+    this.#returning.clear();
+  }
+
   /** A member came back when this was the latest message. */
   returned(member: MemberNumber, lastSeq: number): void {
     this.#returning.set(member, { at: this.#time.nowMs, lastSeq });

@@ -5,8 +5,13 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import type { MembershipChange, PersistentEvent } from "../history/persistent_history.ts";
-import type { Message, Request } from "../protocol/messages.ts";
+import type {
+  MembershipChange,
+  PersistentEvent,
+  Reconciled,
+} from "../history/persistent_history.ts";
+import type { MemberRecord } from "../protocol/message_log.ts";
+import { isStart, type MemberId, type Message, type Request } from "../protocol/messages.ts";
 import { textOf } from "./payload_text.ts";
 import type { PersistentSimulation } from "./persistent_simulation.ts";
 
@@ -40,4 +45,24 @@ export function grantedEvent(
   const log = world.machineAt(request.address).number;
   const { takeOver } = request;
   return log === member ? { ...change, takeOver } : { ...change, takeOver, log };
+}
+
+/** A member's record is replaced or removed. */
+interface Save {
+  readonly id: MemberId;
+  readonly record: MemberRecord | null;
+  /** The latest message. */
+  readonly lastSeq: number;
+}
+
+/** The event of a change that the request in hand didn't ask for; null if it did. */
+export function reconciledEvent(
+  world: PersistentSimulation,
+  request: Request,
+  { id, record, lastSeq }: Save,
+): Reconciled | null {
+  if (!isStart(request) || record?.state === "online") return null;
+  const who = { member: world.numberOf(id), log: world.machineAt(request.address).number, lastSeq };
+  if (record === null) return { event: "removed", ...who };
+  return { event: "readmitted", ...who, after: record.cursor, since: record.offlineSince! };
 }

@@ -41,6 +41,7 @@ export class LoneCoordination implements Coordination {
 
   start(): void {
     this.#coordinator.start(0);
+    this.#coordinator.operator.plan(() => this.#coordinator.crash());
   }
 
   accept(_: number, connection: RequestConnection): ConnectionEnd<Request> | null {

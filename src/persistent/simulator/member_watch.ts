@@ -139,6 +139,16 @@ export class MemberWatch {
     for (const watched of this.#all) watched.failures = 0;
   }
 
+  /** The store went back to a state with this last message. It may not know any current session. */
+  restored(lastSeq: number): void {
+    this.#lastSeq = lastSeq;
+    this.costs.restored(lastSeq);
+    for (const watched of this.#all) {
+      this.#ended(watched.owner);
+      watched.logged = 0;
+    }
+  }
+
   // --- sessions
 
   /** This is on the coordinator's disk. */

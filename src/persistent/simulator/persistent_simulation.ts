@@ -51,7 +51,7 @@ const CHECK_MS: Millis = 100;
 
 /** More than there are members, and kinds of events: so one number tells the events apart. */
 const MEMBERS = 1024;
-const EVENTS = 16;
+const EVENTS = 32;
 
 const EVENT_NUMBER: Readonly<Record<PersistentEvent["event"], number>> = {
   stored: 1,
@@ -69,6 +69,12 @@ const EVENT_NUMBER: Readonly<Record<PersistentEvent["event"], number>> = {
   dismissed: 13,
   restored: 14,
   deleted: 15,
+  renamed: 16,
+  readmitted: 17,
+  removed: 18,
+  remarked: 19,
+  asked: 20,
+  refused: 21,
 };
 
 /** The outcome of a run. */
@@ -464,8 +470,9 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     if (unsettled !== null) return unsettled;
     if (members === null) return "the coordinator is down";
     for (let p = 0; p < this.options.participants; p++) {
-      const { id, state } = this.#participants[p]!;
+      const { id, state, isWriting } = this.#participants[p]!;
       if (!this.#users[p]!.isDone) return `${id} is in the state "${state ?? "down"}"`;
+      if (isWriting) return `${id} is still writing its log`;
       const member = members.find((member) => member.id === id);
       if (state !== "online") continue;
       if (member?.state !== "online") return `${id} doesn't know that it is offline`;

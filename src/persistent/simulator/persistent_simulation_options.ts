@@ -105,6 +105,17 @@ export interface PersistentFaults extends ReplicationFaults {
   readonly rejectRate: number;
   /** Probability that a request is repeated on another connection, though nothing was lost. */
   readonly repeatRate: number;
+  /** Probability that a request is held up on its way, so that it arrives after it was given up. If above
+   * 0, half of those that are in flight when they are given up, or when their process crashes, do so too. */
+  readonly lateRate: number;
+  /** The longest that such a request is held up. */
+  readonly lateMaxMs: Millis;
+  /** How often a lone coordinator's store is put back to its state at any earlier moment. */
+  readonly restores: number;
+  /** The share of restores that are recorded at the next start. Only members' logs show the others. */
+  readonly recordedRestoreRate: number;
+  /** How often messages are deleted from a lone coordinator's store: the oldest, some, or all. */
+  readonly deletions: number;
   /** How often the coordinator crashes: at once, or at one of its next steps. */
   readonly coordinatorCrashes: number;
   /** How often a participant crashes. */
@@ -150,6 +161,11 @@ export const NO_PERSISTENT_FAULTS: PersistentFaults = Object.freeze({
   addressChanges: 0,
   rejectRate: 0.5,
   repeatRate: 0,
+  lateRate: 0,
+  lateMaxMs: 20_000,
+  restores: 0,
+  recordedRestoreRate: 0.5,
+  deletions: 0,
   coordinatorCrashes: 0,
   participantCrashes: 0,
   relapseRate: 0,
@@ -183,6 +199,13 @@ export interface PersistentFaultCounts extends ReplicationFaultCounts {
   addressChanges: number;
   /** Requests that were repeated after being granted. */
   repeated: number;
+  /** Requests that arrived after they were given up. */
+  lateRequests: number;
+  /** Restores of the store; and those that were recorded at the next start. */
+  restores: number;
+  recordedRestores: number;
+  /** Times when messages were deleted from the store. */
+  deletions: number;
   /** Crashes of the coordinator. */
   coordinatorCrashes: number;
   /** Sleeps of the coordinator's machine. */
@@ -214,6 +237,10 @@ export function noPersistentFaultCounts(): PersistentFaultCounts {
     oneWayFirewalls: 0,
     addressChanges: 0,
     repeated: 0,
+    lateRequests: 0,
+    restores: 0,
+    recordedRestores: 0,
+    deletions: 0,
     coordinatorCrashes: 0,
     coordinatorSleeps: 0,
     participantCrashes: 0,

@@ -12,10 +12,10 @@ import type {
   PersistentSimulationOptions,
 } from "./persistent_simulation_options.ts";
 import { NO_REPLICATION_FAULTS } from "./replication/replication_options.ts";
-import { REQUEST_SIGNS } from "./simulated_participant.ts";
+import { REQUEST_SIGNS } from "./simulated_requests.ts";
 
 /** Separate from the streams that the run itself uses. */
-const STREAM = { run: 6, firewalls: 9 } as const;
+const STREAM = { run: 6, firewalls: 9, late: 21, store: 22 } as const;
 
 /** Hardly any message takes longer than the mean this many times. */
 export const DELAY_MEANS = 20;
@@ -36,8 +36,10 @@ export function drawPersistentRun(seed: number): PersistentSimulationOptions {
   const faults = {
     ...drawFaults(random, { isExact, isLong }),
     ...drawFirewalls(new Random([seed, STREAM.firewalls])),
+    ...drawLateRequests(new Random([seed, STREAM.late])),
+    ...drawStoreLosses(new Random([seed, STREAM.store])),
   };
-  return {
+  const run = {
     seed,
     participants: isOn(0.99) ? 2 + random.below(3) : 1,
     tdMs: isOn(0.15) ? 0 : isOn(0.2) ? 1 + random.below(10) : 10 + random.below(1000),
@@ -55,6 +57,29 @@ export function drawPersistentRun(seed: number): PersistentSimulationOptions {
     faults,
     faultPeriodMs: isLong ? between(10_000, 20_000) : between(500, 6000),
     livenessMs: PERSISTENT_LIVENESS_MS,
+  };
+  if (faults.restores === 0) return run;
+  // A restore only matters if messages are sent both before and after it.
+  const spreadMs = Math.ceil(run.faultPeriodMs / run.messages);
+  return { ...run, intervalMaxMs: Math.max(run.intervalMaxMs, spreadMs) };
+}
+
+type LateRequests = Pick<PersistentFaults, "lateRate" | "lateMaxMs">;
+
+function drawLateRequests(random: Random): LateRequests {
+  return {
+    lateRate: random.chance(0.35) ? (1 + random.below(150)) / 1000 : 0,
+    lateMaxMs: random.chance(0.5) ? 20_000 : 1 + random.below(2000),
+  };
+}
+
+type StoreLosses = Pick<PersistentFaults, "restores" | "recordedRestoreRate" | "deletions">;
+
+function drawStoreLosses(random: Random): StoreLosses {
+  return {
+    restores: random.chance(0.3) ? 1 + random.below(3) : 0,
+    recordedRestoreRate: random.below(3) / 2,
+    deletions: random.chance(0.2) ? 1 + random.below(3) : 0,
   };
 }
 
@@ -76,7 +101,7 @@ function drawFirewalls(random: Random): FirewallFaults {
 function drawFaults(
   random: Random,
   { isExact, isLong }: { readonly isExact: boolean; readonly isLong: boolean },
-): Omit<PersistentFaults, keyof FirewallFaults> {
+): Omit<PersistentFaults, keyof (FirewallFaults & LateRequests & StoreLosses)> {
   const isOn = (probability = 0.6) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const some = (max: number, probability?: number) => isOn(probability) ? 1 + random.below(max) : 0;

@@ -9,6 +9,7 @@
 
 import type { LinkEnd, Message, Reply, Request } from "../protocol/messages.ts";
 import type { OpenWords } from "../protocol/participant.ts";
+import type { LogPosition } from "../protocol/store_history.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { Firewalls } from "./firewalls.ts";
@@ -33,7 +34,14 @@ export type Delivery =
 
 /** What a participant says on it. */
 export type DeliveryAnswer =
-  | { readonly type: "opened"; readonly logged: number }
+  | {
+    readonly type: "opened";
+    readonly logged: number;
+    /** When that message was sent, if the log has it. */
+    readonly at?: Millis | undefined;
+    /** Where the log ends, if that contradicts the store's history. */
+    readonly diverged?: LogPosition;
+  }
   | { readonly type: "logged"; readonly seq: number }
   /** This session isn't expected here. */
   | { readonly type: "refused" };

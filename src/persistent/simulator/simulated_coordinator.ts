@@ -7,19 +7,20 @@
 
 import type { PersistentEvent } from "../history/persistent_history.ts";
 import { Coordinator, type MemberView } from "../protocol/coordinator.ts";
-import type { CoordinatorOutbox } from "../protocol/message_log.ts";
+import type { CoordinatorOutbox, MemberRecord } from "../protocol/message_log.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { LinkEnd, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
-import { grantedEvent } from "./granted_event.ts";
+import { grantedEvent, reconciledEvent } from "./granted_event.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import { limitsOf, type PersistentMakers } from "./persistent_simulation_options.ts";
 import type { PersistentSimulation } from "./persistent_simulation.ts";
 import type { Timeline } from "../protocol/store_history.ts";
-import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
+import type { ConnectionEnd, DeliveryAnswer, RequestConnection } from "./simulated_connection.ts";
 import { type ServedLink, SimulatedLinks } from "./simulated_links.ts";
 import { SimulatedStore } from "./simulated_store.ts";
+import { StoreOperator } from "./store_operator.ts";
 
 /** The longest turn of the event loop. */
 const TURN_MAX_MS: Millis = 1;
@@ -57,6 +58,7 @@ interface Incarnation {
 /** The coordinator's machine. */
 export class SimulatedCoordinator implements CoordinatorOutbox {
   readonly store = new SimulatedStore("store");
+  readonly operator: StoreOperator;
   readonly #world: PersistentSimulation;
   readonly #random: Random;
   readonly #makers: PersistentMakers;
@@ -70,6 +72,8 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   #isAway = false;
   /** Whether it is looking after its members, unasked. */
   #isTicking = false;
+  /** The request that it is handling, if any. */
+  #request: Request | null = null;
   #isDead = false;
   /** What waits for the process while the machine sleeps; null if it is awake. */
   #asleep: (() => void)[] | null = null;
@@ -87,10 +91,10 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       beforeCommit: () => this.#step("commit"),
       committed: () => this.#committed(),
       failed: () => this.#failed(),
-      offline: (id) => {
-        if (this.#isTicking) this.#giveUp(id);
-      },
+      saved: (id, record) => this.#saved(id, record),
+      renamed: () => this.#observe({ event: "renamed", at: this.clockMs }),
     };
+    this.operator = new StoreOperator(world, random, this.store);
   }
 
   /** The coordinator's view of its members; null while it is down. */
@@ -124,6 +128,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#isDead = false;
     const isFirst = this.#numbers === 0;
     const wallMs = time.nowMs + this.#wallAheadMs;
+    this.operator.work(wallMs);
     const clockMs = Math.max(wallMs, this.store.latestTime);
     const dialed: (() => void)[] = [];
     const outbox: CoordinatorOutbox = {
@@ -176,12 +181,12 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     if (this.#process === null || this.#fuse !== null) return;
     this.#fuse = { step, left: steps };
     const incarnation = this.#process;
-    if (steps === 0 && step === null) this.#crash();
+    if (steps === 0 && step === null) this.crash();
     else this.#world.time.after(500, () => this.#crashLate(incarnation));
   }
 
   #crashLate(incarnation: Incarnation): void {
-    if (this.#process === incarnation && this.#fuse !== null) this.#crash();
+    if (this.#process === incarnation && this.#fuse !== null) this.crash();
   }
 
   /** From now on it doesn't crash. */
@@ -207,11 +212,12 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     if (fuse.step !== null && fuse.step !== step || fuse.left-- > 0) return true;
     // Nothing it does from now on has any effect; its parts are removed after the turn.
     this.#isDead = true;
-    this.#world.time.after(0, () => this.#crash());
+    this.#world.time.after(0, () => this.crash());
     return false;
   }
 
-  #crash(): void {
+  /** Kills the process, unless it is down. */
+  crash(): void {
     const incarnation = this.#process;
     if (incarnation === null) return;
     this.#world.counts.coordinatorCrashes++;
@@ -325,13 +331,19 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       this.#world.watch.granted(batch);
       this.#process!.batch = [];
     }
+    this.operator.committed(batch);
     this.#step("committed");
   }
 
-  /** The coordinator gives up a member: it is offline although it didn't ask for that. */
-  #giveUp(id: MemberId): void {
-    const member = this.#world.numberOf(id);
-    this.#observe({ event: "givenUp", member, at: this.clockMs });
+  /** Notes the changes of a member that it didn't ask for. */
+  #saved(id: MemberId, record: MemberRecord | null): void {
+    if (this.#request !== null) {
+      const { lastSeq } = this.store;
+      const event = reconciledEvent(this.#world, this.#request, { id, record, lastSeq });
+      if (event !== null) this.#observe(event);
+    } else if (this.#isTicking && record?.state === "offline") {
+      this.#observe({ event: "givenUp", member: this.#world.numberOf(id), at: this.clockMs });
+    }
   }
 
   #failed(): void {
@@ -348,12 +360,15 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     const incarnation = this.#process;
     if (incarnation === null) return null;
     const number = ++this.#numbers;
-    incarnation.connections.set(number, connection);
     return {
-      receive: (request) =>
+      receive: (request) => {
+        // An idle connection is reset when it is used after a crash.
+        if (this.#process !== incarnation) return connection.end();
+        incarnation.connections.set(number, connection);
         this.#awake(() =>
           this.#input(incarnation, (core, now) => this.#handle(core, number, request, now))
-        ),
+        );
+      },
       closed: () => incarnation.connections.delete(number),
     };
   }
@@ -361,7 +376,9 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   #handle(core: Coordinator, connection: number, request: Request, now: Millis): void {
     const { store } = this;
     const { lastSeq } = store;
+    this.#request = request;
     core.request(connection, request, now);
+    this.#request = null;
     const granted = store.takeGranted();
     if (granted === null) return;
     const event = grantedEvent(this.#world, request, {
@@ -406,12 +423,11 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     return new SimulatedLinks(this.#world, {
       coordinator: 0,
       awake: (action) => this.#awake(action),
-      heard: ({ link, id, session }, answer) =>
+      heard: (served, answer) =>
         this.#input(owner(), (core, now) => {
-          this.#observeAlive(id, session);
-          if (answer.type === "logged") return core.acknowledged(link, answer.seq, now);
-          this.#world.watch.connected(session, answer.logged);
-          core.linkOpened(link, id, session, answer.logged, now);
+          if (answer.type === "opened") return this.#opened(served, answer, now);
+          this.#observeAlive(served.id, served.session);
+          core.acknowledged(served.link, answer.seq, now);
         }),
       failed: (served, isGone) =>
         this.#input(owner(), (core, now) => {
@@ -424,6 +440,19 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
           core.linkClosed(served.link, now);
         }),
     });
+  }
+
+  /** A connection that the coordinator closes at once, because of a restore, counts as a failed attempt. */
+  #opened(
+    { link, id, session }: ServedLink,
+    { logged, at, diverged }: Extract<DeliveryAnswer, { type: "opened" }>,
+    now: Millis,
+  ): void {
+    const { core, links } = this.#process!;
+    core.linkOpened(link, id, session, logged, now, at, diverged);
+    if (!links.has(link) || this.#isDead) return;
+    this.#observeAlive(id, session);
+    this.#world.watch.connected(session, logged);
   }
 
   /** A member's connection has ended, or couldn't be made. */

@@ -58,6 +58,11 @@ export class SimulatedLinks {
     return this.#links.values().filter(({ isOpened }) => isOpened).toArray().length;
   }
 
+  /** Whether a connection is open, or being opened. */
+  has(link: number): boolean {
+    return this.#links.has(link);
+  }
+
   /** Calls a participant. */
   connect(link: number, address: Address, words: OpenWords): void {
     const host = this.#host;

@@ -16,22 +16,8 @@ import type { Block } from "./firewalls.ts";
 import { ParticipantDisk } from "./participant_disk.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import type { PersistentSimulation } from "./persistent_simulation.ts";
-import {
-  type ConnectionEnd,
-  type Delivery,
-  type DeliveryConnection,
-  type RequestConnection,
-  SimulatedConnection,
-} from "./simulated_connection.ts";
-
-/** A request is retried if there is no answer within the usual time between two signs of life; and so
- * often, unless a pause of the process makes it fewer. */
-const ATTEMPTS = 8;
-/** Pause between attempts, as a share of that time. */
-const RETRY_SHARE = 0.1;
-
-/** For how many of these times a request may arrive again. */
-export const REQUEST_SIGNS = ATTEMPTS * (1 + RETRY_SHARE) + 2;
+import type { ConnectionEnd, Delivery, DeliveryConnection } from "./simulated_connection.ts";
+import { SimulatedRequests } from "./simulated_requests.ts";
 
 const PORTS = 5;
 
@@ -42,25 +28,13 @@ const ORDEAL_MAX_MS: Millis = 50;
  * of the usual times between two signs of life. */
 const INQUIRY_SIGNS = 5;
 
-/** Times are rounded to this. */
-const MICRO_MS: Millis = 0.001;
-
-/** A request that waits for its answer. */
-interface Asked {
-  readonly connection: RequestConnection;
-  readonly sentAt: Millis;
-  again(): void;
-}
-
 /** A process from its start to its crash. */
 interface Incarnation {
   readonly core: Participant;
   /** Where it listens, if it does. */
   address: Address;
   readonly links: Map<number, DeliveryConnection>;
-  asked: Asked | null;
-  /** Whether a timer runs for it, or for one before. */
-  isAwaiting: boolean;
+  readonly requests: SimulatedRequests;
   wakeAt: Millis;
   /** While paused: the actions that wait. */
   waiting: (() => void)[] | null;
@@ -123,7 +97,7 @@ export class SimulatedParticipant implements Machine {
     this.id = id;
     this.member = member;
     this.coordinator = number % (world.options.coordinators ?? 1);
-    this.#disk = new ParticipantDisk(world, random, number, (seq) => this.#written(seq));
+    this.#disk = new ParticipantDisk(world, random, number, () => this.#synced());
     this.#signMs = world.options.signOfLifeMs ?? USUAL_SIGN_MS;
   }
 
@@ -155,6 +129,11 @@ export class SimulatedParticipant implements Machine {
   /** Whether its process is paused. */
   get isPaused(): boolean {
     return this.#process !== null && this.#process.waiting !== null;
+  }
+
+  /** Whether its log has lines that aren't durable yet. */
+  get isWriting(): boolean {
+    return this.#disk.isBehind;
   }
 
   /** Faults are over. */
@@ -190,16 +169,17 @@ export class SimulatedParticipant implements Machine {
   start(): void {
     const makers = this.#world.options.makers!;
     const { signOfLifeMs } = this.#world.options;
-    this.#process = {
-      core: makers.makeParticipant(this.id, this.#disk.log, signOfLifeMs),
+    const asProcess = (action: () => void) => this.#as(incarnation, action);
+    const incarnation: Incarnation = {
+      core: makers.makeParticipant(this.id, this.#disk.durable, signOfLifeMs),
       address: { host: this.hostName, port: 0 },
       links: new Map(),
-      asked: null,
-      isAwaiting: false,
+      requests: new SimulatedRequests(this.#world, this.#random, this, asProcess),
       wakeAt: Infinity,
       waiting: null,
     };
-    this.#lookAfter(this.#process);
+    this.#process = incarnation;
+    this.#lookAfter(incarnation);
   }
 
   /** Kills the process. */
@@ -217,7 +197,7 @@ export class SimulatedParticipant implements Machine {
       if (isClean) link.end();
       else link.break();
     }
-    incarnation.asked?.connection.break();
+    incarnation.requests.crash();
   }
 
   /** Pauses the process. */
@@ -260,7 +240,10 @@ export class SimulatedParticipant implements Machine {
         this.#makeCommand(incarnation, name, payload),
         `${this.host}-${++this.#requests}`,
       );
-      this.#attempt(incarnation, request, this.#world.time.nowMs, onOutcome);
+      this.#world.observe({ event: "asked", member: this.number, request: request.request });
+      const onAnswer = (reply: Reply | null) =>
+        this.#answered(incarnation, request, reply, onOutcome);
+      incarnation.requests.send(request, onAnswer);
     });
   }
 
@@ -274,101 +257,25 @@ export class SimulatedParticipant implements Machine {
     return { type: name, address, takeOver: this.#isInsistent || this.#random.chance(0.5) };
   }
 
-  /** Sends a request, and retries without an answer. */
-  #attempt(
-    incarnation: Incarnation,
-    request: Request,
-    since: Millis,
+  /** Null: the request was given up. A change of the membership is over once the log has it. */
+  #answered(
+    { core }: Incarnation,
+    { type, request }: Request,
+    reply: Reply | null,
     onOutcome: (outcome: Outcome) => void,
   ): void {
-    const sentAt = this.#world.time.nowMs;
-    if (sentAt - since > ATTEMPTS * (1 + RETRY_SHARE) * this.#signMs) {
-      incarnation.core.unanswered(request.request);
+    if (reply === null) {
+      core.unanswered(request);
       return onOutcome("unanswered");
     }
-    const again = () => {
-      if (incarnation.asked !== asked) return;
-      incarnation.asked = null;
-      this.coordinator = (this.coordinator + 1) % (this.#world.options.coordinators ?? 1);
-      // Before another request, no earlier one may be in flight that could be granted.
-      connection.break();
-      const next = () => this.#attempt(incarnation, request, since, onOutcome);
-      this.#world.time.after(RETRY_SHARE * this.#signMs, () => this.#as(incarnation, next));
-    };
-    const connection = this.#call(request, {
-      receive: (reply) =>
-        this.#as(incarnation, () => {
-          if (incarnation.asked !== asked) return;
-          incarnation.asked = null;
-          this.#world.watch.answered(this.number, sentAt);
-          connection.leave();
-          onOutcome(this.#answered(incarnation, request, reply));
-        }),
-      closed: () => this.#as(incarnation, again),
-    });
-    const asked: Asked = { connection, sentAt, again };
-    incarnation.asked = asked;
-    this.#awaitAnswer(incarnation);
-  }
-
-  /** Sees to it that a request is repeated without an answer. One timer serves all of a process. */
-  #awaitAnswer(incarnation: Incarnation): void {
-    if (incarnation.isAwaiting) return;
-    incarnation.isAwaiting = true;
-    const { time } = this.#world;
-    time.at(incarnation.asked!.sentAt + this.#signMs, () =>
-      this.#as(incarnation, () => {
-        incarnation.isAwaiting = false;
-        const { asked } = incarnation;
-        if (asked === null) return;
-        if (time.nowMs - asked.sentAt < this.#signMs - MICRO_MS) {
-          return this.#awaitAnswer(incarnation);
-        }
-        if (!asked.connection.isBroken) this.#world.watch.answered(this.number, asked.sentAt);
-        asked.again();
-      }));
-  }
-
-  #answered(incarnation: Incarnation, request: Request, reply: Reply): Outcome {
-    const { core } = incarnation;
-    this.#disk.remark(core.answered(reply).remarks);
-    if (reply.type === "error") return "refused";
-    if (this.#random.chance(this.#world.options.faults.repeatRate)) this.#repeat(request);
-    if (request.type === "msend") {
-      this.#world.observe({
-        event: "acknowledged",
-        member: this.member,
-        request: request.request,
-        seq: reply.seq,
-      });
+    this.#disk.write(core.answered(reply).remarks);
+    if (reply.type === "error") {
+      this.#world.observe({ event: "refused", member: this.number, request });
+      return onOutcome("refused");
     }
-    return "ok";
-  }
-
-  /** Repeats a request some time after it was granted; nobody waits for the answer. */
-  #repeat(request: Request): void {
-    this.#world.time.after(this.#random.between(0, this.#signMs), () => {
-      this.#world.counts.repeated++;
-      this.#call(request, {
-        receive: () => {}, // No longer awaited.
-        closed: () => {}, // Likewise.
-      });
-    });
-  }
-
-  #call(request: Request, end: ConnectionEnd<Reply>): RequestConnection {
-    let callee: ConnectionEnd<Request> | null = null;
-    const way = { machine: this.number, coordinator: this.coordinator, isFromCoordinator: false };
-    const connection: RequestConnection = new SimulatedConnection(this.#world.net, way, end, {
-      receive: (message) => {
-        callee ??= this.#world.coordination.accept(way.coordinator, connection);
-        if (callee === null) connection.end();
-        else callee.receive(message);
-      },
-      closed: () => callee?.closed(),
-    });
-    connection.call(request);
-    return connection;
+    if (type !== "msend") return this.#disk.flush(() => onOutcome("ok"));
+    this.#world.observe({ event: "acknowledged", member: this.member, request, seq: reply.seq });
+    onOutcome("ok");
   }
 
   // --- how it stands
@@ -403,15 +310,10 @@ export class SimulatedParticipant implements Machine {
     const request = core.move(incarnation.address, known, `${this.host}-${this.#requests + 1}`);
     if (request === null) return;
     this.#requests++;
-    const connection = this.#call(request, {
-      receive: (reply) =>
-        this.#as(incarnation, () => {
-          connection.leave();
-          if (reply.type === "ok" || reply.standing === undefined) return;
-          core.told(reply.standing, changes);
-          if (core.state !== "online") this.onFallen();
-        }),
-      closed: () => {}, // Nobody waits for the answer.
+    incarnation.requests.sendOnce(request, (reply) => {
+      if (reply.type === "ok" || reply.standing === undefined) return;
+      core.told(reply.standing, changes);
+      if (core.state !== "online") this.onFallen();
     });
   }
 
@@ -445,22 +347,29 @@ export class SimulatedParticipant implements Machine {
       case "open": {
         const answer = core.open(link, message, this.#world.time.nowMs);
         if (answer.type !== "opened") {
-          if (answer.type === "refused") links.get(link)?.answer(answer);
+          links.get(link)?.answer(
+            answer.type === "refused"
+              ? answer
+              : { type: "opened", logged: message.after, diverged: answer.position },
+          );
           return this.#drop(incarnation, link);
         }
         if (answer.replaces !== null) this.#drop(incarnation, answer.replaces);
-        this.#disk.remark(answer.update.remarks);
-        links.get(link)?.answer({ type: "opened", logged: answer.logged });
+        this.#disk.write(answer.update.remarks);
+        const { logged } = answer;
+        const { written } = this.#disk;
+        const at = written.logged === logged ? written.at : undefined;
+        links.get(link)?.answer({ type: "opened", logged, at });
         this.#endOrdeal(incarnation);
         return this.#wakeAtDeadline(incarnation);
       }
       case "deliver": {
         const fresh = core.deliver(link, message.messages);
         if (fresh === null) return this.#drop(incarnation, link);
-        for (const { seq } of fresh) {
-          this.#world.observe({ event: "taken", member: this.number, seq });
+        for (const { seq, at } of fresh) {
+          this.#world.observe({ event: "taken", member: this.number, seq, at });
         }
-        if (fresh.length > 0) this.#disk.write(fresh);
+        this.#disk.write(fresh);
         // There is nothing new to say yet, unless it is mistaken.
         this.#acknowledge(incarnation);
         this.#step();
@@ -498,12 +407,13 @@ export class SimulatedParticipant implements Machine {
 
   // --- acknowledgements
 
-  /** Everything up to `seq` is in the log to stay. */
-  #written(seq: number): void {
+  /** More lines are in the log to stay. */
+  #synced(): void {
     const incarnation = this.#process!;
     this.#step();
     this.#as(incarnation, () => {
-      incarnation.core.logged(seq);
+      const { durable, written } = this.#disk;
+      if (durable.store === written.store) incarnation.core.logged(durable.logged);
       this.#wake(incarnation);
       this.#disk.proceed();
     });

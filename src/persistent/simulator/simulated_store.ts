@@ -7,6 +7,7 @@
 import { MemoryMessageLog } from "../protocol/memory_message_log.ts";
 import type { MemberRecord } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
+import { type Deletion, recordDeletion, type StoreHistory } from "../protocol/store_history.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 
 /** The store's host, before and after a commit. */
@@ -17,13 +18,17 @@ export interface StoreHost {
   committed(): void;
   /** The batch could not be committed. */
   failed(): void;
-  /** A member is offline now, as the open batch says. */
-  offline(id: MemberId): void;
+  /** The open batch replaces a member's record, or removes it. */
+  saved(id: MemberId, record: MemberRecord | null): void;
+  /** It gives the store a new name. */
+  renamed(): void;
 }
 
 /** A store open to inspection. */
 export class SimulatedStore extends MemoryMessageLog {
   host: StoreHost | null = null;
+  /** The messages that it behaves as if it didn't have. */
+  deletions: readonly Deletion[] = [];
   #granted: { readonly message: Message | null } | null = null;
 
   /** Returns what was added since the last call: a message, another answer, or nothing. */
@@ -45,7 +50,56 @@ export class SimulatedStore extends MemoryMessageLog {
 
   override saveMember(record: MemberRecord): void {
     super.saveMember(record);
-    if (record.state === "offline") this.host?.offline(record.id);
+    this.host?.saved(record.id, record);
+  }
+
+  override removeMember(id: MemberId): void {
+    super.removeMember(id);
+    this.host?.saved(id, null);
+  }
+
+  override saveHistory(store: string, history: StoreHistory): void {
+    if (store !== this.store) this.host?.renamed();
+    super.saveHistory(store, history);
+  }
+
+  override read(after: number, maxMessages: number, maxBytes: number): Message[] {
+    if (this.deletions.length === 0) return super.read(after, maxMessages, maxBytes);
+    const first = this.#nextKept(Math.max(after + 1, super.firstSince(-Infinity)));
+    const messages = super.read(first - 1, maxMessages, maxBytes);
+    const gap = messages.findIndex(({ seq }) => this.#nextKept(seq) !== seq);
+    return gap < 0 ? messages : messages.slice(0, gap);
+  }
+
+  override firstSince(at: Millis): number {
+    return this.#nextKept(super.firstSince(at));
+  }
+
+  /** The lowest number from this one on that isn't deleted. */
+  #nextKept(seq: number): number {
+    const deletion = this.deletions.find(({ first, last }) => first <= seq && seq <= last);
+    return deletion === undefined ? seq : this.#nextKept(deletion.last + 1);
+  }
+
+  override copyFrom(other: SimulatedStore): void {
+    super.copyFrom(other);
+    this.deletions = other.deletions;
+  }
+
+  /** Loses messages while no coordinator runs, and records that, as a repair does. */
+  delete(deletion: Deletion): void {
+    this.deletions = [...this.deletions, deletion];
+    this.edit(() => recordDeletion(this, deletion));
+  }
+
+  /** Makes a durable change while no coordinator runs. */
+  edit(change: () => void): void {
+    const { host, failure } = this;
+    this.host = this.failure = null;
+    change();
+    this.commit();
+    this.host = host;
+    this.failure = failure;
   }
 
   override commit(): void {

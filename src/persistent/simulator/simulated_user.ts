@@ -150,11 +150,11 @@ export class SimulatedUser {
   }
 
   /** Chosen so that the coordinator sees td, or a millisecond less or more, on a network without
-   * tails: the next request will take as long as the answer. */
+   * tails: the next request, which first asks for a token, will take three times as long as the answer. */
   #absenceMs(): Millis {
     const { tdMs } = this.#world.options;
     const { delayMinMs } = this.#world.options.faults;
     if (this.#random.chance(0.5)) return this.#random.between(0, 3 * tdMs);
-    return Math.max(0, tdMs - 2 * delayMinMs - 1 + this.#random.below(3));
+    return Math.max(0, tdMs - 4 * delayMinMs - 1 + this.#random.below(3));
   }
 }

@@ -11,7 +11,7 @@ import type {
   PersistentSimulationOptions,
 } from "../persistent_simulation_options.ts";
 import { DELAY_MEANS, drawPersistentRun } from "../persistent_swarm.ts";
-import { REQUEST_SIGNS } from "../simulated_participant.ts";
+import { REQUEST_SIGNS } from "../simulated_requests.ts";
 import type { ReplicationFaults, SimulatedLimits } from "./replication_options.ts";
 
 /** Separate from the streams that the run itself uses, and that the rest of it is drawn from. */

@@ -97,7 +97,7 @@ export class SimulatedReplica implements TermProcess {
         call: (number, call) => this.#call(number, call),
         lead: (begin) => {
           this.#follow(null);
-          this.term = new SimulatedTerm(cluster, watch, this.#asked!, this);
+          this.term = new SimulatedTerm(cluster, this.#asked!, this);
           this.#heard = { name: this.#asked!.name, roundTripMs: 0 };
           this.term.begin(begin);
           this.#serveWaiting();

@@ -11,7 +11,7 @@ import type { Reply, Request } from "../../protocol/messages.ts";
 import type { Term } from "../../protocol/replication/term.ts";
 import { type LinksHost, SimulatedLinks } from "../simulated_links.ts";
 import type { Cluster } from "./server_connection.ts";
-import type { TermWatch, WatchedTerm } from "./term_watch.ts";
+import type { WatchedTerm } from "./term_watch.ts";
 
 /** The longest turn of the event loop. */
 const TURN_MAX_MS: Millis = 1;
@@ -39,7 +39,6 @@ export interface TermProcess {
 export class SimulatedTerm {
   readonly watched: WatchedTerm;
   readonly #cluster: Cluster;
-  readonly #watch: TermWatch;
   readonly #process: TermProcess;
   readonly #links: SimulatedLinks;
   readonly #askers = new Map<number, { readonly asker: Asker; readonly arrivedAt: Millis }>();
@@ -49,9 +48,8 @@ export class SimulatedTerm {
   #numbers = 0;
   #turnAt: Millis = Infinity;
 
-  constructor(cluster: Cluster, watch: TermWatch, watched: WatchedTerm, process: TermProcess) {
+  constructor(cluster: Cluster, watched: WatchedTerm, process: TermProcess) {
     this.#cluster = cluster;
-    this.#watch = watch;
     this.watched = watched;
     this.#process = process;
     this.#links = new SimulatedLinks(cluster.world, this.#linksHost());
@@ -149,8 +147,7 @@ export class SimulatedTerm {
       heard: ({ link, id, session }, answer) =>
         this.#input((term, now) => {
           if (answer.type === "logged") return term.acknowledged(link, answer.seq);
-          const { logged } = answer;
-          term.linkOpened(link, id, session, logged, now, this.#watch.timeOf(logged));
+          term.linkOpened(link, id, session, answer.logged, now, answer.at, answer.diverged);
         }),
       failed: ({ id, session }, isGone) =>
         this.#input((term, now) => term.linkFailed(id, session, now, isGone)),

@@ -44,8 +44,6 @@ export class TermWatch implements StreamObserver {
   readonly #stored: { readonly term: WatchedTerm; readonly storedAt: Millis }[] = [];
   /** What each entry has made count. */
   readonly #events: PersistentEvent[][] = [];
-  /** The times of messages, by their numbers. */
-  readonly #times: Millis[] = [];
 
   constructor(world: PersistentSimulation) {
     this.#world = world;
@@ -63,11 +61,6 @@ export class TermWatch implements StreamObserver {
       const known = heard === null ? null : { term, roundTripMs: heard.roundTripMs };
       return { leader: leader + 1, storedAt, aheadMs, heard: known, answered };
     });
-  }
-
-  /** The time of a message that is stored. */
-  timeOf(seq: number): Millis | undefined {
-    return this.#times[seq];
   }
 
   /** A coordinator asks for a term, at this time of the group. */
@@ -96,7 +89,6 @@ export class TermWatch implements StreamObserver {
     term.granted = term.granted.filter(({ event }) => !events.includes(event));
     for (const event of events) this.#world.redo(event);
     this.#events.push(events);
-    for (const { seq, at } of entry.messages) this.#times[seq] = at;
   }
 
   lostAfter(index: number): void {

@@ -8,9 +8,9 @@
 import type { Millis } from "../../../core/protocol/process.ts";
 import { withOverrides } from "../../../simulation/simulator/with_overrides.ts";
 import type { Coordinator, CoordinatorOptions } from "../../protocol/coordinator.ts";
-import type { CoordinatorOutbox, MessageLog } from "../../protocol/message_log.ts";
+import type { CoordinatorOutbox, MemberRecord, MessageLog } from "../../protocol/message_log.ts";
 import type { MemberId, Message, Request } from "../../protocol/messages.ts";
-import { grantedEvent } from "../granted_event.ts";
+import { grantedEvent, reconciledEvent } from "../granted_event.ts";
 import { USUAL_SIGN_MS } from "../persistent_bounds.ts";
 import type { PersistentSimulation } from "../persistent_simulation.ts";
 import type { TermWatch, WatchedTerm } from "./term_watch.ts";
@@ -43,6 +43,7 @@ export class WatchedCoordinator {
   #signs: { isUnsaved: boolean }[] = [];
   /** What the request in hand has added to the store; null if nothing. */
   #added: { readonly message: Message | null; readonly key: string } | null = null;
+  #request: Request | null = null;
   #isTicking = false;
   /** The group's time at the latest input, and when members are due to be looked after. */
   #time: Millis;
@@ -76,13 +77,15 @@ export class WatchedCoordinator {
       request: (connection, request, time) => {
         const { lastSeq } = log;
         const at = this.#clock(time, this.#place.arrivalOf(connection));
+        this.#request = request;
         core.request(connection, request, this.#reach(time));
+        this.#request = null;
         this.#handled(request, lastSeq, at);
       },
       linkOpened: (link, id, session, logged, time, at, diverged) => {
         this.#links.set(link, { id, session });
-        this.#heard(link, this.#reach(time));
-        core.linkOpened(link, id, session, logged, time, at, diverged);
+        core.linkOpened(link, id, session, logged, this.#reach(time), at, diverged);
+        this.#heard(link, time); // Unless it was closed at once.
       },
       acknowledged: (link, seq, time) => {
         this.#heard(link, this.#reach(time));
@@ -125,6 +128,15 @@ export class WatchedCoordinator {
       saveMember: (record) => {
         log.saveMember(record);
         if (this.#isTicking && record.state === "offline") this.#givenUp(record.id);
+        this.#saved(record.id, record, log.lastSeq);
+      },
+      removeMember: (id) => {
+        log.removeMember(id);
+        this.#saved(id, null, log.lastSeq);
+      },
+      saveHistory: (name, history) => {
+        if (name !== log.store) this.#renamed(name);
+        log.saveHistory(name, history);
       },
     });
   }
@@ -159,6 +171,23 @@ export class WatchedCoordinator {
     const event = grantedEvent(world, request, { message, lastSeq, at });
     if (event === null) return;
     watch.grant(term, event, ({ answers }) => answers.some(({ request }) => request === key));
+  }
+
+  #saved(id: MemberId, record: MemberRecord | null, lastSeq: number): void {
+    const { world, watch, term } = this.#place;
+    const event = this.#request && reconciledEvent(world, this.#request, { id, record, lastSeq });
+    if (event === null) return;
+    watch.grant(
+      term,
+      event,
+      ({ members, removed }) => removed.includes(id) || members.some((saved) => saved.id === id),
+    );
+  }
+
+  #renamed(name: string): void {
+    const { watch, term } = this.#place;
+    const event = { event: "renamed", at: this.#clock(this.#time) } as const;
+    watch.grant(term, event, ({ store }) => store === name);
   }
 
   #givenUp(id: MemberId): void {

@@ -29,6 +29,15 @@ const LOOKS: Readonly<Record<FaultSpan["kind"], Look>> = {
   clog: { label: "blocked", ...DELAYED, stroke: "var(--warn)" },
   store: { label: "disk full", ...DELAYED },
   clock: { label: "", fill: "var(--warn)", opacity: 1 },
+  restore: { label: "", fill: "var(--bad)", opacity: 1 },
+  deletion: { label: "", fill: "var(--bad)", opacity: 1 },
+};
+
+/** Faults that take no time have no room for a label. What tips and tables call them. */
+const INSTANT_NAMES: Readonly<Partial<Record<FaultSpan["kind"], string>>> = {
+  clock: "clock changed",
+  restore: "store restored",
+  deletion: "messages deleted",
 };
 
 /** The number of rows for faults of links in a lane, and the maximum number of such lanes. */
@@ -79,8 +88,8 @@ export function otherFaults(
       top: 0.02,
       bottom: 0.98,
       ...LOOKS[kind],
-      tip: kind === "clock"
-        ? `${name}: its clock was changed\n${formatAt(at)}`
+      tip: kind in INSTANT_NAMES
+        ? `${name}: ${INSTANT_NAMES[kind]}\n${formatAt(at)}`
         : `${name}: ${LOOKS[kind].label}\n${fromTo(at, end)}`,
     })
   );
@@ -122,7 +131,7 @@ export function faultRows(
   other: string,
 ): string[][] {
   return faults.map(({ kind, process, links, at, end }) => [
-    kind === "clock" ? "clock changed" : LOOKS[kind].label,
+    INSTANT_NAMES[kind] ?? LOOKS[kind].label,
     links.length > 0
       ? describeLinks(links, names)
       : process === null

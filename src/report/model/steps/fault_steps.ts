@@ -28,6 +28,8 @@ const WORDS: Readonly<
   clog: ["links blocked", "links no longer blocked"],
   store: ["could no longer write to its disk", "could write to its disk again"],
   clock: ["had its clock changed", null],
+  restore: ["had its store restored from a backup", null],
+  deletion: ["had messages deleted from its store", null],
 };
 
 /** The steps of faults. At the same time, what a fault made impossible follows its end, and what was

@@ -1,0 +1,99 @@
+/**
+ * What is true of a member whatever its store has lost: what it has, when it really was a member, and
+ * what it is no longer owed. `td_rule.ts` goes by the store's state, and asks here.
+ *
+ * A member must get what the td rule promises of everything stored after a restore, even if the backup is
+ * older than the member. It must get nothing from a period of deregistration, even if the backup is older
+ * than that. These cases are unknowable for a coordinator, and exempt:
+ *
+ * - **The restore isn't recorded yet**, because no log has shown it. A member that has deregistered since
+ *   the backup may then reconnect. One that is newer than the backup is owed only what is stored once the
+ *   restore is recorded, and nothing if it has registered again before.
+ * - **The member's log lacks the change** that the restore undid, because the answer was lost, its process
+ *   crashed, or a process with another log made the change. Then the log that returns first decides.
+ * - **A member that is newer than the backup stays away** for longer than a silent member is waited for.
+ *   It is owed only what is stored after its return.
+ *
+ * A deleted message is no longer owed once a log says that it is skipped, or if a log begins after it.
+ *
+ * @module
+ */
+
+import type {
+  MemberNumber,
+  MembershipChange,
+  Remarked,
+  Stored,
+} from "../history/persistent_history.ts";
+
+/** The latest request that changed a member or its session. */
+interface Contact {
+  /** The index of its event. */
+  readonly index: number;
+  /** The process that asked, by its log. */
+  readonly log: MemberNumber;
+}
+
+/** One member, in all timelines. */
+export class MemberLedger {
+  /** In the logs of all its processes. */
+  readonly logged = new Set<Stored>();
+  /** What it should have had before a later message, or at the end, but hadn't. */
+  readonly missed: Stored[] = [];
+  /** What it may get, but is no longer owed. */
+  readonly waived = new Set<Stored>();
+  /** What was stored while it was no member. Only kept if there are restores. */
+  readonly outside = new Set<Stored>();
+  /** According to the latest change, even if a restore has undone that. */
+  isMember = false;
+  contact: Contact | null = null;
+  /** By log: whether it says that it is a member's. A new one says nothing. */
+  readonly #claims = new Map<MemberNumber, boolean>();
+
+  /** The first message that it should have got, but never did. */
+  get missing(): Stored | undefined {
+    return this.missed.find((message) => !this.logged.has(message) && !this.waived.has(message));
+  }
+
+  /** Whether a log says that it is a member's; undefined if it is new. */
+  claimOf(log: MemberNumber): boolean | undefined {
+    return this.#claims.get(log);
+  }
+
+  /** Whether a log shows the member's true state, because its process made the latest change. */
+  isKnownTo(log: MemberNumber): boolean {
+    return this.contact?.log === log && this.#claims.get(log) === this.isMember;
+  }
+
+  /** A request was granted.
+   *
+   * @param log The process that has the session. */
+  changed({ event }: MembershipChange, log: MemberNumber, index: number): void {
+    this.contact = { index, log };
+    this.isMember = event !== "deregister";
+  }
+
+  /** A restore has undone its deregistration, and nobody can know. */
+  revive(): void {
+    this.isMember = true;
+    for (const message of this.outside) this.waived.add(message);
+    this.outside.clear();
+  }
+
+  /** One of its logs has a new remark.
+   *
+   * @param deleted The messages that were deleted so far. */
+  remarked({ member: log, remark }: Remarked, deleted: ReadonlySet<Stored>): void {
+    if (remark.type === "deleted") this.#waive(deleted, remark.first, remark.last);
+    if (remark.type === "deregistered") this.#claims.set(log, false);
+    if (remark.type !== "store") return;
+    if (!this.#claims.has(log)) this.#waive(deleted, 1, remark.after);
+    this.#claims.set(log, true);
+  }
+
+  #waive(messages: ReadonlySet<Stored>, first: number, last: number): void {
+    for (const message of messages) {
+      if (first <= message.seq && message.seq <= last) this.waived.add(message);
+    }
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * The operator of a lone coordinator's store: makes backups while the coordinator runs, and restores
+ * one or deletes messages while it is down.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import type { Random } from "../../core/protocol/random.ts";
+import type { PersistentEvent } from "../history/persistent_history.ts";
+import { recordRestore } from "../protocol/store_history.ts";
+import type { PersistentSimulation } from "./persistent_simulation.ts";
+import { SimulatedStore } from "./simulated_store.ts";
+
+/** The share of restores that use the backup of an earlier restore again. */
+const REUSE_SHARE = 0.3;
+
+/** A copy of the store, and the latest change in it. */
+interface Backup {
+  readonly copy: SimulatedStore;
+  last: PersistentEvent | null;
+}
+
+/** The operator. */
+export class StoreOperator {
+  readonly #world: PersistentSimulation;
+  readonly #random: Random;
+  readonly #store: SimulatedStore;
+  /** The latest change that the store has made durable. */
+  #last: PersistentEvent | null = null;
+  /** Backups that are made after the next commit. */
+  #dueBackups: Backup[] = [];
+  /** What is done before the coordinator starts again, at that time of its machine's clock. */
+  #jobs: ((now: Millis) => void)[] = [];
+  #restores = 0;
+
+  constructor(world: PersistentSimulation, random: Random, store: SimulatedStore) {
+    this.#world = world;
+    this.#random = random;
+    this.#store = store;
+  }
+
+  /** Schedules the backups, restores and deletions of a run.
+   *
+   * @param stop Kills the coordinator, unless it is down. */
+  plan(stop: () => void): void {
+    const { time, options: { faults, faultPeriodMs } } = this.#world;
+    const random = this.#random;
+    const drawTimes = (count: number) =>
+      Array.from({ length: count }, () => random.between(0, faultPeriodMs)).sort((a, b) => a - b);
+    const schedule = (at: Millis, job: (now: Millis) => void) =>
+      time.at(at, () => {
+        this.#jobs.push(job);
+        stop();
+      });
+    const backups: Backup[] = [];
+    for (const at of drawTimes(faults.restores)) {
+      const isReused = backups.length > 0 && random.chance(REUSE_SHARE);
+      const backup = isReused ? backups[random.below(backups.length)]! : this.#planBackup(at);
+      backups.push(backup);
+      schedule(at, (now) => this.#restore(backup, now));
+    }
+    for (const at of drawTimes(faults.deletions)) schedule(at, () => this.#delete());
+  }
+
+  /** The store has made a batch durable, with these changes. */
+  committed(changes: readonly PersistentEvent[]): void {
+    this.#last = changes.at(-1) ?? this.#last;
+    if (this.#dueBackups.length > 0) this.#makeBackups();
+  }
+
+  /** The coordinator is down, and about to start at this time of its machine's clock. */
+  work(now: Millis): void {
+    this.#makeBackups();
+    for (const job of this.#jobs.splice(0)) job(now);
+  }
+
+  #planBackup(before: Millis): Backup {
+    const backup = { copy: new SimulatedStore(this.#store.store), last: null };
+    this.#world.time.at(this.#random.between(0, before), () => this.#dueBackups.push(backup));
+    return backup;
+  }
+
+  #makeBackups(): void {
+    for (const backup of this.#dueBackups.splice(0)) {
+      backup.copy.copyFrom(this.#store);
+      backup.last = this.#last;
+    }
+  }
+
+  #restore({ copy, last }: Backup, now: Millis): void {
+    const { counts, spans, watch, options: { faults } } = this.#world;
+    const store = this.#store;
+    const lastSeqBefore = store.lastSeq;
+    store.copyFrom(copy);
+    const after = store.lastSeq;
+    const isRecorded = this.#random.chance(faults.recordedRestoreRate);
+    if (isRecorded) {
+      // A backup only knows where it ends. A marker beside the store also knows how much was lost.
+      const upTo = this.#random.chance(0.5) ? after : Math.max(after, lastSeqBefore);
+      const name = `restored-${++this.#restores}`;
+      store.edit(() => recordRestore(store, name, { after, upTo }, now));
+      counts.recordedRestores++;
+    }
+    counts.restores++;
+    this.#last = { event: "restored", last, isRecorded };
+    this.#world.observe(this.#last);
+    for (const { first, last } of store.deletions) {
+      this.#world.observe({ event: "deleted", first, last });
+    }
+    watch.restored(after);
+    spans.note("restore", null);
+  }
+
+  /** Deletes the oldest messages, some in the middle, or all. */
+  #delete(): void {
+    const random = this.#random;
+    const store = this.#store;
+    const oldest = store.firstSince(-Infinity);
+    const newest = store.lastSeq;
+    if (oldest > newest) return; // Nobody needs any message, so all were pruned.
+    const kind = random.below(3);
+    const first = kind === 1 ? oldest + random.below(newest - oldest + 1) : oldest;
+    const last = kind === 2 ? newest : first + random.below(newest - first + 1);
+    store.delete({ first, last });
+    this.#world.counts.deletions++;
+    this.#world.observe({ event: "deleted", first, last });
+    this.#world.spans.note("deletion", null);
+  }
+}
