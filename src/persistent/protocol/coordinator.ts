@@ -390,7 +390,7 @@ export class Coordinator {
     const { tdMs } = this.#options;
     const upTo = Math.min(
       prunable(this.#roster.values(), this.#log, tdMs, this.#ages),
-      this.#recovery.keptAbove(at, tdMs),
+      this.#recovery.keptAbove(tdMs, this.#giveUpMs, this.#ages),
     );
     const isMuch = upTo > this.#prunedUpTo;
     const { rememberMs } = this.#limits;

@@ -61,8 +61,8 @@ export class MembershipRules {
   /** Redoes a registration or deregistration that the requester's log has, but a restore has undone. */
   reconcile(request: RegisterRequest | ReconnectRequest, now: Millis): void {
     const { id, position, address } = request;
-    const restore = this.#recovery.restoreAfter(id, position);
-    if (restore === undefined || position === undefined) return;
+    const relation = this.#recovery.restoreAfter(id, position);
+    if (relation === undefined || position === undefined) return;
     const member = this.#roster.get(id);
     if (member?.record) {
       // A process with another log may have taken the member over.
@@ -72,8 +72,9 @@ export class MembershipRules {
       return;
     }
     // A log that ends before the backup does is that of a member that was removed before it.
+    const { restore, isAhead } = relation;
     const cursor = restore.membersAfter ?? restore.after;
-    const hasJoinedSince = position.isMember && position.logged >= cursor;
+    const hasJoinedSince = position.isMember && (isAhead || position.logged >= cursor);
     if (!hasJoinedSince || this.#refuseNewcomer() !== null) return;
     PERSISTENT_LANDMARKS.readmitted.pass();
     const session = request.request;

@@ -16,6 +16,7 @@ import {
   MAX_CHANGED,
   recordRestore,
   relate,
+  type Relation,
   type Restore,
   type Timeline,
   withEpoch,
@@ -70,8 +71,13 @@ export class Recovery {
   checkLog(position: LogPosition, now: Millis): boolean {
     const relation = relate(position, this.timeline);
     if (relation.type === "same") return this.checkLastMessage(position.logged, position.at, now);
-    if (relation.type === "diverged") this.#record(relation.loss, now);
-    return relation.type === "diverged";
+    if (relation.type !== "diverged") return false;
+    const { loss } = relation;
+    // If the log began an epoch there, it may be the one that branched off, after an earlier restore. The
+    // store's messages up to this run may then be from before a lost member registered.
+    const mayBeOlder = position.epochs.some(({ after }) => after === loss.after);
+    this.#record(mayBeOlder ? { ...loss, membersAfter: this.#epoch.after } : loss, now);
+    return true;
   }
 
   /** The same for a log of this store of which only the last message is known. */
@@ -85,7 +91,7 @@ export class Recovery {
     return true;
   }
 
-  #record(loss: Loss, now: Millis): void {
+  #record(loss: Loss & Pick<Restore, "membersAfter">, now: Millis): void {
     const log = this.#log;
     const count = (this.#restoresInRun ?? 0) + 1;
     if (count > RESTORES_PER_RUN) return;
@@ -98,12 +104,15 @@ export class Recovery {
 
   // --- memberships
 
-  /** The restore that may have undone what a log says about its membership; undefined if there is none,
+  /** How a restore may have undone what a log says about its membership; undefined if there was none,
    * or if the member has registered or deregistered since. */
-  restoreAfter(id: MemberId, position: LogPosition | undefined): Restore | undefined {
+  restoreAfter(
+    id: MemberId,
+    position: LogPosition | undefined,
+  ): Extract<Relation, { type: "restored" }> | undefined {
     if (position === undefined || this.#hasChanged(id)) return undefined;
-    const isEarlier = relate(position, this.timeline).type === "restored";
-    return isEarlier ? this.#log.history.restores.at(-1) : undefined;
+    const relation = relate(position, this.timeline);
+    return relation.type === "restored" ? relation : undefined;
   }
 
   /** A member registers or deregisters in the open batch. */
@@ -119,10 +128,16 @@ export class Recovery {
   }
 
   /** Messages above this number are kept for members that joined after the backup was made, which the
-   * store doesn't know. */
-  keptAbove(now: Millis, tdMs: Millis): number {
-    const restore = this.#log.history.restores.at(-1);
-    if (restore === undefined || now - restore.at > tdMs) return Infinity;
-    return restore.membersAfter ?? restore.after;
+   * store doesn't know. They count as offline since the restore, and are waited for as long as a silent
+   * member is. Like {@linkcode prunable}, this goes by the time of the latest message. */
+  keptAbove(tdMs: Millis, giveUpMs: Millis, ages: Pick<MessageLog, "firstSince">): number {
+    const now = this.#log.lastAt;
+    let above = Infinity;
+    for (const { at, after, membersAfter = after } of this.#log.history.restores) {
+      if (now - at > giveUpMs) continue;
+      const old = now - at > tdMs ? ages.firstSince(now - Math.floor(tdMs)) - 1 : 0;
+      above = Math.min(above, Math.max(membersAfter, old));
+    }
+    return above;
   }
 }

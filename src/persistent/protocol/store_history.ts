@@ -21,6 +21,9 @@ export const MAX_EPOCHS = 128;
 export const MAX_RESTORES = 16;
 export const MAX_DELETIONS = 64;
 
+/** How much of a store's first name its later names begin with. A name has at most 64 characters. */
+const ORIGIN_LENGTH = 24;
+
 /** How many members {@linkcode StoreHistory.changed} lists. */
 export const MAX_CHANGED = 256;
 
@@ -40,7 +43,8 @@ export interface Restore {
   readonly upTo: number;
   /** When it was noticed, on the coordinator's clock. */
   readonly at: Millis;
-  /** If a repair has lost members that were behind: they may need the messages above this number. */
+  /** Members that the store has lost get the messages above this number, if not above `after`. It is lower
+   * if a repair has lost members that were behind, and higher if a backup brought lost messages back. */
   readonly membersAfter?: number | undefined;
 }
 
@@ -106,7 +110,15 @@ export type Relation =
   | { readonly type: "same" }
   | { readonly type: "unrelated" }
   /** The store was restored since. The log agrees with it up to `kept`. */
-  | { readonly type: "restored"; readonly kept: number; readonly losses: readonly Loss[] }
+  | {
+    readonly type: "restored";
+    readonly kept: number;
+    readonly losses: readonly Loss[];
+    /** The first restore since the log was last connected. */
+    readonly restore: Restore;
+    /** Whether the log has seen a state of the store that was lost. */
+    readonly isAhead: boolean;
+  }
   /** The log proves a restore that the store's history lacks. */
   | { readonly type: "diverged"; readonly loss: Loss };
 
@@ -117,8 +129,8 @@ export function withEpoch(epochs: readonly Epoch[], epoch: Epoch): readonly Epoc
 
 /** Records in the open batch that the store was restored.
  *
- * @param name The store's new name, which no other store may have. Clients that don't know epochs learn
- * from it that numbers are reused. */
+ * @param name The end of the store's new name: at most 39 characters that no other name ends with. Clients
+ * that don't know epochs learn from the new name that numbers are reused. */
 export function recordRestore(
   log: HistoryLog,
   name: string,
@@ -129,7 +141,7 @@ export function recordRestore(
   const members = membersAfter === undefined ? {} : { membersAfter };
   const restore = { store, after, upTo, at: Math.floor(at), ...members };
   const restores = [...history.restores, restore].slice(-MAX_RESTORES);
-  log.saveHistory(name, { ...history, restores, changed: [] });
+  log.saveHistory(`${originOf(store)}~${name}`, { ...history, restores, changed: [] });
 }
 
 /** Records in the open batch that messages are missing from the store. */
@@ -147,31 +159,48 @@ export function recordDeletion(log: HistoryLog, { first, last }: Deletion): void
   log.saveHistory(log.store, { ...log.history, deletions });
 }
 
+/** What all names of a store begin with. It relates a log and a store that share no epoch and no name. */
+function originOf(store: string): string {
+  return store.split("~")[0]!.slice(0, ORIGIN_LENGTH);
+}
+
 /** Compares a log with a store. The coordinator and the participant come to the same result. */
 export function relate(position: LogPosition, { store, history }: Timeline): Relation {
   const isSameName = position.store === store;
   if (history === undefined) return { type: isSameName ? "same" : "unrelated" };
-  const shared = sharedUpTo(position.epochs, history.epochs);
+  const fork = findFork(position.epochs, history.epochs);
   // The start of its latest epoch also shows how many messages the store had.
   const known = Math.max(position.logged, position.epochs.at(-1)?.after ?? 0);
 
   if (isSameName) {
-    const after = shared ?? firstComparable(position.epochs, history.epochs, known);
+    const after = fork?.shared ?? firstComparable(position.epochs, history.epochs, known);
     return known > after ? { type: "diverged", loss: { after, upTo: known } } : { type: "same" };
   }
 
   const { restores } = history;
   const first = restores.findLastIndex((restore) => restore.store === position.store);
-  if (shared === null && first < 0) return { type: "unrelated" };
-  // Without a match, the log has a name that was itself lost in the latest restore.
-  const losses = (first < 0 ? restores.slice(-1) : restores.slice(first))
-    .map(({ after, upTo }) => ({ after, upTo }));
-  const after = shared ?? Math.min(...losses.map((loss) => loss.after));
-  if (known <= after) return { type: "restored", kept: position.logged, losses };
-
-  const loss = { after, upTo: known };
+  // The log has a name that was itself lost in a restore, unless it is from another store.
+  const isNameLost = first < 0;
+  if (isNameLost && fork === null && originOf(position.store) !== originOf(store)) {
+    return { type: "unrelated" };
+  }
+  const later = restores.slice(isNameLost ? -1 : first);
+  const after = fork?.shared ??
+    Math.min(...later.map((restore) => restore.after), unsharedFrom(position, history, known));
   const recorded = restores.findLast((restore) => restore.after === after);
-  if (first < 0 && recorded === undefined) return { type: "diverged", loss };
+  if (isNameLost && (later.length === 0 || known > after && recorded === undefined)) {
+    return { type: "diverged", loss: { after, upTo: Math.max(known, after) } };
+  }
+
+  const losses = later.map(({ after, upTo }) => ({ after, upTo }));
+  // The restored state had at least the rest of the last epoch that the log shares.
+  const restore = restores.slice(Math.max(0, first))
+    .find(({ after, membersAfter = after }) =>
+      Math.max(after, membersAfter) >= (fork?.theirs ?? 0)
+    ) ??
+    restores.at(-1)!;
+  const isAhead = isNameLost || known > after;
+  if (known <= after) return { type: "restored", kept: position.logged, losses, restore, isAhead };
   return {
     type: "restored",
     kept: Math.min(position.logged, after),
@@ -179,17 +208,37 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
       { after, upTo: Math.max(known, recorded?.upTo ?? 0) },
       ...losses.filter((other) => other.after !== after),
     ],
+    restore,
+    isAhead,
   };
 }
 
-/** The last message number that two lists of epochs agree on: Infinity if both end in the same epoch,
- * null if they have none in common. */
-function sharedUpTo(ours: readonly Epoch[], theirs: readonly Epoch[]): number | null {
+/** Where the last epoch that two lists share ends; Infinity where it is the current one. */
+interface Fork {
+  /** The last message number that they agree on. */
+  readonly shared: number;
+  /** The end of that epoch in the second list. */
+  readonly theirs: number;
+}
+
+/** Null if the lists have no epoch in common. */
+function findFork(ours: readonly Epoch[], theirs: readonly Epoch[]): Fork | null {
   for (let i = ours.length - 1; i >= 0; i--) {
     const j = theirs.findLastIndex(({ id }) => id === ours[i]!.id);
-    if (j >= 0) return Math.min(ours[i + 1]?.after ?? Infinity, theirs[j + 1]?.after ?? Infinity);
+    if (j < 0) continue;
+    const end = theirs[j + 1]?.after ?? Infinity;
+    return { shared: Math.min(ours[i + 1]?.after ?? Infinity, end), theirs: end };
   }
   return null;
+}
+
+/** For a log and a renamed store that share no epoch: above which number the log's messages can't be the
+ * store's, as far as the epochs show. */
+function unsharedFrom({ epochs: [oldest] }: LogPosition, history: History, known: number): number {
+  const isRemembered = oldest !== undefined && oldest.after >= (history.epochs[0]?.after ?? 0);
+  if (isRemembered) return oldest.after;
+  // Without a record, the start of the current run is the likeliest moment of the restore.
+  return history.restores.length > 0 ? Infinity : history.epochs.at(-1)?.after ?? known;
 }
 
 /** For a log and a store of one name that share no epoch: a lower bound of where they diverge. Infinity

@@ -99,7 +99,9 @@ export class StoreOperator {
       // A backup only knows where it ends. A marker beside the store also knows how much was lost.
       const upTo = this.#random.chance(0.5) ? after : Math.max(after, lastSeqBefore);
       const name = `restored-${++this.#restores}`;
-      store.edit(() => recordRestore(store, name, { after, upTo }, now));
+      store.edit(() =>
+        recordRestore(store, name, { after, upTo }, Math.max(now, store.latestTime))
+      );
       counts.recordedRestores++;
     }
     counts.restores++;
