@@ -74,6 +74,8 @@ export const PERSISTENT_MEANINGS: Readonly<Record<string, string>> = {
   order: "All logs follow the same sequence, and contain what was sent",
   forbidden: "Nobody gets what the td rule withholds, or what was sent while they weren't a member",
   promised: "Members that are online get everything that the td rule promises",
+  fifo: "A participant's requests take effect in its own order or not at all",
+  loss: "Logs record what restores and deletions have lost, and nothing else",
   place: "Who has been replaced by another process of the same member can't act for it",
   pace: "Nobody waits longer than the network, the disks and the faults of the run explain",
   liveness: "After the faults end, the run finishes in time",

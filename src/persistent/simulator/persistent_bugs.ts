@@ -7,14 +7,19 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
-import { Coordinator, COORDINATOR_PARTS, type CoordinatorParts } from "../protocol/coordinator.ts";
+import { Coordinator } from "../protocol/coordinator.ts";
 import { DeliveryLink, type Source, type Window } from "../protocol/delivery_link.ts";
 import type { MessageLog } from "../protocol/message_log.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { type OpenAnswer, type OpenWords, Participant } from "../protocol/participant.ts";
 import type { Return } from "../protocol/td_rule.ts";
-import { type PersistentMakers, REAL_PROTOCOLS } from "./persistent_simulation_options.ts";
+import {
+  type PersistentMakers,
+  REAL_PROTOCOLS,
+  withParts,
+} from "./persistent_simulation_options.ts";
+import { RECOVERY_BUGS } from "./recovery_bugs.ts";
 import { REPLICATION_BUGS } from "./replication/replication_bugs.ts";
 
 /** A small, wrong variation of the real protocol. */
@@ -58,7 +63,9 @@ const BUGS: readonly PersistentBug[] = [
       "a member that comes back is online before it has been sent what it missed, so new " +
       "messages overtake older ones",
     caughtBy: "order",
-    makers: amongNaive(withParts({ makeLink: (...link) => new EagerLink(...link) })),
+    makers: amongNaive(
+      withParts({ makeLink: (...link) => new EagerLink(...link) }).makeCoordinator,
+    ),
   },
   {
     // right:  arrival - since <= td;  m.at >= arrival - td
@@ -68,10 +75,7 @@ const BUGS: readonly PersistentBug[] = [
       "times are compared in whole seconds, so members get messages that are up to a second too " +
       "old, or miss some that they should get",
     caughtBy: "forbidden",
-    makers: {
-      ...REAL_PROTOCOLS,
-      makeCoordinator: withParts({ cursorAfterReturn: cursorInSeconds }),
-    },
+    makers: withParts({ cursorAfterReturn: cursorInSeconds }),
   },
   {
     // right:  a message already in the log is not written again
@@ -114,7 +118,7 @@ const BUGS: readonly PersistentBug[] = [
       "td is used as a number of messages, so a member that was away for longer gets one message " +
       "for each second of td, however old they are",
     caughtBy: "promised",
-    makers: { ...REAL_PROTOCOLS, makeCoordinator: withParts({ cursorAfterReturn: cursorByCount }) },
+    makers: withParts({ cursorAfterReturn: cursorByCount }),
   },
   {
     // right:  a returning member gets its messages where it listens now
@@ -177,10 +181,7 @@ const BUGS: readonly PersistentBug[] = [
       "an acknowledgement that covers several pages at once frees no room in a member's window, so " +
       "sooner or later the member gets nothing more",
     caughtBy: "promised",
-    makers: {
-      ...REAL_PROTOCOLS,
-      makeCoordinator: withParts({ makeLink: (...link) => new PedanticLink(...link) }),
-    },
+    makers: withParts({ makeLink: (...link) => new PedanticLink(...link) }),
   },
   {
     // right:  a connection without signs of life is closed and made anew
@@ -219,17 +220,12 @@ const BUGS: readonly PersistentBug[] = [
 
 /** The mistakes in persistent multicast, by name. */
 export const PERSISTENT_BUGS: ReadonlyMap<string, PersistentBug> = new Map(
-  [...BUGS, ...REPLICATION_BUGS].map((bug) => [bug.name, bug]),
+  [...BUGS, ...RECOVERY_BUGS, ...REPLICATION_BUGS].map((bug) => [bug.name, bug]),
 );
 
 // --- changes to the real protocol
 
 type MakeCoordinator = PersistentMakers["makeCoordinator"];
-
-/** The real coordinator with some parts replaced. */
-function withParts(parts: Partial<CoordinatorParts>): MakeCoordinator {
-  return (...coordinator) => new Coordinator(...coordinator, { ...COORDINATOR_PARTS, ...parts });
-}
 
 /** The real protocol, except for the coordinator's log. */
 function withLog(change: (log: MessageLog) => Partial<MessageLog>): PersistentMakers {

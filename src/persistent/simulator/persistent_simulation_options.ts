@@ -5,7 +5,12 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import { Coordinator, type CoordinatorOptions } from "../protocol/coordinator.ts";
+import {
+  Coordinator,
+  COORDINATOR_PARTS,
+  type CoordinatorOptions,
+  type CoordinatorParts,
+} from "../protocol/coordinator.ts";
 import { COORDINATOR_LIMITS, type CoordinatorLimits } from "../protocol/limits.ts";
 import type { CoordinatorOutbox } from "../protocol/message_log.ts";
 import type { MemberId } from "../protocol/messages.ts";
@@ -38,6 +43,14 @@ export const REAL_PROTOCOLS: PersistentMakers = {
   makeCoordinator: (options, outbox, now) => new Coordinator(options, outbox, now),
   makeParticipant: (id, log, signOfLifeMs) => new Participant(id, log, signOfLifeMs),
 };
+
+/** The real ones, with some parts of the coordinator replaced. */
+export function withParts(parts: Partial<CoordinatorParts>): PersistentMakers {
+  return {
+    ...REAL_PROTOCOLS,
+    makeCoordinator: (...words) => new Coordinator(...words, { ...COORDINATOR_PARTS, ...parts }),
+  };
+}
 
 /** A run. */
 export interface PersistentSimulationOptions extends ReplicationOptions {

@@ -59,9 +59,10 @@ export function drawPersistentRun(seed: number): PersistentSimulationOptions {
     livenessMs: PERSISTENT_LIVENESS_MS,
   };
   if (faults.restores === 0) return run;
-  // A restore only matters if messages are sent both before and after it.
+  // A restore only matters if messages are sent, and members change, both before and after it.
   const spreadMs = Math.ceil(run.faultPeriodMs / run.messages);
-  return { ...run, intervalMaxMs: Math.max(run.intervalMaxMs, spreadMs) };
+  const intervalMaxMs = Math.max(run.intervalMaxMs, spreadMs);
+  return { ...run, intervalMaxMs, deregisterRate: 2 * run.deregisterRate };
 }
 
 type LateRequests = Pick<PersistentFaults, "lateRate" | "lateMaxMs">;

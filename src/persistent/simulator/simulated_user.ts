@@ -139,8 +139,12 @@ export class SimulatedUser {
     if (outcome !== "refused") this.#isInDoubt = outcome === "unanswered";
     if (outcome === "refused") this.#isReturning = !this.#isReturning;
     if (outcome !== "ok") return this.#next(this.#random.between(0, PATIENCE_MS));
-    if (command !== "disconnect" || this.#isHealed) return this.#next(this.#pauseMs());
-    this.#next(this.#absenceMs());
+    if (this.#isHealed) return this.#next(this.#pauseMs());
+    if (command === "disconnect") return this.#next(this.#absenceMs());
+    // A deregistration must last for a restore to undo it.
+    const { faults, faultPeriodMs } = this.#world.options;
+    const staysAway = command === "deregister" && faults.restores > 0 && this.#random.chance(0.7);
+    this.#next(staysAway ? this.#random.between(0, faultPeriodMs / 2) : this.#pauseMs());
   }
 
   #pauseMs(): Millis {
@@ -154,7 +158,7 @@ export class SimulatedUser {
   #absenceMs(): Millis {
     const { tdMs } = this.#world.options;
     const { delayMinMs } = this.#world.options.faults;
-    if (this.#random.chance(0.5)) return this.#random.between(0, 3 * tdMs);
+    if (this.#random.chance(0.4)) return this.#random.between(0, 3 * tdMs);
     return Math.max(0, tdMs - 4 * delayMinMs - 1 + this.#random.below(3));
   }
 }

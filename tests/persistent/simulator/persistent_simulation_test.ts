@@ -61,6 +61,8 @@ Deno.test("each crash and pause has its span, and each event its time", () => {
     assert.equal(count("pause", false), faults.paused, `seed ${seed}`);
     assert.equal(count("pause", true), faults.coordinatorSleeps, `seed ${seed}`);
     assert.equal(count("clock", true), faults.clockSteps, `seed ${seed}`);
+    assert.equal(count("restore", true), faults.restores, `seed ${seed}`);
+    assert.equal(count("deletion", true), faults.deletions, `seed ${seed}`);
     assert.equal(seenAt.length, history.events.length);
     assert.ok(seenAt.every((at, i) => i === 0 || at >= seenAt[i - 1]!));
   }
@@ -107,6 +109,20 @@ PERSISTENT.testMistakes(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ ma
   "refusal-taken-for-exit": { witness: /^. is online and never got message \d+$/ },
   "new-address-untold": { witness: /^. is online and never got message \d+$/ },
   "silent-connection-kept": { witness: /^. is online and never got message \d+$/ },
+  "no-fencing": { witness: / of . took effect after a later request$/ },
+  "tokens-repeat-after-restart": { witness: / of . took effect after a later request$/, from: 995 },
+  "no-epochs": {
+    witness: /^the log of . doesn't record that a restore lost its message \d+$/,
+    from: 35,
+  },
+  "restore-replays-from-cursor": { witness: /^the log of . has message \d+ twice$/ },
+  "no-readmission": {
+    witness: /^. was forgotten in a restore, and never got message \d+$/,
+    from: 35,
+  },
+  "revived-member-kept": { witness: /^. got message \d+, which it shouldn't get$/, from: 35 },
+  "gap-stalls-member": { witness: /^. is online and never got message \d+$/ },
+  "gap-skipped-silently": { witness: /^. is online and never got message \d+$/ },
 });
 
 /** Members are cut off, while the coordinator crashes and finds its clock changed. */

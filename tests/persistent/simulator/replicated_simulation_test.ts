@@ -46,7 +46,8 @@ Deno.test("dozens of groups on servers keep what is promised whatever goes wrong
   for (let seed = 1; seed <= effort(80); seed++) {
     addFaultCounts(faults, REPLICATED.real(seed).faults);
   }
-  assert.deepEqual(Object.entries(faults).filter(([, count]) => count === 0), []);
+  const { restores: _a, recordedRestores: _b, deletions: _c, ...onServers } = faults; // Those of a file.
+  assert.deepEqual(Object.entries(onServers).filter(([, count]) => count === 0), []);
   assert.deepEqual(landmarks.filter(({ times }, i) => times === before[i]), []);
 });
 
