@@ -239,12 +239,13 @@ class TdChecker {
     }
   }
 
-  /** The first recorded restore since a member's latest request, if the log of this process shows what
-   * the member is. */
+  /** The first restore since a member's latest request, if it is recorded, and the log of this process
+   * shows what the member is. */
   #knowableTo(member: MemberNumber, log: MemberNumber): KnownRestore | undefined {
     const ledger = this.#ledgers[member]!;
     if (!ledger.isKnownTo(log)) return undefined;
-    return this.#known.find(({ restoredIndex }) => restoredIndex > ledger.contact!.index);
+    const first = this.#timeline.restores.find((index) => index > ledger.contact!.index);
+    return this.#known.find(({ restoredIndex }) => restoredIndex === first);
   }
 
   /** The coordinator has readmitted or removed a member, as a log says. */

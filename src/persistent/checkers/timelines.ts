@@ -12,6 +12,8 @@ import type { PersistentEvent, Restored, Stored } from "../history/persistent_hi
 export interface Timeline {
   /** The events that led to the restored state, oldest first. */
   readonly inherited: readonly PersistentEvent[];
+  /** The indexes of the restores among those events, and of the one that began this timeline. */
+  readonly restores: readonly number[];
   /** Inherited and new messages. Of two with the same number, the first counts. */
   readonly messages: ReadonlyMap<number, Stored>;
 }
@@ -42,7 +44,7 @@ interface Origin {
 /** All timelines of a history. */
 export class Timelines {
   readonly #events: readonly PersistentEvent[];
-  readonly #all: OpenTimeline[] = [{ begin: 0, inherited: [], messages: new Map() }];
+  readonly #all: OpenTimeline[] = [{ begin: 0, inherited: [], restores: [], messages: new Map() }];
   readonly #origins = new Map<Stored, Origin>();
   readonly #bySeq = new Map<number, Stored[]>();
   /** By the event that recorded them. */
@@ -73,7 +75,7 @@ export class Timelines {
   #restore({ last }: Restored, begin: number): Timeline {
     const end = last === null ? -1 : this.#events.indexOf(last);
     if (last !== null && end < 0) throw new RangeError("A backup ends with an unknown event");
-    const source = this.at(Math.max(0, end));
+    const source = this.#at(Math.max(0, end));
     const inherited = [...source.inherited, ...this.#events.slice(source.begin, end + 1)];
     const messages = new Map<number, Stored>();
     for (const event of inherited) {
@@ -84,7 +86,7 @@ export class Timelines {
         origin.lostIndex = Math.min(origin.lostIndex, begin);
       }
     }
-    this.#all.push({ begin, inherited, messages });
+    this.#all.push({ begin, inherited, restores: [...source.restores, begin], messages });
     return this.#all.at(-1)!;
   }
 
@@ -94,7 +96,11 @@ export class Timelines {
   }
 
   /** The timeline that is current at an event. */
-  at(index: number): Timeline & { readonly begin: number } {
+  at(index: number): Timeline {
+    return this.#at(index);
+  }
+
+  #at(index: number): OpenTimeline {
     return this.#all.findLast(({ begin }) => begin <= index)!;
   }
 

@@ -38,8 +38,9 @@ export const command: Command<SimulatePersistentOptions> = {
   usage: ["simulate persistent [OPTIONS]", "simulate persistent --bug list"],
   description: [
     "Runs the same coordinator and participants as over sockets, but in virtual time, and " +
-    "with faults drawn from a seed: crashes between any two steps, lost connections, repeated " +
-    "requests, full disks, and clocks that are changed. Every run is judged by the td rule. " +
+    "with faults drawn from a seed: crashes between any two steps, lost connections, late and " +
+    "repeated requests, restores, deleted messages, full disks, and clocks that are changed. " +
+    "Every run is judged by the td rule. " +
     "While there are faults, no log may contain anything wrong. After everything has healed, " +
     "every online member must have what it was promised.",
     "With --coordinators or --servers, and in some runs of a swarm, the store is on servers that " +

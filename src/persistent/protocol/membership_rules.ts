@@ -74,7 +74,8 @@ export class MembershipRules {
     // A log that ends before the backup does is that of a member that was removed before it.
     const { restore, isAhead } = relation;
     const cursor = restore.membersAfter ?? restore.after;
-    const hasJoinedSince = position.isMember && (isAhead || position.logged >= cursor);
+    const hasJoinedSince = position.isMember &&
+      (isAhead || position.logged >= Math.min(cursor, restore.after));
     if (!hasJoinedSince || this.#refuseNewcomer() !== null) return;
     PERSISTENT_LANDMARKS.readmitted.pass();
     const session = request.request;

@@ -199,7 +199,7 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
       Math.max(after, membersAfter) >= (fork?.theirs ?? 0)
     ) ??
     restores.at(-1)!;
-  const isAhead = isNameLost || known > after;
+  const isAhead = isNameLost || known > after || fork !== null && fork.shared < fork.theirs;
   if (known <= after) return { type: "restored", kept: position.logged, losses, restore, isAhead };
   return {
     type: "restored",
