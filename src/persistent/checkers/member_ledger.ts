@@ -50,19 +50,28 @@ export class MemberLedger {
   /** By log: whether it says that it is a member's. A new one says nothing. */
   readonly #claims = new Map<MemberNumber, boolean>();
 
+  /** The same when its process last made a request. A request that is repeated still says that. */
+  readonly #claimsAsked = new Map<MemberNumber, boolean | undefined>();
+
   /** The first message that it should have got, but never did. */
   get missing(): Stored | undefined {
     return this.missed.find((message) => !this.logged.has(message) && !this.waived.has(message));
   }
 
-  /** Whether a log says that it is a member's; undefined if it is new. */
-  claimOf(log: MemberNumber): boolean | undefined {
-    return this.#claims.get(log);
+  /** Whether the latest request of a process may have said that it is a member, or that it isn't. */
+  mayHaveClaimed(log: MemberNumber, isMember: boolean): boolean {
+    return this.#claims.get(log) === isMember || this.#claimsAsked.get(log) === isMember;
   }
 
   /** Whether a log shows the member's true state, because its process made the latest change. */
   isKnownTo(log: MemberNumber): boolean {
-    return this.contact?.log === log && this.#claims.get(log) === this.isMember;
+    return this.contact?.log === log && this.#claims.get(log) === this.isMember &&
+      this.#claimsAsked.get(log) === this.isMember;
+  }
+
+  /** The process with this log makes a request. */
+  asked(log: MemberNumber): void {
+    this.#claimsAsked.set(log, this.#claims.get(log));
   }
 
   /** A request was granted.

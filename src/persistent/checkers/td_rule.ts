@@ -87,6 +87,7 @@ class TdChecker {
       case "remarked":
         return this.#ledgers[this.#ownerOf(event.member)]!.remarked(event, this.#deleted);
       case "asked":
+        return this.#ledgers[this.#ownerOf(event.member)]!.asked(event.member);
       case "refused":
       case "acknowledged":
         return; // They change nothing that a member is owed.
@@ -253,7 +254,7 @@ class TdChecker {
     const { member, log, lastSeq } = event;
     const ledger = this.#ledgers[member]!;
     const isReadmitted = event.event === "readmitted";
-    if (this.#known.length === 0 || ledger.claimOf(log) !== isReadmitted) {
+    if (this.#known.length === 0 || !ledger.mayHaveClaimed(log, isReadmitted)) {
       this.#report("loss", member, lastSeq, (name) => `${name} was ${event.event} without cause`);
     }
     if (!isReadmitted) return void (ledger.isMember = false);

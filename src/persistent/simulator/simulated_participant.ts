@@ -292,6 +292,8 @@ export class SimulatedParticipant implements Machine {
   #inquire(incarnation: Incarnation): void {
     const { core, links } = incarnation;
     if (core.state !== "online" || links.values().some((link) => !link.isBroken)) return;
+    // Its host closes a connection on which the coordinator's heartbeats have stopped.
+    for (const link of links.keys()) this.#drop(incarnation, link);
     const { changes } = core;
     this.#world.inquire(this, (member) =>
       this.#as(incarnation, () => {
