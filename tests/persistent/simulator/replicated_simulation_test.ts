@@ -46,7 +46,7 @@ Deno.test("dozens of groups on servers keep what is promised whatever goes wrong
   const faults = noPersistentFaultCounts();
   const landmarks = Object.values(REPLICATION_LANDMARKS);
   const before = landmarks.map(({ times }) => times);
-  for (let seed = 1; seed <= effort(80); seed++) {
+  for (let seed = 1; seed <= effort(92); seed++) {
     addFaultCounts(faults, REPLICATED.real(seed).faults);
   }
   const never = Object.entries(faults).filter(([, count]) => count === 0).map(([kind]) => kind);
