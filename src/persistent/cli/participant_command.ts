@@ -147,8 +147,8 @@ export const command: Command<ParticipantOptions> = {
     "process keeps online; it needs no log. The bytes of each line are sent as they are, " +
     "without the line break (LF or CR LF).",
     "Without a terminal, stdout has lines of NUMBER SENDER: TEXT, and the answers. With " +
-    "--json, stdout has the events ready, listening, outbound, connected, unconnected, message, " +
-    "sent, ok, error, changed and warning.",
+    "--json, stdout has the events ready, listening, outbound, connected, unconnected, " +
+    "unanswered, message, sent, ok, error, changed and warning.",
   ],
   parser,
   examples: {

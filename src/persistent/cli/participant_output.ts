@@ -105,6 +105,7 @@ export class ParticipantOutput extends SessionOutput {
         );
         return;
       case "unanswered":
+        this.event({ event: "unanswered", reason: event.reason });
         this.#isOutageTold = true;
         this.terminal.notice(printable(`${event.reason}; trying again`));
         return;

@@ -1,5 +1,5 @@
 /**
- * A participant's side of its delivery connections, whoever has opened them: it answers `open`, logs the
+ * A participant's side of its delivery connections, in either direction: it answers `open`, logs the
  * messages, and acknowledges them.
  *
  * @module
@@ -21,7 +21,7 @@ import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { ownIdentity } from "../../core/host/process_identity.ts";
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 
-/** A coordinator that gives signs of life every second is unreachable if nothing comes for this long. */
+/** A coordinator that sends a heartbeat every second is unreachable if nothing comes for this long. */
 const SILENT_MS: Millis = 10_000;
 
 /** What a receiver reports. */
@@ -48,7 +48,7 @@ export class DeliveryReceiver {
   #linksMade = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** @param silentMs How long a coordinator that gives signs of life may be silent. */
+  /** @param silentMs How long a coordinator that sends heartbeats may be silent. */
   constructor(
     participant: Participant,
     log: ParticipantLog,
@@ -66,7 +66,7 @@ export class DeliveryReceiver {
     return this.#links.size > 0;
   }
 
-  /** Gives no more signs of life until the next connection. */
+  /** Sends no more heartbeats until the next connection. */
   stop(): void {
     clearTimeout(this.#timer);
   }

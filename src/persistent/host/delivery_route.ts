@@ -36,6 +36,10 @@ import type { ParticipantRequests } from "./participant_requests.ts";
  * fallback that wasn't needed costs nothing. */
 const JOINED_MS: Millis = 1000;
 
+/** After a lost connection, the first inquiry waits for longer than a change of leader takes, so that the
+ * members of a large group don't all ask the new leader at once. */
+const LOST_MS: Millis = 3000;
+
 /** The coordinator tries to connect at least this often. */
 const RETRY_MS: Millis = 2000;
 
@@ -67,7 +71,18 @@ class Outage {
   readonly diagnosed = Promise.withResolvers<void>();
   /** For how long the coordinator has been answering without connecting; null if it isn't known to. */
   blockedMs: Millis | null = null;
+  /** The address in the coordinator's latest answer. */
+  #known: string | null = null;
   readonly #told = new Set<Finding>();
+
+  /** The coordinator has answered, and delivers to this address. Returns for how long that has been
+   * blocked: a new one hasn't yet. */
+  answered(known: Address): Millis {
+    const address = formatAddress(known);
+    if (this.blockedMs === null || (this.#known ?? address) !== address) this.blockedMs = 0;
+    this.#known = address;
+    return this.blockedMs;
+  }
 
   /** True the first time it is asked, so that the user is told only once. */
   isNew(finding: Finding): boolean {
@@ -234,7 +249,7 @@ export class DeliveryRoute {
     // A coordinator that has just granted the session has answered. One that restarts answers before it
     // connects, so after a lost connection it takes two answers to blame the port.
     outage.blockedMs = this.#hasConnected ? null : 0;
-    const firstMs = this.#hasConnected ? RETRY_MS : this.#mayFallBack ? JOINED_MS : INQUIRY_MS;
+    const firstMs = this.#hasConnected ? LOST_MS : this.#mayFallBack ? JOINED_MS : INQUIRY_MS;
     for (let waitMs = firstMs, round = 1; !signal.aborted; round++) {
       await pause(Math.min(waitMs, unconnectedMs), signal);
       if (signal.aborted) return;
@@ -257,10 +272,10 @@ export class DeliveryRoute {
     if (status instanceof Error) return this.#tellUnanswered(outage, status.message);
     const known = status.members.find(({ id }) => id === options.id)?.address;
     if (known === undefined) return; // A command was under way, so the answer wasn't adopted.
-    outage.blockedMs ??= 0;
+    const blockedMs = outage.answered(known);
     const hasMoved = status.acceptsMove === true && await this.#rebind(status, isWaiting);
     if (!isWaiting()) return;
-    const isFallback = !hasMoved && outage.blockedMs > 0 && this.#mayFallBack &&
+    const isFallback = !hasMoved && blockedMs > 0 && this.#mayFallBack &&
       !this.isOutbound && status.acceptsReceive === true;
     if (isFallback) this.#fallBack(known);
     if (hasMoved || isFallback) outage.blockedMs = null;
@@ -281,7 +296,7 @@ export class DeliveryRoute {
     );
   }
 
-  /** Listens anew if this machine's address has changed, or if a coordinator of an earlier version has
+  /** Opens a new port if this machine's address has changed, or if a coordinator of an earlier version has
    * taken over an outbound session. Returns whether it does. */
   async #rebind(status: CoordinatorStatus, isWaiting: () => boolean): Promise<boolean> {
     const { options: { listen, noListen }, requests } = this.#world;

@@ -271,7 +271,7 @@ export class ParticipantHost {
         return { ok: false, reason: `${this.#options.id} became ${this.state} while connecting` };
       }
     }
-    if (this.queued > 0) void this.#sender.flush();
+    if (this.queued > 0 && !signal.aborted) void this.#sender.flush();
     return outcome;
   }
 

@@ -59,7 +59,7 @@ function textsOf(participant: Program): unknown[] {
   return participant.events("message").map(({ text }) => text);
 }
 
-test("a participant behind a rejecting firewall is warned, and loses nothing", NO_NFT, async () => {
+test("join falls back when a firewall begins to reject, and loses nothing", NO_NFT, async () => {
   await using network = await NamedMachines.create(2);
   const [first, second] = network.all;
   await startCoordinator(network, first!);
@@ -77,7 +77,6 @@ test("a participant behind a rejecting firewall is warned, and loses nothing", N
     await tell(ada, `msend ${sent.at(-1)}`);
     await new Promise((resolve) => setTimeout(resolve, 200));
   }
-  await network.execute(second!, "nft", "flush ruleset");
   await got(ben, sent.at(-1)!);
   assert.deepEqual(textsOf(ben), sent);
 });
@@ -102,6 +101,7 @@ test("participants whose machine gets a new address go on there", NO_NAMESPACES,
   for (const mover of movers) {
     await got(mover, "afterwards");
     assert.deepEqual(textsOf(mover), ["meanwhile", "afterwards"]);
+    assert.deepEqual(mover.events("outbound"), [], "its new address can be reached");
   }
 });
 

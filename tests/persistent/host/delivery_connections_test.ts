@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { ownIdentity } from "../../../src/core/host/process_identity.ts";
+import { connectTcp } from "../../../src/core/host/tcp_client.ts";
 import { TcpServer } from "../../../src/core/host/tcp_server.ts";
 import { DeliveryConnections } from "../../../src/persistent/host/delivery_connections.ts";
+import { outboundAddress } from "../../../src/persistent/protocol/outbound_address.ts";
 import type { Open } from "../../../src/persistent/wire/persistent_messages.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -77,3 +79,35 @@ ioTest("the local kernel does", { ignore: ownIdentity() === null }, async () => 
   await child.status;
   assert.equal(await isGoneAfter({ ...ownIdentity(), pid: child.pid }, "close"), true);
 });
+
+ioTest(
+  "also for a participant that connects itself",
+  { ignore: ownIdentity() === null },
+  async () => {
+    const child = new Deno.Command("true").spawn();
+    await child.status;
+    const failed = Promise.withResolvers<[string | null, boolean]>();
+    const address = outboundAddress("ann");
+    const opening = { store: "store", id: "ann", session: "s", after: 0 };
+    const connections: DeliveryConnections = new DeliveryConnections({
+      awaits: () => true,
+      linkOpened() {},
+      acknowledged() {},
+      linkClosed: () => connections.connect(address, opening),
+      linkFailed: (_id, _session, reason, isGone) => failed.resolve([reason, isGone]),
+    });
+    connections.connect(address, opening);
+    const server = await TcpServer.listen(
+      { host: "127.0.0.1", port: 0 },
+      async (connection) => await connections.accept(connection, await connection.receive()),
+    );
+    const participant = await connectTcp("coordinator", server.address);
+    void participant.send({ type: "receive", id: "ann", session: "s" });
+    await participant.receive();
+    const process = { ...ownIdentity(), pid: child.pid };
+    void participant.send({ type: "opened", id: "ann", session: "s", logged: 0, process });
+    await participant.finish();
+    assert.deepEqual(await failed.promise, [null, true]);
+    await Promise.all([connections.close(), server.close()]);
+  },
+);

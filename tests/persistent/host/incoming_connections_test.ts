@@ -5,6 +5,7 @@ import { CoordinatorClient } from "../../../src/persistent/host/coordinator_clie
 import { CoordinatorHost } from "../../../src/persistent/host/coordinator_host.ts";
 import type { CoordinatorEvent } from "../../../src/persistent/host/coordinator_news.ts";
 import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
+import type { MemberView } from "../../../src/persistent/protocol/coordinator.ts";
 import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
 import { ioTest } from "../../permissions.ts";
 import { delivered, hear, OutboundMember } from "./outbound_member.ts";
@@ -22,6 +23,7 @@ async function startCoordinator() {
       { request: crypto.randomUUID(), ...request } as Request,
     );
   return {
+    host,
     events,
     ask,
     member: (id: string) => new OutboundMember(id, host.address),
@@ -118,4 +120,17 @@ ioTest("an outbound member whose log is ahead of the store gets a new open", asy
   const open = await hear(link);
   assert.ok(open?.type === "open");
   assert.equal(open.history?.restores.length, 1);
+});
+
+ioTest("an outbound member has the same window as any other", async () => {
+  await using coordinator = await startCoordinator();
+  const ada = await coordinator.member("ada").register();
+  const texts = ["a", "b"].map((letter) => letter.repeat(600_000));
+  for (const text of texts) await coordinator.msend("ada", text);
+  using link = await ada.connect();
+  assert.deepEqual(await delivered(link), texts.slice(0, 1));
+  const [{ backlog, inFlight }] = coordinator.host.status().members as [MemberView];
+  assert.deepEqual([backlog, inFlight], [2, 1]);
+  void link.send({ type: "logged", seq: 1 });
+  assert.deepEqual(await delivered(link), texts.slice(1));
 });
