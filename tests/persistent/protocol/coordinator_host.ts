@@ -27,6 +27,8 @@ export type Ask = {
   readonly id: MemberId;
   readonly request?: string;
   readonly port?: number;
+  /** By default one with `port`. */
+  readonly address?: Address;
   readonly takeOver?: boolean;
   readonly text?: string;
   /** By default the member's own one; null for none. */
@@ -83,12 +85,20 @@ export class CoordinatorHost implements CoordinatorOutbox {
 
   /** Asks without ending the turn. Returns the number of the connection. */
   ask(
-    { type, id, port = 1, takeOver = false, text = "", request, session = this.#session(id) }: Ask,
+    {
+      type,
+      id,
+      port = 1,
+      takeOver = false,
+      text = "",
+      request,
+      session = this.#session(id),
+      address = { host: "h", port },
+    }: Ask,
   ): number {
     const connection = ++this.#numbers;
     const name = request ?? `r${++this.#requests}`;
     const head = { request: name, id, ...(session === null ? {} : { session }) };
-    const address = { host: "h", port };
     const payload = new TextEncoder().encode(text);
     const asked: Request = type === "register" || type === "reconnect"
       ? { type, request: name, id, address, takeOver }
