@@ -14,7 +14,7 @@ import { setImmediate } from "node:timers";
 import { bodiesOf, encodeFrames } from "../../core/wire/framing.ts";
 import { Backoff } from "../protocol/backoff.ts";
 import { ConnectionFence } from "../protocol/fencing.ts";
-import type { Reply, Request } from "../protocol/messages.ts";
+import type { MemberId, Reply, Request } from "../protocol/messages.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import { decodeCoordinatorReply } from "../wire/persistent_messages.ts";
 import {
@@ -68,7 +68,10 @@ interface Waiting {
 /** An open connection. */
 interface Channel {
   readonly connection: TcpConnection;
-  readonly fence: ConnectionFence;
+  /** One for each member whose requests it has carried. */
+  readonly fences: Map<MemberId, ConnectionFence>;
+  /** Whether the latest request sent asks for a token. Nothing may follow it before its answer. */
+  isAwaitingToken: boolean;
   /** How many of the oldest waiting requests have been sent with the current token. */
   sent: number;
   /** How many of the next answers are to requests with an outdated token. */
@@ -193,7 +196,13 @@ export class RequestStream {
     using _stop = addAbortListener(signal, () => connection.close());
     const openedAt = performance.now();
     let lateMs: number | null = null;
-    const channel: Channel = { connection, fence: new ConnectionFence(), sent: 0, outdated: 0 };
+    const channel: Channel = {
+      connection,
+      fences: new Map(),
+      isAwaitingToken: false,
+      sent: 0,
+      outdated: 0,
+    };
     const watch = setInterval(() => {
       lateMs = this.#lateness(openedAt, silenceMs);
       const isIdle = this.#waiting.length === 0 && performance.now() - this.#movedAt >= IDLE_MS;
@@ -234,11 +243,14 @@ export class RequestStream {
     this.#isSendScheduled = false;
     const channel = this.#channel;
     if (channel === null) return;
-    const { fence, connection, sent } = channel;
-    const end = fence.isEstablished ? Infinity : 1;
-    const requests = this.#waiting.slice(sent, end).map(({ request }) => fence.stamp(request));
-    channel.sent += requests.length;
-    if (requests.length > 0) void connection.sendFrame(encodeFrames(requests));
+    const requests: Request[] = [];
+    while (channel.sent < this.#waiting.length && !channel.isAwaitingToken) {
+      const { request } = this.#waiting[channel.sent++]!;
+      const fence = channel.fences.getOrInsertComputed(request.id, newFence);
+      requests.push(fence.stamp(request));
+      channel.isAwaitingToken = !fence.isEstablished;
+    }
+    if (requests.length > 0) void channel.connection.sendFrame(encodeFrames(requests));
   }
 
   /** The limit that the coordinator has exceeded if it hangs, which only shows while a request is
@@ -269,11 +281,13 @@ export class RequestStream {
       const { request } = first.request;
       if (reply.request !== request && !isUnread) throw new Error("its answers are out of order");
       channel.sent--;
-      if (channel.fence.mustRepeat(reply)) {
+      const mustRepeat = channel.fences.get(first.request.id)!.mustRepeat(reply);
+      if (mustRepeat) {
         channel.outdated = channel.sent;
         channel.sent = 0;
-        return false;
       }
+      if (channel.sent === 0) channel.isAwaitingToken = false;
+      if (mustRepeat) return false;
       this.#waiting.shift();
       this.#waitingBytes -= first.bytes;
       first.answer.resolve(isUnread ? { ...reply, request } : reply);
@@ -300,4 +314,8 @@ export class RequestStream {
     this.#room?.resolve();
     this.#room = null;
   }
+}
+
+function newFence(): ConnectionFence {
+  return new ConnectionFence();
 }

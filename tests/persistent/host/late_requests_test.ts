@@ -10,7 +10,7 @@ import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
 import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
 import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
 import { ioTest } from "../../permissions.ts";
-import { FakeCoordinator, SILENCE } from "./fake_coordinator.ts";
+import { FakeCoordinator, ok, SILENCE } from "./fake_coordinator.ts";
 import { connectTcp } from "../../../src/core/host/tcp_client.ts";
 
 function msend(text: string): Request {
@@ -70,6 +70,19 @@ for (
     await requests.dropStream();
   });
 }
+
+ioTest("a stream asks for one token for each member, however they alternate", async () => {
+  await using coordinator = await FakeCoordinator.start((request) =>
+    "id" in request && "token" in request && request.token !== request.id
+      ? { type: "error", request: request.request, reason: "Repeat it", token: request.id }
+      : ok(request)
+  );
+  const stream = new RequestStream(coordinator.address);
+  const ids = Array.from({ length: 30 }, (_, i) => `member-${i % 3}`);
+  await Promise.all(ids.map((id, i) => stream.send({ ...msend(`${i}`), id })));
+  await stream.close();
+  assert.equal(coordinator.requests.length, 30 + 3);
+});
 
 ioTest("a stream that others keep fencing off stores each request once, in order", async () => {
   await using group = await startGroup();
