@@ -11,7 +11,7 @@ import { checkPace } from "./pace.ts";
 import { checkRequestOrder } from "./request_order.ts";
 import { checkTdRule } from "./td_rule.ts";
 import { checkGroupTime, checkLeaders } from "./terms.ts";
-import { Timelines } from "./timelines.ts";
+import { Timelines } from "../history/timelines.ts";
 import { breach, PERSISTENT_PROPERTIES, type PersistentViolation } from "./verdict.ts";
 
 /** Returns at most one violation per property; none if all were kept. */

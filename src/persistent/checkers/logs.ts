@@ -21,7 +21,7 @@ import type {
   Remarked,
   Stored,
 } from "../history/persistent_history.ts";
-import type { KnownRestore, Timelines } from "./timelines.ts";
+import type { KnownRestore, Timelines } from "../history/timelines.ts";
 import { breach, type PersistentProperty, type PersistentViolation } from "./verdict.ts";
 
 /** What is wrong with a log, as the end of a sentence about it, and at which message. */
@@ -29,6 +29,8 @@ interface Flaw {
   readonly property: PersistentProperty;
   readonly what: string;
   readonly seq: number;
+  /** Left out if it is the latest message that got this number. */
+  readonly message?: Stored;
 }
 
 /** One log, line by line. Indexes are those of the history's events. */
@@ -119,6 +121,7 @@ class Log {
         property: "loss",
         what: `doesn't record that a restore lost its message ${seq}`,
         seq,
+        message: last,
       };
     }
     return null;
@@ -151,19 +154,21 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
   const deleted = new Set<number>();
   /** The members whose latest request brought their first process online. */
   const online = new Set<MemberNumber>();
-  const report = (member: MemberNumber, flaw: Flaw | null) => {
+  const report = (member: MemberNumber, index: number, flaw: Flaw | null) => {
     if (flaw === null) return;
+    const message = flaw.message ?? timelines.find(index, flaw.seq);
+    const key = message === undefined ? flaw.seq : timelines.keyOf(message);
     const witness = `the log of ${members[member]} ${flaw.what}`;
-    found.getOrInsert(flaw.property, breach(flaw.property, witness, flaw.seq, member));
+    found.getOrInsert(flaw.property, breach(flaw.property, witness, key, member));
   };
   for (let index = 0; index < events.length; index++) {
     const event = events[index]!;
     switch (event.event) {
       case "logged":
-        report(event.member, logs[event.member]!.append(event, index));
+        report(event.member, index, logs[event.member]!.append(event, index));
         break;
       case "remarked":
-        report(event.member, logs[event.member]!.remark(event, index, deleted));
+        report(event.member, index, logs[event.member]!.remark(event, index, deleted));
         break;
       case "deleted":
         for (let seq = event.first; seq <= event.last; seq++) deleted.add(seq);
@@ -178,6 +183,8 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
         online.delete(event.member);
     }
   }
-  for (const member of isSettled ? online : []) report(member, logs[member]!.end(events.length));
+  for (const member of isSettled ? online : []) {
+    report(member, events.length, logs[member]!.end(events.length));
+  }
   return [...found.values()];
 }

@@ -11,6 +11,10 @@
  *   restore is recorded, and nothing if it has registered again before.
  * - **The member's log lacks the change** that the restore undid, because the answer was lost, its process
  *   crashed, or a process with another log made the change. Then the log that returns first decides.
+ * - **The member was readmitted, and a second restore undid that** before its log had reached the end of the
+ *   second backup. Its log looks like that of a member that was removed before that backup.
+ * - **A third restore brings back a recorded one** from before the member registered, which its log never
+ *   saw. That looks like the restore that lost the member, so it may get the messages from there on.
  * - **A member that is newer than the backup stays away** for longer than a silent member is waited for.
  *   It is owed only what is stored after its return.
  *
@@ -25,6 +29,7 @@ import type {
   Remarked,
   Stored,
 } from "../history/persistent_history.ts";
+import type { KnownRestore } from "../history/timelines.ts";
 
 /** The latest request that changed a member or its session. */
 interface Contact {
@@ -32,6 +37,8 @@ interface Contact {
   readonly index: number;
   /** The process that asked, by its log. */
   readonly log: MemberNumber;
+  /** The restores that the store knew of. */
+  readonly known: readonly KnownRestore[];
 }
 
 /** One member, in all timelines. */
@@ -47,6 +54,10 @@ export class MemberLedger {
   /** According to the latest change, even if a restore has undone that. */
   isMember = false;
   contact: Contact | null = null;
+  /** Whether it was readmitted since it last registered. */
+  isReadmitted = false;
+  /** By log: the number of the last message that it has or doesn't need. */
+  readonly ends = new Map<MemberNumber, number>();
   /** By log: whether it says that it is a member's. A new one says nothing. */
   readonly #claims = new Map<MemberNumber, boolean>();
 
@@ -74,15 +85,14 @@ export class MemberLedger {
     this.#claimsAsked.set(log, this.#claims.get(log));
   }
 
-  /** A request was granted.
-   *
-   * @param log The process that has the session. */
-  changed({ event }: MembershipChange, log: MemberNumber, index: number): void {
-    this.contact = { index, log };
+  /** A request was granted. */
+  changed({ event }: MembershipChange, contact: Contact): void {
+    this.contact = contact;
+    if (event === "register") this.isReadmitted = false;
     this.isMember = event !== "deregister";
   }
 
-  /** A restore has undone its deregistration, and nobody can know. */
+  /** It is a member, and the store can't know since when. */
   revive(): void {
     this.isMember = true;
     for (const message of this.outside) this.waived.add(message);
@@ -98,6 +108,7 @@ export class MemberLedger {
     if (remark.type !== "store") return;
     if (!this.#claims.has(log)) this.#waive(deleted, 1, remark.after);
     this.#claims.set(log, true);
+    this.ends.set(log, remark.after);
   }
 
   #waive(messages: ReadonlySet<Stored>, first: number, last: number): void {

@@ -17,7 +17,7 @@ import type {
 } from "../history/persistent_history.ts";
 import { MemberLedger } from "./member_ledger.ts";
 import { Membership } from "./membership.ts";
-import type { KnownRestore, Timeline, Timelines } from "./timelines.ts";
+import type { KnownRestore, Timeline, Timelines } from "../history/timelines.ts";
 import { breach, type PersistentProperty, type PersistentViolation } from "./verdict.ts";
 
 /** Checks that nobody gets what is forbidden, and that everybody gets what is promised: before anything
@@ -102,14 +102,10 @@ class TdChecker {
       if (this.#history.isSettled && membership.isOnline && ledger.isMember) {
         membership.expectUpTo(this.#timeline.messages.size);
       }
-      const seq = ledger.missing?.seq;
-      if (seq === undefined) continue;
-      this.#report(
-        "promised",
-        member,
-        seq,
-        (name) => `${name} is online and never got message ${seq}`,
-      );
+      const { missing } = ledger;
+      if (missing === undefined) continue;
+      const describe = (name: string) => `${name} is online and never got message ${missing.seq}`;
+      this.#report("promised", member, missing, describe);
     }
     return [...this.#found.values()];
   }
@@ -121,11 +117,17 @@ class TdChecker {
   #report(
     property: PersistentProperty,
     member: MemberNumber,
-    seq: number,
+    message: Stored | number,
     describe: (name: string) => string,
   ): void {
     const witness = describe(this.#history.members[member]!);
-    this.#found.getOrInsert(property, breach(property, witness, seq, member));
+    this.#found.getOrInsert(property, breach(property, witness, this.#keyOf(message), member));
+  }
+
+  /** A number stands for that message of the current timeline. */
+  #keyOf(message: Stored | number): string {
+    const stored = typeof message === "number" ? this.#timeline.messages.get(message) : message;
+    return stored === undefined ? String(message) : this.#timelines.keyOf(stored);
   }
 
   // --- deliveries
@@ -151,14 +153,16 @@ class TdChecker {
     this.#report(
       "forbidden",
       log,
-      seq,
+      message ?? seq,
       (name) => `${name} got message ${seq}, which it shouldn't get`,
     );
   }
 
   #logged(log: MemberNumber, message: Stored | undefined): void {
     if (message === undefined) return;
-    this.#ledgers[this.#ownerOf(log)]!.logged.add(message);
+    const ledger = this.#ledgers[this.#ownerOf(log)]!;
+    ledger.logged.add(message);
+    ledger.ends.set(log, message.seq);
     const membership = this.#membershipFor(log, message);
     if (membership.log === log) membership.expectUpTo(message.seq);
   }
@@ -185,11 +189,10 @@ class TdChecker {
         return this.#reconciled(event, index);
       case "register":
       case "reconnect":
-        this.#returned(event, index);
-        return ledger.changed(event, membership.log, index);
       case "disconnect":
       case "deregister":
-        return ledger.changed(event, membership.log, index);
+        if (membership.isOnline) this.#returned(event, index);
+        return ledger.changed(event, { index, log: membership.log, known: [...this.#known] });
     }
   }
 
@@ -262,6 +265,10 @@ class TdChecker {
     for (const message of this.#storedBefore(index)) {
       if (!kept.has(message)) ledger.waived.add(message);
     }
+    const { contact } = ledger;
+    const isUnseen = (known: KnownRestore) =>
+      contact !== null && known.knownIndex < contact.index && !contact.known.includes(known);
+    if (this.#known.some(isUnseen)) ledger.revive();
   }
 
   /** A session begins. The store may have been wrong about the member until now. */
@@ -275,6 +282,7 @@ class TdChecker {
       message.at >= at - this.#history.tdMs && !this.#deleted.has(message) &&
       !ledger.logged.has(message)
     );
+    ledger.isReadmitted = true; // Unless it registers, which the ledger sees next.
     if (owed === undefined || this.#current[member]!.right(owed.seq) !== "never") return;
     this.#report(
       "promised",
@@ -286,8 +294,12 @@ class TdChecker {
 
   /** The messages that the store must have kept for a member that it has forgotten, as far as td reaches. */
   #keptFor(member: MemberNumber, log: MemberNumber, index: number): Stored[] {
-    const known = this.#ledgers[member]!.isMember ? this.#knowableTo(member, log) : undefined;
+    const { isMember, isReadmitted, ends } = this.#ledgers[member]!;
+    const known = isMember ? this.#knowableTo(member, log) : undefined;
     if (known === undefined) return [];
+    const { inherited } = this.#timelines.at(known.restoredIndex);
+    const backupEnd = inherited.findLast((event) => event.event === "stored")?.seq ?? 0;
+    if (isReadmitted && ends.get(log)! < backupEnd) return [];
     const { tdMs, giveUpMs = tdMs } = this.#history;
     const kept = this.#storedBefore(index)
       .filter((message) => this.#timelines.indexOf(message) > known.knownIndex);

@@ -48,12 +48,14 @@ export interface PersistentViolation {
   readonly place: BreachPlace;
 }
 
-/** A breach that shows at a message: in a member's log, or where it is stored. */
+/** A breach that shows at a message: in a member's log, or where it is stored.
+ *
+ * @param message Its number; or its key, if a restore may have reused that. */
 export function breach(
   property: PersistentProperty,
   witness: string,
-  seq: number,
+  message: number | string,
   ...members: readonly MemberNumber[]
 ): PersistentViolation {
-  return { property, witness, place: { message: String(seq), processes: members, at: null } };
+  return { property, witness, place: { message: String(message), processes: members, at: null } };
 }

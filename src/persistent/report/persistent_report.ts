@@ -9,7 +9,10 @@ import type {
   MembershipChange,
   PersistentEvent,
   PersistentHistory,
+  Reconciled,
+  Stored,
 } from "../history/persistent_history.ts";
+import { Timelines } from "../history/timelines.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
   beginningOf,
@@ -29,7 +32,7 @@ export interface PersistentReport extends SimulatedWorld {
   readonly momentMs: Millis;
   /** When each member was in which state, according to the coordinator. */
   readonly stays: readonly MemberStay[];
-  /** In order of their numbers. */
+  /** In the order in which they were stored. After a restore, numbers are reused. */
   readonly messages: readonly MulticastMessage[];
   /** How many more messages were stored. */
   readonly messagesLeft: number;
@@ -49,11 +52,16 @@ export interface MemberStay {
   /** It never gets messages sent during this stay before this moment; null if the td rule withholds
    * nothing, as when it is online. */
   readonly missesUntil: Millis | null;
+  /** What began it, or ended it, if that was no request of the member. */
+  readonly begunBy?: "restore" | "readmission";
+  readonly endedBy?: "restore" | "removal";
 }
 
 /** A message, and who got it when. */
 export interface MulticastMessage {
   readonly seq: number;
+  /** What violations call it, if an earlier message had the same number. */
+  readonly key?: string;
   readonly sender: MemberNumber;
   /** Its text, or the beginning. */
   readonly text: string;
@@ -69,7 +77,8 @@ export const MESSAGES_MAX = 5000;
 
 /** What a persistent multicast promises, in words. */
 export const PERSISTENT_MEANINGS: Readonly<Record<string, string>> = {
-  durable: "Messages that were acknowledged to their senders are stored for good",
+  durable:
+    "Messages that were acknowledged to their senders stay stored, except in a restore or deletion",
   once: "No request is stored twice, and no message is in a log twice",
   order: "All logs follow the same sequence, and contain what was sent",
   forbidden: "Nobody gets what the td rule withholds, or what was sent while they weren't a member",
@@ -99,7 +108,8 @@ export interface PersistentReportParts extends SimulatedRunParts {
 /** Makes the report of a run. */
 export function persistentReport(parts: PersistentReportParts): PersistentReport {
   const { history, endAt, momentMs } = parts;
-  const all = multicasts(parts);
+  const timelines = new Timelines(history.events);
+  const all = multicasts(parts, timelines);
   const messages = affordable(all);
   const delays = all.flatMap(({ storedAt, deliveries }) =>
     deliveries.map(([, at]) => at - storedAt)
@@ -110,7 +120,7 @@ export function persistentReport(parts: PersistentReportParts): PersistentReport
     members: history.members,
     tdMs: history.tdMs,
     momentMs,
-    stays: memberStays(parts),
+    stays: memberStays(parts, timelines),
     messages,
     messagesLeft: all.length - messages.length,
     acknowledged: acknowledgements(parts),
@@ -133,33 +143,65 @@ const STATE_AFTER: Readonly<Record<MembershipChange["event"], MemberStay["state"
   deregister: null,
 };
 
-function memberStays({ history, seenAt, endAt }: PersistentReportParts): MemberStay[] {
-  const current = new Map<
-    MemberNumber,
-    { readonly since: MembershipChange; readonly from: Millis }
-  >();
+/** A stay that hasn't ended yet. */
+interface OpenStay extends Pick<MemberStay, "state" | "from" | "begunBy"> {
+  /** Since when it counts, on the coordinator's clock. */
+  readonly since: Millis;
+}
+
+function memberStays(
+  { history, seenAt, endAt }: PersistentReportParts,
+  timelines: Timelines,
+): MemberStay[] {
+  const current = new Map<MemberNumber, OpenStay>();
   const sent: SentMessage[] = [];
   const stays: MemberStay[] = [];
-  const leave = (member: MemberNumber, to: Millis, change: MembershipChange | null) => {
+  const leave = (member: MemberNumber, to: Millis, end: PersistentEvent | null) => {
     const began = current.get(member);
     current.delete(member);
     if (began === undefined) return;
-    const { since, from } = began;
-    const state = STATE_AFTER[since.event]!;
-    const missesUntil = state === "online"
-      ? null
-      : missedUntil({ since, from, to, change, tdMs: history.tdMs }, sent);
-    stays.push({ member, state, from, to, missesUntil });
+    const { since, ...stay } = began;
+    const away = { since, from: stay.from, to, end, tdMs: history.tdMs };
+    const missesUntil = stay.state === "online" ? null : missedUntil(away, sent);
+    const endedBy = end?.event === "restored" ? "restore" : "removal";
+    const cause = end === null || isChange(end) ? {} : { endedBy } as const;
+    stays.push({ member, ...stay, to, missesUntil, ...cause });
   };
   for (const [i, event] of history.events.entries()) {
     const at = inMicros(seenAt[i]!);
     if (event.event === "stored") sent.push({ sentAt: event.at, seenAt: at });
-    if (!isChange(event)) continue;
-    leave(event.member, at, event);
-    if (STATE_AFTER[event.event] !== null) current.set(event.member, { since: event, from: at });
+    if (event.event === "restored") {
+      const changes = timelines.at(i).inherited.filter(changesStay);
+      for (const member of history.members.keys()) {
+        const change = changes.findLast((each) => each.member === member);
+        const stay = change === undefined ? null : stayAfter(change, at);
+        const open = current.get(member);
+        if (stay?.state === open?.state && stay?.since === open?.since) continue;
+        leave(member, at, event);
+        if (stay !== null) current.set(member, { ...stay, begunBy: "restore" });
+      }
+    } else if (changesStay(event)) {
+      leave(event.member, at, event);
+      const stay = stayAfter(event, at);
+      if (stay !== null) current.set(event.member, stay);
+    }
   }
   for (const member of [...current.keys()]) leave(member, inMicros(endAt), null);
   return stays.sort((one, other) => one.from - other.from || one.member - other.member);
+}
+
+function changesStay(event: PersistentEvent): event is MembershipChange | Reconciled {
+  return isChange(event) || event.event === "readmitted" || event.event === "removed";
+}
+
+/** Null if it is no member then. */
+function stayAfter(event: MembershipChange | Reconciled, from: Millis): OpenStay | null {
+  if (event.event === "removed") return null;
+  if (event.event === "readmitted") {
+    return { state: "offline", from, since: event.since, begunBy: "readmission" };
+  }
+  const state = STATE_AFTER[event.event];
+  return state === null ? null : { state, from, since: event.at };
 }
 
 function isChange(event: PersistentEvent): event is MembershipChange {
@@ -174,11 +216,12 @@ interface SentMessage {
 
 /** A time offline between two changes of membership, on the observer's clock. */
 interface TimeAway {
-  readonly since: MembershipChange;
+  /** Its beginning on the coordinator's clock. */
+  readonly since: Millis;
   readonly from: Millis;
   readonly to: Millis;
   /** What ended it; null if the run ended first. */
-  readonly change: MembershipChange | null;
+  readonly end: PersistentEvent | null;
   readonly tdMs: Millis;
 }
 
@@ -186,16 +229,16 @@ interface TimeAway {
  * member; null if it withholds none. A member still away at the end of the run may yet come
  * back. */
 function missedUntil(away: TimeAway, sent: readonly SentMessage[]): Millis | null {
-  const { since, from, to, change, tdMs } = away;
-  if (change !== null && change.event !== "reconnect") return to;
-  const awayMs = change === null ? to - from : change.at - since.at;
+  const { since, from, to, end, tdMs } = away;
+  if (end !== null && end.event !== "reconnect") return to;
+  const awayMs = end === null ? to - from : end.at - since;
   if (awayMs <= tdMs) return null;
   const oldest = Math.max(from, to - tdMs);
-  if (change === null) return oldest;
+  if (end === null) return oldest;
   // If the coordinator's clock was set meanwhile, the messages show on which side they are.
   const meanwhile = sent.filter(({ seenAt }) => seenAt >= from);
-  const kept = meanwhile.find(({ sentAt }) => sentAt >= change.at - tdMs);
-  const missed = meanwhile.findLast(({ sentAt }) => sentAt < change.at - tdMs);
+  const kept = meanwhile.find(({ sentAt }) => sentAt >= end.at - tdMs);
+  const missed = meanwhile.findLast(({ sentAt }) => sentAt < end.at - tdMs);
   return Math.max(missed?.seenAt ?? from, Math.min(kept?.seenAt ?? to, oldest));
 }
 
@@ -208,19 +251,28 @@ function acknowledgements(
   return all.slice(0, MESSAGES_MAX);
 }
 
-function multicasts({ history, seenAt }: PersistentReportParts): MulticastMessage[] {
-  const messages = new Map<number, MulticastMessage & { deliveries: [MemberNumber, Millis][] }>();
+function multicasts(
+  { history, seenAt }: PersistentReportParts,
+  timelines: Timelines,
+): MulticastMessage[] {
+  const messages = new Map<Stored, MulticastMessage & { deliveries: [MemberNumber, Millis][] }>();
   for (const [i, event] of history.events.entries()) {
-    const at = inMicros(seenAt[i]!);
     if (event.event === "stored") {
       const { seq, sender, text } = event;
-      messages.set(seq, { seq, sender, text: beginningOf(text), storedAt: at, deliveries: [] });
+      const storedAt = inMicros(seenAt[i]!);
+      const key = timelines.keyOf(event);
+      const names = key === String(seq) ? { seq } : { seq, key };
+      messages.set(event, { ...names, sender, text: beginningOf(text), storedAt, deliveries: [] });
     } else if (event.event === "logged") {
-      // The verdict reports what was never stored.
-      messages.get(event.seq)?.deliveries.push([event.member, at]);
+      // The verdict reports what was never stored, or differs.
+      const { member, seq, at, text } = event;
+      const message = timelines.find(i, seq, at, text) ?? timelines.find(i, seq);
+      if (message !== undefined) {
+        messages.get(message)?.deliveries.push([member, inMicros(seenAt[i]!)]);
+      }
     }
   }
-  return [...messages.values()].sort((one, other) => one.seq - other.seq);
+  return [...messages.values()];
 }
 
 /** The first ones, as far as there is room. */

@@ -5,70 +5,8 @@
 
 import assert from "node:assert/strict";
 import { judgePersistent } from "../../../src/persistent/checkers/judge_persistent.ts";
-import type { PersistentViolation } from "../../../src/persistent/checkers/verdict.ts";
-import type { PersistentEvent, Wait } from "../../../src/persistent/history/persistent_history.ts";
-
-const [A, B] = [0, 1];
-const TD_MS = 100;
-
-/** Writes a history. Times are given; numbers count by themselves. */
-class Story {
-  readonly events: PersistentEvent[] = [];
-  #lastSeq = 0;
-  #requests = 0;
-
-  change(
-    event: "register" | "reconnect" | "disconnect" | "deregister",
-    member: number,
-    at: number,
-  ) {
-    const request = `r${++this.#requests}`;
-    this.events.push({ event, member, request, lastSeq: this.#lastSeq, at });
-    return request;
-  }
-
-  store(at: number, change: Partial<Extract<PersistentEvent, { event: "stored" }>> = {}): number {
-    const seq = ++this.#lastSeq;
-    const request = `m${seq}`;
-    this.events.push({
-      event: "stored",
-      seq,
-      sender: A,
-      request,
-      text: `t${seq}`,
-      at,
-      handledAt: at,
-      ...change,
-    });
-    return seq;
-  }
-
-  alive(member: number, session: string, at: number): void {
-    this.events.push({ event: "alive", member, session, at, isUnsaved: false });
-  }
-
-  take(member: number, seq: number): void {
-    this.events.push({ event: "taken", member, seq });
-  }
-
-  log(member: number, seq: number, change: { text?: string; at?: number } = {}): void {
-    const stored = this.events.find((each) => each.event === "stored" && each.seq === seq);
-    const { at, text, sender } = stored?.event === "stored"
-      ? stored
-      : { at: 0, text: "", sender: A };
-    this.take(member, seq);
-    this.events.push({ event: "logged", member, seq, at, sender, text, ...change });
-  }
-
-  judge(isSettled = true): string[] {
-    return this.violations(isSettled).map(({ property, witness }) => `${property}: ${witness}`);
-  }
-
-  violations(isSettled = true): PersistentViolation[] {
-    const { events } = this;
-    return judgePersistent({ members: ["A", "B"], tdMs: TD_MS, silenceMs: 30, events, isSettled });
-  }
-}
+import type { Wait } from "../../../src/persistent/history/persistent_history.ts";
+import { A, B, Story, TD_MS } from "./story.ts";
 
 /** B registers, goes at 10 after nothing, messages are sent at these times, B is back and gets these
  * numbers. */

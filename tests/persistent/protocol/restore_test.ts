@@ -90,6 +90,55 @@ for (const [how, upTo] of [["recorded", 3], ["unnoticed", undefined]] as const) 
   });
 }
 
+for (const [how, upTo] of [["recorded", 0], ["unnoticed", undefined]] as const) {
+  Deno.test(`a log whose name and epochs were lost in a second, ${how} restore is told`, () => {
+    const group = new Group();
+    const ada = group.member("ada").join().leave();
+    const backup = group.backup();
+    group.restore(backup, 0);
+    ada.join().send("lost").leave();
+    group.restore(backup, upTo);
+    group.member("ben").join().send("x", "y");
+    assert.deepEqual(ada.join().lines, ["(restored 0 0)", "lost", "(restored 0 1)", "x", "y"]);
+  });
+
+  Deno.test(`a later backup after an earlier one, ${how}: a newer member gets nothing old`, () => {
+    const group = new Group();
+    const ada = group.member("ada").join().send("a");
+    const earlier = group.backup();
+    ada.send("before", "cleo").leave();
+    const later = group.backup();
+    group.restore(earlier, 3);
+    const cleo = group.member("cleo").join().send("lost").leave();
+    group.restore(later, upTo === undefined ? undefined : 3);
+    cleo.join();
+    ada.join().send("new");
+    assert.deepEqual(cleo.lines.filter((line) => !line.startsWith("(")), ["lost", "new"]);
+  });
+}
+
+Deno.test("a member that two backups lack gets what was sent since the first restore", () => {
+  const { group, ada, backup } = withBackup();
+  const cleo = group.member("cleo").join().leave();
+  group.restore(backup, 3);
+  ada.join().send("x", "y").leave();
+  group.restore(group.backup(), 4);
+  ada.join().send("z");
+  assert.deepEqual(cleo.join().lines, ["(restored 2 3)", "(restored 4 4)", "x", "y", "z"]);
+});
+
+Deno.test("a member that the backup lacks gets the last td if it comes back later than td", () => {
+  const { group, ada, ben, backup } = withBackup();
+  const cleo = group.member("cleo").join().leave();
+  group.restore(backup, 3);
+  ben.join();
+  ada.join().send("old");
+  group.wait(TD_MS + 1000);
+  ada.send("recent");
+  group.wait(5000);
+  assert.deepEqual(cleo.join().lines, ["(restored 2 3)", "(missed 3 3)", "recent"]);
+});
+
 Deno.test("a member that is behind the backup is told once another has shown the restore", () => {
   const group = new Group();
   const ben = group.member("ben").join().leave();

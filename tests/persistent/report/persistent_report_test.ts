@@ -185,3 +185,30 @@ Deno.test("a persistent multicast is told step by step, as a whole or for one me
   const of2 = persistentSteps(report, 1).map(({ at, words }) => `${at} ${words}`);
   assert.deepEqual(of2, told.filter((words) => !words.includes("message 1")));
 });
+
+Deno.test("after a restore, numbers are reused, and members are as the backup has them", () => {
+  const backup = change("register", 0);
+  const report = reportOf([
+    [10, backup],
+    [20, change("register", 1)],
+    [30, stored(1, 0)],
+    [40, logged(0, 1)],
+    [50, change("deregister", 0)],
+    [60, { event: "restored", last: backup, isRecorded: true }],
+    [70, { event: "removed", member: 0, log: 0, lastSeq: 0 }],
+    [80, { event: "readmitted", member: 1, log: 1, lastSeq: 0, after: 0, since: 5_000_000 }],
+    [80, change("reconnect", 1)],
+    [90, stored(1, 1)],
+    [95, logged(1, 1)],
+  ]);
+  assert.deepEqual(report.messages.map(({ key }) => key), [undefined, "1/1"]);
+  assert.deepEqual(report.messages.map(({ deliveries }) => deliveries), [[[0, 40]], [[1, 95]]]);
+  const words = persistentSteps(report, null).filter(({ at }) => at >= 60 && at <= 80);
+  assert.deepEqual(words.map(({ words }) => words), [
+    "A is online in the restored store",
+    "B is no member in the restored store",
+    "A was removed again after the restore",
+    "B was readmitted after the restore",
+    "B came back online",
+  ]);
+});

@@ -55,7 +55,12 @@ export function persistentLanes(
       ...breachMarks(breaches, (member) => member + 1),
     ],
     lines: linesOf(messages[chosen ?? -1]),
-    rules: [{ at: healedAt, label: "faults end" }, ...breachRules(breaches)],
+    rules: [
+      { at: healedAt, label: "faults end" },
+      ...faults.filter(({ kind }) => kind === "restore" || kind === "deletion")
+        .map(({ at, kind }) => ({ at, label: kind })),
+      ...breachRules(breaches),
+    ],
   };
 }
 
@@ -63,8 +68,8 @@ export function persistentLanes(
 export function persistentBreaches({ run, messages }: PersistentReport): ShownBreach[] {
   return shownBreaches(
     run,
-    messages.map(({ seq, storedAt, deliveries }) => ({
-      key: String(seq),
+    messages.map(({ seq, key = String(seq), storedAt, deliveries }) => ({
+      key,
       sentAt: storedAt,
       arrivals: deliveries,
     })),

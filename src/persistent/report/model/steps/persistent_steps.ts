@@ -14,6 +14,13 @@ import { COORDINATOR, persistentBreaches } from "../lanes/persistent_lanes.ts";
 /** The most characters of a message. */
 const TEXT_MAX = 40;
 
+/** How a membership can end. */
+const ENDINGS = {
+  request: "deregistered",
+  restore: "is no member in the restored store",
+  removal: "was removed again after the restore",
+} as const;
+
 const laneOf = (member: number | null) => member === null ? 0 : member + 1;
 
 /** All steps, in order.
@@ -27,7 +34,7 @@ export function persistentSteps(report: PersistentReport, chosen: number | null)
       membershipSteps(own, members[member]!, durationMs)
     ),
     ...shown.flatMap((message) => messageSteps(message, members)),
-    ...acknowledged.filter(([, , seq]) => chosen === null || seq === messages[chosen]!.seq)
+    ...acknowledged.filter((told) => chosen === null || messageOf(told, messages) === shown[0])
       .map(([at, member, seq]): Step => ({
         at,
         processes: [laneOf(member), 0],
@@ -37,6 +44,16 @@ export function persistentSteps(report: PersistentReport, chosen: number | null)
   ];
   const names = [`the ${COORDINATOR}`, ...members];
   return worldSteps(report, own, persistentBreaches(report), names, laneOf);
+}
+
+/** The message that an acknowledgement is about. After a restore, several have its number. */
+function messageOf(
+  [at, member, seq]: PersistentReport["acknowledged"][number],
+  messages: readonly MulticastMessage[],
+): MulticastMessage | undefined {
+  return messages.findLast((each) =>
+    each.seq === seq && each.sender === member && each.storedAt <= at
+  );
 }
 
 function messageSteps(
@@ -75,10 +92,15 @@ function membershipSteps(
     words: `${name} ${what}`,
   });
   return stays.flatMap((stay, i) => {
-    const { state, from, to } = stay;
-    const isBack = stays[i - 1]?.to === from;
-    const began = state === "offline" ? "went offline" : isBack ? "came back online" : "registered";
+    const { from, to, endedBy = "request" } = stay;
+    const began = step(stay, from, describeBeginning(stay, stays[i - 1]?.to === from));
     const isGone = to < durationMs && stays[i + 1]?.from !== to;
-    return [step(stay, from, began), ...(isGone ? [step(stay, to, "deregistered")] : [])];
+    return isGone ? [began, step(stay, to, ENDINGS[endedBy])] : [began];
   });
+}
+
+function describeBeginning({ state, begunBy }: MemberStay, isBack: boolean): string {
+  if (begunBy === "restore") return `is ${state} in the restored store`;
+  if (begunBy === "readmission") return "was readmitted after the restore";
+  return state === "offline" ? "went offline" : isBack ? "came back online" : "registered";
 }

@@ -6,7 +6,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import type { PersistentEvent, Restored, Stored } from "../history/persistent_history.ts";
+import type { PersistentEvent, Restored, Stored } from "./persistent_history.ts";
 
 /** The store from its creation or a restore to the next restore. */
 export interface Timeline {
@@ -115,6 +115,12 @@ export class Timelines {
       (at ?? message.at) === message.at && (text ?? message.text) === message.text
     );
     return matching.findLast((message) => this.indexOf(message) < index) ?? matching[0];
+  }
+
+  /** Identifies a message in a report: its number, and how many earlier messages had it, if any did. */
+  keyOf(message: Stored): string {
+    const earlier = this.numbered(message.seq).indexOf(message);
+    return earlier === 0 ? String(message.seq) : `${message.seq}/${earlier}`;
   }
 
   /** The index of the event that stored a message. */
