@@ -53,6 +53,7 @@ export async function runCoordinator(
   terminal: Terminal,
 ): Promise<number> {
   using signals = catchSignals({ terminal });
+  using _fileSizeLimit = surviveFileSizeLimit();
   const config = await configOf(options);
   const place = parseNatsPlace("--store", options.store);
   const door = await openDoor(options, terminal);
@@ -89,6 +90,14 @@ export async function runCoordinator(
   if (storeFailure === null) return signals.exitCode(0);
   terminal.error(`the last write to the store failed: ${storeFailure}`);
   return signals.exitCode(1);
+}
+
+/** Makes a write beyond `ulimit -f` fail, where it would otherwise kill the process. */
+function surviveFileSizeLimit(): Disposable | null {
+  if (Deno.build.os === "windows") return null;
+  const ignore = () => {};
+  Deno.addSignalListener("SIGXFSZ", ignore);
+  return { [Symbol.dispose]: () => Deno.removeSignalListener("SIGXFSZ", ignore) };
 }
 
 /** Options win over the file. */

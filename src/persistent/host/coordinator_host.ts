@@ -199,7 +199,7 @@ function recordIfRestored(log: SqliteMessageLog, now: Millis): Loss | null {
   const unknown = log.isBackup ? { after: log.lastSeq, upTo: log.lastSeq } : null;
   const loss = (marker && lossSince(marker, log)) ?? unknown;
   if (loss === null) return null;
-  recordRestore(log, crypto.randomUUID(), loss, now);
+  recordRestore(log, crypto.randomUUID(), loss, Math.max(now, log.lastAt));
   log.markAsBackup(false);
   log.commit();
   return loss;

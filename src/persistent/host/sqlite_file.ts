@@ -61,6 +61,9 @@ import {
 const CHECKPOINT_FRAMES = 1000;
 const CHECKPOINT_FRAMES_WHEN_FULL = 16;
 
+/** The frames that a checkpoint leaves in the WAL. */
+const STAMP_FRAMES = 1;
+
 /** If a reader has held back more frames than this, another thread copies them. */
 const BLOCKING_FRAMES_MAX = 2500;
 
@@ -73,8 +76,14 @@ const WAL_BYTES_WHEN_FULL = 128 * 1024;
 const BUSY_MS = 50;
 const OPENING_BUSY_MS = 200;
 
-/** Space for messages is set aside in steps of this size. */
+/** Space for messages is set aside in steps between these sizes. */
 const ADMITTED_BYTES = 64 * 1024;
+const ADMITTED_BYTES_MAX = 1024 * 1024;
+
+/** When space is short, the main file shrinks in steps that fit into the reserve, and by up to 4 MiB at a
+ * time. */
+const SHRINK_PAGES = 16;
+const SHRINK_STEPS = 64;
 
 /** After a message was refused for lack of space, one as large is refused for this long without a look. */
 const REFUSAL_MS = 200;
@@ -156,6 +165,8 @@ export class StoreFile {
   /** The bytes of messages that may still be admitted without a look, and those in the open batch. */
   #roomBytes = 0;
   #batchBytes = 0;
+  /** How much was last set aside. */
+  #stepBytes = 0;
   #refusal: { readonly reason: string; readonly bytes: number; readonly at: number } | null = null;
   #isShortOfSpace = false;
   #writeFailure: string | null = null;
@@ -179,12 +190,15 @@ export class StoreFile {
       resources.move();
       return loaded;
     };
+    using cleanup = new DisposableStack();
     try {
       try {
         return attempt(false);
       } catch (error) {
         if (!mayBeFull(error) || !existed) throw error;
-        new Reserve(realpathSync(path)).shrink(0);
+        const reserve = new Reserve(realpathSync(path));
+        reserve.release();
+        cleanup.defer(() => reserve.reclaim());
       }
       try {
         return attempt(false);
@@ -278,7 +292,7 @@ export class StoreFile {
     return this.#writeFailure ?? this.#refusal?.reason ?? null;
   }
 
-  /** Whether writes should be small, and free pages be given back. */
+  /** Whether transactions should be small. */
   get isShortOfSpace(): boolean {
     return this.#isShortOfSpace;
   }
@@ -311,6 +325,7 @@ export class StoreFile {
     } finally {
       if (this.#isCheckpointDue) this.checkpoint();
       this.#holdWriteLock();
+      this.#reserve.reclaim();
     }
   }
 
@@ -397,7 +412,7 @@ export class StoreFile {
     this.#check();
   }
 
-  #check(): "moved" | "present" {
+  #check(isThorough: boolean = false): "moved" | "present" {
     if (this.#lost !== null) throw this.#lost;
     if (this.#guard === null) return "present";
     const guard = this.#guard;
@@ -411,7 +426,7 @@ export class StoreFile {
       leastBytes: () => Math.min(guard.mainBytes, this.#usedBytes),
     };
     try {
-      const found = guard.check(expected);
+      const found = guard.check(expected, isThorough);
       if (found === "checkpointed" && this.#blockedAt === null) this.#stampState = null;
       return found === "moved" ? "moved" : "present";
     } catch (error) {
@@ -432,7 +447,7 @@ export class StoreFile {
   maintain(): void {
     if (this.#guard === null) return;
     try {
-      if (this.#check() === "moved") return;
+      if (this.#check(true) === "moved") return;
       this.#guard.checkIndex();
     } catch (error) {
       if (error instanceof StoreLostError) throw this.#lost = error;
@@ -443,7 +458,7 @@ export class StoreFile {
     if (this.#writeFailure !== null) this.#probe();
     if (this.#isShortOfSpace) this.#setAside(ADMITTED_BYTES);
     else if (this.#roomBytes === 0) this.#reserve.grow(RESERVE_BYTES);
-    this.#roomBytes = 0;
+    this.#roomBytes = this.#stepBytes = 0;
   }
 
   /** Finds out whether writes work again. */
@@ -469,14 +484,15 @@ export class StoreFile {
   checkpoint(): void {
     if (this.#guard === null || this.#worker !== null) return;
     const { log, checkpointed } = this.#wal;
-    if (this.#blockedAt !== null && log - checkpointed > BLOCKING_FRAMES_MAX) {
-      return this.#checkpointInBackground();
-    }
+    const isLong = this.#blockedAt !== null && log - checkpointed > BLOCKING_FRAMES_MAX;
     try {
-      this.#checkpoint("open");
+      if (this.#check(true) === "moved") return;
+      if (isLong) this.#checkpointInBackground();
+      else this.#checkpoint("open");
     } catch (error) {
       // Nothing is lost, and the next transaction reports what still fails then.
       if (mayBeFull(error)) this.#freeSpace();
+      this.#reserve.reclaim();
     }
     this.#holdWriteLock();
   }
@@ -536,7 +552,7 @@ export class StoreFile {
   /** Sets space aside for a message in the open batch. Returns why there is none, or null. */
   admit(bytes: number): string | null {
     if (this.#guard === null) return null;
-    if (bytes > this.#roomBytes) {
+    if (bytes > this.#roomBytes && !this.#setAsideMore(bytes)) {
       const refusal = this.#refusal;
       const isKnown = refusal !== null && bytes >= refusal.bytes &&
         performance.now() - refusal.at < REFUSAL_MS;
@@ -547,21 +563,36 @@ export class StoreFile {
     return null;
   }
 
+  /** Under load, sets aside twice as much as last time, if that is easy. */
+  #setAsideMore(bytes: number): boolean {
+    const stepBytes = Math.min(2 * this.#stepBytes, ADMITTED_BYTES_MAX);
+    if (this.#isShortOfSpace || bytes > stepBytes || this.#growReserve(stepBytes) !== null) {
+      return false;
+    }
+    this.#roomBytes = this.#stepBytes = stepBytes;
+    return true;
+  }
+
   /** Returns whether there is room for this many more bytes of messages. */
   #setAside(bytes: number): boolean {
     let reason = this.#growReserve(bytes);
-    if (reason !== null) {
+    // A store that stays full doesn't release its reserve again and again.
+    if (reason !== null && (!this.#isShortOfSpace || this.#wal.log > STAMP_FRAMES)) {
       this.#freeSpace();
       reason = this.#growReserve(bytes);
     }
+    for (let step = 0; reason !== null && step < SHRINK_STEPS && this.#shrink(); step++) {
+      reason = this.#growReserve(bytes);
+    }
     this.#isShortOfSpace = reason !== null;
-    this.#roomBytes = reason === null ? bytes : 0;
+    this.#roomBytes = this.#stepBytes = reason === null ? bytes : 0;
     this.#refusal = reason === null ? null : {
       reason: `${this.path}: ${reason}`,
       bytes: bytes > ADMITTED_BYTES ? bytes : 0,
       at: performance.now(),
     };
     if (reason !== null) this.#reserve.shrink(RESERVE_BYTES);
+    this.#reserve.reclaim();
     return reason === null;
   }
 
@@ -579,13 +610,27 @@ export class StoreFile {
     return this.#reserve.grow(RESERVE_BYTES + batchBytes + growthBytes);
   }
 
+  /** Gives some free pages back to the file system. Returns whether there were any. */
+  #shrink(): boolean {
+    const free = pragma(this.db, "freelist_count");
+    if (free === 0) return false;
+    this.#reserve.release();
+    try {
+      this.#commitStamped(() => this.db.exec(`PRAGMA incremental_vacuum(${SHRINK_PAGES})`));
+    } catch {
+      return false; // The caller reports the lack of space.
+    }
+    this.#freeSpace();
+    return pragma(this.db, "freelist_count") < free;
+  }
+
   /** Releases the reserve, and empties and shortens the WAL. */
   #freeSpace(): void {
     this.#isShortOfSpace = true;
     this.#roomBytes = 0;
-    this.#reserve.shrink(0);
+    this.#reserve.release();
     try {
-      if (this.#check() === "moved" || this.#worker !== null) return;
+      if (this.#check(true) === "moved" || this.#worker !== null) return;
       try {
         this.#checkpoint("open");
       } catch (error) {
@@ -606,7 +651,8 @@ export class StoreFile {
     if (!this.db.isOpen) return;
     if (this.#guard !== null && this.#mayCheckpoint()) {
       try {
-        this.#reserve.shrink(this.#isShortOfSpace ? 0 : RESERVE_BYTES);
+        this.#reserve.shrink(RESERVE_BYTES);
+        if (this.#isShortOfSpace) this.#reserve.release();
         this.#checkpoint("closed");
         // A reader keeps SQLite from removing the WAL, which would be in the way of a restore.
         this.db.exec("PRAGMA wal_checkpoint(TRUNCATE)");
@@ -616,12 +662,12 @@ export class StoreFile {
       }
     }
     this.#release();
-    if (this.#isShortOfSpace) this.#reserve.grow(RESERVE_BYTES);
+    this.#reserve.reclaim();
   }
 
   #mayCheckpoint(): boolean {
     try {
-      return this.#check() === "present";
+      return this.#check(true) === "present";
     } catch {
       return this.#lost?.canCheckpoint ?? false;
     }

@@ -5,6 +5,7 @@
  * @module
  */
 
+import { existsSync } from "node:fs";
 import { StoreError } from "./sqlite_errors.ts";
 import { fileUnder } from "./sqlite_open.ts";
 import { hasFrame, readMainStamp, WAL } from "./sqlite_stamp.ts";
@@ -66,30 +67,36 @@ export class FileGuard {
   }
 
   /**
-   * Looks at the files; unless the main file has changed, that takes two system calls.
+   * Looks at the files; unless the main file has changed, that takes three system calls.
    *
+   * @param isThorough Reads the main file anyway, since a change within a clock tick leaves its time the same.
    * @returns `checkpointed` if another connection has copied the WAL's stamp to the main file.
    * @throws {StoreLostError}
    */
-  check(expected: Expected): "unchanged" | "moved" | "checkpointed" {
+  check(expected: Expected, isThorough: boolean): "unchanged" | "moved" | "checkpointed" {
     const main = this.#statMain();
     if (main === null) return "moved";
     const frameBytes = WAL.frameHeaderBytes + expected.pageBytes;
     const lastFrame = WAL.headerBytes + (expected.frames - 1) * frameBytes;
-    const named = statOrNull(this.#walPath);
-    const wal = named?.ino === this.#walIno ? named : this.#wal.statSync();
-    if (expected.frames > 0 && wal.size < lastFrame + frameBytes) {
+    // After a `stat`, Linux gives the next write a new timestamp, which makes its sync slower.
+    if (expected.frames > 0 && this.#wal.seekSync(0, Deno.SeekMode.End) < lastFrame + frameBytes) {
       throw this.#overwritten(`${this.#path}-wal was truncated`);
     }
     let isCheckpointed = false;
-    if (main.size !== this.#main.size || main.ctime?.getTime() !== this.#main.ctime?.getTime()) {
+    if (
+      isThorough || main.size !== this.#main.size ||
+      main.mtime?.getTime() !== this.#main.mtime?.getTime()
+    ) {
       isCheckpointed = this.#checkMain(main, expected);
       if (expected.frames > 0 && !hasFrame(this.#wal, lastFrame)) {
         throw this.#overwritten(`${this.#path}-wal was overwritten`);
       }
       this.#main = main;
     }
-    if (wal !== named) throw this.#deleted("wal");
+    const isNamed = isThorough
+      ? statOrNull(this.#walPath)?.ino === this.#walIno
+      : existsSync(this.#walPath);
+    if (!isNamed) throw this.#deleted("wal");
     return isCheckpointed ? "checkpointed" : "unchanged";
   }
 
@@ -100,7 +107,7 @@ export class FileGuard {
     if (fileUnder(`${this.#realPath}-shm`) !== this.#shm) throw this.#deleted("shm");
   }
 
-  /** `touch`, `chmod` and checkpoints change the file's times too, so look at what it holds. Returns
+  /** `touch` and checkpoints change the file's time too, so look at what it holds. Returns
    * whether it claims to be complete. */
   #checkMain(main: Deno.FileInfo, { stampIds, cookie, leastBytes }: Expected): boolean {
     if (main.size >= leastBytes()) {

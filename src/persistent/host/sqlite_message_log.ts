@@ -54,9 +54,8 @@ const CLEANED_BYTES = 8 * 1024 * 1024;
 const VACUUM_PAGES = 256;
 const EMPTY_PAGES_MAX = 4096;
 
-/** The same limits while space is short: a step must fit into the reserve. */
+/** The same limit while space is short: a step must fit into the reserve. */
 const CLEANED_ROWS_WHEN_FULL = 32;
-const VACUUM_PAGES_WHEN_FULL = 8;
 
 /** The most that a message and its answer take besides the payload, with the usual IDs. */
 const MESSAGE_OVERHEAD_BYTES = 200;
@@ -464,14 +463,11 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     });
   }
 
-  /** Shrinks the file by a step if it is large and mostly empty, or if space is short. Returns whether it
-   * has. */
+  /** Shrinks the file by a step if it is large and mostly empty. Returns whether it has. */
   #giveBack(): boolean {
     const { empty, whole } = this.#statements.space.get() as { empty: number; whole: number };
-    const { isShortOfSpace } = this.file;
-    if (isShortOfSpace ? empty === 0 : empty < EMPTY_PAGES_MAX || empty < whole / 2) return false;
-    const pages = isShortOfSpace ? VACUUM_PAGES_WHEN_FULL : VACUUM_PAGES;
-    this.file.transact(() => this.#db.exec(`PRAGMA incremental_vacuum(${pages})`));
+    if (empty < EMPTY_PAGES_MAX || empty < whole / 2 || this.file.isShortOfSpace) return false;
+    this.file.transact(() => this.#db.exec(`PRAGMA incremental_vacuum(${VACUUM_PAGES})`));
     // A file that another program has rewritten may not be able to shrink.
     return (this.#statements.space.get()!.empty as number) < empty;
   }

@@ -24,6 +24,7 @@ const FULL_ERRNOS: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT"]);
 /** The reserve of one store. */
 export class Reserve {
   readonly #path: string;
+  #isReleased = false;
 
   /** @param path The store's, without symbolic links. */
   constructor(path: string) {
@@ -50,12 +51,24 @@ export class Reserve {
     }
   }
 
-  /** Gives back all but this much. */
-  shrink(bytes: number): void {
+  /** Gives back everything, until {@linkcode reclaim}. */
+  release(): void {
+    this.#isReleased = this.shrink(0) || this.#isReleased;
+  }
+
+  /** Takes back what is left of a released reserve, before whoever has filled the disk takes it. */
+  reclaim(): void {
+    if (this.#isReleased) this.grow(RESERVE_BYTES);
+    this.#isReleased = false;
+  }
+
+  /** Gives back all but this much. Returns whether there is a reserve. */
+  shrink(bytes: number): boolean {
     try {
       if (Deno.statSync(this.#path).size > bytes) Deno.truncateSync(this.#path, bytes);
+      return true;
     } catch {
-      // There is no reserve to give back.
+      return false;
     }
   }
 }

@@ -18,7 +18,7 @@
 import { statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
-import type { Incompleteness } from "./sqlite_errors.ts";
+import { type Incompleteness, mayBeFull } from "./sqlite_errors.ts";
 import { hasTable, pragma } from "./sqlite_schema.ts";
 import { readMarker } from "./store_marker.ts";
 
@@ -124,10 +124,16 @@ export function findIncompleteness(path: string): Incompleteness | null {
       return "foreign-wal";
     }
   }
-  // A read-only connection never checkpoints.
-  using db = new DatabaseSync(path, { readOnly: true, timeout: 200 });
-  const whole = readStamp(db);
-  return [whole.id, whole.previous].includes(main.id) ? null : "foreign-wal";
+  try {
+    // A read-only connection never checkpoints.
+    using db = new DatabaseSync(path, { readOnly: true, timeout: 200 });
+    const whole = readStamp(db);
+    return [whole.id, whole.previous].includes(main.id) ? null : "foreign-wal";
+  } catch (error) {
+    // Without space for the WAL's index, the first frame must do.
+    if (mayBeFull(error)) return null;
+    throw error;
+  }
 }
 
 /** Whether the main file says that a WAL has its latest changes. */

@@ -87,7 +87,7 @@ withPaths("a reader sees one moment of a running store", (path) => {
   store(log, 2);
   assert.deepEqual([reader.store, reader.lastSeq, reader.isBackup], [log.store, 3, false]);
   assert.deepEqual([...reader.messages(1)], [message(2), message(3)]);
-  assert.deepEqual([...reader.answers()].at(-1), { request: "ada 3", seq: 3, at: 1003 });
+  assert.deepEqual([...reader.answers()].at(-1), { request: "ada 3", seq: 3, at: 1003, n: 3 });
 });
 
 withPaths("a reader changes nothing, in any format, even after a crash", (path, copy) => {
@@ -383,8 +383,8 @@ withPaths(
       using log = open(path);
       store(log, 3);
       // Times are compared in milliseconds.
-      const { ctimeMs } = statSync(path);
-      while (statSync(path).ctimeMs < ctimeMs + 2) copyFileSync(copy, path);
+      const { mtimeMs } = statSync(path);
+      while (statSync(path).mtimeMs < mtimeMs + 2) copyFileSync(copy, path);
       assert.throws(
         () => store(log, 1),
         /overwritten or truncated while the coordinator was running/,
@@ -415,10 +415,9 @@ withPaths("nothing is stored after the WAL was deleted, and what it held is save
   assert.equal(lastSeqOf(path), 3);
 });
 
-withPaths("new times and permissions do no harm", (path) => {
+withPaths("a new modification time does no harm", (path) => {
   using log = open(path);
-  const { ctimeMs } = statSync(path);
-  while (statSync(path).ctimeMs < ctimeMs + 2) Deno.utimeSync(path, 1, 1);
+  Deno.utimeSync(path, 1, 1);
   store(log, 1);
   log.file.maintain();
   assert.equal(log.failure, null);
