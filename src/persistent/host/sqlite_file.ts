@@ -85,7 +85,8 @@ const ADMITTED_BYTES_MAX = 1024 * 1024;
 const SHRINK_PAGES = 16;
 const SHRINK_STEPS = 64;
 
-/** After a message was refused for lack of space, one as large is refused for this long without a look. */
+/** For this long after a refusal, messages need the room that the refused one's whole batch needed. So those
+ * that were pipelined behind it don't overtake it. */
 const REFUSAL_MS = 200;
 
 const SETTINGS = `
@@ -120,6 +121,16 @@ export interface FileOptions {
    *
    * @default {false} */
   readonly acceptsIncomplete?: boolean;
+}
+
+/** A message that found no room. */
+interface Refusal {
+  readonly reason: string;
+  /** Smaller messages may still fit. */
+  readonly bytes: number;
+  /** The room that it and its batch needed. */
+  readonly wantedBytes: number;
+  readonly at: number;
 }
 
 /** How far the WAL is, in frames. */
@@ -167,7 +178,8 @@ export class StoreFile {
   #batchBytes = 0;
   /** How much was last set aside. */
   #stepBytes = 0;
-  #refusal: { readonly reason: string; readonly bytes: number; readonly at: number } | null = null;
+  /** Null once there is room again. */
+  #refusal: Refusal | null = null;
   #isShortOfSpace = false;
   #writeFailure: string | null = null;
   #lost: StoreLostError | null = null;
@@ -456,6 +468,7 @@ export class StoreFile {
     const isUnfinished = this.#blockedAt !== null || this.#stampState !== "open";
     if (isUnfinished || this.#walFile!.statSync().size > WAL_BYTES) this.checkpoint();
     if (this.#writeFailure !== null) this.#probe();
+    if (this.#refusal !== null && isRecent(this.#refusal)) return;
     if (this.#isShortOfSpace) this.#setAside(ADMITTED_BYTES);
     else if (this.#roomBytes === 0) this.#reserve.grow(RESERVE_BYTES);
     this.#roomBytes = this.#stepBytes = 0;
@@ -554,9 +567,18 @@ export class StoreFile {
     if (this.#guard === null) return null;
     if (bytes > this.#roomBytes && !this.#setAsideMore(bytes)) {
       const refusal = this.#refusal;
-      const isKnown = refusal !== null && bytes >= refusal.bytes &&
-        performance.now() - refusal.at < REFUSAL_MS;
-      if (isKnown || !this.#setAside(Math.max(bytes, ADMITTED_BYTES))) return this.#refusal!.reason;
+      const isBehind = refusal !== null && bytes >= refusal.bytes && isRecent(refusal);
+      const wantedBytes = Math.max(bytes, isBehind ? refusal.wantedBytes : ADMITTED_BYTES);
+      const reason = this.#setAside(wantedBytes);
+      if (reason !== null) {
+        this.#refusal = isBehind ? refusal : {
+          reason,
+          bytes: bytes > ADMITTED_BYTES ? bytes : 0,
+          wantedBytes: wantedBytes + this.#batchBytes,
+          at: performance.now(),
+        };
+        return reason;
+      }
     }
     this.#roomBytes -= bytes;
     this.#batchBytes += bytes;
@@ -573,8 +595,8 @@ export class StoreFile {
     return true;
   }
 
-  /** Returns whether there is room for this many more bytes of messages. */
-  #setAside(bytes: number): boolean {
+  /** Makes room for this many more bytes of messages. Returns why it can't, or null. */
+  #setAside(bytes: number): string | null {
     let reason = this.#growReserve(bytes);
     // A store that stays full doesn't release its reserve again and again.
     if (reason !== null && (!this.#isShortOfSpace || this.#wal.log > STAMP_FRAMES)) {
@@ -586,14 +608,10 @@ export class StoreFile {
     }
     this.#isShortOfSpace = reason !== null;
     this.#roomBytes = this.#stepBytes = reason === null ? bytes : 0;
-    this.#refusal = reason === null ? null : {
-      reason: `${this.path}: ${reason}`,
-      bytes: bytes > ADMITTED_BYTES ? bytes : 0,
-      at: performance.now(),
-    };
-    if (reason !== null) this.#reserve.shrink(RESERVE_BYTES);
+    if (reason === null) this.#refusal = null;
+    else this.#reserve.shrink(RESERVE_BYTES);
     this.#reserve.reclaim();
-    return reason === null;
+    return reason && `${this.path}: ${reason}`;
   }
 
   /** The reserve must cover the batch in the WAL, and what the next checkpoint adds to the main file.
@@ -678,6 +696,10 @@ export class StoreFile {
     if (this.#bystander?.isOpen) this.#bystander.close();
     this.#resources.dispose();
   }
+}
+
+function isRecent({ at }: Refusal): boolean {
+  return performance.now() - at < REFUSAL_MS;
 }
 
 function limitReached(): string {
