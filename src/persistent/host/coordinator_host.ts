@@ -66,17 +66,16 @@ export class CoordinatorHost implements RunningCoordinator {
     await using cleanup = new AsyncDisposableStack();
     if (typeof options.log !== "function") cleanup.use(options.log);
     const boot = await readBoot();
-    let host: CoordinatorHost | undefined;
     const server = await listenForRequests(
       address,
       // No connection is accepted before the host exists: nothing is awaited until then.
-      async (connection) => await (host && host.#acting.serve(connection)),
+      (connection) => host.#acting.serve(connection),
       options.door,
-      (error) => host && host.#failed.reject(error),
+      (error) => host.#failed.reject(error),
     );
     cleanup.defer(() => server.close());
     const log = typeof options.log === "function" ? cleanup.use(options.log()) : options.log;
-    host = new CoordinatorHost(options, log, server, boot);
+    const host: CoordinatorHost = new CoordinatorHost(options, log, server, boot);
     cleanup.move();
     host.#acting.wake();
     host.#cleanAfter(CLEANING_MS);

@@ -1,6 +1,6 @@
 /**
- * A store's SQLite file, open for the one process that writes it: its locks, transactions, checkpoints and
- * disk space. Other processes may read it meanwhile.
+ * A store's SQLite file, open for the one process that writes it: its locks, transactions and
+ * checkpoints. Other processes may read it meanwhile.
  *
  * - A second coordinator is kept out by a `flock` on the write-ahead log (WAL), a file on which SQLite takes
  *   no locks itself. Earlier versions need SQLite's exclusive lock, which no open connection allows.
@@ -36,7 +36,7 @@ import {
   lockWal,
   noteOpen,
 } from "./sqlite_open.ts";
-import { fileSizeLimit, Reserve, RESERVE_BYTES } from "./sqlite_reserve.ts";
+import { fileSizeLimit, Reserve } from "./sqlite_reserve.ts";
 import {
   addOptionalTables,
   checkContents,
@@ -46,6 +46,7 @@ import {
   migrate,
   pragma,
 } from "./sqlite_schema.ts";
+import { limitReached, StoreSpace } from "./sqlite_space.ts";
 import {
   isCopyOfRunning,
   newStampId,
@@ -75,19 +76,6 @@ const WAL_BYTES_WHEN_FULL = 128 * 1024;
 /** How long to wait for SQLite's write lock, which readers may hold for a moment. */
 const BUSY_MS = 50;
 const OPENING_BUSY_MS = 200;
-
-/** Space for messages is set aside in steps between these sizes. */
-const ADMITTED_BYTES = 64 * 1024;
-const ADMITTED_BYTES_MAX = 1024 * 1024;
-
-/** When space is short, the main file shrinks in steps that fit into the reserve, and by up to 4 MiB at a
- * time. */
-const SHRINK_PAGES = 16;
-const SHRINK_STEPS = 64;
-
-/** For this long after a refusal, messages need the room that the refused one's whole batch needed. So those
- * that were pipelined behind it don't overtake it. */
-const REFUSAL_MS = 200;
 
 const SETTINGS = `
   PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = 0; PRAGMA cache_size = -4096;
@@ -123,16 +111,6 @@ export interface FileOptions {
   readonly acceptsIncomplete?: boolean;
 }
 
-/** A message that found no room. */
-interface Refusal {
-  readonly reason: string;
-  /** Smaller messages may still fit. */
-  readonly bytes: number;
-  /** The room that it and its batch needed. */
-  readonly wantedBytes: number;
-  readonly at: number;
-}
-
 /** How far the WAL is, in frames. */
 interface WalPosition {
   readonly log: number;
@@ -150,11 +128,11 @@ export class StoreFile {
   readonly isNew: boolean;
   /** Whether it is known to be a copy that may lack the latest changes of its original. */
   readonly isOlderCopy: boolean;
+  readonly space: StoreSpace;
   /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
   onCheckpoint: (id: string | null) => void = () => {};
   readonly #resources: DisposableStack;
   readonly #statements: Readonly<Record<"begin" | "commit" | "version" | "wal", StatementSync>>;
-  readonly #reserve: Reserve;
   readonly #pageBytes: number;
   #walFile: Deno.FsFile | null = null;
   /** Null in memory, and for a file that is only read. */
@@ -173,14 +151,6 @@ export class StoreFile {
   /** Where the WAL ended when a checkpoint last fell short; null if the latest one was complete. */
   #blockedAt: number | null = null;
   #worker: Worker | null = null;
-  /** The bytes of messages that may still be admitted without a look, and those in the open batch. */
-  #roomBytes = 0;
-  #batchBytes = 0;
-  /** How much was last set aside. */
-  #stepBytes = 0;
-  /** Null once there is room again. */
-  #refusal: Refusal | null = null;
-  #isShortOfSpace = false;
   #writeFailure: string | null = null;
   #lost: StoreLostError | null = null;
 
@@ -192,7 +162,7 @@ export class StoreFile {
    * use by another process, or can't be read or written.
    */
   static open<T>(path: string, options: FileOptions, load: (file: StoreFile) => T): T {
-    const existed = path === IN_MEMORY || fileUnder(path) !== null;
+    const existed = path === IN_MEMORY || hasName(path);
     const attempt = (isExclusive: boolean): T => {
       using resources = new DisposableStack();
       const file = new StoreFile(path, options, isExclusive);
@@ -220,8 +190,10 @@ export class StoreFile {
       // There is no space for the WAL's index. With an exclusive lock, SQLite keeps it in memory.
       return attempt(true);
     } catch (error) {
-      if (!existed && mayBeFull(error)) removeFiles(path, ["", "-wal", "-shm", "-journal"]);
-      throw isOpenHere(path) ? storeError(error, path) : openingError(error, path);
+      const described = isOpenHere(path) ? storeError(error, path) : openingError(error, path);
+      const isOthers = existed || described.message.endsWith(IN_USE);
+      if (!isOthers) removeFiles(path, ["", "-wal", "-shm", "-journal"]);
+      throw described;
     }
   }
 
@@ -233,7 +205,13 @@ export class StoreFile {
     this.path = path;
     this.realPath = found === null ? path : realpathSync(path);
     this.db = db;
-    this.#reserve = new Reserve(this.realPath);
+    this.space = new StoreSpace(path, new Reserve(this.realPath), {
+      db,
+      mainBytes: () => this.#guard?.mainBytes ?? null,
+      isCheckpointed: () => this.#wal.log <= STAMP_FRAMES,
+      emptyWal: () => this.#emptyWal(),
+      commit: (write) => this.#commitChecked(write),
+    });
     if (isExclusive) db.exec("PRAGMA locking_mode = EXCLUSIVE");
     // Written into the file at once, so only if it holds nothing yet.
     if (!found?.hasStore) db.exec("PRAGMA auto_vacuum = INCREMENTAL");
@@ -301,12 +279,7 @@ export class StoreFile {
 
   /** Why messages can't be stored; null if they can. */
   get failure(): string | null {
-    return this.#writeFailure ?? this.#refusal?.reason ?? null;
-  }
-
-  /** Whether transactions should be small. */
-  get isShortOfSpace(): boolean {
-    return this.#isShortOfSpace;
+    return this.#writeFailure ?? this.space.refusal;
   }
 
   // --- transactions
@@ -317,17 +290,13 @@ export class StoreFile {
    * @throws {Error} in one line that names the file. Then nothing is stored.
    */
   transact(write: () => void): void {
-    this.#batchBytes = 0;
     try {
-      if (this.#check() === "moved") {
-        throw new Error("moved or deleted; put it back, or restart the coordinator");
-      }
       try {
-        this.#commitStamped(write);
+        this.#commitChecked(write);
       } catch (error) {
         if (this.#guard === null || !mayBeFull(error)) throw error;
-        this.#freeSpace();
-        this.#commitStamped(write);
+        this.space.free();
+        this.#commitChecked(write);
       }
       this.#writeFailure = null;
     } catch (error) {
@@ -337,12 +306,15 @@ export class StoreFile {
     } finally {
       if (this.#isCheckpointDue) this.checkpoint();
       this.#holdWriteLock();
-      this.#reserve.reclaim();
+      this.space.endBatch();
     }
   }
 
   /** Nothing is acknowledged before the main file says that it needs the WAL. */
-  #commitStamped(write: () => void): void {
+  #commitChecked(write: () => void): void {
+    if (this.#check() === "moved") {
+      throw new Error("moved or deleted; put it back, or restart the coordinator");
+    }
     if (this.#guard === null) return this.#commit(write);
     if (this.#stampState === null) this.#checkpoint("open");
     // A checkpoint copies only the latest frame of a page. So the other thread's leaves the stamp in the main
@@ -468,10 +440,7 @@ export class StoreFile {
     const isUnfinished = this.#blockedAt !== null || this.#stampState !== "open";
     if (isUnfinished || this.#walFile!.statSync().size > WAL_BYTES) this.checkpoint();
     if (this.#writeFailure !== null) this.#probe();
-    if (this.#refusal !== null && isRecent(this.#refusal)) return;
-    if (this.#isShortOfSpace) this.#setAside(ADMITTED_BYTES);
-    else if (this.#roomBytes === 0) this.#reserve.grow(RESERVE_BYTES);
-    this.#roomBytes = this.#stepBytes = 0;
+    this.space.maintain();
   }
 
   /** Finds out whether writes work again. */
@@ -489,7 +458,7 @@ export class StoreFile {
     const { log, checkpointed } = this.#wal;
     if (this.#guard === null || this.#writeFailure !== null) return false;
     if (this.#blockedAt !== null) return log - this.#blockedAt >= CHECKPOINT_FRAMES;
-    const frames = this.#isShortOfSpace ? CHECKPOINT_FRAMES_WHEN_FULL : CHECKPOINT_FRAMES;
+    const frames = this.space.isShort ? CHECKPOINT_FRAMES_WHEN_FULL : CHECKPOINT_FRAMES;
     return log - checkpointed >= Math.min(frames, fileSizeLimit() / this.#pageBytes / 2);
   }
 
@@ -504,8 +473,8 @@ export class StoreFile {
       else this.#checkpoint("open");
     } catch (error) {
       // Nothing is lost, and the next transaction reports what still fails then.
-      if (mayBeFull(error)) this.#freeSpace();
-      this.#reserve.reclaim();
+      if (mayBeFull(error)) this.space.free();
+      this.space.reclaim();
     }
     this.#holdWriteLock();
   }
@@ -513,7 +482,7 @@ export class StoreFile {
   /** @param end The state of the stamp afterwards. */
   #checkpoint(end: "open" | "closed"): void {
     if (this.#stampId === this.#mainId) this.#stampId = newStampId();
-    const keptBytes = this.#isShortOfSpace
+    const keptBytes = this.space.isShort
       ? WAL_BYTES_WHEN_FULL
       : Math.max(WAL_BYTES, this.#walFile!.statSync().size - WAL_BYTES);
     this.onCheckpoint(this.#stampId);
@@ -560,93 +529,8 @@ export class StoreFile {
     });
   }
 
-  // --- space
-
-  /** Sets space aside for a message in the open batch. Returns why there is none, or null. */
-  admit(bytes: number): string | null {
-    if (this.#guard === null) return null;
-    if (bytes > this.#roomBytes && !this.#setAsideMore(bytes)) {
-      const refusal = this.#refusal;
-      const isBehind = refusal !== null && bytes >= refusal.bytes && isRecent(refusal);
-      const wantedBytes = Math.max(bytes, isBehind ? refusal.wantedBytes : ADMITTED_BYTES);
-      const reason = this.#setAside(wantedBytes);
-      if (reason !== null) {
-        this.#refusal = isBehind ? refusal : {
-          reason,
-          bytes: bytes > ADMITTED_BYTES ? bytes : 0,
-          wantedBytes: wantedBytes + this.#batchBytes,
-          at: performance.now(),
-        };
-        return reason;
-      }
-    }
-    this.#roomBytes -= bytes;
-    this.#batchBytes += bytes;
-    return null;
-  }
-
-  /** Under load, sets aside twice as much as last time, if that is easy. */
-  #setAsideMore(bytes: number): boolean {
-    const stepBytes = Math.min(2 * this.#stepBytes, ADMITTED_BYTES_MAX);
-    if (this.#isShortOfSpace || bytes > stepBytes || this.#growReserve(stepBytes) !== null) {
-      return false;
-    }
-    this.#roomBytes = this.#stepBytes = stepBytes;
-    return true;
-  }
-
-  /** Makes room for this many more bytes of messages. Returns why it can't, or null. */
-  #setAside(bytes: number): string | null {
-    let reason = this.#growReserve(bytes);
-    // A store that stays full doesn't release its reserve again and again.
-    if (reason !== null && (!this.#isShortOfSpace || this.#wal.log > STAMP_FRAMES)) {
-      this.#freeSpace();
-      reason = this.#growReserve(bytes);
-    }
-    for (let step = 0; reason !== null && step < SHRINK_STEPS && this.#shrink(); step++) {
-      reason = this.#growReserve(bytes);
-    }
-    this.#isShortOfSpace = reason !== null;
-    this.#roomBytes = this.#stepBytes = reason === null ? bytes : 0;
-    if (reason === null) this.#refusal = null;
-    else this.#reserve.shrink(RESERVE_BYTES);
-    this.#reserve.reclaim();
-    return reason && `${this.path}: ${reason}`;
-  }
-
-  /** The reserve must cover the batch in the WAL, and what the next checkpoint adds to the main file.
-   * Returns why it can't, or null. */
-  #growReserve(bytes: number): string | null {
-    const batchBytes = this.#batchBytes + bytes;
-    const freeBytes = pragma(this.db, "freelist_count") * this.#pageBytes;
-    const usedBytes = this.#usedBytes;
-    const limitBytes = fileSizeLimit();
-    const spareBytes = Math.min(RESERVE_BYTES, limitBytes / 4);
-    if (usedBytes - freeBytes + batchBytes + spareBytes > limitBytes) return limitReached();
-    const laterBytes = usedBytes + Math.max(0, batchBytes - freeBytes);
-    const growthBytes = Math.max(0, laterBytes - this.#guard!.mainBytes);
-    return this.#reserve.grow(RESERVE_BYTES + batchBytes + growthBytes);
-  }
-
-  /** Gives some free pages back to the file system. Returns whether there were any. */
-  #shrink(): boolean {
-    const free = pragma(this.db, "freelist_count");
-    if (free === 0) return false;
-    this.#reserve.release();
-    try {
-      this.#commitStamped(() => this.db.exec(`PRAGMA incremental_vacuum(${SHRINK_PAGES})`));
-    } catch {
-      return false; // The caller reports the lack of space.
-    }
-    this.#freeSpace();
-    return pragma(this.db, "freelist_count") < free;
-  }
-
-  /** Releases the reserve, and empties and shortens the WAL. */
-  #freeSpace(): void {
-    this.#isShortOfSpace = true;
-    this.#roomBytes = 0;
-    this.#reserve.release();
+  /** Empties and shortens the WAL, as far as that is possible. */
+  #emptyWal(): void {
     try {
       if (this.#check(true) === "moved" || this.#worker !== null) return;
       try {
@@ -669,8 +553,7 @@ export class StoreFile {
     if (!this.db.isOpen) return;
     if (this.#guard !== null && this.#mayCheckpoint()) {
       try {
-        this.#reserve.shrink(RESERVE_BYTES);
-        if (this.#isShortOfSpace) this.#reserve.release();
+        this.space.beforeClosing();
         this.#checkpoint("closed");
         // A reader keeps SQLite from removing the WAL, which would be in the way of a restore.
         this.db.exec("PRAGMA wal_checkpoint(TRUNCATE)");
@@ -680,7 +563,7 @@ export class StoreFile {
       }
     }
     this.#release();
-    this.#reserve.reclaim();
+    this.space.reclaim();
   }
 
   #mayCheckpoint(): boolean {
@@ -698,14 +581,6 @@ export class StoreFile {
   }
 }
 
-function isRecent({ at }: Refusal): boolean {
-  return performance.now() - at < REFUSAL_MS;
-}
-
-function limitReached(): string {
-  return `the file size limit of ${fileSizeLimit()} bytes is reached`;
-}
-
 /** Refuses an incomplete copy, or gets out of the way what doesn't belong to the store. */
 function prepareFiles(path: string, { fresh, acceptsIncomplete }: FileOptions): Inspection {
   const accepted: Incompleteness[] = fresh || acceptsIncomplete
@@ -713,11 +588,8 @@ function prepareFiles(path: string, { fresh, acceptsIncomplete }: FileOptions): 
     : [];
   const found = inspect(path, fresh ? [...accepted, "empty"] : accepted);
   const { realPath, hasStore, incomplete } = found;
-  if (walBytes(realPath) !== null && (incomplete !== null || !hasStore)) {
-    // A coordinator may still be running on a file that was deleted or overwritten.
-    using wal = Deno.openSync(`${realPath}-wal`);
-    if (!wal.tryLockSync(true)) throw transientError(path, IN_USE);
-  }
+  // A coordinator may still be running on a file that was deleted or overwritten.
+  if (incomplete !== null || !hasStore) lockWal(path)[Symbol.dispose]();
   if (incomplete === "foreign-wal") Deno.renameSync(`${realPath}-wal`, `${realPath}-wal.foreign`);
   // A crash during the creation would otherwise leave an empty file where a store seems to have been.
   if (!hasStore) removeFiles(realPath, ["-marker"]);
@@ -731,6 +603,16 @@ function removeFiles(path: string, suffixes: readonly string[]): void {
     } catch {
       // What stays is found again by the next start.
     }
+  }
+}
+
+/** Whether anything has this name, even a link that leads nowhere. */
+function hasName(path: string): boolean {
+  try {
+    Deno.lstatSync(path);
+    return true;
+  } catch (error) {
+    return !(error instanceof Deno.errors.NotFound);
   }
 }
 

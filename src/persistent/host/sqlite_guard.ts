@@ -110,7 +110,8 @@ export class FileGuard {
   /** `touch` and checkpoints change the file's time too, so look at what it holds. Returns
    * whether it claims to be complete. */
   #checkMain(main: Deno.FileInfo, { stampIds, cookie, leastBytes }: Expected): boolean {
-    if (main.size >= leastBytes()) {
+    // A read may be torn by the checkpoint of another thread or process.
+    for (let look = 0; look < 2 && main.size >= leastBytes(); look++) {
       try {
         const { id, state, actualCookie } = readMainStamp(this.#realPath);
         if (stampIds.includes(id) && actualCookie === (cookie ?? actualCookie)) {

@@ -230,7 +230,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
 
   /** Sets space aside for a message in the open batch. Returns why there is none, or null. */
   makeRoom(payloadBytes: number): string | null {
-    return this.file.admit(payloadBytes + MESSAGE_OVERHEAD_BYTES);
+    return this.file.space.admit(payloadBytes + MESSAGE_OVERHEAD_BYTES);
   }
 
   /** Adds a message, the answer to a request. */
@@ -453,7 +453,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     return this.#look(() => {
       let last = 0;
       let bytes = 0;
-      const rows = this.file.isShortOfSpace ? CLEANED_ROWS_WHEN_FULL : CLEANED_ROWS;
+      const rows = this.file.space.isShort ? CLEANED_ROWS_WHEN_FULL : CLEANED_ROWS;
       for (const row of rowsOf<Row & { readonly bytes: number }>(oldest, rows)) {
         if (bytes >= CLEANED_BYTES || !isNeedless(row)) break;
         last = row.last;
@@ -466,7 +466,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   /** Shrinks the file by a step if it is large and mostly empty. Returns whether it has. */
   #giveBack(): boolean {
     const { empty, whole } = this.#statements.space.get() as { empty: number; whole: number };
-    if (empty < EMPTY_PAGES_MAX || empty < whole / 2 || this.file.isShortOfSpace) return false;
+    if (empty < EMPTY_PAGES_MAX || empty < whole / 2 || this.file.space.isShort) return false;
     this.file.transact(() => this.#db.exec(`PRAGMA incremental_vacuum(${VACUUM_PAGES})`));
     // A file that another program has rewritten may not be able to shrink.
     return (this.#statements.space.get()!.empty as number) < empty;

@@ -118,12 +118,12 @@ export function findIncompleteness(path: string): Incompleteness | null {
   const main = readMainStamp(path);
   const first = firstStampInWal(path);
   const isCopy = main.cookie !== main.actualCookie;
-  if (first !== null) {
-    const isRelated = [first.id, first.previous].includes(main.id) || main.previous === first.id;
-    if (!isRelated || (first.id === main.id && first.cookie !== main.actualCookie && isCopy)) {
-      return "foreign-wal";
-    }
-  }
+  if (first !== null && isCopy && first.cookie !== main.actualCookie) return "foreign-wal";
+  const isFirstRelated = first === null || [first.id, first.previous].includes(main.id) ||
+    main.previous === first.id;
+  // If the main file has its stamp elsewhere, or none, SQLite doesn't see the WAL's. Otherwise the latest one
+  // decides: readers may have kept the WAL from restarting for several checkpoints.
+  if (!isFirstRelated && first.page !== stampPageInMain(path)) return "foreign-wal";
   try {
     // A read-only connection never checkpoints.
     using db = new DatabaseSync(path, { readOnly: true, timeout: 200 });
@@ -131,9 +131,14 @@ export function findIncompleteness(path: string): Incompleteness | null {
     return [whole.id, whole.previous].includes(main.id) ? null : "foreign-wal";
   } catch (error) {
     // Without space for the WAL's index, the first frame must do.
-    if (mayBeFull(error)) return null;
+    if (mayBeFull(error) && isFirstRelated) return null;
     throw error;
   }
+}
+
+function stampPageInMain(path: string): unknown {
+  using db = openMainFile(path);
+  return db.prepare("SELECT rootpage FROM sqlite_schema WHERE name = 'stamp'").get()?.rootpage;
 }
 
 /** Whether the main file says that a WAL has its latest changes. */
@@ -144,7 +149,7 @@ export function lacksWal(path: string): boolean {
 }
 
 /** The stamp in the first frame. Step 3 restarts the WAL, so ours usually begin with one. */
-function firstStampInWal(path: string): Stamp | null {
+function firstStampInWal(path: string): (Stamp & { readonly page: number }) | null {
   using file = Deno.openSync(`${path}-wal`);
   if (!hasFrame(file, WAL.headerBytes)) return null;
   const header = readAt(file, 0, WAL.headerBytes + WAL.frameHeaderBytes);
@@ -153,7 +158,10 @@ function firstStampInWal(path: string): Stamp | null {
   // A table leaf with one cell of a stamp's length can't be a message that quotes a stamp.
   const isOneRow = page[0] === 0x0d && page[3] === 0 && page[4] === 1;
   const cell = isOneRow ? page.subarray(new DataView(page.buffer).getUint16(5)) : null;
-  return cell !== null && cell.length < 80 ? parseStamp(new TextDecoder().decode(cell)) : null;
+  const stamp = cell !== null && cell.length < 80
+    ? parseStamp(new TextDecoder().decode(cell))
+    : null;
+  return stamp && { ...stamp, page: new DataView(header.buffer).getUint32(WAL.headerBytes) };
 }
 
 /** Whether a frame of the WAL's current generation begins at this offset. */

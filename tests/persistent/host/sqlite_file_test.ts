@@ -191,6 +191,26 @@ withPaths("what a long reader has held back is copied by another thread", async 
   assert.equal(lastSeqOf(copy), 21);
 });
 
+withPaths("readers may keep the WAL from restarting over many checkpoints", (path, copy) => {
+  using log = open(path);
+  using reader = new DatabaseSync(path, { readOnly: true });
+  for (let i = 1; i <= 3; i++) {
+    store(log, 1);
+    // The reader begins after the stamp is committed, and before it is copied.
+    const { db } = log.file;
+    const { prepare } = db;
+    db.prepare = (statement) => {
+      if (statement.includes("PASSIVE")) reader.exec("BEGIN; SELECT * FROM store");
+      return prepare.call(db, statement);
+    };
+    log.file.checkpoint();
+    db.prepare = prepare;
+    reader.exec("COMMIT");
+    copyBoth(path, copy);
+    assert.equal(lastSeqOf(copy), i);
+  }
+});
+
 // --- gaps and backups
 
 withPaths("recorded gaps are skipped, also at the end", (path) => {
