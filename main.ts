@@ -79,6 +79,10 @@ export const COMMANDS: CommandTable = {
     brief: "Make its store from a backup",
     load: () => import("./src/persistent/cli/coordinator_restore_command.ts"),
   },
+  "coordinator check": {
+    brief: "Check its store, or repair it",
+    load: () => import("./src/persistent/cli/coordinator_check_command.ts"),
+  },
   "coordinator migrate": {
     brief: "Copy its store to NATS, or back",
     load: () => import("./src/persistent/cli/coordinator_migrate_command.ts"),

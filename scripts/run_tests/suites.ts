@@ -25,6 +25,7 @@ const SYSTEM_TESTS: readonly string[] = [
   "persistent/*/{acknowledge,jet_stream,migrate,nats_*,replicated}_test.ts",
   "persistent/cli/outbound_replicated_test.ts",
   "persistent/**/{backup,stream_copy}_test.ts",
+  "persistent/**/{check,file_repair}_test.ts",
   // Packaging, mutation testing, and the test runner itself.
   "scripts/{compile,deno_install,mutate,npm,release,run_tests,self_extracting}_test.ts",
   "scripts/release/*_test.ts",

@@ -31,6 +31,7 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
       "coordinator remove",
       "coordinator backup",
       "coordinator restore",
+      "coordinator check",
       "coordinator migrate",
       "participant",
       "log",

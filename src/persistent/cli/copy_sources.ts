@@ -44,7 +44,8 @@ export interface SourceOptions {
   readonly terminal: Terminal;
 }
 
-const NOT_STORED = "a store in memory can't be copied: only a file or NATS JetStream can";
+const NOT_STORED =
+  "a store in memory can't be copied or checked: only a file or NATS JetStream can";
 
 /** Opens the store that an option names; an argument has no name. */
 export async function openSource(
@@ -124,16 +125,8 @@ export async function openSourceOfCoordinator(
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<Source> {
-  const client = new CoordinatorClient(coordinators, await openDoor(secret, terminal));
-  const status = await client.status({ patienceMs: patienceFor(coordinators), signal });
+  const status = await askForLocation(coordinators, secret, terminal, signal);
   const { location } = status;
-  if (location === undefined) {
-    throw new UsageError(
-      "--coordinator: it is of an earlier version, which doesn't say where its store is: use " +
-        "--store, and stop the coordinator first if that is a file",
-    );
-  }
-  if (location === IN_MEMORY) throw new UsageError(`--coordinator: ${NOT_STORED}`);
   const advice = "run this on the coordinator's machine, or name the store with --store";
   const source = await openSource("--coordinator", location, { mayRun: true, signal, terminal })
     .catch((error: Error) => {
@@ -154,8 +147,31 @@ export async function openSourceOfCoordinator(
   };
 }
 
+/** The status of a coordinator whose store can be read from outside. */
+export async function askForLocation(
+  coordinators: readonly Address[],
+  secret: SecretOptions,
+  terminal: Terminal,
+  signal: AbortSignal,
+): Promise<CoordinatorStatus & { readonly location: string }> {
+  const client = new CoordinatorClient(coordinators, await openDoor(secret, terminal));
+  const status = await client.status({ patienceMs: patienceFor(coordinators), signal });
+  const { location } = status;
+  if (location === undefined) {
+    throw new UsageError(
+      "--coordinator: it is of an earlier version, which doesn't say where its store is: use " +
+        "--store, and stop the coordinator first if that is a file",
+    );
+  }
+  if (location === IN_MEMORY) throw new UsageError(`--coordinator: ${NOT_STORED}`);
+  return { ...status, location };
+}
+
 /** Whether a store is the one of an earlier status, and neither another one nor an older copy. */
-function isDescribedBy({ store, lastSeq, history }: StoreHead, status: CoordinatorStatus): boolean {
+export function isDescribedBy(
+  { store, lastSeq, history }: StoreHead,
+  status: CoordinatorStatus,
+): boolean {
   const isSame = store === status.store || history.restores.at(-1)?.store === status.store;
   return isSame && lastSeq >= status.lastSeq;
 }

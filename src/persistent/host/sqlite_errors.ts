@@ -92,6 +92,12 @@ export function storeError(error: unknown, path: string): Error {
   return new StoreError(`${path}: ${failure?.reason ?? said}`, { cause });
 }
 
+/** The same for an error of the file system. */
+export function fileError(error: unknown, path: string): Error {
+  if (error instanceof StoreError) return error;
+  return new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
+}
+
 /** The same for a store that couldn't be opened for writing, and that this process has closed. */
 export function openingError(error: unknown, path: string): Error {
   const isNoAccess = NO_ACCESS.test((error as Error).message);

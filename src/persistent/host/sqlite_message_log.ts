@@ -25,14 +25,15 @@ import { LOAD_BYTES, LOAD_MESSAGES, LoadedMessages, upTo } from "../protocol/loa
 import type { Answer, MemberRecord, MessageLog } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../protocol/store_history.ts";
-import { decodeAnswers } from "../wire/stored_data.ts";
 import type { ClockNote } from "./machine_time.ts";
 import { storeError } from "./sqlite_errors.ts";
 import { type FileOptions, StoreFile } from "./sqlite_file.ts";
 import {
+  answersIn,
   insertAnswers,
   insertMessages,
   messagesAbove,
+  type PageRow,
   prepareStatements,
   readClockNote,
   readMembers,
@@ -66,14 +67,6 @@ export interface StoreOptions extends FileOptions {
    *
    * @default {1048576} */
   readonly answersKept?: number;
-}
-
-/** A row of messages or answers. */
-interface Row {
-  /** The number of the last one in it, and its time. */
-  readonly last: number;
-  readonly at: number;
-  readonly page: Uint8Array;
 }
 
 /** A store in one SQLite file. */
@@ -367,7 +360,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   /** The answers in the file, oldest first. */
   *answers(): Generator<Answer> {
     try {
-      for (const { page } of rowsOf<Row>(this.#statements.answers)) yield* decodeAnswers(page);
+      for (const row of rowsOf<PageRow>(this.#statements.answers, 0)) yield* answersIn(row);
     } catch (error) {
       throw storeError(error, this.file.path);
     }
@@ -412,7 +405,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     let high = this.#lastSeq;
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      const row = this.#statements.time.get(middle) as unknown as Row;
+      const row = this.#statements.time.get(middle) as unknown as PageRow;
       if (row.at >= at) high = middle;
       else low = row.last + 1;
     }
@@ -441,7 +434,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   // --- the file
 
   #loadMessages(): void {
-    const row = this.#statements.lastMessage.get() as unknown as Row | undefined;
+    const row = this.#statements.lastMessage.get() as unknown as PageRow | undefined;
     if (row === undefined) return;
     this.#lastSeq = row.last;
     this.#lastAt = row.at;
@@ -449,12 +442,12 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   /** The last number in the rows that one step deletes of a table; 0 if there are none. */
-  #excess(oldest: StatementSync, isNeedless: (row: Omit<Row, "page">) => boolean): number {
+  #excess(oldest: StatementSync, isNeedless: (row: Omit<PageRow, "page">) => boolean): number {
     return this.#look(() => {
       let last = 0;
       let bytes = 0;
       const rows = this.file.space.isShort ? CLEANED_ROWS_WHEN_FULL : CLEANED_ROWS;
-      for (const row of rowsOf<Row & { readonly bytes: number }>(oldest, rows)) {
+      for (const row of rowsOf<PageRow & { readonly bytes: number }>(oldest, rows)) {
         if (bytes >= CLEANED_BYTES || !isNeedless(row)) break;
         last = row.last;
         bytes += row.bytes;

@@ -10,6 +10,7 @@ import type { MemberId, Message } from "../protocol/messages.ts";
 import { pagesOf } from "../protocol/recent_messages.ts";
 import { type Deletion, EMPTY_HISTORY, type StoreHistory } from "../protocol/store_history.ts";
 import {
+  decodeAnswers,
   decodeHistory,
   decodeMessages,
   encodeAnswers,
@@ -17,8 +18,10 @@ import {
   encodePlain,
 } from "../wire/stored_data.ts";
 import type { ClockNote } from "./machine_time.ts";
+import { checksumOf, type Column, verifyChecksum } from "./row_checksum.ts";
 import {
   addOptionalTables,
+  hasRowChecksums,
   hasTable,
   LATEST_FORMAT,
   pragma,
@@ -50,6 +53,15 @@ interface MemberRow extends Pick<MemberRecord, "id" | "state" | "session" | "cur
   readonly queued_seq: number;
 }
 
+/** A row of `message_pages` or `answer_pages`. */
+export interface PageRow {
+  /** The number of the last message or answer in it, and its time. */
+  readonly last: number;
+  readonly at: number;
+  readonly page: Uint8Array;
+  readonly checksum?: number;
+}
+
 /** One for each operation on the file. */
 export type Statements = Readonly<ReturnType<typeof prepareStatements>>;
 
@@ -60,16 +72,16 @@ export function prepareStatements(db: DatabaseSync) {
   const answers = (columns: string, rest: string) =>
     db.prepare(`SELECT n AS last, ${columns} FROM answer_pages ${rest}`);
   return {
-    insertMessages: db.prepare("INSERT INTO message_pages VALUES (?, ?, ?)"),
-    insertAnswers: db.prepare("INSERT INTO answer_pages VALUES (?, ?, ?)"),
-    messages: messages("messages AS page", "WHERE seq > ? ORDER BY seq"),
+    insertMessages: prepareInsert(db, "INSERT INTO message_pages", 3),
+    insertAnswers: prepareInsert(db, "INSERT INTO answer_pages", 3),
+    messages: prepareMessages(db),
     time: messages("at", "WHERE seq >= ? ORDER BY seq LIMIT 1"),
     lastMessage: messages("at", "ORDER BY seq DESC LIMIT 1"),
     oldMessages: messages("at, length(messages) AS bytes", "ORDER BY seq LIMIT ?"),
-    answers: answers("answers AS page", "ORDER BY n"),
+    answers: prepareAnswers(db),
     lastAnswer: db.prepare("SELECT max(n) AS last FROM answer_pages"),
     oldAnswers: answers("at, length(answers) AS bytes", "ORDER BY n LIMIT ?"),
-    saveMember: db.prepare("INSERT OR REPLACE INTO members VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"),
+    saveMember: prepareInsert(db, "INSERT OR REPLACE INTO members", 9),
     removeMember: db.prepare("DELETE FROM members WHERE id = ?"),
     deleteMessages: db.prepare("DELETE FROM message_pages WHERE seq <= ?"),
     deleteAnswers: db.prepare("DELETE FROM answer_pages WHERE n <= ?"),
@@ -77,6 +89,32 @@ export function prepareStatements(db: DatabaseSync) {
       "SELECT freelist_count AS empty, page_count AS whole " +
         "FROM pragma_freelist_count, pragma_page_count",
     ),
+  };
+}
+
+/** Selects the rows with the messages above a number. */
+export function prepareMessages(db: DatabaseSync): StatementSync {
+  const columns = `seq AS last, at, messages AS page${hasRowChecksums(db) ? ", checksum" : ""}`;
+  return db.prepare(`SELECT ${columns} FROM message_pages WHERE seq > ? ORDER BY seq`);
+}
+
+/** Selects the rows with the answers after a place. */
+export function prepareAnswers(db: DatabaseSync): StatementSync {
+  const columns = `n AS last, at, answers AS page${hasRowChecksums(db) ? ", checksum" : ""}`;
+  return db.prepare(`SELECT ${columns} FROM answer_pages WHERE n > ? ORDER BY n`);
+}
+
+/** Takes so many columns, and adds their checksum if the file has checksums. */
+function prepareInsert(db: DatabaseSync, insert: string, count: number) {
+  const hasChecksum = hasRowChecksums(db);
+  const statement = db.prepare(
+    `${insert} VALUES (?${", ?".repeat(hasChecksum ? count : count - 1)})`,
+  );
+  return {
+    run(...columns: Column[]): void {
+      if (hasChecksum) columns.push(checksumOf(columns));
+      statement.run(...columns);
+    },
   };
 }
 
@@ -89,9 +127,16 @@ export function rowsOf<T>(statement: StatementSync, ...values: number[]): Iterab
  *
  * @param rows `Statements.messages`. */
 export function* messagesAbove(rows: StatementSync, after: number): Generator<Message> {
-  for (const { last, page } of rowsOf<{ last: number; page: Uint8Array }>(rows, after)) {
+  for (const { last, at, page, checksum } of rowsOf<PageRow>(rows, after)) {
+    verifyChecksum(checksum, [last, at, page]);
     for (const message of decodeMessages(page, last)) if (message.seq > after) yield message;
   }
+}
+
+/** The answers in a row of `Statements.answers`. */
+export function answersIn({ last, at, page, checksum }: PageRow): Answer[] {
+  verifyChecksum(checksum, [last, at, page]);
+  return decodeAnswers(page);
 }
 
 /** Passes on messages that should follow `after`; null stands for wherever they begin.
@@ -168,6 +213,7 @@ export function writeMember(
 export function readMembers(db: DatabaseSync): MemberRecord[] {
   const rows = db.prepare("SELECT * FROM members ORDER BY id").all() as unknown as MemberRow[];
   return rows.map((row) => {
+    verifyRow(row);
     const { id, host, port, state, session, cursor, offline_since: offlineSince } = row;
     const record = { id, address: { host, port }, state, session, cursor, offlineSince };
     const request = row.queued_request ?? null;
@@ -192,6 +238,7 @@ export function readState(db: DatabaseSync): StoreState {
   if (row === undefined && pragma(db, "user_version") === LATEST_FORMAT) {
     throw new TypeError("The history is missing");
   }
+  if (row !== undefined) verifyRow(row);
   return {
     store,
     history: row === undefined ? EMPTY_HISTORY : decodeHistory(row.history as Uint8Array),
@@ -202,14 +249,23 @@ export function readState(db: DatabaseSync): StoreState {
   };
 }
 
+/** @param row All of its columns. */
+function verifyRow(row: object): void {
+  const { checksum, ...columns } = row as Record<string, unknown>;
+  verifyChecksum(checksum, Object.values(columns));
+}
+
 /** Replaces the store's state in the open transaction, and sets the format that it needs. */
 export function writeState(db: DatabaseSync, state: StoreState): void {
   const { store, history, lastSeq, lastAt, changedAt, isBackup } = state;
   addOptionalTables(db);
   db.exec("DELETE FROM history");
-  db.prepare("INSERT INTO history VALUES (?, ?, ?, ?, ?, ?)")
-    .run(store, encodePlain(history), lastSeq, lastAt, changedAt, Number(isBackup));
+  const columns = [store, encodePlain(history), lastSeq, lastAt, changedAt, Number(isBackup)];
+  db.prepare("INSERT INTO history VALUES (?, ?, ?, ?, ?, ?, ?)").run(
+    ...columns,
+    checksumOf(columns),
+  );
   db.prepare("UPDATE store SET id = ?").run(store);
-  const format = isBackup || lastSeq > 0 ? LATEST_FORMAT : USUAL_FORMAT;
+  const format = isBackup || lastSeq > 0 || hasRowChecksums(db) ? LATEST_FORMAT : USUAL_FORMAT;
   if (pragma(db, "user_version") !== format) db.exec(`PRAGMA user_version = ${format}`);
 }

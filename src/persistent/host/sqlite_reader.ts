@@ -11,12 +11,15 @@ import { DatabaseSync } from "node:sqlite";
 import type { Answer, MemberRecord } from "../protocol/message_log.ts";
 import type { Message } from "../protocol/messages.ts";
 import type { StoreHistory } from "../protocol/store_history.ts";
-import { decodeAnswers } from "../wire/stored_data.ts";
 import type { ClockNote } from "./machine_time.ts";
 import { type Incompleteness, StoreError, storeError } from "./sqlite_errors.ts";
 import { inspect, type Inspection, noteOpen } from "./sqlite_open.ts";
 import {
+  answersIn,
   messagesAbove,
+  type PageRow,
+  prepareAnswers,
+  prepareMessages,
   readClockNote,
   readMembers,
   readState,
@@ -25,7 +28,7 @@ import {
   withoutUnrecordedGaps,
 } from "./sqlite_queries.ts";
 import { formatOf } from "./sqlite_schema.ts";
-import { isCopyOfRunning, openMainFile, walBytes } from "./sqlite_stamp.ts";
+import { isCopyOfRunning, openMainFile, openSnapshot, walBytes } from "./sqlite_stamp.ts";
 
 /** How long to wait for a coordinator that is starting or stopping. */
 const BUSY_MS = 1000;
@@ -35,6 +38,14 @@ export interface TimedAnswer extends Answer {
   readonly at: number;
   /** Its place among the store's answers. */
   readonly n: number;
+}
+
+/** How to read a store. */
+export interface ReaderOptions {
+  /** Reads the main file of an incomplete copy alone, instead of refusing it. */
+  readonly acceptsIncomplete?: boolean;
+  /** `renew` won't be called, so the WAL's index needn't be written to. */
+  readonly isOneSnapshot?: boolean;
 }
 
 /** A snapshot of a store. Whatever finds damage throws an error in one line that names the file. */
@@ -55,21 +66,21 @@ export class StoreReader implements Disposable {
    * @throws {Error} in one line that names the file: there is no store, or an incomplete copy that isn't
    * accepted, or a coordinator of an earlier version has locked it.
    */
-  static open(path: string, options: { readonly acceptsIncomplete?: boolean } = {}): StoreReader {
+  static open(path: string, options: ReaderOptions = {}): StoreReader {
     try {
       const found = inspect(path, options.acceptsIncomplete ? ["missing-wal", "foreign-wal"] : []);
       if (!found.hasStore) throw new StoreError(`${path}: no such store`);
-      return new StoreReader(path, found);
+      return new StoreReader(path, found, options);
     } catch (error) {
       throw storeError(error, path);
     }
   }
 
-  private constructor(path: string, found: Inspection) {
+  private constructor(path: string, found: Inspection, options: ReaderOptions) {
     using resources = new DisposableStack();
     resources.use(noteOpen(path));
-    this.db = resources.use(connect(found));
-    this.db.exec("BEGIN");
+    this.db = resources.use(connect(found, options));
+    if (!this.db.isTransaction) this.db.exec("BEGIN");
     this.format = formatOf(this.db, path);
     this.incomplete = found.incomplete;
     this.#path = path;
@@ -125,12 +136,7 @@ export class StoreReader implements Disposable {
           ),
           after,
         )
-        : messagesAbove(
-          this.db.prepare(
-            "SELECT seq AS last, messages AS page FROM message_pages WHERE seq > ? ORDER BY seq",
-          ),
-          after,
-        );
+        : messagesAbove(prepareMessages(this.db), after);
       yield* withoutUnrecordedGaps(stored, null, this.history.deletions);
     } catch (error) {
       throw storeError(error, this.#path);
@@ -153,10 +159,9 @@ export class StoreReader implements Disposable {
         );
         return;
       }
-      const rows = this.db.prepare("SELECT * FROM answer_pages WHERE n > ? ORDER BY n");
-      for (const row of rowsOf<{ n: number; at: number; answers: Uint8Array }>(rows, after)) {
-        const answers = decodeAnswers(row.answers);
-        let n = row.n - answers.length;
+      for (const row of rowsOf<PageRow>(prepareAnswers(this.db), after)) {
+        const answers = answersIn(row);
+        let n = row.last - answers.length;
         for (const { request, seq } of answers) {
           if (++n > after) yield { request, seq, at: row.at, n };
         }
@@ -202,10 +207,11 @@ export class StoreReader implements Disposable {
   }
 }
 
-function connect({ realPath, incomplete }: Inspection): DatabaseSync {
+function connect({ realPath, incomplete }: Inspection, options: ReaderOptions): DatabaseSync {
   if (incomplete !== null) return openMainFile(realPath);
   // A connection that may write would checkpoint the WAL of a crashed store when it closes.
   if (walBytes(realPath) !== null) {
+    if (options.isOneSnapshot) return openSnapshot(realPath, BUSY_MS);
     return new DatabaseSync(realPath, { readOnly: true, timeout: BUSY_MS });
   }
   if (!isWritable(realPath) || !isWritable(dirname(realPath))) return openMainFile(realPath);

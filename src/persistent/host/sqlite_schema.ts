@@ -17,10 +17,11 @@ import { DAMAGED, StoreError } from "./sqlite_errors.ts";
 export const IN_MEMORY = ":memory:";
 
 /** "mpcm", in the file's header, where `file` and we look for it. */
-const APPLICATION_ID = 0x6d70_636d;
+export const APPLICATION_ID = 0x6d70_636d;
 
-/** Format 3 has the tables of format 2. A store has that number only while earlier versions would misread
- * it: if it has lost messages, or is marked as a backup. */
+/** A new file has format 3, with a checksum in each row. A file of an earlier version keeps the tables of
+ * format 2, and has the number 3 only while that version would misread it: if it has lost messages, or is
+ * marked as a backup. */
 export const USUAL_FORMAT = 2;
 export const LATEST_FORMAT = 3;
 
@@ -66,12 +67,20 @@ const SCHEMA_2 = `
   PRAGMA user_version = ${USUAL_FORMAT};
 `;
 
+/** What a file has that was created in format 3: see `row_checksum.ts`. */
+const SCHEMA_3 = `
+  ALTER TABLE message_pages ADD COLUMN checksum INTEGER;
+  ALTER TABLE answer_pages ADD COLUMN checksum INTEGER;
+  ALTER TABLE members ADD COLUMN checksum INTEGER;
+  PRAGMA user_version = ${LATEST_FORMAT};
+`;
+
 /** Tables of at most one row, which earlier versions ignore. A store gets them with its next write. */
 const OPTIONAL_TABLES = `
   CREATE TABLE IF NOT EXISTS clock (at REAL, up_ms REAL, boot TEXT) STRICT;
   CREATE TABLE IF NOT EXISTS history (
     store TEXT NOT NULL, history BLOB NOT NULL, last_seq INTEGER NOT NULL, last_at INTEGER NOT NULL,
-    changed_at INTEGER NOT NULL, is_backup INTEGER NOT NULL
+    changed_at INTEGER NOT NULL, is_backup INTEGER NOT NULL, checksum INTEGER
   ) STRICT;
   CREATE TABLE IF NOT EXISTS stamp (stamp TEXT NOT NULL) STRICT;
 `;
@@ -154,6 +163,12 @@ export function hasTable(db: DatabaseSync, name: string): boolean {
   return db.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?").get(name) !== undefined;
 }
 
+/** Whether the rows of messages, answers and members have checksums. */
+export function hasRowChecksums(db: DatabaseSync): boolean {
+  const query = "SELECT 1 FROM pragma_table_info('members') WHERE name = 'checksum'";
+  return db.prepare(query).get() !== undefined;
+}
+
 /** The store's format. The header in the file may be older than the one in the write-ahead log.
  *
  * @throws {StoreError} if this version doesn't know it. */
@@ -167,7 +182,7 @@ export function formatOf(db: DatabaseSync, path: string): number {
 export function createIfEmpty(db: DatabaseSync): boolean {
   if (db.prepare("SELECT 1 FROM sqlite_schema").get() !== undefined) return false;
   db.exec(`PRAGMA application_id = ${APPLICATION_ID}`);
-  db.exec(SCHEMA + SCHEMA_2 + OPTIONAL_TABLES);
+  db.exec(SCHEMA + SCHEMA_2 + SCHEMA_3 + OPTIONAL_TABLES);
   db.prepare("INSERT INTO store VALUES (?)").run(crypto.randomUUID());
   return true;
 }

@@ -18,6 +18,7 @@
 import { statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
+import { PAGE_BYTES, WAL_MAGIC } from "./repair/sqlite_wal.ts";
 import { type Incompleteness, mayBeFull } from "./sqlite_errors.ts";
 import { hasTable, pragma } from "./sqlite_schema.ts";
 import { readMarker } from "./store_marker.ts";
@@ -85,6 +86,32 @@ export function openMainFile(path: string): DatabaseSync {
   return db;
 }
 
+/** Opens a store that has a WAL, inside a read transaction. A read-only connection never checkpoints. If
+ * possible, this one doesn't even write to the WAL's index. */
+export function openSnapshot(path: string, timeout: number): DatabaseSync {
+  const open = (name: string): DatabaseSync => {
+    using resources = new DisposableStack();
+    const db = resources.use(new DatabaseSync(name, { readOnly: true, timeout }));
+    db.exec("BEGIN; PRAGMA schema_version");
+    resources.move();
+    return db;
+  };
+  // Otherwise SQLite would take the WAL for one that keeps changing, and retry for ten seconds.
+  if (!hasUsableWal(path)) return open(path);
+  try {
+    return open(`${pathToFileURL(path).href}?readonly_shm=1`);
+  } catch {
+    return open(path); // There is no index yet, or it needs an update. Other errors happen again.
+  }
+}
+
+function hasUsableWal(path: string): boolean {
+  using wal = Deno.openSync(`${path}-wal`);
+  const header = new DataView(readAt(wal, 0, WAL.headerBytes).buffer);
+  return header.getUint32(0) >>> 1 === WAL_MAGIC >>> 1 && header.getUint32(8) === PAGE_BYTES &&
+    hasFrame(wal, WAL.headerBytes);
+}
+
 /** The stamp in the main file alone. */
 export function readMainStamp(path: string): SeenStamp {
   using db = openMainFile(path);
@@ -125,8 +152,7 @@ export function findIncompleteness(path: string): Incompleteness | null {
   // decides: readers may have kept the WAL from restarting for several checkpoints.
   if (!isFirstRelated && first.page !== stampPageInMain(path)) return "foreign-wal";
   try {
-    // A read-only connection never checkpoints.
-    using db = new DatabaseSync(path, { readOnly: true, timeout: 200 });
+    using db = openSnapshot(path, 200);
     const whole = readStamp(db);
     return [whole.id, whole.previous].includes(main.id) ? null : "foreign-wal";
   } catch (error) {

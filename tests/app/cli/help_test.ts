@@ -41,6 +41,7 @@ const MEMBERS = new Set([
   "member remove",
   ...["coordinator", "coordinator status", "coordinator remove", "participant"],
   "coordinator backup",
+  "coordinator check",
 ]);
 
 /** The commands that run until they are stopped. */
@@ -310,6 +311,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "coordinator": ["CONFIG", "--acknowledge LEVEL", "--monitor HOST:PORT", "--advertise HOST:PORT"],
   "coordinator backup": ["--store STORE", "--coordinator HOST:PORT", "--fresh"],
   "coordinator restore": ["--store STORE", "--fresh"],
+  "coordinator check": ["--store STORE", "--coordinator HOST:PORT", "--repair"],
   "coordinator migrate": ["--from STORE", "--to STORE", "--fresh"],
   "participant": ["CONFIG", "--rotate WHEN", "--no-listen"],
   "tokenring": [

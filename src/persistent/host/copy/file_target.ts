@@ -11,13 +11,12 @@
 import { realpathSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { fileReason } from "../../../core/host/files.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Answer } from "../../protocol/message_log.ts";
 import type { Message } from "../../protocol/messages.ts";
 import { isNamed } from "../named_file.ts";
 import { addChecksum } from "../sqlite_backup.ts";
-import { StoreError, storeError, transientError } from "../sqlite_errors.ts";
+import { fileError, storeError, transientError } from "../sqlite_errors.ts";
 import { replaceStoreFile } from "../sqlite_file.ts";
 import {
   insertAnswers,
@@ -225,9 +224,4 @@ class Draft implements StoreSink, Disposable {
       throw fileError(error, this.#path);
     });
   }
-}
-
-function fileError(error: unknown, path: string): Error {
-  if (error instanceof StoreError) return error;
-  return new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
 }

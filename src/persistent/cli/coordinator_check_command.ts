@@ -1,0 +1,71 @@
+/**
+ * `mpcomm coordinator check`: says whether a store is whole, and repairs it.
+ *
+ * @module
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import type { InferValue } from "@optique/core/parser";
+import type { Command } from "../../core/cli/command.ts";
+import { UsageError } from "../../core/cli/exit_codes.ts";
+import { maybe, maybeArgument, outputOptions, toggle } from "../../core/cli/options.ts";
+import { secretOptions } from "../../core/cli/secret_option.ts";
+import { connectAddresses } from "../../core/cli/values/address.ts";
+import { DEFAULT_STORE, storePlace } from "./store_option.ts";
+
+const parser = merge(
+  object("Arguments", {
+    argument: maybeArgument(storePlace(), "The same as --store"),
+  }),
+  object("Options", {
+    store: maybe(
+      "--store",
+      storePlace(),
+      `The store or backup to check: a file, or nats://HOST:PORT,... (default: ${DEFAULT_STORE})`,
+    ),
+    coordinator: maybe(
+      "--coordinator",
+      connectAddresses(),
+      "Instead of --store: the coordinator to ask where its store is, or several with commas " +
+        "between them",
+    ),
+    repair: toggle(["--repair"], "Save what can be saved of a damaged store, and list what can't"),
+  }),
+  secretOptions,
+  outputOptions,
+);
+
+/** The options of `mpcomm coordinator check`. */
+export type CoordinatorCheckOptions = InferValue<typeof parser>;
+
+export const command: Command<CoordinatorCheckOptions> = {
+  usage: ["coordinator check [STORE] [--repair]", "coordinator check --coordinator HOST:PORT"],
+  description: [
+    "Reads all of a coordinator's store, or of a backup, and says whether it is whole. If it " +
+    "isn't, it lists what is lost and which members that affects. It changes nothing, and the " +
+    "group may keep running.",
+    "For --repair, stop all coordinators of the store first. It keeps everything that can still " +
+    "be read, and records the losses in the store, so that the members are told. A damaged file " +
+    "is kept as FILE.damaged. A store that is whole stays as it is.",
+    "The exit code is 0 if the store is whole or was repaired without any loss, 2 if it is " +
+    "damaged or missing, 3 if it was repaired but data is or may be lost, and 1 if it can't be " +
+    "read right now. With --json, stdout has the events problem, lost and recorded, and then check.",
+  ],
+  parser,
+  examples: {
+    "coordinator check group.db": "a file, in use or not",
+    "coordinator check --store nats://10.0.0.1,10.0.0.2,10.0.0.3 --json": "a store in JetStream",
+    "coordinator check group.db --repair": "after the coordinator has been stopped",
+  },
+  check({ argument, store, coordinator, repair }) {
+    if ([argument, store, coordinator].filter((one) => one !== undefined).length > 1) {
+      throw new UsageError("give only one of STORE, --store and --coordinator");
+    }
+    if (repair && coordinator !== undefined) {
+      throw new UsageError("--repair: stop the coordinator, and name its store with --store");
+    }
+  },
+  async run(options, terminal) {
+    return await (await import("./run_check.ts")).runCheck(options, terminal);
+  },
+};

@@ -1,0 +1,101 @@
+/**
+ * What `mpcomm coordinator check` does.
+ *
+ * @module
+ */
+
+import {
+  EXIT_SUCCESS,
+  EXIT_USAGE,
+  EXIT_VIOLATED,
+  inputError,
+  UsageError,
+} from "../../core/cli/exit_codes.ts";
+import { catchSignals } from "../../core/cli/signals.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { type CopyOptions, SourceError } from "../host/copy/store_copy.ts";
+import { ReplicatedStore } from "../host/copy/stream_source.ts";
+import { checkFile } from "../host/repair/file_check.ts";
+import { repairFile } from "../host/repair/file_repair.ts";
+import { type Outcome, outcomeOf } from "../host/repair/findings.ts";
+import { checkStream, repairStream } from "../host/repair/stream_check.ts";
+import { JetStream } from "../host/replication/jet_stream.ts";
+import type { NatsPlace } from "../host/replication/nats_connection.ts";
+import { fileError } from "../host/sqlite_errors.ts";
+import { IN_MEMORY } from "../host/sqlite_schema.ts";
+import { reportCheck } from "./check_report.ts";
+import type { CoordinatorCheckOptions } from "./coordinator_check_command.ts";
+import { askForLocation, isDescribedBy, refuseIfInUse } from "./copy_sources.ts";
+import { atServers } from "./open_replica.ts";
+import { DEFAULT_STORE, formatNatsPlace, parseNatsPlace } from "./store_option.ts";
+
+/** Checks or repairs a store; returns the exit code. */
+export async function runCheck(
+  options: CoordinatorCheckOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const { argument, store, coordinator, repair } = options;
+  using signals = catchSignals({ terminal });
+  const how: CopyOptions = {
+    signal: signals.stop,
+    onProgress: (step, messages) => terminal.progress(`${messages} messages ${step}`),
+  };
+  try {
+    const status = coordinator &&
+      await askForLocation(coordinator, options, terminal, signals.stop);
+    const option = status ? "--coordinator" : store === undefined ? "STORE" : "--store";
+    const text = status?.location ?? argument ?? store ?? DEFAULT_STORE;
+    if (text === IN_MEMORY) throw new UsageError(`${option}: a store in memory can't be checked`);
+    const place = parseNatsPlace(option, text);
+    const outcome = place === null
+      ? await withFile(text, repair, how)
+      : await withServers(option, place, repair, how);
+    const { state } = outcome.findings;
+    if (status && outcome.result === "whole" && !isDescribedBy(state!, status)) {
+      throw new UsageError(
+        `--coordinator: here, ${text} isn't the store that it uses: run this on the coordinator's machine`,
+      );
+    }
+    reportCheck(terminal, place === null ? text : formatNatsPlace(place), outcome);
+    return exitCodeOf(outcome);
+  } catch (error) {
+    if (!signals.stop.aborted) throw error;
+    terminal.warn("stopped; nothing has changed");
+    return signals.exitCode(1);
+  } finally {
+    terminal.progress("");
+  }
+}
+
+function exitCodeOf({ result, findings }: Outcome): number {
+  if (result === "damaged") return EXIT_USAGE;
+  return findings.lost.length === 0 ? EXIT_SUCCESS : EXIT_VIOLATED;
+}
+
+async function withFile(path: string, isRepair: boolean, how: CopyOptions): Promise<Outcome> {
+  try {
+    return isRepair
+      ? await repairFile(path, how)
+      : outcomeOf((await checkFile(path, how)).findings);
+  } catch (error) {
+    throw inputError(fileError(error instanceof SourceError ? error.cause : error, path));
+  }
+}
+
+function withServers(
+  option: string,
+  place: NatsPlace,
+  isRepair: boolean,
+  how: CopyOptions,
+): Promise<Outcome> {
+  return atServers(option, place, async () => {
+    const jetStream = await JetStream.connect(place);
+    try {
+      if (!isRepair) return outcomeOf(await checkStream(jetStream, how));
+      await refuseIfInUse(new ReplicatedStore(jetStream, how.signal));
+      return await repairStream(jetStream, how);
+    } finally {
+      await jetStream.close();
+    }
+  });
+}

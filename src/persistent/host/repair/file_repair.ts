@@ -1,0 +1,90 @@
+/**
+ * Replaces a damaged store's file with a new one that has everything that can be saved. The damaged
+ * files are kept under other names, and a repair that fails changes nothing.
+ *
+ * @module
+ */
+
+import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
+import { fileReason } from "../../../core/host/files.ts";
+import { writeStoreFile } from "../copy/file_target.ts";
+import type { CopyOptions } from "../copy/store_copy.ts";
+import { IN_USE, StoreError, transientError } from "../sqlite_errors.ts";
+import { lockWal } from "../sqlite_open.ts";
+import { checkFile } from "./file_check.ts";
+import { type Outcome, outcomeOf, repairedState } from "./findings.ts";
+
+/** The files that hold a store's data. */
+const SUFFIXES = ["", "-wal"];
+
+/**
+ * Checks a store, and repairs it if it is damaged and anything can be saved.
+ *
+ * @throws {Error} in one line that names the file.
+ */
+export async function repairFile(path: string, options: CopyOptions): Promise<Outcome> {
+  const realPath = Deno.realPathSync(path);
+  lockWal(path)[Symbol.dispose](); // Refuses a running store before it is read.
+  const before = versionOf(realPath);
+  const { findings, salvage } = await checkFile(path, options);
+  const outcome = outcomeOf(findings);
+  if (outcome.result === "whole" || findings.state === null) return outcome;
+
+  using _lock = lockWal(path);
+  const original = freeName(realPath);
+  const { isBackup } = findings;
+  let saved = findings;
+  await writeStoreFile(path, async (sink) => {
+    saved = await salvage(sink);
+    if (saved.state === null) throw transientError(path, IN_USE);
+    return repairedState(saved.state, saved.lost);
+  }, {
+    ...options,
+    isBackup,
+    beforeChange(): void {
+      // A coordinator may have started before the lock, or without a WAL there was nothing to lock.
+      if (versionOf(realPath) !== before) throw transientError(path, IN_USE);
+      keepOriginal(realPath, original);
+    },
+  });
+  // What the marker knew is in the history now.
+  if (!isBackup) rmSync(`${realPath}-marker`, { force: true });
+  return { result: "repaired", findings: saved, original };
+}
+
+/** Changes whenever the data does. */
+function versionOf(path: string): string {
+  return SUFFIXES.map((suffix) => {
+    const file = statSync(path + suffix, { throwIfNoEntry: false });
+    return file?.size ? `${file.ino} ${file.size} ${file.mtimeMs}` : "";
+  }).join();
+}
+
+function freeName(path: string): string {
+  for (let number = 1;; number++) {
+    const name = `${path}.damaged${number === 1 ? "" : `.${number}`}`;
+    if (SUFFIXES.every((suffix) => !lstatSync(name + suffix, { throwIfNoEntry: false }))) {
+      return name;
+    }
+  }
+}
+
+/** Gives the files a second name, so that the store's own never leads to nothing. */
+function keepOriginal(path: string, name: string): void {
+  try {
+    for (const suffix of SUFFIXES) {
+      if (!statSync(path + suffix, { throwIfNoEntry: false })) continue;
+      try {
+        Deno.linkSync(path + suffix, name + suffix);
+      } catch {
+        // Not every file system has hard links.
+        copyFileSync(path + suffix, name + suffix, constants.COPYFILE_EXCL);
+        using copy = Deno.openSync(name + suffix, { write: true });
+        copy.syncSync();
+      }
+    }
+  } catch (error) {
+    for (const suffix of SUFFIXES) rmSync(name + suffix, { force: true });
+    throw new StoreError(`${name}: ${fileReason(error)}`, { cause: error });
+  }
+}

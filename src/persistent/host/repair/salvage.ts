@@ -1,0 +1,165 @@
+/**
+ * Finds the rows that are left in a damaged store.
+ *
+ * Each table's b-tree is walked from its root. Pages that can't be reached from there are found by a
+ * scan of the file, and assigned to a table by their contents. Free pages are never used, and neither
+ * are unreachable ones that may be free: they can hold removed members, or the messages of a store that
+ * `--fresh` has emptied.
+ *
+ * @module
+ */
+
+import type { Cell, PageFile, TreePage } from "./sqlite_pages.ts";
+import { DECODERS, type Kind, type Row, type StoreRows, TABLES } from "./store_rows.ts";
+
+const KINDS = Object.keys(TABLES) as Kind[];
+
+/** With `auto_vacuum`, root pages come right after the first pointer map: first those of the four tables
+ * that every store has, then those of a few others. */
+const FIRST_ROOT = 3;
+const CORE_KINDS: readonly Kind[] = ["name", "members", "messages", "answers"];
+const ROOTS_MAX = 10;
+
+/** No real b-tree is deeper. */
+const DEPTH_MAX = 20;
+
+/** What is left of a table. */
+interface Table {
+  /** The pages with rows, and a key from the middle of each. */
+  readonly pages: { readonly number: number; readonly key: number }[];
+  /** Where rows may be missing. */
+  readonly holes: Set<"start" | "middle" | "end">;
+}
+
+/** Where a page is in its b-tree. */
+interface Place {
+  readonly parent: number | null;
+  readonly depth: number;
+  readonly isFirst: boolean;
+  readonly isLast: boolean;
+}
+
+const ROOT: Place = { parent: null, depth: 0, isFirst: true, isLast: true };
+
+/** Reads every page once, and returns the rows, which are read again when they are asked for. */
+export function salvageRows(file: PageFile): StoreRows {
+  const visited = new Set<number>();
+  const roots = rootsInSchema(file) ?? rootsByContents(file);
+  const tables = new Map<Kind, Table>();
+  for (const kind of KINDS) {
+    const root = roots.get(kind);
+    tables.set(
+      kind,
+      root === undefined ? { pages: [], holes: new Set() } : walk(file, root, visited),
+    );
+  }
+  for (let number = FIRST_ROOT; number <= file.pageCount; number++) {
+    if (visited.has(number) || ["free", "unknown"].includes(file.useOf(number).type)) continue;
+    const page = file.tree(number);
+    const kind = page && kindOf(page);
+    const table = kind && tables.get(kind);
+    if (table && table.holes.size > 0) table.pages.push({ number, key: middleKey(page) });
+  }
+  return (kind) => rowsOf(file, tables.get(kind)!);
+}
+
+/** The names of the tables, and their root pages. Null unless the whole schema can be read. */
+export function tablesInSchema(file: PageFile): Map<unknown, number> | null {
+  const tables = new Map<unknown, number>();
+  for (const row of rowsOf(file, walk(file, 1, new Set()))) {
+    if (typeof row?.[3] !== "number") return null;
+    // The name is there twice, which shows whether it is damaged.
+    if (row[0] === "table" && row[1] !== row[2]) return null;
+    tables.set(row[1], row[3]);
+  }
+  return tables;
+}
+
+function rootsInSchema(file: PageFile): Map<Kind, number> | null {
+  const tables = tablesInSchema(file);
+  const roots = new Map<Kind, number>();
+  for (const kind of KINDS) {
+    const root = TABLES[kind].map((name) => tables?.get(name)).find((root) => root !== undefined);
+    if (root !== undefined) roots.set(kind, root);
+  }
+  const isPlausible = CORE_KINDS.every((kind) => roots.has(kind)) &&
+    new Set(tables!.values()).size === tables!.size &&
+    [...roots.values()].every((root) => root >= FIRST_ROOT && root < FIRST_ROOT + tables!.size);
+  return isPlausible ? roots : null;
+}
+
+/** Without a schema. A table that isn't found gets page 0 as its root, which can't be read, unless it is
+ * certain to be empty. */
+function rootsByContents(file: PageFile): Map<Kind, number> {
+  const roots = new Map<Kind, number>();
+  let isAnyUnknown = false;
+  for (let i = 0; i < ROOTS_MAX; i++) {
+    const isCore = i < CORE_KINDS.length;
+    const { pages, holes } = walk(file, FIRST_ROOT + i, new Set());
+    const kind = pages.values().map(({ number }) => kindOf(file.tree(number)!)).find(Boolean);
+    if (kind && CORE_KINDS.includes(kind) === isCore && !roots.has(kind)) {
+      roots.set(kind, FIRST_ROOT + i);
+    } else if (isCore && pages.length + holes.size > 0) isAnyUnknown = true;
+  }
+  for (const kind of KINDS) if (isAnyUnknown && !roots.has(kind)) roots.set(kind, 0);
+  return roots;
+}
+
+function walk(file: PageFile, root: number, visited: Set<number>): Table {
+  const table: Table = { pages: [], holes: new Set() };
+  const visit = (number: number, { parent, depth, isFirst, isLast }: Place): void => {
+    const use = file.useOf(number);
+    const isWrong = visited.has(number) || use.type === "free" || depth > DEPTH_MAX;
+    const page = isWrong ? null : file.tree(number);
+    const isMisplaced = use.type === "child" && use.parent !== parent;
+    const isEmptyChild = parent !== null && page?.cells.length === 0 && page.children.length === 0;
+    if (page === null || !page.isIntact || isMisplaced || isEmptyChild) {
+      table.holes.add("middle");
+      if (isFirst) table.holes.add("start");
+      if (isLast) table.holes.add("end");
+    }
+    // A misplaced page is left to its real parent, or to the scan.
+    if (page === null || isMisplaced) return;
+    visited.add(number);
+    if (page.cells.length > 0) table.pages.push({ number, key: middleKey(page) });
+    for (const [i, child] of page.children.entries()) {
+      visit(child, {
+        parent: number,
+        depth: depth + 1,
+        isFirst: isFirst && i === 0,
+        isLast: isLast && i === page.children.length - 1,
+      });
+    }
+  };
+  visit(root, ROOT);
+  return table;
+}
+
+function* rowsOf(file: PageFile, { pages, holes }: Table): Generator<Row | null> {
+  if (holes.has("start")) yield null;
+  for (const [i, { number }] of pages.toSorted((one, other) => one.key - other.key).entries()) {
+    for (const cell of file.tree(number)?.cells ?? []) yield rowOf(cell);
+    // Where they are shows in the keys, if it matters.
+    if (i === 0 && holes.size > 0 && pages.length > 1) yield null;
+  }
+  if (holes.has("end") || holes.size > 0 && pages.length <= 1) yield null;
+}
+
+/** An `INTEGER PRIMARY KEY` is stored as null, and stands for the rowid. */
+function rowOf(cell: Cell): Row | null {
+  const row = cell.values();
+  return row?.[0] === null ? row.with(0, cell.rowid) : row;
+}
+
+function kindOf({ cells }: TreePage): Kind | undefined {
+  for (const cell of cells) {
+    const row = rowOf(cell);
+    const kind = KINDS.find((kind) => DECODERS[kind](row) !== null);
+    if (kind !== undefined) return kind;
+  }
+  return undefined;
+}
+
+function middleKey({ cells }: TreePage): number {
+  return cells.map(({ rowid }) => rowid).sort((one, other) => one - other)[cells.length >> 1]!;
+}

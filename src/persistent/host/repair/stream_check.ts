@@ -1,0 +1,170 @@
+/**
+ * Checks and repairs a store in JetStream. It is read as a coordinator reads it, and so are all messages
+ * that haven't been pruned. A repair is what a coordinator does when it takes over, except that it records
+ * lost messages at once, and not when a member first needs them.
+ *
+ * @module
+ */
+
+import type { Checkpoint, Entry } from "../../protocol/replication/entries.ts";
+import { EntryStream } from "../../protocol/replication/entry_stream.ts";
+import { REPLICATION_LIMITS } from "../../protocol/replication/limits.ts";
+import { type Salvage, StoreReader } from "../../protocol/replication/store_reader.ts";
+import {
+  attempt,
+  type Bounds,
+  MissingFailure,
+  StreamFailure,
+  type Task,
+} from "../../protocol/replication/tasks.ts";
+import { type Deletion, EMPTY_HISTORY } from "../../protocol/store_history.ts";
+import type { CopyOptions, StoreState } from "../copy/store_copy.ts";
+import { ReplicatedStore } from "../copy/stream_source.ts";
+import type { JetStream } from "../replication/jet_stream.ts";
+import { Unusable } from "../replication/nats_errors.ts";
+import {
+  type Findings,
+  type Lost,
+  type Outcome,
+  outcomeOf,
+  UNKNOWN_MEMBERS,
+  unrecorded,
+  withDeletions,
+} from "./findings.ts";
+
+/** One reading of the bucket and of the entries after the checkpoint. */
+interface Reading {
+  readonly reader: StoreReader;
+  readonly salvage: Salvage;
+  /** How many answers those entries have, and lack. */
+  readonly answers: number;
+  readonly lostAnswers: number;
+}
+
+/** Takes a stream that doesn't exist for an empty one, since the bucket may still have the members. */
+class OptionalStream extends EntryStream {
+  override *bounds(): Task<Bounds> {
+    try {
+      return yield* super.bounds();
+    } catch (error) {
+      if (!(error instanceof MissingFailure)) throw error;
+      return { first: 1, last: 0, holes: 0, isRestored: false };
+    }
+  }
+}
+
+/** Reads all of a store, and changes nothing.
+ *
+ * @throws {Unusable} if there is none; a plain error if the servers don't answer. */
+export async function checkStream(jetStream: JetStream, options: CopyOptions): Promise<Findings> {
+  return (await survey(jetStream, options)).findings;
+}
+
+/** Checks a store that no coordinator serves, and repairs it if it is damaged. */
+export async function repairStream(jetStream: JetStream, options: CopyOptions): Promise<Outcome> {
+  const { findings, reading } = await survey(jetStream, options);
+  const outcome = outcomeOf(findings);
+  if (outcome.result === "whole" || findings.state === null) return outcome;
+  const unsafe = jetStream.admin.unsafeSettings();
+  if (unsafe !== null) throw new Unusable(`nothing is repaired, because ${unsafe}`);
+
+  options.signal.throwIfAborted();
+  await jetStream.admin.create();
+  const { reader, salvage } = reading;
+  const history = withDeletions(findings.state.history, findings.lost);
+  const name = crypto.randomUUID();
+  // Nobody answers a ping of that name, so the next coordinator takes over.
+  const leader = {
+    name,
+    address: { host: "127.0.0.1", port: 1 },
+    tdMs: salvage.state.leader?.tdMs ?? 0,
+  };
+  const start = { term: name, leader, time: salvage.state.time, name };
+  const repair = reader.repair({ ...salvage, state: { ...salvage.state, history } }, start);
+  // No signal interrupts the few writes.
+  if (await new ReplicatedStore(jetStream).run(repair)) return { result: "repaired", findings };
+  throw new Error("the stream has changed meanwhile: stop all of its coordinators first");
+}
+
+async function survey(jetStream: JetStream, { signal, onProgress }: CopyOptions) {
+  const parts = await jetStream.admin.inspect();
+  if (parts.stream === null && parts.bucket === null) throw new Unusable("there is no such store");
+  jetStream.admin.requireReadable();
+  const store = new ReplicatedStore(jetStream, signal);
+  let reading = await store.run(read());
+  if (reading.reader.isBlank) throw new Unusable("the store is empty: no coordinator has used it");
+  const { messages, gaps } = await store.run(readMessages(reading, onProgress));
+  let findings = findingsOf(reading, gaps, messages);
+  if (outcomeOf(findings).result !== "whole") {
+    // A running coordinator may have pruned those entries meanwhile, or dealt with their loss.
+    reading = await store.run(read());
+    findings = findingsOf(reading, gaps, messages);
+  }
+  const problems = [
+    ...(parts.stream === null ? ["the stream doesn't exist"] : []),
+    ...(parts.bucket === null ? ["the bucket doesn't exist"] : []),
+    jetStream.admin.unsafeSettings() ?? [],
+    ...findings.problems,
+  ].flat();
+  return { findings: { ...findings, problems }, reading };
+}
+
+function* read(): Task<Reading> {
+  const stored = yield* attempt("getCheckpoint", {});
+  let answered = stored instanceof StreamFailure ? undefined : stored?.checkpoint?.answered;
+  let answers = 0;
+  let lostAnswers = 0;
+  const onEntry = (entry: Entry) => {
+    const before = entry.answered - entry.answers.length;
+    // The author of a snapshot has dealt with what came before.
+    lostAnswers = entry.isSnapshot ? 0 : lostAnswers + Math.max(0, before - (answered ?? before));
+    answers += entry.answers.length;
+    answered = entry.answered;
+  };
+  const limits = { ...REPLICATION_LIMITS, answersKept: 16 };
+  const stream = new OptionalStream({ limits, now: () => performance.now(), trouble: () => {} });
+  const reader = yield* StoreReader.open(stream, { limits, seed: 0, onEntry });
+  const salvage = reader.salvage();
+  lostAnswers += Math.max(0, salvage.state.answered - (answered ?? Infinity));
+  return { reader, salvage, answers, lostAnswers };
+}
+
+function* readMessages(
+  { reader, salvage: { state } }: Reading,
+  onProgress: CopyOptions["onProgress"],
+): Task<{ messages: number; gaps: Deletion[] }> {
+  const gaps: Deletion[] = [];
+  let messages = 0;
+  for (let after = state.prunedUpTo; after < state.lastSeq;) {
+    const following = yield* reader.stream.messagesAfter(after, state);
+    if (following.missing !== null) gaps.push(following.missing);
+    after = following.missing?.last ?? following.messages.at(-1)!.seq;
+    onProgress("checked", messages += following.messages.length);
+  }
+  return { messages, gaps };
+}
+
+function findingsOf(reading: Reading, gaps: readonly Deletion[], messages: number): Findings {
+  const { salvage: { state: checkpoint, loss, problems }, answers, lostAnswers } = reading;
+  const state = stateOf(checkpoint);
+  // The operator may delete messages that every member has.
+  const acknowledged = Math.min(state.lastSeq, ...state.members.map(({ cursor }) => cursor));
+  const firstNeeded = Math.max(state.prunedUpTo, loss?.membersAfter ?? acknowledged) + 1;
+  const lost = gaps
+    .filter(({ last }) => last >= firstNeeded)
+    .flatMap(({ first, last }) =>
+      unrecorded({ first: Math.max(first, firstNeeded), last }, state.history)
+    )
+    .map((range): Lost => ({ what: "messages", ...range }));
+  if (loss !== null) lost.push({ what: "end", after: loss.after, upTo: loss.upTo });
+  if (loss?.membersAfter !== undefined) lost.push(UNKNOWN_MEMBERS);
+  if (lostAnswers > 0 && problems.length > 0) lost.push({ what: "answers", count: lostAnswers });
+  if (state.store === "") lost.push({ what: "name" });
+  const isAnyLeft = state.store !== "" || state.members.length + messages > 0;
+  return { problems, lost, state: isAnyLeft ? state : null, messages, answers };
+}
+
+function stateOf(checkpoint: Checkpoint): StoreState {
+  const { store, history = EMPTY_HISTORY, lastSeq, lastAt, prunedUpTo, members } = checkpoint;
+  return { store, history, lastSeq, lastAt, prunedUpTo, members };
+}

@@ -1,0 +1,29 @@
+/**
+ * The checksums of the rows in a store's file. SQLite has none, and returns changed bytes as they are.
+ *
+ * A row's last column is the CRC-32 of the others: of those that are no blob, as UTF-8 text with a line
+ * break between them, followed by the blob.
+ * Only a file that was created in format 3 has this column in all tables.
+ *
+ * @module
+ */
+
+import { crc32 } from "node:zlib";
+
+/** What a column holds. */
+export type Column = null | number | string | Uint8Array;
+
+/** The checksum of these columns, of which at most one is a blob. */
+export function checksumOf(columns: readonly Column[]): number {
+  const blob = columns.find((column) => column instanceof Uint8Array);
+  const checksum = crc32(columns.filter((column) => column !== blob).join("\n"));
+  return blob === undefined ? checksum : crc32(blob, checksum);
+}
+
+/** Compares the columns of a row with its checksum, which is undefined if the table has none.
+ *
+ * @throws {TypeError} if they don't match. */
+export function verifyChecksum(checksum: unknown, columns: readonly unknown[]): void {
+  if (checksum === undefined || checksum === checksumOf(columns as Column[])) return;
+  throw new TypeError("A row doesn't match its checksum");
+}
