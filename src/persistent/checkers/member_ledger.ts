@@ -11,10 +11,11 @@
  *   restore is recorded, and nothing if it has registered again before.
  * - **The member's log lacks the change** that the restore undid, because the answer was lost, its process
  *   crashed, or a process with another log made the change. Then the log that returns first decides.
- * - **The member was readmitted, and a second restore undid that** before its log had reached the end of the
- *   second backup. Its log looks like that of a member that was removed before that backup.
- * - **A third restore brings back a recorded one** from before the member registered, which its log never
- *   saw. That looks like the restore that lost the member, so it may get the messages from there on.
+ * - **After a second restore, the member's log is a prefix of a backup that lacks the member.** It looks like
+ *   the log of a member that was removed before that backup.
+ * - **A third restore brings back an earlier one**, and the member's log is from another timeline. The
+ *   earlier restore may look like the one that lost the member, which then gets the messages from there on.
+ *   Or the member is brought back with messages from a deregistration that it has ended since.
  * - **A member that is newer than the backup stays away** for longer than a silent member is waited for.
  *   It is owed only what is stored after its return.
  *
@@ -37,8 +38,8 @@ interface Contact {
   readonly index: number;
   /** The process that asked, by its log. */
   readonly log: MemberNumber;
-  /** The restores that the store knew of. */
-  readonly known: readonly KnownRestore[];
+  /** The latest restore that the store knew of. */
+  readonly known: KnownRestore | undefined;
 }
 
 /** One member, in all timelines. */
@@ -54,10 +55,8 @@ export class MemberLedger {
   /** According to the latest change, even if a restore has undone that. */
   isMember = false;
   contact: Contact | null = null;
-  /** Whether it was readmitted since it last registered. */
-  isReadmitted = false;
-  /** By log: the number of the last message that it has or doesn't need. */
-  readonly ends = new Map<MemberNumber, number>();
+  /** By log: its last message, or the number of the last one that it doesn't need. */
+  readonly ends = new Map<MemberNumber, Stored | number>();
   /** By log: whether it says that it is a member's. A new one says nothing. */
   readonly #claims = new Map<MemberNumber, boolean>();
 
@@ -88,7 +87,6 @@ export class MemberLedger {
   /** A request was granted. */
   changed({ event }: MembershipChange, contact: Contact): void {
     this.contact = contact;
-    if (event === "register") this.isReadmitted = false;
     this.isMember = event !== "deregister";
   }
 

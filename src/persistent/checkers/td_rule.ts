@@ -46,6 +46,9 @@ class TdChecker {
   /** Members that the current timeline didn't inherit, and that haven't come back since. */
   #forgotten = new Set<MemberNumber>();
 
+  /** The lowest time that a coordinator's clock has shown at a start. */
+  #earliestStart: Millis = Infinity;
+
   constructor(history: PersistentHistory, timelines: Timelines) {
     this.#history = history;
     this.#timelines = timelines;
@@ -66,6 +69,7 @@ class TdChecker {
       case "renamed":
         return this.#noteRecord(event);
       case "restart":
+        this.#earliestStart = Math.min(this.#earliestStart, event.at);
         for (const membership of this.#current) membership.observe(event);
         return;
       case "deleted":
@@ -162,7 +166,7 @@ class TdChecker {
     if (message === undefined) return;
     const ledger = this.#ledgers[this.#ownerOf(log)]!;
     ledger.logged.add(message);
-    ledger.ends.set(log, message.seq);
+    ledger.ends.set(log, message);
     const membership = this.#membershipFor(log, message);
     if (membership.log === log) membership.expectUpTo(message.seq);
   }
@@ -192,7 +196,7 @@ class TdChecker {
       case "disconnect":
       case "deregister":
         if (membership.isOnline) this.#returned(event, index);
-        return ledger.changed(event, { index, log: membership.log, known: [...this.#known] });
+        return ledger.changed(event, { index, log: membership.log, known: this.#known.at(-1) });
     }
   }
 
@@ -225,12 +229,28 @@ class TdChecker {
         memberships[event.member]!.observe(inherited);
       }
     }
+    // It may also include later starts, at which a clock was set back.
+    for (const membership of memberships) {
+      membership.observe({ event: "restart", at: this.#earliestStart });
+    }
+    for (const [member, ledger] of this.#ledgers.entries()) {
+      if (ledger.isMember && memberships[member]!.isMember) this.#allowReturned(ledger, timeline);
+    }
     this.#timeline = timeline;
     this.#memberships.set(timeline, memberships);
     this.#known = this.#timelines.knownIn(timeline);
     this.#forgotten = new Set(
       memberships.keys().filter((member) => !memberships[member]!.isMember),
     );
+  }
+
+  /** A member that has registered again may get what a restore brings back with its earlier membership. */
+  #allowReturned(ledger: MemberLedger, { messages, restores }: Timeline): void {
+    for (const message of messages.values()) {
+      if (this.#timelines.wasLost(message, restores.at(-1)!) && ledger.outside.delete(message)) {
+        ledger.waived.add(message);
+      }
+    }
   }
 
   #noteRecord(event: PersistentEvent): void {
@@ -266,9 +286,8 @@ class TdChecker {
       if (!kept.has(message)) ledger.waived.add(message);
     }
     const { contact } = ledger;
-    const isUnseen = (known: KnownRestore) =>
-      contact !== null && known.knownIndex < contact.index && !contact.known.includes(known);
-    if (this.#known.some(isUnseen)) ledger.revive();
+    const earlier = this.#known.findLast(({ knownIndex }) => knownIndex < (contact?.index ?? 0));
+    if (earlier !== undefined && earlier !== contact!.known) ledger.revive();
   }
 
   /** A session begins. The store may have been wrong about the member until now. */
@@ -282,7 +301,6 @@ class TdChecker {
       message.at >= at - this.#history.tdMs && !this.#deleted.has(message) &&
       !ledger.logged.has(message)
     );
-    ledger.isReadmitted = true; // Unless it registers, which the ledger sees next.
     if (owed === undefined || this.#current[member]!.right(owed.seq) !== "never") return;
     this.#report(
       "promised",
@@ -294,12 +312,16 @@ class TdChecker {
 
   /** The messages that the store must have kept for a member that it has forgotten, as far as td reaches. */
   #keptFor(member: MemberNumber, log: MemberNumber, index: number): Stored[] {
-    const { isMember, isReadmitted, ends } = this.#ledgers[member]!;
+    const { isMember, ends } = this.#ledgers[member]!;
     const known = isMember ? this.#knowableTo(member, log) : undefined;
     if (known === undefined) return [];
-    const { inherited } = this.#timelines.at(known.restoredIndex);
-    const backupEnd = inherited.findLast((event) => event.event === "stored")?.seq ?? 0;
-    if (isReadmitted && ends.get(log)! < backupEnd) return [];
+    const backup = this.#timelines.at(known.restoredIndex).inherited.filter((event) =>
+      event.event === "stored"
+    );
+    const end = ends.get(log)!;
+    if (typeof end === "number" ? end < backup.length : backup.slice(0, -1).includes(end)) {
+      return [];
+    }
     const { tdMs, giveUpMs = tdMs } = this.#history;
     const kept = this.#storedBefore(index)
       .filter((message) => this.#timelines.indexOf(message) > known.knownIndex);

@@ -185,20 +185,18 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
     return { type: "unrelated" };
   }
   const later = restores.slice(isNameLost ? -1 : first);
-  const after = fork?.shared ??
-    Math.min(...later.map((restore) => restore.after), unsharedFrom(position, history, known));
+  const after = fork?.shared ?? agreedWithoutEpochs(position.epochs, history, later, isNameLost);
   const recorded = restores.findLast((restore) => restore.after === after);
-  if (isNameLost && (later.length === 0 || known > after && recorded === undefined)) {
+  // The restored state had at least the rest of the last epoch that the log shares.
+  const fitting = restores.slice(Math.max(0, first)).find((each) =>
+    endOf(each) >= (fork?.theirs ?? 0)
+  );
+  if (isNameLost && (fitting === undefined || known > after && recorded === undefined)) {
     return { type: "diverged", loss: { after, upTo: Math.max(known, after) } };
   }
 
   const losses = later.map(({ after, upTo }) => ({ after, upTo }));
-  // The restored state had at least the rest of the last epoch that the log shares.
-  const restore = restores.slice(Math.max(0, first))
-    .find(({ after, membersAfter = after }) =>
-      Math.max(after, membersAfter) >= (fork?.theirs ?? 0)
-    ) ??
-    restores.at(-1)!;
+  const restore = fitting ?? restores.at(-1)!;
   const isAhead = isNameLost || known > after || fork !== null && fork.shared < fork.theirs;
   if (known <= after) return { type: "restored", kept: position.logged, losses, restore, isAhead };
   return {
@@ -211,6 +209,11 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
     restore,
     isAhead,
   };
+}
+
+/** The last message that a restored state had, as far as that is known. */
+function endOf({ after, membersAfter = after }: Restore): number {
+  return Math.max(after, membersAfter);
 }
 
 /** Where the last epoch that two lists share ends; Infinity where it is the current one. */
@@ -232,13 +235,24 @@ function findFork(ours: readonly Epoch[], theirs: readonly Epoch[]): Fork | null
   return null;
 }
 
-/** For a log and a renamed store that share no epoch: above which number the log's messages can't be the
- * store's, as far as the epochs show. */
-function unsharedFrom({ epochs: [oldest] }: LogPosition, history: History, known: number): number {
-  const isRemembered = oldest !== undefined && oldest.after >= (history.epochs[0]?.after ?? 0);
-  if (isRemembered) return oldest.after;
-  // Without a record, the start of the current run is the likeliest moment of the restore.
-  return history.restores.length > 0 ? Infinity : history.epochs.at(-1)?.after ?? known;
+/** For a log and a renamed store that share no epoch: up to which number they agree.
+ *
+ * @param later The restores since the store had the log's name; the latest one if that name was lost. */
+function agreedWithoutEpochs(
+  [oldest]: readonly Epoch[],
+  { epochs }: History,
+  later: readonly Restore[],
+  isNameLost: boolean,
+): number {
+  const recorded = Math.min(...later.map(({ after }) => after));
+  const remembered = epochs[0]?.after ?? 0;
+  if (oldest === undefined || oldest.after < remembered) {
+    // The epochs can't be compared. Without a record, the start of this run is the likeliest moment.
+    return later.length > 0 ? recorded : epochs.at(-1)?.after ?? 0;
+  }
+  // The log may have forgotten the epoch in which they part, and any restore may be the one that lost its
+  // name. Then a lower bound is safest: the log repeats messages, but misses none.
+  return Math.min(recorded, isNameLost ? remembered : oldest.after);
 }
 
 /** For a log and a store of one name that share no epoch: a lower bound of where they diverge. Infinity

@@ -117,6 +117,21 @@ for (const [how, upTo] of [["recorded", 0], ["unnoticed", undefined]] as const) 
   });
 }
 
+Deno.test("a log that has forgotten the epochs of an unnoticed second restore misses nothing", () => {
+  const group = new Group();
+  const ada = group.member("ada").join().send("a").leave();
+  const backup = group.backup();
+  group.restore(backup, 1);
+  for (let i = 0; i <= LOG_EPOCHS; i++) {
+    group.restart();
+    ada.join().send("lost").leave();
+  }
+  group.restore(backup);
+  group.member("ben").join().send("x");
+  const lines = ada.join().lines.slice(-3);
+  assert.deepEqual(lines, [`(restored 0 ${LOG_EPOCHS + 2})`, "(missed 1 1)", "x"]);
+});
+
 Deno.test("a member that two backups lack gets what was sent since the first restore", () => {
   const { group, ada, backup } = withBackup();
   const cleo = group.member("cleo").join().leave();
