@@ -12,7 +12,7 @@ import { checkRequestOrder } from "./request_order.ts";
 import { checkTdRule } from "./td_rule.ts";
 import { checkGroupTime, checkLeaders } from "./terms.ts";
 import { Timelines } from "../history/timelines.ts";
-import { breach, PERSISTENT_PROPERTIES, type PersistentViolation } from "./verdict.ts";
+import { PERSISTENT_PROPERTIES, type PersistentViolation, violationAt } from "./verdict.ts";
 
 /** Returns at most one violation per property; none if all were kept. */
 export function judgePersistent(history: PersistentHistory): PersistentViolation[] {
@@ -52,15 +52,17 @@ function checkSequence(
     const key = `${sender} ${request}`;
     const name = `message ${seq} of ${members[sender]}`;
     if (seqOf.has(key)) {
-      return breach("once", `${name} is also stored as message ${seqOf.get(key)}`, seq);
+      return violationAt("once", `${name} is also stored as message ${seqOf.get(key)}`, seq);
     }
     seqOf.set(key, seq);
-    if (seq !== last.seq + 1) return breach("order", `${name} follows message ${last.seq}`, seq);
+    if (seq !== last.seq + 1) {
+      return violationAt("order", `${name} follows message ${last.seq}`, seq);
+    }
     if (at < last.at) {
-      return breach("order", `${name} has time ${at}, and the one before it ${last.at}`, seq);
+      return violationAt("order", `${name} has time ${at}, and the one before it ${last.at}`, seq);
     }
     if (at !== handledAt) {
-      return breach("order", `${name} has time ${at}, but the clock showed ${handledAt}`, seq);
+      return violationAt("order", `${name} has time ${at}, but the clock showed ${handledAt}`, seq);
     }
     last = event;
   }
@@ -82,7 +84,7 @@ function checkDurable(
     const what = messages.length === 0 ? "is not stored" : "is a different one";
     const name = members[member];
     const witness = `${name} was told that its message is number ${seq}, which ${what}`;
-    return breach("durable", witness, seq);
+    return violationAt("durable", witness, seq);
   }
   return null;
 }

@@ -22,7 +22,7 @@ import type {
   Stored,
 } from "../history/persistent_history.ts";
 import type { KnownRestore, Timelines } from "../history/timelines.ts";
-import { breach, type PersistentProperty, type PersistentViolation } from "./verdict.ts";
+import { type PersistentProperty, type PersistentViolation, violationAt } from "./verdict.ts";
 
 /** What is wrong with a log, as the end of a sentence about it, and at which message. */
 interface Flaw {
@@ -159,7 +159,7 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
     const message = flaw.message ?? timelines.find(index, flaw.seq);
     const key = message === undefined ? flaw.seq : timelines.keyOf(message);
     const witness = `the log of ${members[member]} ${flaw.what}`;
-    found.getOrInsert(flaw.property, breach(flaw.property, witness, key, member));
+    found.getOrInsert(flaw.property, violationAt(flaw.property, witness, key, member));
   };
   for (let index = 0; index < events.length; index++) {
     const event = events[index]!;

@@ -6,7 +6,7 @@
  */
 
 import type { MemberNumber, PersistentHistory } from "../history/persistent_history.ts";
-import { breach, type PersistentViolation } from "./verdict.ts";
+import { type PersistentViolation, violationAt } from "./verdict.ts";
 
 /** A request that a participant has sent. */
 interface Asked {
@@ -39,7 +39,7 @@ export function checkRequestOrder(
         ? [`message ${event.seq}`, event.seq]
         : [`a ${event.event}`, event.lastSeq];
       const when = request.isRefused ? "it had been refused" : "a later request";
-      return breach("fifo", `${what} of ${members[log]} took effect after ${when}`, seq, log);
+      return violationAt("fifo", `${what} of ${members[log]} took effect after ${when}`, seq, log);
     }
     decided[log] = Math.max(decided[log]!, position);
   }

@@ -18,7 +18,7 @@ import type {
 import { MemberLedger } from "./member_ledger.ts";
 import { Membership } from "./membership.ts";
 import type { KnownRestore, Timeline, Timelines } from "../history/timelines.ts";
-import { breach, type PersistentProperty, type PersistentViolation } from "./verdict.ts";
+import { type PersistentProperty, type PersistentViolation, violationAt } from "./verdict.ts";
 
 /** Checks that nobody gets what is forbidden, and that everybody gets what is promised: before anything
  * later, and at the end if online then. Returns at most one violation per property. */
@@ -125,7 +125,7 @@ class TdChecker {
     describe: (name: string) => string,
   ): void {
     const witness = describe(this.#history.members[member]!);
-    this.#found.getOrInsert(property, breach(property, witness, this.#keyOf(message), member));
+    this.#found.getOrInsert(property, violationAt(property, witness, this.#keyOf(message), member));
   }
 
   /** A number stands for that message of the current timeline. */

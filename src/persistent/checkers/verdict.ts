@@ -1,5 +1,5 @@
 /**
- * What a persistent multicast promises, and how a breach is reported.
+ * What a persistent multicast promises, and how a violation is reported.
  *
  * @module
  */
@@ -39,7 +39,7 @@ export const PERSISTENT_PROPERTIES = [
 /** What a persistent multicast promises. */
 export type PersistentProperty = (typeof PERSISTENT_PROPERTIES)[number];
 
-/** A breach. */
+/** A violation. */
 export interface PersistentViolation {
   readonly property: PersistentProperty;
   /** One sentence without a full stop. */
@@ -48,10 +48,10 @@ export interface PersistentViolation {
   readonly place: BreachPlace;
 }
 
-/** A breach that shows at a message: in a member's log, or where it is stored.
+/** A violation that shows at a message: in a member's log, or where it is stored.
  *
  * @param message Its number; or its key, if a restore may have reused that. */
-export function breach(
+export function violationAt(
   property: PersistentProperty,
   witness: string,
   message: number | string,

@@ -7,12 +7,12 @@ import type {
   PersistentEvent,
   Remarked,
 } from "../../../src/persistent/history/persistent_history.ts";
-import { A, B, Story } from "./story.ts";
+import { A, B, HistoryBuilder } from "./history_builder.ts";
 
 const FIRST = { type: "store", store: "first", after: 0 } as const;
 
-/** A story whose members ask before a change, and keep remarks in their logs. */
-class LossStory extends Story {
+/** A history whose members ask before a change, and keep remarks in their logs. */
+class LossBuilder extends HistoryBuilder {
   ask(member: number, request = "any"): void {
     this.events.push({ event: "asked", member, request });
   }
@@ -43,14 +43,14 @@ class LossStory extends Story {
 
 Deno.test("a request may not take effect after a later one, or after it was refused", () => {
   const judge = (...order: string[]) => {
-    const story = new LossStory();
-    story.ask(A, "one");
-    story.ask(A, "two");
+    const run = new LossBuilder();
+    run.ask(A, "one");
+    run.ask(A, "two");
     for (const [request, how] of order.map((step) => step.split(" "))) {
-      if (how === "refused") story.events.push({ event: "refused", member: A, request: request! });
-      else story.store(5, { request: request! });
+      if (how === "refused") run.events.push({ event: "refused", member: A, request: request! });
+      else run.store(5, { request: request! });
     }
-    return story.judge();
+    return run.judge();
   };
   assert.deepEqual(judge("one", "two"), []);
   assert.deepEqual(judge("two"), []);
@@ -65,14 +65,14 @@ Deno.test("a request may not take effect after a later one, or after it was refu
 
 Deno.test("a log that has a lost message must say so, and gets the one that reuses its number", () => {
   const judge = (upTo: number | null, getsNew: boolean) => {
-    const story = new LossStory();
-    const backup = story.register(B, 0);
-    story.log(B, story.store(5));
-    story.restore(backup, false, 10);
-    story.store(15, { request: "new", text: "new" });
-    if (upTo !== null) story.noteRestore(B, upTo);
-    if (getsNew) story.log(B, 1);
-    return story.judge();
+    const run = new LossBuilder();
+    const backup = run.register(B, 0);
+    run.log(B, run.store(5));
+    run.restore(backup, false, 10);
+    run.store(15, { request: "new", text: "new" });
+    if (upTo !== null) run.noteRestore(B, upTo);
+    if (getsNew) run.log(B, 1);
+    return run.judge();
   };
   const unrecorded = "loss: the log of B doesn't record that a restore lost its message 1";
   assert.deepEqual(judge(1, true), []);
@@ -82,33 +82,33 @@ Deno.test("a log that has a lost message must say so, and gets the one that reus
 });
 
 Deno.test("a recorded restore must be in every log, and a message that survived it only once", () => {
-  const judge = (isRecorded: boolean, then: (story: LossStory) => void) => {
-    const story = new LossStory();
-    story.register(B, 0);
-    story.store(5);
-    const backup = story.events.at(-1)!;
-    story.log(B, 1);
-    story.restore(backup, isRecorded, 10);
-    then(story);
-    return story.judge();
+  const judge = (isRecorded: boolean, then: (run: LossBuilder) => void) => {
+    const run = new LossBuilder();
+    run.register(B, 0);
+    run.store(5);
+    const backup = run.events.at(-1)!;
+    run.log(B, 1);
+    run.restore(backup, isRecorded, 10);
+    then(run);
+    return run.judge();
   };
   assert.deepEqual(judge(false, () => {}), []);
   assert.deepEqual(judge(true, () => {}), [
     "loss: the log of B doesn't record a restore that the store knows of",
   ]);
-  const repeat = (story: LossStory) => {
-    story.noteRestore(B, 1);
-    story.log(B, 1);
+  const repeat = (run: LossBuilder) => {
+    run.noteRestore(B, 1);
+    run.log(B, 1);
   };
   assert.deepEqual(judge(true, repeat), ["once: the log of B has message 1 twice"]);
 });
 
 Deno.test("without a restore there is no remark, rename, or change of members", () => {
   const judge = (event: PersistentEvent) => {
-    const story = new LossStory();
-    story.register(B, 0);
-    story.events.push(event);
-    return story.judge();
+    const run = new LossBuilder();
+    run.register(B, 0);
+    run.events.push(event);
+    return run.judge();
   };
   const remarked = (remark: Remarked["remark"]) => judge({ event: "remarked", member: B, remark });
   assert.deepEqual(remarked({ type: "restored", after: 0, upTo: 0 }), [
@@ -127,14 +127,14 @@ Deno.test("without a restore there is no remark, rename, or change of members", 
 
 Deno.test("a member that the backup lacks is owed what is stored once the restore is recorded", () => {
   const judge = (isRecorded: boolean) => {
-    const story = new LossStory();
-    story.register(B, 0);
-    story.restore(null, isRecorded, 10);
-    story.store(15);
-    story.ask(B);
-    story.change("register", B, 20);
-    story.noteRestore(B, 0, 1);
-    return story.judge();
+    const run = new LossBuilder();
+    run.register(B, 0);
+    run.restore(null, isRecorded, 10);
+    run.store(15);
+    run.ask(B);
+    run.change("register", B, 20);
+    run.noteRestore(B, 0, 1);
+    return run.judge();
   };
   assert.deepEqual(judge(true), [
     "promised: B was forgotten in a restore, and never got message 1",
@@ -144,17 +144,17 @@ Deno.test("a member that the backup lacks is owed what is stored once the restor
 
 Deno.test("a member that a recorded restore has revived gets nothing from its deregistration", () => {
   const judge = (isRecorded: boolean, isInLog: boolean) => {
-    const story = new LossStory();
-    const backup = story.register(B, 0);
-    story.change("deregister", B, 5);
-    if (isInLog) story.remark(B, { type: "deregistered" });
-    story.restore(backup, isRecorded, 10);
-    story.store(15);
-    story.ask(B);
-    story.change("reconnect", B, 20);
-    story.noteRestore(B, 0);
-    story.log(B, 1);
-    return story.judge();
+    const run = new LossBuilder();
+    const backup = run.register(B, 0);
+    run.change("deregister", B, 5);
+    if (isInLog) run.remark(B, { type: "deregistered" });
+    run.restore(backup, isRecorded, 10);
+    run.store(15);
+    run.ask(B);
+    run.change("reconnect", B, 20);
+    run.noteRestore(B, 0);
+    run.log(B, 1);
+    return run.judge();
   };
   assert.deepEqual(judge(true, true), ["forbidden: B got message 1, which it shouldn't get"]);
   assert.deepEqual(judge(false, true), []);
@@ -163,14 +163,14 @@ Deno.test("a member that a recorded restore has revived gets nothing from its de
 
 Deno.test("a member may skip exactly the deleted messages, with a remark", () => {
   const judge = (skipped: readonly [first: number, last: number] | null, gets: number[]) => {
-    const story = new LossStory();
-    story.register(B, 0);
-    for (const at of [1, 2, 3]) story.store(at);
-    story.log(B, 1);
-    story.events.push({ event: "deleted", first: 1, last: 2 });
-    if (skipped !== null) story.remark(B, { type: "deleted", first: skipped[0], last: skipped[1] });
-    for (const seq of gets) story.log(B, seq);
-    return story.judge();
+    const run = new LossBuilder();
+    run.register(B, 0);
+    for (const at of [1, 2, 3]) run.store(at);
+    run.log(B, 1);
+    run.events.push({ event: "deleted", first: 1, last: 2 });
+    if (skipped !== null) run.remark(B, { type: "deleted", first: skipped[0], last: skipped[1] });
+    for (const seq of gets) run.log(B, seq);
+    return run.judge();
   };
   assert.deepEqual(judge([2, 2], [3]), []);
   assert.deepEqual(judge(null, [2, 3]), []);

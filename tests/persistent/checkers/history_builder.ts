@@ -12,7 +12,7 @@ export const [A, B] = [0, 1];
 export const TD_MS = 100;
 
 /** Writes a history. Times are given; numbers count by themselves. */
-export class Story {
+export class HistoryBuilder {
   readonly events: PersistentEvent[] = [];
   protected lastSeq = 0;
   #requests = 0;
