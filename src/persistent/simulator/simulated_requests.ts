@@ -144,6 +144,7 @@ export class SimulatedRequests {
     this.#exchange = exchange;
     if (lateRate > 0 && time.nowMs < this.#faultsEndAt && this.#random.chance(lateRate)) {
       this.#holdUp(exchange);
+      this.#world.counts.broken++;
       channel.connection.break();
       // Its user may lose patience, as with Ctrl-C.
       if (this.#random.chance(0.5)) pending.giveUpAt = time.nowMs;

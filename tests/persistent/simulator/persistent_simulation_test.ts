@@ -110,7 +110,7 @@ PERSISTENT.testMistakes(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ ma
   "new-address-untold": { witness: /^. is online and never got message \d+$/ },
   "silent-connection-kept": { witness: /^. is online and never got message \d+$/ },
   "no-fencing": { witness: / of . took effect after a later request$/ },
-  "tokens-repeat-after-restart": { witness: / of . took effect after a later request$/, from: 995 },
+  "tokens-repeat-after-restart": { witness: / of . took effect after a later request$/, from: 60 },
   "no-epochs": {
     witness: /^the log of . doesn't record that a restore lost its message \d+$/,
     from: 35,
