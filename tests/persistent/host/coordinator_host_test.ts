@@ -232,3 +232,14 @@ ioTest("participants that watch for it get a sign of life each second", async ()
   await using ada = await world.join("ada");
   await ada.until(() => ada.signs > 0);
 });
+
+ioTest("a start on a port that is taken doesn't open the store", async () => {
+  using taken = Deno.listen({ hostname: LOOPBACK.host, port: 0 });
+  await assert.rejects(
+    CoordinatorHost.listen({ ...LOOPBACK, port: taken.addr.port }, {
+      tdMs: 0,
+      log: () => assert.fail("the store was opened"),
+    }),
+    /in use/,
+  );
+});
