@@ -13,10 +13,10 @@
 
 import { realpathSync, rmSync } from "node:fs";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
-import { Worker } from "node:worker_threads";
 import { fileReason } from "../../core/host/files.ts";
 import { syncFolder } from "./named_file.ts";
 import { dropChecksum, hasChecksum, verifyChecksum } from "./sqlite_backup.ts";
+import { CheckpointThread } from "./sqlite_checkpoint_thread.ts";
 import {
   DAMAGED,
   IN_USE,
@@ -83,17 +83,6 @@ const SETTINGS = `
   PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON;
 `;
 
-/** What the other thread runs. */
-const CHECKPOINT_PROGRAM = `
-  const { workerData } = require("node:worker_threads");
-  const db = new (require("node:sqlite").DatabaseSync)(workerData.path);
-  try {
-    db.exec(workerData.sql);
-  } finally {
-    db.close();
-  }
-`;
-
 /** How to open a store's file. */
 export interface FileOptions {
   /** Starts afresh, discarding whatever it holds.
@@ -150,7 +139,7 @@ export class StoreFile {
   #stampState: Stamp["state"] | null = null;
   /** Where the WAL ended when a checkpoint last fell short; null if the latest one was complete. */
   #blockedAt: number | null = null;
-  #worker: Worker | null = null;
+  readonly #thread = new CheckpointThread();
   #writeFailure: string | null = null;
   #lost: StoreLostError | null = null;
 
@@ -464,12 +453,12 @@ export class StoreFile {
 
   /** Copies the WAL to the main file, as far as readers and the disk allow. */
   checkpoint(): void {
-    if (this.#guard === null || this.#worker !== null) return;
+    if (this.#guard === null || this.#thread.isBusy) return;
     const { log, checkpointed } = this.#wal;
     const isLong = this.#blockedAt !== null && log - checkpointed > BLOCKING_FRAMES_MAX;
     try {
       if (this.#check(true) === "moved") return;
-      if (isLong) this.#checkpointInBackground();
+      if (isLong && this.#thread.isUsable) this.#checkpointInBackground();
       else this.#checkpoint("open");
     } catch (error) {
       // Nothing is lost, and the next transaction reports what still fails then.
@@ -515,11 +504,7 @@ export class StoreFile {
 
   #checkpointInBackground(): void {
     const before = this.#wal.checkpointed;
-    const workerData = { path: this.realPath, sql: `${SETTINGS} PRAGMA wal_checkpoint(PASSIVE)` };
-    const worker = this.#worker = new Worker(CHECKPOINT_PROGRAM, { eval: true, workerData });
-    worker.on("error", () => {}); // It has then made no progress, and is tried again.
-    worker.on("exit", () => {
-      this.#worker = null;
+    this.#thread.run(this.realPath, `${SETTINGS} PRAGMA wal_checkpoint(PASSIVE)`, () => {
       if (!this.db.isOpen || this.#lost !== null) return;
       this.#rollBack();
       this.#readWalPosition();
@@ -532,7 +517,7 @@ export class StoreFile {
   /** Empties and shortens the WAL, as far as that is possible. */
   #emptyWal(): void {
     try {
-      if (this.#check(true) === "moved" || this.#worker !== null) return;
+      if (this.#check(true) === "moved" || this.#thread.isBusy) return;
       try {
         this.#checkpoint("open");
       } catch (error) {
@@ -575,6 +560,7 @@ export class StoreFile {
   }
 
   #release(): void {
+    this.#thread.close();
     this.db.close();
     if (this.#bystander?.isOpen) this.#bystander.close();
     this.#resources.dispose();

@@ -169,9 +169,19 @@ function stampPageInMain(path: string): unknown {
 
 /** Whether the main file says that a WAL has its latest changes. */
 export function lacksWal(path: string): boolean {
-  const { id, state, cookie, actualCookie } = readMainStamp(path);
+  using db = openMainFile(path);
+  const { id, state, cookie, actualCookie } = readStamp(db);
+  if (id === NO_ID) return isBeforeFirstCheckpoint(db);
   // After a crash between steps 1 and 3, another program may have finished the checkpoint.
   return state === "partial" && cookie === actualCookie && readMarker(path)?.checkpoint !== id;
+}
+
+/** Whether a store without a stamp is as it was created. The first thing that an earlier version of format 2
+ * writes to the WAL is the table `clock`. */
+function isBeforeFirstCheckpoint(db: DatabaseSync): boolean {
+  if (pragma(db, "user_version") !== 2 || hasTable(db, "clock")) return false;
+  return ["members", "message_pages", "answer_pages"]
+    .every((table) => db.prepare(`SELECT 1 FROM ${table}`).get() === undefined);
 }
 
 /** The stamp in the first frame. Step 3 restarts the WAL, so ours usually begin with one. */

@@ -335,6 +335,12 @@ withPaths(
   },
 );
 
+withPaths("the main file of an earlier version that was never checkpointed is refused", (path) => {
+  make(path, 0);
+  sql(path, "DROP TABLE clock; DROP TABLE history; DROP TABLE stamp; PRAGMA user_version = 2");
+  assertIncomplete(path, "missing-wal");
+});
+
 const OLDER_COPIES: Readonly<Record<string, (path: string, copy: string) => void>> = {
   "a copy of the stopped store": copyFileSync,
   "a copy by VACUUM INTO": (path, copy) => sql(path, `VACUUM INTO '${copy}'`),

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
+import { gunzipSync } from "node:zlib";
 import {
   CoordinatorClient,
   newRequestId,
@@ -131,10 +132,12 @@ const HARMLESS: Readonly<Record<string, (path: string, copy: string) => Promise<
       await run(copy, 0, "ben", true);
       copyFileSync(copy, path);
     },
-    "--fresh of an earlier version": (path) => {
+    "--fresh of an earlier version": async (path) => {
+      const packed = readFileSync(new URL("store_of_format_1.db.gz", import.meta.url));
+      writeFileSync(path, gunzipSync(packed));
+      await run(path, 1);
       using db = new DatabaseSync(path);
       db.exec("DELETE FROM message_pages; DELETE FROM members; UPDATE store SET id = 'other'");
-      db.exec("DELETE FROM history");
     },
   };
 

@@ -1,0 +1,72 @@
+/**
+ * A thread for checkpoints that would block the event loop for too long. It is started when first needed,
+ * and then kept, because starting a thread blocks too.
+ *
+ * @module
+ */
+
+import { Worker } from "node:worker_threads";
+
+const PROGRAM = `
+  const { parentPort } = require("node:worker_threads");
+  const { DatabaseSync } = require("node:sqlite");
+  parentPort.on("message", ({ path, sql }) => {
+    let db;
+    try {
+      db = new DatabaseSync(path);
+      db.exec(sql);
+    } catch {
+      // The caller sees that there was no progress.
+    }
+    db?.close();
+    parentPort.postMessage(null);
+  });
+`;
+
+/** Runs one checkpoint at a time, on a connection of its own. */
+export class CheckpointThread {
+  #worker: Worker | null = null;
+  #onDone: (() => void) | null = null;
+  #isUsable = true;
+
+  /** False once the thread has failed: then the caller must checkpoint by itself. */
+  get isUsable(): boolean {
+    return this.#isUsable;
+  }
+
+  /** Whether a checkpoint is under way. */
+  get isBusy(): boolean {
+    return this.#onDone !== null;
+  }
+
+  /** Runs `sql` on the database at `path`, and calls back when it has succeeded or failed. */
+  run(path: string, sql: string, onDone: () => void): void {
+    this.#isUsable = false; // Starting may throw.
+    this.#worker ??= this.#start();
+    this.#isUsable = true;
+    this.#worker.postMessage({ path, sql });
+    this.#onDone = onDone;
+  }
+
+  /** Ends the thread. It calls back no more. */
+  close(): void {
+    this.#onDone = null;
+    void this.#worker?.terminate();
+  }
+
+  #start(): Worker {
+    const worker = new Worker(PROGRAM, { eval: true });
+    worker.on("message", () => this.#finish());
+    worker.on("error", () => {
+      this.#isUsable = false;
+      this.#finish();
+    });
+    return worker;
+  }
+
+  #finish(): void {
+    const onDone = this.#onDone;
+    this.#onDone = null;
+    onDone?.();
+  }
+}
