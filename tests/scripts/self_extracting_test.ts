@@ -382,12 +382,13 @@ Deno.test("words that the shell would read as syntax are refused", async () => {
   });
 });
 
-ioTest("only participants and coordinators that stay get a small heap", async () => {
+ioTest("only participants, coordinators and copies of a store get a small heap", async () => {
   const start = await readStart();
   for (
     const [line, flags] of [
       ["participant a.conf --exec join", /no-turbofan/],
       ["coordinator c.conf", /max-semi-space-size/],
+      ["coordinator backup b.db", /pretenuring/],
       ["participant a.conf msend --stdin", /^$/],
       ["participant --help", /^$/],
       ["coordinator status --watch", /^$/],

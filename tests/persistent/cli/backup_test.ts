@@ -1,12 +1,17 @@
 import assert from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
+import { pause } from "../../../src/core/host/pause.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { writeStoreFile } from "../../../src/persistent/host/copy/file_target.ts";
+import { ReplicatedStore } from "../../../src/persistent/host/copy/stream_source.ts";
+import { JetStream } from "../../../src/persistent/host/replication/jet_stream.ts";
 import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
 import type { Message } from "../../../src/persistent/protocol/messages.ts";
+import { call } from "../../../src/persistent/protocol/replication/tasks.ts";
 import { type Ending, runToEnd } from "../../core/cli/processes.ts";
 import { refuses, runHere, startHere } from "../../core/cli/run_here.ts";
 import { CAN_MOUNT, onTmpfs } from "../../core/cli/small_disk.ts";
+import { BOUND_MS } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import {
@@ -85,6 +90,45 @@ for (const [from, to] of [["file", "file"], ["file", "nats"], ["nats", "file"], 
       }
     },
   );
+}
+
+for (const kind of ["file", "nats"]) {
+  ioTest(`a trimmed stream is backed up, and ${kind} tells of the gap`, NEEDS_NATS, async () => {
+    await using cluster = await NatsCluster.start({ size: 1 });
+    using folder = new TemporaryFolder();
+    await using group = new ReplicatedGroup(cluster.words(), 1);
+    await group.startCoordinator(0);
+    const [ada, ben] = await group.startAll("ada", "ben");
+    await tell(ben!, "disconnect");
+    await tell(ada!, "msend trimmed");
+    const place = { servers: cluster.addresses, name: "mpcomm", isTls: false };
+    const jetStream = await JetStream.connect(place);
+    const store = new ReplicatedStore(jetStream);
+    const { last } = await store.run(store.stream.bounds());
+    await tell(ada!, "msend kept", "disconnect");
+    await group.kill(0);
+    await store.run(call("purge", { before: last + 1 }));
+    await jetStream.close();
+    const backup = ["coordinator", "backup", `${folder}/b.db`, "--store", cluster.url()];
+    const refusal = await runHere(backup);
+    assert.match(refusal.stderr, /lacks messages 1 to 1; .*check --repair/);
+    assert.deepEqual([refusal.code, namesIn(folder)], [2, []]);
+
+    // A coordinator records the loss.
+    await group.startCoordinator(0);
+    for (const end = performance.now() + BOUND_MS; (await runHere(backup)).code !== 0;) {
+      assert.ok(performance.now() < end, "the backup still fails");
+      await pause(200);
+    }
+    await group.kill(0);
+    const words = kind === "nats" ? cluster.words("new") : ["--store", `${folder}/group.db`];
+    await succeeds("restore", `${folder}/b.db`, "--store", words[1]!);
+    await group.startCoordinator(0, words);
+    await tell(ben!, "reconnect");
+    await got(ben!, "kept");
+    assert.deepEqual(group.texts("ben"), ["kept"]);
+    assert.match(Deno.readTextFileSync(group.logPath("ben")), /^# deleted/m);
+  });
 }
 
 ioTest("every way to restore a backup is recorded, under a name of its own", async () => {

@@ -7,8 +7,8 @@
  * @module
  */
 
-import { pause } from "../../../core/host/pause.ts";
-import { LOAD_BYTES, LOAD_MESSAGES } from "../../protocol/loaded_messages.ts";
+import { setImmediate } from "node:timers/promises";
+import { LOAD_BYTES } from "../../protocol/loaded_messages.ts";
 import type { Message } from "../../protocol/messages.ts";
 import type { Loss } from "../../protocol/store_history.ts";
 import { hasChecksum, verifyChecksum } from "../sqlite_backup.ts";
@@ -19,8 +19,9 @@ import { usesWal } from "../sqlite_stamp.ts";
 import { lossSince, readMarker } from "../store_marker.ts";
 import { MOMENTS_MAX, overtaken, runSteps, type StoreSink, type StoreState } from "./store_copy.ts";
 
-/** The most answers in one part. */
-const PART_ANSWERS = 8192;
+/** The most messages or answers in one part. Larger parts outlive the young generation of the garbage
+ * collector, and then take much more memory. */
+const PART_ITEMS = 1024;
 
 /** A store's state, and the number of its latest answer. */
 interface Moment {
@@ -94,12 +95,13 @@ export class FileSource implements Disposable {
     const { store } = moment.state;
     for (let after = moment.state.prunedUpTo, moments = 1; after < moment.state.lastSeq;) {
       if (this.#reader.store !== store) throw this.#replaced();
-      if (this.#prunedUpTo() > after) {
+      const messages = partOf(this.#reader.messages(after), moment.state.lastSeq);
+      if (messages[0]?.seq !== after + 1 && this.#prunedUpTo() > after) {
         if (++moments > MOMENTS_MAX) throw overtaken();
         moment = this.#moment();
         after = moment.state.prunedUpTo;
+        continue;
       }
-      const messages = partOf(this.#reader.messages(after), moment.state.lastSeq);
       if (messages.length === 0) break; // The rest was lost.
       after = messages.at(-1)!.seq;
       await this.#betweenParts();
@@ -112,7 +114,7 @@ export class FileSource implements Disposable {
   async #copyAnswers(sink: StoreSink, { state, lastAnswer }: Moment): Promise<void> {
     for (let after = 0;;) {
       if (this.#reader.store !== state.store) throw this.#replaced();
-      const answers = this.#reader.answers(after).take(Math.min(PART_ANSWERS, lastAnswer)).toArray()
+      const answers = this.#reader.answers(after).take(PART_ITEMS).toArray()
         // A coordinator that starts without any answers counts them from 1 again.
         .filter(({ n, seq }) => n <= lastAnswer && seq <= state.lastSeq);
       await this.#betweenParts();
@@ -136,7 +138,7 @@ export class FileSource implements Disposable {
 
   async #betweenParts(): Promise<void> {
     this.#endTransaction();
-    await pause(0); // A signal arrives only while the event loop runs.
+    await setImmediate(); // A signal arrives only while the event loop runs.
   }
 
   #endTransaction(): void {
@@ -148,7 +150,7 @@ export class FileSource implements Disposable {
   }
 }
 
-/** About a megabyte of consecutive messages, up to a number. */
+/** One part of consecutive messages, up to a number. */
 function partOf(messages: Iterable<Message>, lastSeq: number): Message[] {
   const part: Message[] = [];
   let bytes = 0;
@@ -156,7 +158,7 @@ function partOf(messages: Iterable<Message>, lastSeq: number): Message[] {
     const isNext = part.length === 0 || message.seq === part.at(-1)!.seq + 1;
     if (!isNext || message.seq > lastSeq) break;
     bytes += message.payload.length;
-    if (part.push(message) >= LOAD_MESSAGES || bytes >= LOAD_BYTES) break;
+    if (part.push(message) >= PART_ITEMS || bytes >= LOAD_BYTES) break;
   }
   return part;
 }

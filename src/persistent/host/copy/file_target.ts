@@ -41,6 +41,9 @@ import {
 const STEP_BYTES = 1024 * 1024;
 const ITEM_BYTES = 64;
 
+/** Messages and answers are collected for a row until there are this many of either. */
+const ROW_ITEMS = 1024;
+
 /** How a file is written. */
 export interface FileTargetOptions extends CopyOptions {
   /** Marks it as a backup, with a checksum, and lets only its owner read it.
@@ -85,9 +88,10 @@ class Draft implements StoreSink, Disposable {
   readonly #statements: Statements;
   readonly #resources: DisposableStack;
   /** What hasn't been written yet. */
-  #messages: Message[] = [];
-  #answers: Answer[] = [];
+  readonly #messages: Message[] = [];
+  readonly #answers: Answer[] = [];
   #answeredAt: Millis = 0;
+  /** What hasn't been synced yet. */
   #bytes = 0;
   #lastSeq = 0;
   #lastAnswer = 0;
@@ -127,34 +131,40 @@ class Draft implements StoreSink, Disposable {
       this.#bytes += ITEM_BYTES + message.payload.length;
     }
     this.#lastSeq = messages.at(-1)!.seq;
-    if (this.#bytes >= STEP_BYTES) await this.#flush();
+    await this.#writeWhatIsDue();
   }
 
   async addAnswers(answers: readonly Answer[], at: Millis): Promise<void> {
     for (const answer of answers) this.#answers.push(answer);
     this.#answeredAt = at;
     this.#bytes += ITEM_BYTES * answers.length;
-    if (this.#bytes >= STEP_BYTES) await this.#flush();
+    await this.#writeWhatIsDue();
   }
 
   /** Makes it a complete store, on disk. */
   async finish(state: StoreState, signal: AbortSignal): Promise<void> {
     const { store, history, members, prunedUpTo } = state;
-    await this.#flush();
-    await this.#commit(() => {
+    this.#writeRows();
+    this.#write(() => {
       this.#statements.deleteMessages.run(prunedUpTo);
       this.#db.exec("PRAGMA incremental_vacuum");
       for (const record of members) writeMember(this.#statements, record.id, record);
     });
+    await this.#sync();
     // Only a store that has lost messages notes its end, since earlier versions can't open it then.
     const isWhole = history.deletions.length === 0 &&
       (state.lastSeq === 0 || (this.#lastSeq === state.lastSeq && prunedUpTo < state.lastSeq));
     const { lastSeq, lastAt } = isWhole ? { lastSeq: 0, lastAt: 0 } : state;
     const isBackup = this.#isBackup;
-    await this.#commit(async () => {
-      writeState(this.#db, { store, history, lastSeq, lastAt, changedAt: 0, isBackup });
-      if (isBackup) await runSteps(addChecksum(this.#db), signal);
-    });
+    this.#write(() =>
+      writeState(this.#db, { store, history, lastSeq, lastAt, changedAt: 0, isBackup })
+    );
+    if (isBackup) {
+      await runSteps(addChecksum(this.#db), signal).catch((error) => {
+        throw storeError(error, this.#path);
+      });
+    }
+    await this.#sync();
   }
 
   /** Gives it its name, durably. */
@@ -200,26 +210,36 @@ class Draft implements StoreSink, Disposable {
     Deno.chmodSync(this.#draftPath, mode & 0o666 | 0o600);
   }
 
-  async #flush(): Promise<void> {
-    const [messages, answers] = [this.#messages, this.#answers];
-    this.#messages = [];
-    this.#answers = [];
-    this.#bytes = 0;
+  async #writeWhatIsDue(): Promise<void> {
+    const isStep = this.#bytes >= STEP_BYTES;
+    if (isStep || Math.max(this.#messages.length, this.#answers.length) >= ROW_ITEMS) {
+      this.#writeRows();
+    }
+    if (isStep) await this.#sync();
+  }
+
+  #writeRows(): void {
+    const [messages, answers] = [this.#messages.splice(0), this.#answers.splice(0)];
     this.#lastAnswer += answers.length;
-    await this.#commit(() => {
+    this.#write(() => {
       insertMessages(this.#statements, messages);
       insertAnswers(this.#statements, answers, this.#lastAnswer, this.#answeredAt);
     });
   }
 
-  async #commit(write: () => void | Promise<void>): Promise<void> {
+  /** Writes in the transaction that the next sync commits. */
+  #write(write: () => void): void {
     try {
-      this.#db.exec("BEGIN");
-      await write();
-      this.#db.exec("COMMIT");
+      if (!this.#db.isTransaction) this.#db.exec("BEGIN");
+      write();
     } catch (error) {
       throw storeError(error, this.#path);
     }
+  }
+
+  async #sync(): Promise<void> {
+    this.#bytes = 0;
+    this.#write(() => this.#db.exec("COMMIT"));
     await this.#file.sync().catch((error) => {
       throw fileError(error, this.#path);
     });

@@ -10,7 +10,7 @@
  * @module
  */
 
-import { pause } from "../../../core/host/pause.ts";
+import { setImmediate } from "node:timers/promises";
 import { TransientError } from "../../../core/host/transient_error.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { ANSWERS_KEPT } from "../../protocol/answer_index.ts";
@@ -84,7 +84,7 @@ export function overtaken(): Error {
 /** Runs work that yields between its steps, and lets the event loop run in between. */
 export async function runSteps(steps: Iterable<void>, signal?: AbortSignal): Promise<void> {
   for (const _ of steps) {
-    await pause(0);
+    await setImmediate();
     signal?.throwIfAborted();
   }
 }
@@ -199,6 +199,7 @@ export function restored(state: StoreState, upTo: number): StoreState {
     history: state.history,
     saveHistory: (store, history) => void (result = { ...state, store, history }),
   };
-  recordRestore(log, crypto.randomUUID(), { after: state.lastSeq, upTo }, Date.now());
+  const at = Math.max(Date.now(), state.lastAt); // The group's clock never goes back.
+  recordRestore(log, crypto.randomUUID(), { after: state.lastSeq, upTo }, at);
   return result;
 }

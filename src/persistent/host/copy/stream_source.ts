@@ -45,6 +45,8 @@ export class ReplicatedStore {
   });
   readonly #jetStream: JetStream;
   readonly #signal: AbortSignal | undefined;
+  /** What was read last, to go on from. */
+  #reader: StoreReader | null = null;
 
   /** @param signal Stops its work when aborted. */
   constructor(jetStream: JetStream, signal?: AbortSignal) {
@@ -60,10 +62,14 @@ export class ReplicatedStore {
 
   /** The coordinator that leads it now, even if it is damaged; null if none does. */
   async leader(): Promise<Leader | null> {
-    const states = await this.#knownStates();
-    const leaders = new Map(states.flatMap(({ leader }) => leader ? [[leader.name, leader]] : []));
-    for (const leader of leaders.values()) {
-      if (await this.run(attempt("ping", leader)) !== null) return leader;
+    // The bucket usually names it, which saves reading the stream.
+    return await this.#liveLeaderOf((await this.#parts()).checkpoints) ??
+      await this.#liveLeaderOf(await this.#knownStates());
+  }
+
+  async #liveLeaderOf(states: readonly Checkpoint[]): Promise<Leader | null> {
+    for (const { leader } of states) {
+      if (leader !== null && await this.run(attempt("ping", leader)) !== null) return leader;
     }
     return null;
   }
@@ -91,7 +97,7 @@ export class ReplicatedStore {
       const { state, loss, problems } = await this.#salvage(answers);
       const isWhole = loss === null && state.store !== "";
       if (isWhole) progress = await this.#copyMessages(sink, progress, state);
-      const isOvertaken = problems.length > 0 || progress.lastMissing > state.prunedUpTo;
+      const isOvertaken = problems.length > 0 || isUnexplained(progress.lastMissing, state);
       if (isOvertaken && (await this.run(this.stream.bounds())).first > first) continue;
       if (!isWhole) throw new DamagedSource(problems.join("; ") || "its name is lost");
       await this.#requireEntry(end);
@@ -128,8 +134,10 @@ export class ReplicatedStore {
   async #knownStates(): Promise<Checkpoint[]> {
     const { hasEntries, checkpoints } = await this.#parts();
     if (!hasEntries || checkpoints.some(({ store }) => store === "")) return checkpoints;
-    const reader = await this.run(StoreReader.open(this.stream, READING));
-    return [reader.ledger.state, ...checkpoints];
+    if (this.#reader === null || !await this.run(this.#reader.readToEnd())) {
+      this.#reader = await this.run(StoreReader.open(this.stream, READING));
+    }
+    return [this.#reader.ledger.state, ...checkpoints];
   }
 
   /** Reads the state at the stream's end, and copies its answers. */
@@ -204,6 +212,12 @@ class AnswerQueue {
       await this.#sink.addAnswers(answers, time);
     }
   }
+}
+
+/** Whether a missing message is needed, and not known to be lost. */
+function isUnexplained(seq: number, { prunedUpTo, history }: Checkpoint): boolean {
+  return seq > prunedUpTo &&
+    !history?.deletions.some(({ first, last }) => first <= seq && seq <= last);
 }
 
 function stateOf(checkpoint: Checkpoint): StoreState {
