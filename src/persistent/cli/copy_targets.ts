@@ -4,7 +4,7 @@
  * @module
  */
 
-import { realpathSync, rmSync, statSync } from "node:fs";
+import { realpathSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { writeStoreFile } from "../host/copy/file_target.ts";
@@ -121,7 +121,7 @@ function openFile(
 /** Whether a path leads to one of a store's files, or to where one may appear. */
 function isPartOf(store: string, path: string): boolean {
   const realStore = realpathSync(store);
-  const hasFolder = statSync(dirname(path), { throwIfNoEntry: false }) !== undefined;
+  const hasFolder = fileUnder(dirname(path)) !== null;
   const place = hasFolder ? join(realpathSync(dirname(path)), basename(path)) : null;
   const file = fileUnder(path);
   return STORE_SUFFIXES.map((suffix) => realStore + suffix)

@@ -237,6 +237,7 @@ ioTest("a backup or a restore that is refused changes nothing", async () => {
     ["backup @/b.db --store :memory:", /in memory can't be copied/],
     ["backup @/b.db --store @/store.db --coordinator 127.0.0.1:1", /can't be used with --store/],
     ["backup @/none/b.db --store @/store.db", /none\/b\.db: no such file or folder/],
+    ["backup @/notes.txt/b.db --store @/store.db", /b\.db: not a folder/],
     ["backup @ --store @/store.db --fresh", /not a file/],
     ["backup nats://127.0.0.1:1 --store @/store.db", /a backup is a file/],
     ["backup @/notes.txt --store @/store.db", /isn't a backup; --fresh replaces it/],

@@ -12,7 +12,7 @@ import { LOAD_BYTES } from "../../protocol/loaded_messages.ts";
 import type { Message } from "../../protocol/messages.ts";
 import type { Loss } from "../../protocol/store_history.ts";
 import { hasChecksum, verifyChecksum } from "../sqlite_backup.ts";
-import { storeError, transientError } from "../sqlite_errors.ts";
+import { IN_USE, storeError, transientError } from "../sqlite_errors.ts";
 import { lockWal } from "../sqlite_open.ts";
 import { StoreReader } from "../sqlite_reader.ts";
 import { usesWal } from "../sqlite_stamp.ts";
@@ -51,7 +51,12 @@ export class FileSource implements Disposable {
     try {
       return new FileSource(path, mayRun);
     } catch (error) {
-      throw storeError(error, path);
+      const described = storeError(error, path);
+      if (!mayRun || !described.message.endsWith(IN_USE)) throw described;
+      throw transientError(
+        path,
+        `${IN_USE}, and lets nobody read it; a coordinator of an earlier version must be stopped first`,
+      );
     }
   }
 

@@ -5,7 +5,6 @@
  * @module
  */
 
-import { statSync } from "node:fs";
 import { fileReason } from "../../../core/host/files.ts";
 import { isTransient } from "../../../core/host/transient_error.ts";
 import { hasChecksum } from "../sqlite_backup.ts";
@@ -85,12 +84,13 @@ export class ReplacedFile implements Disposable {
 }
 
 function sizeOf(path: string): number {
-  let info;
+  let info: Deno.FileInfo;
   try {
-    info = statSync(path, { throwIfNoEntry: false });
+    info = Deno.statSync(path);
   } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return 0;
     throw new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
   }
-  if (info?.isFile() === false) throw new StoreError(`${path}: not a file`);
-  return info?.size ?? 0;
+  if (!info.isFile) throw new StoreError(`${path}: not a file`);
+  return info.size;
 }
