@@ -120,6 +120,14 @@ export function catchSignals(options: SignalOptions = {}): Signals {
   return new Signals(options);
 }
 
+/** Makes a write beyond `ulimit -f` fail, where it would otherwise kill the process. */
+export function surviveFileSizeLimit(): Disposable | null {
+  if (Deno.build.os === "windows") return null;
+  const ignore = () => {};
+  Deno.addSignalListener("SIGXFSZ", ignore);
+  return { [Symbol.dispose]: () => Deno.removeSignalListener("SIGXFSZ", ignore) };
+}
+
 /** Windows has no SIGTERM. */
 function stopSignals(): readonly ("SIGINT" | "SIGTERM" | "SIGHUP")[] {
   if (Deno.build.os === "windows") return ["SIGINT", "SIGHUP"];

@@ -9,7 +9,7 @@ import { openDoor } from "../../core/cli/secret_option.ts";
 import { serve } from "../../core/cli/service.ts";
 import { isInBackground } from "../../core/cli/terminal/standard_input.ts";
 import { quote } from "../../core/cli/quote.ts";
-import { catchSignals } from "../../core/cli/signals.ts";
+import { catchSignals, surviveFileSizeLimit } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { formatSeconds } from "../../core/cli/values/numbers.ts";
@@ -90,14 +90,6 @@ export async function runCoordinator(
   if (storeFailure === null) return signals.exitCode(0);
   terminal.error(`the last write to the store failed: ${storeFailure}`);
   return signals.exitCode(1);
-}
-
-/** Makes a write beyond `ulimit -f` fail, where it would otherwise kill the process. */
-function surviveFileSizeLimit(): Disposable | null {
-  if (Deno.build.os === "windows") return null;
-  const ignore = () => {};
-  Deno.addSignalListener("SIGXFSZ", ignore);
-  return { [Symbol.dispose]: () => Deno.removeSignalListener("SIGXFSZ", ignore) };
 }
 
 /** Options win over the file. */

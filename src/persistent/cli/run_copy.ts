@@ -6,7 +6,7 @@
  */
 
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { catchSignals } from "../../core/cli/signals.ts";
+import { catchSignals, surviveFileSizeLimit } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { type Copy, restored, SourceError } from "../host/copy/store_copy.ts";
 import type { CoordinatorBackupOptions } from "./coordinator_backup_command.ts";
@@ -83,6 +83,7 @@ function requireFile(path: string): void {
 async function runPlan(plan: Plan, terminal: Terminal): Promise<number> {
   let target: Target | undefined;
   using signals = catchSignals({ terminal, onSecond: () => target?.abandon() });
+  using _fileSizeLimit = surviveFileSizeLimit();
   await using ends = new AsyncDisposableStack();
   try {
     const source = ends.use(await plan.openSource(signals.stop));

@@ -1,19 +1,28 @@
 /**
- * The checksum of a backup. SQLite's own checks see neither a flipped payload byte nor every missing row.
+ * The checksum of a backup. Those of its rows don't show that a row is missing.
  *
- * It covers the schema and all rows, so it survives `VACUUM`. It is in the table `backup`, which a
- * coordinator drops before it writes anything else, and before it starts a write-ahead log.
+ * It covers the schema and all rows, so it survives `VACUUM`. Pages of messages and answers count by their
+ * own checksums. It is in the table `backup`, which a coordinator drops before it writes anything else, and
+ * before it starts a write-ahead log.
  *
  * @module
  */
 
 import type { DatabaseSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
+import { verifyChecksum as verifyRow } from "./row_checksum.ts";
 import { StoreError } from "./sqlite_errors.ts";
+import { type PageRow, prepareAnswers, prepareMessages, rowsOf } from "./sqlite_queries.ts";
 import { hasTable, pragma } from "./sqlite_schema.ts";
 
-/** How many bytes one step reads. */
-const STEP_BYTES = 4 * 1024 * 1024;
+/** How many rows one step reads. */
+const STEP_ROWS = 256;
+
+/** The columns that count of the tables with pages. */
+const PAGE_COLUMNS: ReadonlyMap<string, string> = new Map([
+  ["message_pages", "seq, at, checksum"],
+  ["answer_pages", "n, at, checksum"],
+]);
 
 /** Work that yields between its steps, so that its caller can notice a signal. */
 export type Steps<T = void> = Generator<void, T>;
@@ -34,14 +43,28 @@ export function dropChecksum(db: DatabaseSync): void {
   db.exec("DROP TABLE backup");
 }
 
-/** Reads all of a backup.
+/** Checks all of a backup but its pages, which are checked when they are read.
  *
  * @throws {Error} if it isn't what was written. */
 export function* verifyChecksum(db: DatabaseSync, path: string): Steps {
   const isCut = Deno.statSync(path).size < pragma(db, "page_count") * pragma(db, "page_size");
   const stored = db.prepare("SELECT checksum FROM backup").get()?.checksum;
-  if (!isCut && stored === (yield* checksumOf(db))) return;
+  // A wrong key in a tree would make a search skip rows that a scan finds.
+  const isIntact = !isCut && db.prepare("PRAGMA quick_check(1)").get()!.quick_check === "ok";
+  if (isIntact && stored === (yield* checksumOf(db))) return;
   throw new StoreError(`${path}: the backup is damaged: it doesn't match its checksum`);
+}
+
+/** Checks all of a backup at once.
+ *
+ * @throws {Error} if it isn't what was written. */
+export function verifyBackup(db: DatabaseSync, path: string): void {
+  Array.from(verifyChecksum(db, path));
+  for (const rows of [prepareMessages(db), prepareAnswers(db)]) {
+    for (const { last, at, page, checksum } of rowsOf<PageRow>(rows, 0)) {
+      verifyRow(checksum, [last, at, page]);
+    }
+  }
 }
 
 function* checksumOf(db: DatabaseSync): Steps<number> {
@@ -50,20 +73,18 @@ function* checksumOf(db: DatabaseSync): Steps<number> {
   )
     .all() as { name: string; sql: string }[];
   let checksum = crc32(JSON.stringify(schema.map(({ sql }) => sql)));
-  let bytes = 0;
+  let count = 0;
   for (const { name } of schema) {
     if (name === "backup") continue;
-    const rows = db.prepare(`SELECT * FROM "${name.replaceAll('"', '""')}" ORDER BY 1`);
+    const table = `"${name.replaceAll('"', '""')}"`;
+    const rows = db.prepare(`SELECT ${PAGE_COLUMNS.get(name) ?? "*"} FROM ${table} ORDER BY 1`);
     rows.setReadBigInts(true); // A damaged number may be too large for anything else.
     for (const row of rows.iterate()) {
       for (const value of Object.values(row)) {
         const data = value instanceof Uint8Array ? value : `${typeof value} ${value}\n`;
         checksum = crc32(data, checksum);
-        bytes += data.length;
       }
-      if (bytes < STEP_BYTES) continue;
-      bytes = 0;
-      yield;
+      if (++count % STEP_ROWS === 0) yield;
     }
   }
   return checksum;

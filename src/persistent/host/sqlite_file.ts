@@ -15,7 +15,7 @@ import { realpathSync, rmSync } from "node:fs";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { fileReason } from "../../core/host/files.ts";
 import { syncFolder } from "./named_file.ts";
-import { dropChecksum, hasChecksum, verifyChecksum } from "./sqlite_backup.ts";
+import { dropChecksum, hasChecksum, verifyBackup } from "./sqlite_backup.ts";
 import { CheckpointThread } from "./sqlite_checkpoint_thread.ts";
 import {
   DAMAGED,
@@ -215,7 +215,7 @@ export class StoreFile {
     if (isCut) throw new StoreError(`${path}: ${DAMAGED}`);
     checkContents(db, path);
     if (hasChecksum(db)) {
-      if (!options.fresh) Array.from(verifyChecksum(db, path));
+      if (!options.fresh) verifyBackup(db, path);
       dropChecksum(db);
     }
     if (formatOf(db, path) === 1) migrate(db);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
 import { pause } from "../../../src/core/host/pause.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
@@ -227,6 +228,11 @@ ioTest("a backup or a restore that is refused changes nothing", async () => {
   const payload = bytes.findIndex((_, i) => bytes.subarray(i, i + 20).every((byte) => byte === 7));
   Deno.writeFileSync(`${folder}/flipped.db`, bytes.with(payload + 5, 6));
   Deno.writeFileSync(`${folder}/cut.db`, bytes.subarray(0, -4096));
+  Deno.writeFileSync(`${folder}/rowless.db`, bytes);
+  {
+    using db = new DatabaseSync(`${folder}/rowless.db`);
+    db.exec("DELETE FROM members");
+  }
   Deno.writeFileSync(`${folder}/empty.db`, new Uint8Array());
   Deno.writeTextFileSync(`${folder}/notes.txt`, "notes");
   Deno.symlinkSync("store.db", `${folder}/link.db`);
@@ -253,6 +259,7 @@ ioTest("a backup or a restore that is refused changes nothing", async () => {
     ["restore @/none.db --store @/store.db --fresh", /none\.db: no such store/],
     ["restore @/empty.db --store @/store.db --fresh", /empty\.db: /],
     ["restore @/cut.db --store @/store.db --fresh", /cut\.db: .*damaged/],
+    ["restore @/rowless.db --store @/store.db --fresh", /rowless\.db: .*its checksum/],
     ["restore @/flipped.db --store @/store.db --fresh", /flipped\.db: .*damaged/],
     ["migrate --from @/flipped.db --to @/store.db --fresh", /flipped\.db: .*damaged/],
     ["--listen 127.0.0.1:0 --td 1 --store @/flipped.db", /flipped\.db: .*damaged/],
