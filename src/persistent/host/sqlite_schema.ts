@@ -11,6 +11,7 @@ import { LOAD_BYTES, upTo } from "../protocol/loaded_messages.ts";
 import type { Answer } from "../protocol/message_log.ts";
 import type { Message } from "../protocol/messages.ts";
 import { encodeAnswers, encodeMessages } from "../wire/stored_data.ts";
+import { PAGE_BYTES } from "./repair/sqlite_wal.ts";
 import { DAMAGED, StoreError } from "./sqlite_errors.ts";
 
 /** The path that means a store which ends with the process. */
@@ -112,7 +113,9 @@ export function isStore(path: string): boolean {
   }
   const view = new DataView(header.buffer);
   if (length < HEADER.bytes || new TextDecoder().decode(header.subarray(0, 16)) !== MAGIC) {
-    throw new StoreError(`${path}: not a coordinator's store`);
+    const mayBeOne = Deno.statSync(path).size % PAGE_BYTES === 0;
+    const advice = "; if it was one, `mpcomm coordinator check --repair` saves what is left";
+    throw new StoreError(`${path}: not a coordinator's store${mayBeOne ? advice : ""}`);
   }
   if (isUnfinished(view)) return false;
   if (view.getUint32(HEADER.application) !== APPLICATION_ID) {

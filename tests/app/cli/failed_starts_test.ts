@@ -71,6 +71,7 @@ const STARTS: readonly (readonly [string, RegExp, Readonly<Record<string, string
   ["coordinator backup @/new.db --store @/none.db", /no such store/],
   ["coordinator backup @/new.db --coordinator FREE --secret-file @/none", /none: no such file/],
   ["coordinator restore @/notes.txt --store @/new.db", /not a coordinator's store/],
+  ["coordinator check @/new.db --repair", /no such file/],
   [`${PARTICIPANT} --log @/torn.log --metrics TAKEN`, /in use/],
   [`${PARTICIPANT} --log @/torn.log --secret-file @/none`, /none: no such file/],
   [`${PARTICIPANT} --log @/torn.log`, /torn\.log\.queue/],

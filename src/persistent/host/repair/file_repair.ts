@@ -6,11 +6,10 @@
  */
 
 import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
-import { fileReason } from "../../../core/host/files.ts";
 import { writeStoreFile } from "../copy/file_target.ts";
 import type { CopyOptions } from "../copy/store_copy.ts";
-import { IN_USE, StoreError, transientError } from "../sqlite_errors.ts";
-import { lockWal } from "../sqlite_open.ts";
+import { fileError, IN_USE, transientError } from "../sqlite_errors.ts";
+import { fileUnder, lockWal } from "../sqlite_open.ts";
 import { checkFile } from "./file_check.ts";
 import { type Outcome, outcomeOf, repairedState } from "./findings.ts";
 
@@ -32,6 +31,7 @@ export async function repairFile(path: string, options: CopyOptions): Promise<Ou
 
   using _lock = lockWal(path);
   const original = freeName(realPath);
+  const file = fileUnder(realPath);
   const { isBackup } = findings;
   let saved = findings;
   await writeStoreFile(path, async (sink) => {
@@ -46,6 +46,9 @@ export async function repairFile(path: string, options: CopyOptions): Promise<Ou
       if (versionOf(realPath) !== before) throw transientError(path, IN_USE);
       keepOriginal(realPath, original);
     },
+  }).catch((error) => {
+    if (fileUnder(realPath) === file) putBack(realPath, original);
+    throw error;
   });
   // What the marker knew is in the history now.
   if (!isBackup) rmSync(`${realPath}-marker`, { force: true });
@@ -84,7 +87,14 @@ function keepOriginal(path: string, name: string): void {
       }
     }
   } catch (error) {
-    for (const suffix of SUFFIXES) rmSync(name + suffix, { force: true });
-    throw new StoreError(`${name}: ${fileReason(error)}`, { cause: error });
+    throw fileError(error, name);
   }
+}
+
+/** Undoes `keepOriginal`, and the removal of the WAL that comes before the new file's renaming. */
+function putBack(path: string, name: string): void {
+  if (fileUnder(`${path}-wal`) === null && fileUnder(`${name}-wal`) !== null) {
+    Deno.renameSync(`${name}-wal`, `${path}-wal`);
+  }
+  for (const suffix of SUFFIXES) rmSync(name + suffix, { force: true });
 }

@@ -318,6 +318,19 @@ withStore("one that fails or is stopped changes nothing", async (path, folder) =
   addMessages(log, 1);
 });
 
+withStore("one that can't rename its file puts the WAL back", async (path, folder) => {
+  crash(path);
+  Deno.writeFileSync(path, Deno.readFileSync(path).fill(0, 0, 100));
+  assert.throws(() => contentsOf(path), /if it was one, `mpcomm coordinator check --repair`/);
+  const files = filesIn(folder);
+  const { rename } = Deno;
+  using undo = new DisposableStack();
+  undo.defer(() => Deno.rename = rename);
+  Deno.rename = () => Promise.reject(new Error("No space left on device"));
+  await assert.rejects(repairFile(path, UNWATCHED), /no space left/i);
+  assert.deepEqual(filesIn(folder), files);
+});
+
 withStore("an earlier damaged file isn't overwritten", async (path) => {
   makeStore(path);
   for (const suffix of [".damaged", ".damaged.2"]) {
