@@ -32,7 +32,7 @@ export const SHARES: Readonly<Record<string, RegExp>> = {
   options: /^docs\/(?:lesson\/options\.md#|teaching\.md#Option: )/,
   trials: /^docs\/(?:test\.md#|teaching\.md#Exercise: )/,
   multicast: /^(?:README|docs\/(?:chat|machines|orders|topologies))\.md#/,
-  protocols: /^docs\/(?:gossip|judge|operation|persistent|programs|simulate|tokenring)\.md#/,
+  protocols: /^docs\/(?:backup|gossip|judge|operation|persistent|programs|simulate|tokenring)\.md#/,
 };
 
 /** Reads all pages of the project; the keys are their paths. */
