@@ -22,6 +22,7 @@ import {
   type Bounds,
   type Call,
   type CheckpointKey,
+  FullFailure,
   MissingFailure,
   type StoredCheckpoint,
   StreamFailure,
@@ -35,7 +36,7 @@ import {
   encodePlain,
 } from "../../wire/stored_data.ts";
 import { NatsLink, type NatsPlace } from "./nats_connection.ts";
-import { codeOf, explain, Unusable } from "./nats_errors.ts";
+import { codeOf, explain, isFull, Unusable } from "./nats_errors.ts";
 import { isOptionalSubject, StreamAdmin } from "./stream_admin.ts";
 import { entrySubject } from "./stream_config.ts";
 
@@ -53,7 +54,7 @@ const CONFLICTS: readonly number[] = [
 ];
 
 /** The calls that change the store. */
-const WRITES: ReadonlySet<Call["type"]> = new Set(["append", "purge", "putCheckpoint"]);
+const WRITES: ReadonlySet<Call["type"]> = new Set(["append", "purge", "delete", "putCheckpoint"]);
 
 /** A connection to the servers, which moves to another one when its own fails. */
 export class JetStream {
@@ -172,6 +173,7 @@ export class JetStream {
       const part = type === "getCheckpoint" || type === "putCheckpoint" ? "bucket" : "stream";
       return new MissingFailure(`the ${part} ${this.#place.name} has been deleted`);
     }
+    if (isFull(error)) return new FullFailure(explain(error));
     return new StreamFailure(this.#link.problem ?? explain(error));
   }
 
@@ -202,7 +204,7 @@ export class JetStream {
         // Without Nats-Msg-Id: 2.10 calls a repetition a duplicate while the first is only proposed.
         const lastSequence = call.entry.index - 1;
         // A purge keeps the stream's last number, but not that of the subject.
-        const expect = call.entry.leader === null
+        const expect = call.needsPrevious
           ? { lastSequence, lastSubjectSequence: lastSequence }
           : { lastSequence };
         const data = encodeEntry(call.entry);
@@ -225,6 +227,11 @@ export class JetStream {
       case "purge":
         // Below 2, older servers delete everything.
         if (call.before > 1) await this.#manager.streams.purge(name, { seq: call.before });
+        return null;
+      case "delete":
+        await this.#manager.streams.deleteMessage(name, call.index, false).catch((error) => {
+          if (!/not found|no message found|deleted message|EOF/.test(error.message)) throw error;
+        });
         return null;
       case "getCheckpoint": {
         const stored = await this.#readKey(call.key ?? "checkpoint");

@@ -22,6 +22,12 @@ export function isAccountWithoutJetStream(error: unknown): boolean {
     .some((one) => codeOf(one) === JetStreamApiCodes.JetStreamNotEnabledForAccount);
 }
 
+/** Whether a write was refused for a limit of the server, the account or the stream. */
+export function isFull(error: unknown): boolean {
+  return /insufficient (?:storage )?resources|resource limits exceeded|maximum \w+ exceeded/
+    .test((error as Error).message);
+}
+
 /** The missing permission that has made a call fail, if that is the cause. */
 export function permissionErrorOf(error: unknown): PermissionViolationError | undefined {
   return [error, (error as Error).cause]

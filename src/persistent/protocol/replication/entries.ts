@@ -63,6 +63,10 @@ export interface Entry extends Mark {
   /** The latest earlier entry that changed the roster, other than by a member's progress. It tells a
    * reader whether missing entries matter. Earlier versions write none. */
   readonly rosterIndex?: number | undefined;
+  /** Only takes up space, which is freed by deleting the entry when the store is full. */
+  readonly padding?: Uint8Array | undefined;
+  /** The earlier entries with padding that may still exist, if that changes. */
+  readonly reserve?: readonly number[] | undefined;
 }
 
 /** What the entries up to a mark amount to, without their messages and answers. */
@@ -74,6 +78,8 @@ export interface Checkpoint extends Mark {
   readonly history?: StoreHistory | undefined;
   readonly leader: Leader | null;
   readonly members: readonly MemberRecord[];
+  /** The entries with padding that may still exist. Earlier versions write none. */
+  readonly reserve?: readonly number[] | undefined;
 }
 
 /** What a coordinator says when another one asks whether it still leads. */
@@ -134,5 +140,6 @@ export function emptyEntry(before: Mark, term: string, time: Millis): Entry {
 /** A snapshot entry that follows a state. */
 export function snapshotEntry(state: Checkpoint, term: string, time: Millis): Entry {
   const { members, store, history } = state;
-  return { ...emptyEntry(state, term, time), members, store, history, isSnapshot: true };
+  const reserve = state.reserve?.filter((index) => index <= state.index) ?? [];
+  return { ...emptyEntry(state, term, time), members, store, history, reserve, isSnapshot: true };
 }

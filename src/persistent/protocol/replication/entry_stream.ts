@@ -12,7 +12,15 @@ import type { Message } from "../messages.ts";
 import type { Deletion } from "../store_history.ts";
 import { type Entry, type Mark, markOf } from "./entries.ts";
 import type { ReplicationLimits } from "./limits.ts";
-import { attempt, type Bounds, call, MissingFailure, StreamFailure, type Task } from "./tasks.ts";
+import {
+  attempt,
+  type Bounds,
+  call,
+  FullFailure,
+  MissingFailure,
+  StreamFailure,
+  type Task,
+} from "./tasks.ts";
 
 /** The most entries to ask for at once. Each may have a megabyte, and a server drops a client that
  * leaves 64 MB unread. */
@@ -41,6 +49,8 @@ export class EntryStream {
   /** Entries before this one are known to be deleted. */
   #first = 1;
   #holes = 0;
+  /** The latest entry that this coordinator has deleted singly. */
+  #deletedUpTo = 0;
   /** The indexes at which another program's messages were found. */
   readonly #foreign = new Set<number>();
   /** Null unless the stream didn't exist when its bounds were last asked for. */
@@ -67,11 +77,19 @@ export class EntryStream {
    * lost its end. It may be stored all the same.
    *
    * Repeating it is safe, since only one attempt can find the stream's end where it is expected. If a
-   * repetition is refused, the entry at that index shows whose it is. */
+   * repetition is refused, the entry at that index shows whose it is.
+   *
+   * @throws {FullFailure} At once, if there is no room. Another entry may then take its index. */
   *append(entry: Entry): Task<boolean> {
     const since = this.#world.now();
+    // A term's first entry is a snapshot, which relies on no other.
+    const needsPrevious = entry.leader === null && entry.index - 1 > this.#deletedUpTo;
     for (let isInDoubt = false;; isInDoubt = true) {
-      const outcome = yield* attempt("append", { entry });
+      const outcome = yield* attempt("append", { entry, needsPrevious });
+      if (outcome instanceof FullFailure) {
+        if (isInDoubt) return false;
+        throw outcome;
+      }
       if (typeof outcome === "boolean" && (outcome || !isInDoubt)) return outcome;
       const found = outcome === false ? yield* attempt("get", { index: entry.index }) : outcome;
       if (found === null && !(yield* this.#mayHave(entry.index - 1))) return false;
@@ -89,6 +107,17 @@ export class EntryStream {
     const bounds = yield* attempt("bounds", {});
     if (bounds instanceof StreamFailure) return true;
     return bounds.first <= Math.max(1, index) && index <= bounds.last && bounds.holes === 0;
+  }
+
+  /** Deletes entries, if they exist. */
+  *delete(indexes: readonly number[]): Task<void> {
+    this.#deletedUpTo = Math.max(this.#deletedUpTo, ...indexes);
+    const since = this.#world.now();
+    for (const index of indexes) {
+      for (let outcome; (outcome = yield* attempt("delete", { index })) !== null;) {
+        yield* this.#waitAfter(outcome, since);
+      }
+    }
   }
 
   /** Reads an entry that has been appended; null if it has been deleted or damaged since. */

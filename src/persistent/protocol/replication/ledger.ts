@@ -42,6 +42,7 @@ export class Ledger {
   #history!: StoreHistory;
   #leader!: Leader | null;
   #rosterIndex!: number;
+  #reserve!: readonly number[];
   #isComplete!: boolean;
 
   /** @param checkpoint Has no store's name if the roster is unknown.
@@ -93,6 +94,16 @@ export class Ledger {
     return this.#rosterIndex;
   }
 
+  /** The entries with padding that may still exist. */
+  get reserve(): readonly number[] {
+    return this.#reserve;
+  }
+
+  /** How many members there are. */
+  get size(): number {
+    return this.#members.size;
+  }
+
   /** False if entries were skipped that may have changed the roster. */
   get isComplete(): boolean {
     return this.#isComplete;
@@ -100,8 +111,8 @@ export class Ledger {
 
   /** Everything but the answers. */
   get state(): Checkpoint {
-    const { mark, term, store, history, leader } = this;
-    return { ...mark, term, store, history, leader, members: [...this.members()] };
+    const { mark, term, store, history, leader, reserve } = this;
+    return { ...mark, term, store, history, leader, reserve, members: [...this.members()] };
   }
 
   /** The latest entries that have messages or answers, oldest first. */
@@ -138,6 +149,8 @@ export class Ledger {
     this.#term = entry.term;
     this.#store = entry.store ?? this.#store;
     this.#history = entry.history ?? this.#history;
+    this.#reserve = entry.reserve ?? this.#reserve;
+    if (entry.padding !== undefined) this.#reserve = [...this.#reserve, entry.index];
     this.#keepRecent(entry);
     const { time = -Infinity, answered = 0 } = this.#drafts.at(-1) ?? {};
     const { upkeepMs, answersKept } = this.#limits;
@@ -156,6 +169,7 @@ export class Ledger {
     this.#history = state.history ?? EMPTY_HISTORY;
     this.#leader = state.leader;
     this.#rosterIndex = state.index;
+    this.#reserve = state.reserve ?? [];
     this.#isComplete = state.store !== "";
   }
 

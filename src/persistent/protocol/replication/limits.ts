@@ -33,6 +33,9 @@ export interface ReplicationLimits {
   readonly recreateMs: Millis;
   /** An entry takes no further message beyond this size. */
   readonly entryBytes: number;
+  /** The space that is kept for all but messages when the servers are full, besides what grows with the
+   * members. A quarter of it holds the latest answers when their entries are deleted early. */
+  readonly reserveBytes: number;
   /** The most answers to remember: a power of two. */
   readonly answersKept: number;
   /** The most marks to remember. With fewer, finding an old entry takes more calls. */
@@ -50,6 +53,7 @@ export const REPLICATION_LIMITS: ReplicationLimits = {
   upkeepMs: 5000,
   recreateMs: 10_000,
   entryBytes: 256 * 1024,
+  reserveBytes: 32 * 1024,
   answersKept: ANSWERS_KEPT,
   marksKept: 16_384,
 };

@@ -23,6 +23,9 @@ const RECORD_BYTES = 132;
 /** The most that a store's name and history take when they are encoded. */
 const HISTORY_BYTES = 64 * 1024;
 
+/** The most that a snapshot entry's leader and reserve take. */
+const SNAPSHOT_BYTES = 2048;
+
 /** The most that a UTF-16 unit takes. */
 const UNIT_BYTES = 3;
 
@@ -149,10 +152,13 @@ export class OpenBatch {
 }
 
 /** Adds to a snapshot entry as many of the latest answers and messages of some entries as fit. It gets
- * only messages that lead up to its `lastSeq` without a gap, and that aren't pruned. */
-export function withCopies(snapshot: Entry, sources: readonly Entry[], limitBytes: number): Entry {
-  let room = limitBytes - HEAD_BYTES - RECORD_BYTES - HISTORY_BYTES;
+ * only messages that lead up to its `lastSeq` without a gap, and that aren't pruned.
+ *
+ * @param maxBytes The most that the copies may take. */
+export function withCopies(snapshot: Entry, sources: readonly Entry[], maxBytes = Infinity): Entry {
+  let room = MAX_ENTRY_BYTES - HEAD_BYTES - SNAPSHOT_BYTES - HISTORY_BYTES;
   for (const record of snapshot.members) room -= recordBytes(record.id, record);
+  room = Math.min(room, maxBytes);
   const messages: Message[] = [];
   const answers = new Map<string, Answer>();
   for (const source of sources.toReversed()) {

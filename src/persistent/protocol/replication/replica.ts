@@ -30,12 +30,14 @@ import type { Ledger } from "./ledger.ts";
 import { REPLICATION_LIMITS, type ReplicationLimits } from "./limits.ts";
 import { ReplicatedLog } from "./replicated_log.ts";
 import { type Salvage, StoreReader } from "./store_reader.ts";
+import { type Fullness, releaseReserve, StoreSpace } from "./store_space.ts";
 import { StoreUpkeep, type UpkeepWorld } from "./store_upkeep.ts";
 import {
   attempt,
   type Call,
   call,
   failureOf,
+  FullFailure,
   MissingFailure,
   StreamFailure,
   type Task,
@@ -75,7 +77,13 @@ export interface ReplicaOutbox {
 export interface ReplicaParts {
   makeCoordinator(options: CoordinatorOptions, outbox: CoordinatorOutbox, now: Millis): Coordinator;
   makeStream(world: StreamWorld): EntryStream;
-  makeLog(ledger: Ledger, stream: EntryStream, entryBytes: number): ReplicatedLog;
+  makeLog(
+    ledger: Ledger,
+    stream: EntryStream,
+    space: StoreSpace,
+    entryBytes: number,
+  ): ReplicatedLog;
+  makeSpace(...words: ConstructorParameters<typeof StoreSpace>): StoreSpace;
   makeClock(): GroupClock;
   makeUpkeep(world: UpkeepWorld): StoreUpkeep;
   salvage(reader: StoreReader, ownTerm: string | null): Salvage;
@@ -85,7 +93,8 @@ export interface ReplicaParts {
 export const REPLICA_PARTS: ReplicaParts = {
   makeCoordinator: (options, outbox, now) => new Coordinator(options, outbox, now),
   makeStream: (world) => new EntryStream(world),
-  makeLog: (ledger, stream, entryBytes) => new ReplicatedLog(ledger, stream, entryBytes),
+  makeLog: (...words) => new ReplicatedLog(...words),
+  makeSpace: (...words) => new StoreSpace(...words),
   makeClock: () => new GroupClock(),
   makeUpkeep: (world) => new StoreUpkeep(world),
   salvage: (reader, ownTerm) => reader.salvage(ownTerm),
@@ -110,6 +119,7 @@ export class Replica {
   /** The latest term that it has led, and when it may ask for the next. */
   #ledTerm: string | null = null;
   #nextTermAt: Millis = -Infinity;
+  readonly #fullness: Fullness = { at: -Infinity, reason: "" };
   readonly #backoff = new Backoff();
   /** Its term, from when it asks for it; null while it follows. */
   #term: string | null = null;
@@ -213,8 +223,19 @@ export class Replica {
       this.#tellLeader(null);
       if (failure instanceof MissingFailure) yield* this.#recreate(failure);
       else this.#tellTrouble(failure.message);
+      if (failure instanceof FullFailure) yield* failureOf(this.#makeRoom(failure));
       yield* call("pause", { ms: this.#world.limits.pingMs });
     }
+  }
+
+  /** There is no room for the first entry of a term. */
+  *#makeRoom({ message }: FullFailure): Task<void> {
+    Object.assign(this.#fullness, { at: this.#now, reason: message });
+    if (this.#reader === null) return;
+    const { stream, ledger } = this.#reader;
+    if (yield* releaseReserve(stream, ledger.reserve)) return;
+    // In a cluster, each refusal costs the stream its leader.
+    yield* call("pause", { ms: this.#world.limits.silenceMs });
   }
 
   /** NATS restores a snapshot only where no stream exists, so an operator gets time for that. */
@@ -336,7 +357,8 @@ export class Replica {
   #lead(): void {
     const { ledger, stream } = this.#reader!;
     const beganAt = this.#now;
-    const log = this.#parts.makeLog(ledger, stream, this.#world.limits.entryBytes);
+    const space = this.#parts.makeSpace(this.#world, ledger, stream, this.#fullness);
+    const log = this.#parts.makeLog(ledger, stream, space, this.#world.limits.entryBytes);
     const address = formatAddress(ledger.leader!.address);
     const world: TermWorld = {
       ...this.#world,
@@ -344,6 +366,7 @@ export class Replica {
       ledger,
       stream,
       log,
+      space,
       warn: (reason) => this.#outbox.warn(reason),
       time: (now) => this.#time(now),
       isTroubled: () => this.#trouble !== null,

@@ -18,6 +18,7 @@ import { type Entry, snapshotEntry } from "./entries.ts";
 import type { EntryStream } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";
 import { OpenBatch } from "./open_batch.ts";
+import type { StoreSpace } from "./store_space.ts";
 import type { Task } from "./tasks.ts";
 
 /** The first message since any time from `from` to `to`. */
@@ -36,6 +37,7 @@ export class ReplicatedLog implements MessageLog {
   readonly wanted = new Set<number>();
   readonly #ledger: Ledger;
   readonly #stream: EntryStream;
+  readonly #space: StoreSpace;
   readonly #term: string;
   readonly #entryBytes: number;
   readonly #loaded = new LoadedMessages();
@@ -44,15 +46,14 @@ export class ReplicatedLog implements MessageLog {
   #answersBefore: Millis = 0;
   /** Messages that were found missing, and that the history doesn't have yet. */
   #missing: Deletion[] = [];
-  #snapshotIndex: number;
   #needsSnapshot = false;
 
   /** For the term that the ledger's latest entry has begun. */
-  constructor(ledger: Ledger, stream: EntryStream, entryBytes: number) {
+  constructor(ledger: Ledger, stream: EntryStream, space: StoreSpace, entryBytes: number) {
     this.#ledger = ledger;
     this.#stream = stream;
     this.#term = ledger.term;
-    this.#snapshotIndex = ledger.mark.index;
+    this.#space = space;
     this.#entryBytes = entryBytes;
     this.#batch = new OpenBatch(entryBytes);
   }
@@ -88,14 +89,9 @@ export class ReplicatedLog implements MessageLog {
     return this.#answersBefore;
   }
 
-  /** The latest snapshot entry. */
-  get snapshotIndex(): number {
-    return this.#snapshotIndex;
-  }
-
   /** Whether there is something to write that no input has caused. */
   get isDue(): boolean {
-    return this.#needsSnapshot || this.#missing.length > 0;
+    return this.#needsSnapshot || this.#missing.length > 0 || this.#space.isCheckDue;
   }
 
   // --- writing
@@ -127,6 +123,10 @@ export class ReplicatedLog implements MessageLog {
     this.#batch.saveHistory(store, history);
   }
 
+  makeRoom(payloadBytes: number): string | null {
+    return this.#space.take(payloadBytes);
+  }
+
   append(message: Message, request: string): void {
     this.#batch.append(message, request);
   }
@@ -149,30 +149,21 @@ export class ReplicatedLog implements MessageLog {
     this.#answersBefore = answersBefore;
   }
 
-  /** Appends the open batch to the stream. Returns false if another coordinator has taken over. Then,
-   * and if it throws, any first part of the batch may be stored, and this log is of no more use.
+  /** Appends the open batch to the stream. If that throws, as when another coordinator has taken over,
+   * any first part of the batch may be stored, and this log is of no more use.
    *
    * @param isForced Whether to write even an empty batch, which proves that nobody has taken over. */
-  *write(time: Millis, isForced: boolean): Task<boolean> {
+  *write(time: Millis, isForced: boolean): Task<void> {
     const { mark } = this.#ledger;
     if (isForced || this.#batch.changes(mark)) {
       if (this.#batch.isLarge) REPLICATION_LANDMARKS.batchCut.pass();
       const entries = this.#batch.entries(mark, this.#term, time);
       this.#batch = new OpenBatch(this.#entryBytes);
-      for (const entry of entries) if (!(yield* this.#append(entry))) return false;
+      for (const entry of entries) yield* this.#space.append(entry);
     }
-    if (!this.#needsSnapshot) return true;
-    if (!(yield* this.#append(snapshotEntry(this.#ledger.state, this.#term, time)))) return false;
-    this.#snapshotIndex = this.#ledger.mark.index;
+    if (!this.#needsSnapshot) return;
+    yield* this.#space.append(snapshotEntry(this.#ledger.state, this.#term, time));
     this.#needsSnapshot = false;
-    return true;
-  }
-
-  *#append(contents: Entry): Task<boolean> {
-    const entry = { ...contents, rosterIndex: this.#ledger.rosterIndex };
-    if (!(yield* this.#stream.append(entry))) return false;
-    this.#ledger.apply(this.#stream.note(entry));
-    return true;
   }
 
   commit(): void {

@@ -24,7 +24,7 @@ import {
 } from "./entries.ts";
 import type { EntryStream } from "./entry_stream.ts";
 import { Ledger } from "./ledger.ts";
-import { MAX_ENTRY_BYTES, type ReplicationLimits } from "./limits.ts";
+import type { ReplicationLimits } from "./limits.ts";
 import { withCopies } from "./open_batch.ts";
 import { saveCheckpoint } from "./store_upkeep.ts";
 import {
@@ -322,7 +322,7 @@ export class StoreReader {
     const { mark } = this.latestLedger;
     const ledger = mark.answered <= state.answered ? this.latestLedger : this.#ledger;
     const lost = yield* this.#lostEntries(ledger);
-    const entry = withCopies({ ...snapshot, leader }, lost, MAX_ENTRY_BYTES);
+    const entry = withCopies({ ...snapshot, leader }, lost);
     if (!(yield* this.stream.append(entry))) return false;
     ledger.apply(this.stream.note(entry));
     if (this.#isEmpty) ledger.ripen();

@@ -11,6 +11,7 @@ import { type Checkpoint, isLater } from "./entries.ts";
 import type { EntryStream, StreamWorld } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";
 import type { ReplicatedLog } from "./replicated_log.ts";
+import type { StoreSpace } from "./store_space.ts";
 import { call, type CheckpointKey, failureOf, MissingFailure, type Task } from "./tasks.ts";
 
 /** What the upkeep needs of its coordinator. */
@@ -18,6 +19,7 @@ export interface UpkeepWorld extends StreamWorld {
   readonly ledger: Ledger;
   readonly stream: EntryStream;
   readonly log: ReplicatedLog;
+  readonly space: StoreSpace;
   /** Tells the operator of damage, or of its repair. */
   warn(reason: string): void;
 }
@@ -52,15 +54,16 @@ export class StoreUpkeep {
    *
    * @throws {StreamFailure} If the stream can't be used. */
   *run(): Task<boolean> {
-    const { stream, ledger, log, warn } = this.#world;
+    const { stream, ledger, log, space, warn } = this.#world;
     const { index } = ledger.mark;
     const { first, last, holes } = yield* stream.bounds();
     if (last < index || last > ledger.mark.index || first > ledger.mark.index) return false;
-    if (first > log.snapshotIndex || holes > (this.#holes ?? holes)) {
+    if (first > space.snapshotIndex || holes > (this.#holes ?? holes) && !space.isTight) {
       warn("entries have been deleted from the stream: storing the members again");
       log.requestSnapshot();
     }
     this.#holes = holes;
+    space.check(first);
     if (first > this.#checkedFirst) yield* log.checkOldest();
     this.#checkedFirst = Math.max(this.#checkedFirst, first);
     const checkpoint = yield* this.#lookAfterBucket();
@@ -100,18 +103,19 @@ export class StoreUpkeep {
 
   /** The stream keeps a snapshot, so that it can be read without the bucket. */
   *#purge(checkpoint: Checkpoint, first: number): Task<void> {
-    const { stream, ledger, log } = this.#world;
+    const { stream, ledger, log, space } = this.#world;
     const { index, lastSeq, prunedUpTo } = ledger.mark;
     const needed = lastSeq === 0
       ? index
       : yield* stream.find((mark) => mark.lastSeq > prunedUpTo, index);
     const unneeded = Math.min(checkpoint.index, needed);
-    if (unneeded > log.snapshotIndex) log.requestSnapshot();
-    const before = Math.min(unneeded, log.snapshotIndex);
+    if (unneeded > space.snapshotIndex) log.requestSnapshot();
+    const before = Math.min(unneeded, space.snapshotIndex);
     if (before <= Math.max(1, first)) return;
     REPLICATION_LANDMARKS.purged.pass();
     this.#checkedFirst = before;
     yield* call("purge", { before });
+    space.check(before);
   }
 }
 

@@ -12,9 +12,12 @@ import type { Checkpoint, Entry, Pong } from "./entries.ts";
 /** What can be asked, and how it is answered. Whatever is read may be out of date, and a call that
  * has failed may still take effect, at any later time. */
 export interface Calls {
-  /** Appends an entry if the stream ends just before its index and, unless the entry begins a term, still
-   * has the entry there. False if that doesn't seem to be so. */
-  append: { readonly words: { readonly entry: Entry }; readonly outcome: boolean };
+  /** Appends an entry if the stream ends just before its index and, if `needsPrevious`, still has the
+   * entry there. False if that doesn't seem to be so. */
+  append: {
+    readonly words: { readonly entry: Entry; readonly needsPrevious?: boolean };
+    readonly outcome: boolean;
+  };
   /** Reads an entry; null if the server that answers doesn't have it. */
   get: { readonly words: { readonly index: number }; readonly outcome: Entry | Unreadable | null };
   /** The lowest index from this one on that the stream's leader can read; null if there is none. */
@@ -23,6 +26,8 @@ export interface Calls {
   bounds: { readonly words: unknown; readonly outcome: Bounds };
   /** Deletes the entries before an index. */
   purge: { readonly words: { readonly before: number }; readonly outcome: null };
+  /** Deletes one entry, if it exists. */
+  delete: { readonly words: { readonly index: number }; readonly outcome: null };
   /** Reads a checkpoint; null if there is none, or if it is damaged. */
   getCheckpoint: { readonly words: Keyed; readonly outcome: StoredCheckpoint | null };
   /** Replaces the checkpoint of this revision, 0 for none. False if there is another one. */
@@ -71,6 +76,9 @@ export type Call = { [Type in keyof Calls]: { readonly type: Type } & Calls[Type
 /** The outcome of a call that got no answer in time, or an error. Its message is a sentence for
  * users. */
 export class StreamFailure extends Error {}
+
+/** The servers have no room for a write, and haven't stored it. */
+export class FullFailure extends StreamFailure {}
 
 /** The stream or the bucket doesn't exist. */
 export class MissingFailure extends StreamFailure {}

@@ -15,6 +15,7 @@ import { REPLICATION_LANDMARKS } from "../landmarks.ts";
 import { isStart, type MemberId, type Request } from "../messages.ts";
 import type { Deletion, LogPosition } from "../store_history.ts";
 import type { ReplicatedLog } from "./replicated_log.ts";
+import { spaceFor, Superseded } from "./store_space.ts";
 import type { StoreUpkeep, UpkeepWorld } from "./store_upkeep.ts";
 import { call, failureOf, type Task } from "./tasks.ts";
 
@@ -46,6 +47,9 @@ export class Term implements CoordinatorCore {
   readonly #core: Coordinator;
   readonly #upkeep: StoreUpkeep;
   #inputs: Input[] = [];
+  /** What the messages among them would take in the store, and the smallest one. */
+  #totalBytes = 0;
+  #leastBytes = Infinity;
   /** Who waits for the proof that this coordinator still leads. */
   #confirmations: (() => void)[] = [];
   /** Whether the next turn must write an entry, even an empty one. */
@@ -101,6 +105,11 @@ export class Term implements CoordinatorCore {
       this.#isForced = true;
       this.#core.request(connection, request, time);
     };
+    if (request.type === "msend") {
+      const bytes = spaceFor(request.payload.length);
+      this.#totalBytes += bytes;
+      this.#leastBytes = Math.min(this.#leastBytes, bytes);
+    }
     if (!isStart(request)) return void this.#inputs.push({ handle });
     this.#inputs.push({ prepare: (time) => this.#prepareStart(request.position, time), handle });
   }
@@ -177,23 +186,29 @@ export class Term implements CoordinatorCore {
   *#turnOrEnd(): Task<void> {
     const failure = yield* failureOf(this.#turn());
     this.#isInTurn = false;
-    if (failure !== null) {
+    if (failure instanceof Superseded) REPLICATION_LANDMARKS.leaderReplaced.pass();
+    else if (failure !== null) {
       REPLICATION_LANDMARKS.leaderGaveUp.pass();
       this.#world.trouble(failure.message);
-      this.#isOver = true;
     }
+    this.#isOver ||= failure !== null;
     // Followers relay requests to the address in the term's first entry, so a new one needs a new term.
     this.#isOver ||= this.#world.hasMoved();
     if (this.#isOver) this.#world.end();
   }
 
   *#turn(): Task<void> {
-    const { log, ledger } = this.#world;
+    const { log, ledger, space } = this.#world;
     // What comes meanwhile is for the next turn, or this one might never end. Signs of life that wait
     // aren't taken for silence, since they came after this time.
     const time = this.#turnTime = this.#world.time();
     const inputs = this.#inputs;
     this.#inputs = [];
+    const room = space.prepare(this.#totalBytes, this.#leastBytes);
+    this.#totalBytes = 0;
+    this.#leastBytes = Infinity;
+    const { index } = ledger.mark;
+    yield* room;
     for (const { prepare, handle } of inputs) {
       if (prepare !== undefined) yield* prepare(time);
       handle(time);
@@ -202,13 +217,8 @@ export class Term implements CoordinatorCore {
     const deletions = log.recordMissing();
     const isForced = this.#isForced;
     this.#isForced = false;
-    const { index } = ledger.mark;
-    if (!(yield* log.write(Math.floor(this.#world.time()), isForced))) {
-      REPLICATION_LANDMARKS.leaderReplaced.pass();
-      this.#isOver = true;
-      return;
-    }
-    if (ledger.mark.index > index) this.#world.trouble(null);
+    yield* log.write(Math.floor(this.#world.time()), isForced);
+    if (ledger.mark.index > index) this.#world.trouble(space.whyFull);
     for (const deletion of deletions) this.#world.warn(describeDeletion(deletion));
     yield* this.#upkeep.saveRoster();
     this.#core.endTurn(this.#world.time());

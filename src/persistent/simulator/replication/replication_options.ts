@@ -13,7 +13,7 @@ import type { Term } from "../../protocol/replication/term.ts";
 
 /** Limits of the protocol, which has its own if they are left out. */
 export type SimulatedLimits = Partial<
-  Omit<ReplicationLimits, "answersKept" | "pulseMs" | "aloofMs">
+  Omit<ReplicationLimits, "answersKept" | "pulseMs" | "aloofMs" | "reserveBytes" | "recreateMs">
 >;
 
 /** The coordinators and their servers. */

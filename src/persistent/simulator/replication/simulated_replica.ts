@@ -26,6 +26,9 @@ import { WatchedCoordinator } from "./watched_coordinator.ts";
  * hosts, less than a participant waits before it goes to the next coordinator. */
 const LEADERLESS_SIGNS = 2 / 3;
 
+/** Less than in a real store, so that it is used up and compacted during a run. */
+const RESERVE_BYTES = 8192;
+
 /** It crashes after this time if it has taken fewer steps than it was to. */
 const FUSE_MS: Millis = 500;
 
@@ -275,7 +278,13 @@ export class SimulatedReplica implements TermProcess {
 function replicationLimitsOf(options: PersistentSimulationOptions): ReplicationLimits {
   const answers = Math.max(1024, 8 * options.participants * options.messages);
   const signMs = options.signOfLifeMs ?? USUAL_SIGN_MS;
-  const limits = { ...REPLICATION_LIMITS, pulseMs: signMs / 2, aloofMs: signMs };
+  const limits = {
+    ...REPLICATION_LIMITS,
+    pulseMs: signMs / 2,
+    aloofMs: signMs,
+    recreateMs: 5 * signMs,
+    reserveBytes: RESERVE_BYTES,
+  };
   for (const name of Object.keys(limits) as (keyof SimulatedLimits)[]) {
     limits[name] = options[name] ?? limits[name];
   }

@@ -10,6 +10,7 @@ import type { Entry } from "../../protocol/replication/entries.ts";
 import {
   type Call,
   type CheckpointKey,
+  FullFailure,
   MissingFailure,
   StreamFailure,
   type Unreadable,
@@ -17,11 +18,11 @@ import {
 import { decodeCheckpoint, decodeEntry, encodeEntry, encodePlain } from "../../wire/stored_data.ts";
 
 /** A call that changes the store, and one that doesn't. */
-export type Write = Extract<Call, { type: "append" | "putCheckpoint" | "purge" | "create" }> & {
-  readonly isUnconditional?: true;
-  /** The previous entry needn't exist. */
-  readonly ignoresPurge?: true;
-};
+export type Write =
+  & Extract<Call, { type: "append" | "putCheckpoint" | "purge" | "delete" | "create" }>
+  & {
+    readonly isUnconditional?: true;
+  };
 export type Read = Extract<Call, { type: "get" | "locate" | "bounds" | "getCheckpoint" }>;
 
 /** The stream at some moment. */
@@ -49,11 +50,24 @@ export interface StoreState {
 
 /** All states. */
 export class StreamStates {
+  /** How much the stream may take. Unless it `isExact`, one entry may go beyond, as with a server's own
+   * limit. */
+  limit: { readonly bytes: number; readonly isExact: boolean } | null = null;
   readonly #states: StoreState[] = [{ since: -Infinity, stream: emptyStream(), bucket: {} }];
   #revisions = 0;
 
   get latest(): StoreState {
     return this.#states.at(-1)!;
+  }
+
+  /** What the stream's entries take. */
+  get usedBytes(): number {
+    const { stream } = this.latest;
+    if (stream === null) return 0;
+    let bytes = 0;
+    for (let i = stream.first; i <= stream.last; i++) bytes += stream.slots[i - 1]!.length;
+    for (const hole of stream.holes) bytes -= stream.slots[hole - 1]!.length;
+    return bytes;
   }
 
   /** The state at a moment. */
@@ -69,11 +83,13 @@ export class StreamStates {
       if (bucket === null) return NO_RESPONDER;
       return call.revision === (bucket[call.key ?? "checkpoint"]?.revision ?? 0);
     }
-    if (stream === null) return call.type === "purge" ? NO_STREAM : NO_RESPONDER;
-    if (call.type === "purge" || call.isUnconditional) return true;
-    const { index, leader } = call.entry;
-    return index === stream.last + 1 &&
-      (leader !== null || call.ignoresPurge === true || index === 1 || has(stream, index - 1));
+    if (stream === null) return call.type === "append" ? NO_RESPONDER : NO_STREAM;
+    if (call.type !== "append" || call.isUnconditional) return true;
+    const { entry, needsPrevious } = call;
+    if (entry.index !== stream.last + 1 || needsPrevious && !has(stream, stream.last)) return false;
+    if (this.limit === null) return true;
+    const bytes = this.limit.isExact ? encodeEntry(entry).length : 0;
+    return this.usedBytes + bytes <= this.limit.bytes || FULL;
   }
 
   /** Performs a write, and returns its outcome. */
@@ -92,6 +108,9 @@ export class StreamStates {
       }
       case "purge":
         this.purge(call.before, now);
+        return null;
+      case "delete":
+        this.delete(call.index, now);
         return null;
       case "create":
         this.change({ stream: stream ?? emptyStream(), bucket: bucket ?? {} }, now);
@@ -164,6 +183,7 @@ export function entryAt(stream: StreamState, index: number): Entry | Unreadable 
   return typeof slot === "string" ? slot : decodeEntry(slot);
 }
 
+const FULL = new FullFailure("the servers are full");
 const NO_STREAM = new MissingFailure("the stream has been deleted");
 const NO_BUCKET = new MissingFailure("the bucket has been deleted");
 const NO_RESPONDER = new StreamFailure("the stream has no leader");

@@ -20,10 +20,13 @@ function group(options: ConstructorParameters<typeof Stage>[0] = {}): [Stage, Ac
 
 /** Repeats a request, as a client does, until some leader answers. */
 function insist(stage: Stage, request: string): number | undefined {
-  for (let i = 0; i < 300; i++, stage.pass(100)) {
+  let asked: Actor["term"] = null;
+  for (let i = 0; i < 300; i++) {
     const leader = leaderOf(stage);
     const count = leader?.replies.length;
-    leader?.ask("msend", "ada", request);
+    if (leader !== undefined && leader.term !== asked) leader.give("msend", "ada", request);
+    asked = leader?.term ?? null;
+    stage.pass(100);
     if (leader?.replies.length !== count) return leader!.seq;
   }
   assert.fail(`no answer to ${request}`);
@@ -232,3 +235,62 @@ Deno.test("terms that keep ending begin less and less often", () => {
   const terms = entriesOf(stage).filter(({ leader }) => leader !== null).length;
   assert.ok(terms < 20, `${terms} terms`);
 });
+
+for (const isExact of [true, false]) {
+  const limit = isExact ? "the stream's limit" : "a server's limit";
+
+  /** Ada sends large messages until one is refused. Returns the number of the last one stored. */
+  const fill = (stage: Stage, one: Actor): number => {
+    stage.states.limit = { bytes: 1_000_000, isExact };
+    one.payloadBytes = 100_000;
+    let last = 0;
+    for (let seq; (seq = insist(stage, `large ${last}`)) !== undefined;) last = seq;
+    assert.deepEqual(one.replies.at(-1), {
+      type: "error",
+      request: `large ${last}`,
+      reason: "Not stored: the servers are full",
+    });
+    assert.ok(last >= 3 + 7, `${last} messages`);
+    return last;
+  };
+
+  Deno.test(`at ${limit}, only messages that don't fit are refused`, () => {
+    const [stage, one] = group();
+    const last = fill(stage, one);
+    one.payloadBytes = 1;
+    assert.equal(insist(stage, "small"), last + 1);
+  });
+
+  Deno.test(`at ${limit}, members can come and go for as long as they like`, () => {
+    const [stage, one] = group();
+    const last = fill(stage, one);
+    one.payloadBytes = 2000;
+    let sent = last;
+    for (let seq; (seq = insist(stage, `small ${sent}`)) !== undefined;) sent = seq;
+    for (let round = 0; round < 4; round++) {
+      const leader = restart(stage);
+      leader.payloadBytes = 100_000;
+      for (let i = 0; i < 100; i++) {
+        assert.equal(insist(stage, "refused"), undefined);
+        leader.give("register", "cy");
+        stage.pass(500);
+        assert.equal(leader.seq, sent);
+      }
+    }
+    assert.deepEqual([lossesOf(stage), historyOf(stage).deletions], [[], []]);
+    assert.equal(leaderOf(stage)!.term!.log.kept, sent);
+  });
+
+  Deno.test(`at ${limit}, the store recovers once the messages aren't needed`, () => {
+    const [stage, one] = group();
+    const last = fill(stage, one);
+    stage.pass(3100);
+    for (const id of ["ben", "ada"]) assert.equal(one.ask("deregister", id), last);
+    one.ask("register", "ada");
+    stage.pass(1100);
+    for (let i = 1; i <= 4; i++) assert.equal(insist(stage, `again ${i}`), last + i);
+    assert.equal(one.trouble, null);
+    assert.equal(restart(stage).ask("msend", "ada", `large ${last - 3}`), last - 2);
+    assert.deepEqual([lossesOf(stage), historyOf(stage).deletions], [[], []]);
+  });
+}

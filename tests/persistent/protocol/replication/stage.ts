@@ -69,6 +69,7 @@ export class Stage {
       case "append":
       case "putCheckpoint":
       case "purge":
+      case "delete":
       case "create":
         return states.write(call, nowMs);
       case "get":
@@ -97,6 +98,8 @@ export class Actor {
   readonly delivered: number[] = [];
   /** All calls but pauses. */
   readonly calls: Call[] = [];
+  /** The size of its next messages. */
+  payloadBytes = 1;
   /** How long its next calls take, and how they end. */
   delayOf: (call: Call) => Millis = () => CALL_MS;
   outcomeOf: (call: Call) => unknown;
@@ -163,7 +166,7 @@ export class Actor {
     id: string,
     request = `${this.#name}-${++this.#requests}`,
   ): void {
-    const words = { address: ADDRESS, takeOver: true, payload: new Uint8Array(1) };
+    const words = { address: ADDRESS, takeOver: true, payload: new Uint8Array(this.payloadBytes) };
     this.term!.request(0, { type, id, request, ...words });
     this.watchDeadline();
   }
