@@ -126,6 +126,11 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
       ["appends refused for one that then failed", faults.vainRefusals],
       ["reads from a server that lagged", faults.staleReads],
       ["pings that missed a living coordinator", faults.missedPings],
+      ["purges and deletions of the stream", faults.purges],
+      ["trims and damaged entries", faults.trims],
+      ["losses of the bucket", faults.bucketLosses],
+      ["restores from snapshots", faults.snapshotRestores],
+      ["size limits of the stream", faults.sizeLimits],
     ],
     isUneventful: ({ returnsAtTd: _, ...faults }) =>
       Object.values(faults).every((times) => times === 0),

@@ -78,6 +78,23 @@ export const REPLICATION_KNOBS = {
   ],
   "--lags": ["lagRate", share, "Share of reads that are answered by a server that lags"],
   "--lag-max": ["lagMaxMs", spell, "The most that a server lags by, or that a call is held up"],
+  "--purges": ["purges", times, "How often an operator purges or deletes the stream"],
+  "--trims": [
+    "trims",
+    times,
+    "How often old entries are deleted, a single one is deleted or damaged, or a foreign message is added",
+  ],
+  "--bucket-losses": [
+    "bucketLosses",
+    times,
+    "How often the bucket is deleted, emptied, or replaced by an older one",
+  ],
+  "--snapshot-restores": [
+    "snapshotRestores",
+    times,
+    "How often the stream, and mostly the bucket, are restored from snapshots of any earlier moments",
+  ],
+  "--size-limits": ["sizeLimits", times, "How often the stream is at a size limit for a while"],
   "--ping": [
     "pingMs",
     pause,

@@ -55,4 +55,9 @@ export const REPLICATION_LANDMARKS = {
   bisected: new Landmark("an entry was searched for in the stream"),
   purged: new Landmark("entries were deleted from the stream"),
   readAnew: new Landmark("a coordinator was so far behind that it began at the checkpoint"),
+  trimNoticed: new Landmark("a leader noticed that somebody had deleted entries"),
+  deletionRecorded: new Landmark("a leader recorded that messages were missing from the stream"),
+  restoreRecorded: new Landmark("a coordinator found that the stream had lost its latest state"),
+  recreated: new Landmark("a deleted stream was created anew"),
+  compacted: new Landmark("a leader compacted a stream that was full"),
 } as const satisfies Readonly<Record<string, Landmark>>;

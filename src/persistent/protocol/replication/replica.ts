@@ -250,6 +250,7 @@ export class Replica {
     }
     const outcome = yield* attempt("create", {});
     if (outcome instanceof StreamFailure) this.#tellTrouble(`${message}, and ${outcome.message}`);
+    else REPLICATION_LANDMARKS.recreated.pass();
   }
 
   *#followAndTakeOver(): Task<void> {
@@ -305,8 +306,9 @@ export class Replica {
     const { lastAt, time, members } = salvage.state;
     this.#clock.begin(Math.max(time, latestTime({ lastAt, members: () => members })), this.#now);
     const leader = { name, address: this.#address, tdMs };
-    const start = { term, leader, time: Math.floor(this.#time()), name: term };
+    const start = { term, leader, time: Math.floor(this.#time()), name: this.#epoch };
     if (yield* reader.beginTerm(salvage, start)) {
+      if (salvage.loss !== null) REPLICATION_LANDMARKS.restoreRecorded.pass();
       this.#ledTerm = term;
       this.#damagedSince = null;
       if (salvage.problems.length > 0) this.#outbox.warn(describeSalvage(salvage));
@@ -383,7 +385,7 @@ export class Replica {
     };
     this.#followed = this.#term;
     this.#tellTrouble(null);
-    const epoch = `${this.#options.name.slice(-12)}-${this.#terms}`;
+    const epoch = this.#epoch;
     this.#outbox.lead((outbox) =>
       new Term(
         world,
@@ -391,6 +393,11 @@ export class Replica {
         this.#parts.makeUpkeep(world),
       )
     );
+  }
+
+  /** A short name of its latest term. */
+  get #epoch(): string {
+    return `${this.#options.name.slice(-12)}-${this.#terms}`;
   }
 
   #tellLeader(ledger: Ledger | null): void {

@@ -109,6 +109,7 @@ export class ReplicatedLog implements MessageLog {
       const { last } = missing;
       const first = Math.max(missing.first, this.#ledger.mark.prunedUpTo + 1);
       if (first > last || this.#isRecorded(first, last)) continue;
+      REPLICATION_LANDMARKS.deletionRecorded.pass();
       recordDeletion(this, { first, last });
       recorded.push({ first, last });
     }

@@ -32,6 +32,7 @@ import {
   type Bounds,
   call,
   type CheckpointKey,
+  failureOf,
   MissingFailure,
   StreamFailure,
   type Task,
@@ -245,8 +246,9 @@ export class StoreReader {
    * must be opened anew. */
   *verify(): Task<boolean> {
     const { index } = this.#ledger.mark;
+    const failure = yield* failureOf(this.#readBucket("latest"));
     // A takeover doesn't wait for the bucket unless the stream's end is missing.
-    if (index < this.#bounds.last) yield* this.#readBucket("latest");
+    if (failure !== null && index < this.#bounds.last) throw failure;
     const entry = index === 0 ? null : yield* this.stream.get(index);
     return entry === null || entry.term === this.#ledger.term;
   }

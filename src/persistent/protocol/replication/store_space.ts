@@ -12,6 +12,7 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
+import { REPLICATION_LANDMARKS } from "../landmarks.ts";
 import { emptyEntry, type Entry, snapshotEntry } from "./entries.ts";
 import type { EntryStream, StreamWorld } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";
@@ -273,6 +274,7 @@ export class StoreSpace {
   /** Deletes the entries before the oldest message that is needed, and those after the latest message. A
    * snapshot replaces them, with copies of the latest answers. */
   *#compact(): Task<void> {
+    REPLICATION_LANDMARKS.compacted.pass();
     const ledger = this.#ledger;
     const { index, lastSeq, prunedUpTo, time } = ledger.mark;
     const needed = yield* this.#stream.find((mark) => mark.lastSeq > prunedUpTo, index);

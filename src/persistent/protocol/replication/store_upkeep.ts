@@ -59,6 +59,7 @@ export class StoreUpkeep {
     const { first, last, holes } = yield* stream.bounds();
     if (last < index || last > ledger.mark.index || first > ledger.mark.index) return false;
     if (first > space.snapshotIndex || holes > (this.#holes ?? holes) && !space.isTight) {
+      REPLICATION_LANDMARKS.trimNoticed.pass();
       warn("entries have been deleted from the stream: storing the members again");
       log.requestSnapshot();
     }

@@ -17,6 +17,7 @@ import type { ConnectionEnd, RequestConnection } from "../simulated_connection.t
 import type { Cluster } from "./server_connection.ts";
 import { SimulatedReplica } from "./simulated_replica.ts";
 import { type Outage, SimulatedServers } from "./simulated_servers.ts";
+import { StreamOperator } from "./stream_operator.ts";
 import { TermWatch } from "./term_watch.ts";
 
 /** What the clocks show at the start: so much that none is ever set back below zero. */
@@ -106,6 +107,14 @@ export class ReplicatedCoordination implements Coordination {
       this.#failServer(this.#random.chance(0.5) ? "cut" : "stopped");
     });
     world.schedule(faults.powerCuts, () => this.#cutPower());
+    const { purges, trims, bucketLosses, snapshotRestores, sizeLimits } = faults;
+    if (purges + trims + bucketLosses + snapshotRestores + sizeLimits === 0) return;
+    const operator = new StreamOperator(world, this.#random, this.#cluster.servers.states, {
+      isIdle: () => this.#leader?.term?.isInTurn === false,
+      killAll: () => this.#processes.forEach((process) => process?.crashAfter(0)),
+    });
+    this.#watch.operator = operator;
+    operator.plan();
   }
 
   accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null {

@@ -8,9 +8,11 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import { Coordinator, type CoordinatorOptions } from "../../protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../../protocol/message_log.ts";
 import type { Request } from "../../protocol/messages.ts";
-import { EntryStream } from "../../protocol/replication/entry_stream.ts";
+import type { Mark } from "../../protocol/replication/entries.ts";
+import { EntryStream, type Following } from "../../protocol/replication/entry_stream.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
-import type { Task } from "../../protocol/replication/tasks.ts";
+import { StoreUpkeep } from "../../protocol/replication/store_upkeep.ts";
+import { StreamFailure, type Task } from "../../protocol/replication/tasks.ts";
 import type { PersistentBug } from "../persistent_bugs.ts";
 import { type PersistentMakers, REAL_PROTOCOLS } from "../persistent_simulation_options.ts";
 import type { SendCall, ServerCall } from "./replication_options.ts";
@@ -89,6 +91,49 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     caughtBy: "liveness",
     ...onServers({ moved: () => {} }),
   },
+  {
+    // right:  append the entry if the stream still has the one before
+    // here:   if the stream's last number is that of the one before, which a purge doesn't change
+    name: "purge-unnoticed",
+    explanation:
+      "the leader goes on appending to a stream that has been purged, so it acknowledges messages that " +
+      "the next leader can't deliver",
+    caughtBy: "order",
+    ...onServers({
+      between: (send) => (call, onOutcome) =>
+        send(call.type === "append" ? { ...call, needsPrevious: false } : call, onOutcome),
+    }),
+  },
+  {
+    // right:  a change of the members is in the bucket as well before it is acknowledged
+    // here:   it gets there with the next upkeep
+    name: "members-only-in-stream",
+    explanation:
+      "a registration is acknowledged when only the stream has it, so trimming the stream removes members",
+    caughtBy: "loss",
+    ...onServers({ replicaParts: { makeUpkeep: (world) => new LateUpkeep(world) } }),
+  },
+  {
+    // right:  record messages that the stream has lost, and let members skip them
+    // here:   take them for a failure of the servers
+    name: "trimmed-taken-for-failure",
+    explanation:
+      "the leader keeps asking for messages that were trimmed from the stream, so members get nothing more",
+    caughtBy: "liveness",
+    ...onServers({ replicaParts: { makeStream: (world) => new InsistentStream(world) } }),
+  },
+  {
+    // right:  a bucket or a coordinator that is ahead of the stream proves a restore, which is recorded
+    // here:   go on from the stream
+    name: "snapshot-restore-unrecorded",
+    explanation:
+      "a leader goes on from a restored stream without recording it, although the bucket is ahead, so " +
+      "members that were behind aren't told",
+    caughtBy: "loss",
+    ...onServers({
+      replicaParts: { salvage: (reader, term) => ({ ...reader.salvage(term), loss: null }) },
+    }),
+  },
 ];
 
 function onServers(
@@ -140,6 +185,27 @@ class CredulousStream extends EntryStream {
   // deno-lint-ignore require-yield
   protected override *skipDeleted(index: number): Task<number> {
     return index + 1;
+  }
+}
+
+/** Expects every message to be there. */
+class InsistentStream extends EntryStream {
+  override *messagesAfter(after: number, end: Mark): Task<Following> {
+    const following = yield* super.messagesAfter(after, end);
+    if (following.missing !== null) throw new StreamFailure("a message has been deleted");
+    return following;
+  }
+
+  // deno-lint-ignore require-yield
+  override *missingBefore(): Task<null> {
+    return null;
+  }
+}
+
+/** Doesn't keep a turn waiting for the bucket. */
+class LateUpkeep extends StoreUpkeep {
+  override *saveRoster(): Task<void> {
+    // That is the mistake.
   }
 }
 

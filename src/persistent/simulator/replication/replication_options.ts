@@ -70,6 +70,18 @@ export interface ReplicationFaults {
   readonly lagRate: number;
   /** The most that it lags by, and the longest that a call is held up. */
   readonly lagMaxMs: Millis;
+  /** How often an operator purges or deletes the stream. */
+  readonly purges: number;
+  /** How often the oldest entries are deleted, a single one is deleted or damaged, or another program
+   * publishes to the stream. */
+  readonly trims: number;
+  /** How often the bucket is deleted, emptied, or restored by itself. */
+  readonly bucketLosses: number;
+  /** How often the stream is restored from a snapshot of any earlier moment, mostly with the bucket of
+   * another one. */
+  readonly snapshotRestores: number;
+  /** How often the stream is at a size limit for a while. */
+  readonly sizeLimits: number;
 }
 
 /** Good servers on a good network. */
@@ -86,6 +98,11 @@ export const NO_REPLICATION_FAULTS: ReplicationFaults = Object.freeze({
   callLossRate: 0,
   lagRate: 0,
   lagMaxMs: 2000,
+  purges: 0,
+  trims: 0,
+  bucketLosses: 0,
+  snapshotRestores: 0,
+  sizeLimits: 0,
 });
 
 /** What really went wrong. */
@@ -112,6 +129,12 @@ export interface ReplicationFaultCounts {
   staleReads: number;
   /** Pings that found nobody, although the coordinator lived. */
   missedPings: number;
+  /** What an operator did to the stream and the bucket. */
+  purges: number;
+  trims: number;
+  bucketLosses: number;
+  snapshotRestores: number;
+  sizeLimits: number;
 }
 
 /** Nothing went wrong. */
@@ -120,5 +143,10 @@ export function noReplicationFaultCounts(): ReplicationFaultCounts {
     ...{ takeOvers: 0, deposed: 0, isolations: 0, serverCrashes: 0, serverCuts: 0, powerCuts: 0 },
     ...{ elections: 0, failedCalls: 0, lateAppends: 0, vainRefusals: 0, staleReads: 0 },
     missedPings: 0,
+    purges: 0,
+    trims: 0,
+    bucketLosses: 0,
+    snapshotRestores: 0,
+    sizeLimits: 0,
   };
 }

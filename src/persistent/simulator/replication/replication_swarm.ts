@@ -15,10 +15,15 @@ import { REQUEST_SIGNS } from "../simulated_requests.ts";
 import type { ReplicationFaults, SimulatedLimits } from "./replication_options.ts";
 
 /** Separate from the streams that the run itself uses, and that the rest of it is drawn from. */
-const STREAM = { kind: 7, run: 8 } as const;
+const STREAM = { kind: 7, run: 8, operator: 31 } as const;
 
 /** The share of a swarm's runs that have servers. */
 const REPLICATED_SHARE = 0.15;
+
+/** The share of those in which an operator may change the stream or the bucket. */
+const OPERATOR_SHARE = 0.4;
+
+type OperatorFault = "purges" | "trims" | "bucketLosses" | "snapshotRestores" | "sizeLimits";
 
 /** Whether the run of a seed has servers, unless options say. */
 export function isDrawnReplicated(seed: number): boolean {
@@ -35,6 +40,7 @@ export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
   const faults = {
     ...run.faults,
     ...drawFaults(random, isLong),
+    ...drawOperator(new Random([seed, STREAM.operator])),
     coordinatorCrashes: Math.min(run.faults.coordinatorCrashes, isLong ? 2 : Infinity),
     repeatRate: isLong && random.chance(0.7) ? 0 : run.faults.repeatRate,
     coordinatorSleeps: random.chance(0.6) ? 1 + random.below(isLong ? 1 : 3) : 0,
@@ -55,7 +61,19 @@ export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
   };
 }
 
-function drawFaults(random: Random, isLong: boolean): ReplicationFaults {
+function drawOperator(random: Random): Pick<ReplicationFaults, OperatorFault> {
+  const isActive = random.chance(OPERATOR_SHARE);
+  const some = (max: number) => isActive && random.chance(0.5) ? 1 + random.below(max) : 0;
+  return {
+    purges: some(2),
+    trims: some(4),
+    bucketLosses: some(2),
+    snapshotRestores: some(2),
+    sizeLimits: some(2),
+  };
+}
+
+function drawFaults(random: Random, isLong: boolean): Omit<ReplicationFaults, OperatorFault> {
   const isOn = (probability = 0.5) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const some = (max: number, probability?: number) => isOn(probability) ? 1 + random.below(max) : 0;

@@ -13,6 +13,7 @@ import type { Leader, Pong } from "../../protocol/replication/entries.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
 import { REPLICATION_LIMITS, type ReplicationLimits } from "../../protocol/replication/limits.ts";
 import { Replica, REPLICA_PARTS, type ReplicaParts } from "../../protocol/replication/replica.ts";
+import type { Salvage } from "../../protocol/replication/store_reader.ts";
 import type { Call } from "../../protocol/replication/tasks.ts";
 import { USUAL_SIGN_MS } from "../persistent_bounds.ts";
 import { limitsOf, type PersistentSimulationOptions } from "../persistent_simulation_options.ts";
@@ -66,6 +67,8 @@ export class SimulatedReplica implements TermProcess {
   /** The term that it has asked for last, and the one whose time it knows. */
   #asked: WatchedTerm | null = null;
   #heard: Heard | null = null;
+  /** What it has last made of the store. */
+  #salvage: Salvage | null = null;
   /** Those whose requests it has passed on, and those who wait for a leader. */
   readonly #passedOn = new Set<Asker>();
   readonly #waiting = new Set<Asker>();
@@ -119,6 +122,7 @@ export class SimulatedReplica implements TermProcess {
     const parts = { ...REPLICA_PARTS, ...world.options.makers!.replicaParts };
     return {
       ...parts,
+      salvage: (...words) => this.#salvage = parts.salvage(...words),
       makeClock: () => this.#clock = parts.makeClock(),
       makeCoordinator: (...words) => {
         const host = this.term!;
@@ -202,7 +206,13 @@ export class SimulatedReplica implements TermProcess {
     if (call.type !== "pause" && !this.step()) return;
     if (call.type === "append" && call.entry.leader !== null) {
       const time = this.#clock.read(this.now());
-      this.#asked = this.#watch.asked(call.entry.term, this.coordinator, time, this.#heard);
+      this.#asked = this.#watch.asked(
+        call.entry.term,
+        this.coordinator,
+        time,
+        this.#heard,
+        this.#salvage!,
+      );
     }
     const askedAt = this.now();
     this.#send(call, (outcome) => {

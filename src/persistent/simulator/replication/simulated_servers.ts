@@ -49,10 +49,10 @@ export interface StreamObserver {
 /** The servers. */
 export class SimulatedServers {
   readonly all: readonly Server[];
+  readonly states = new StreamStates();
   readonly #world: PersistentSimulation;
   readonly #random: Random;
   readonly #observer: StreamObserver;
-  readonly #states = new StreamStates();
   /** Null during an election, and without a majority. */
   #leader: Server | null;
   /** Counts the changes that end an election, or what a leader has under way. */
@@ -90,7 +90,7 @@ export class SimulatedServers {
     if (server.outage === "stopped" || this.isUnlucky()) this.#holdUp(server, arrived);
     else if (type === "locate") {
       const hasLeader = this.#leader !== null && server.outage !== "cut";
-      if (hasLeader) arrived.answer(read(this.#states.latest, arrived.call as Read));
+      if (hasLeader) arrived.answer(read(this.states.latest, arrived.call as Read));
     } else if (type === "get" || type === "bounds" || type === "getCheckpoint") {
       arrived.answer(this.#read(this.#stateFor(server), arrived.call as Read));
     } else this.#write(server, arrived as Arrived<Write>);
@@ -107,7 +107,7 @@ export class SimulatedServers {
   // --- reads
 
   #read(state: StoreState, call: Read): unknown {
-    if (state !== this.#states.latest) this.#world.counts.staleReads++;
+    if (state !== this.states.latest) this.#world.counts.staleReads++;
     return read(state, call);
   }
 
@@ -115,9 +115,9 @@ export class SimulatedServers {
   #stateFor(own: Server): StoreState {
     const { time: { nowMs }, options: { faults: { lagRate, lagMaxMs } } } = this.#world;
     const server = own.outage === "cut" ? own : this.#pick(this.#connected)!;
-    if (nowMs < server.behindUntil) return this.#states.at(server.behindSince);
+    if (nowMs < server.behindUntil) return this.states.at(server.behindSince);
     const isLagging = !this.#isHealed && lagRate > 0 && this.#random.chance(lagRate);
-    return this.#states.at(isLagging ? nowMs - this.#random.between(0, lagMaxMs) : nowMs);
+    return this.states.at(isLagging ? nowMs - this.#random.between(0, lagMaxMs) : nowMs);
   }
 
   // --- writes
@@ -133,7 +133,7 @@ export class SimulatedServers {
       counts.failedCommits++;
       return arrived.answer(new StreamFailure("the disk is full"));
     }
-    const verdict = this.#states.check(call);
+    const verdict = this.states.check(call);
     if (verdict !== true) return arrived.answer(verdict);
     const isChecked = call.type === "append" && !call.isUnconditional;
     if (isChecked && this.#underWay !== null) {
@@ -156,10 +156,10 @@ export class SimulatedServers {
 
   #apply({ call, hasFailed }: Arrived<Write>): unknown {
     const { time, counts } = this.#world;
-    const outcome = this.#states.write(call, time.nowMs);
+    const outcome = this.states.write(call, time.nowMs);
     if (call.type === "append" && outcome === true) {
       if (hasFailed) counts.lateAppends++;
-      this.#observer.stored({ ...call.entry, index: this.#states.latest.stream!.last });
+      this.#observer.stored({ ...call.entry, index: this.states.latest.stream!.last });
     }
     return outcome;
   }
@@ -181,8 +181,8 @@ export class SimulatedServers {
       this.#fail(server, "crashed", this.#random.between((nowMs + until) / 2, until));
     }
     if (options.faults.isSynced) return;
-    this.#states.loseAfter(this.#random.between(Math.max(0, nowMs - SYNC_INTERVAL_MS), nowMs));
-    this.#observer.lostAfter(this.#states.latest.stream?.last ?? 0);
+    this.states.loseAfter(this.#random.between(Math.max(0, nowMs - SYNC_INTERVAL_MS), nowMs));
+    this.#observer.lostAfter(this.states.latest.stream?.last ?? 0);
   }
 
   /** Writes fail until then. */

@@ -7,7 +7,8 @@
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { PersistentEvent, TermRecord } from "../../history/persistent_history.ts";
-import type { Entry } from "../../protocol/replication/entries.ts";
+import { type Entry, type Mark, markOf } from "../../protocol/replication/entries.ts";
+import type { Salvage } from "../../protocol/replication/store_reader.ts";
 import type { PersistentSimulation } from "../persistent_simulation.ts";
 import type { StreamObserver } from "./simulated_servers.ts";
 
@@ -22,6 +23,15 @@ export interface WatchedTerm {
   isActing: boolean;
   /** What counts once an entry has it. */
   granted: Granted[];
+  /** What it goes on from. */
+  readonly salvage: Salvage;
+}
+
+/** An entry that was stored, and the latest change that the store had with it. */
+interface Step {
+  readonly mark: Mark;
+  readonly term: string;
+  readonly last: PersistentEvent | null;
 }
 
 /** The term whose time a coordinator has heard, and how long that took. */
@@ -36,6 +46,17 @@ interface Granted {
   readonly isIn: (entry: Entry) => boolean;
 }
 
+/** What the watch needs of an operator. */
+export interface OperatorWatch {
+  /** Whether the operator has deleted the stream's end or restored it since the latest entry. */
+  readonly hasCutEnd: boolean;
+  /** Whether the bucket shows that the store was further than this. */
+  isBucketAhead(mark: Mark): boolean;
+  /** The store has gone back to a state, which may lack some of its messages. */
+  restored(lastSeq: number): void;
+  stored(entry: Entry): void;
+}
+
 /** Watches all terms of a run. */
 export class TermWatch implements StreamObserver {
   readonly #world: PersistentSimulation;
@@ -44,6 +65,11 @@ export class TermWatch implements StreamObserver {
   readonly #stored: { readonly term: WatchedTerm; readonly storedAt: Millis }[] = [];
   /** What each entry has made count. */
   readonly #events: PersistentEvent[][] = [];
+  /** Of all timelines. Only kept if an operator may act. */
+  readonly #steps: Step[] = [];
+  #last: PersistentEvent | null = null;
+  /** Is told of each entry. */
+  operator: OperatorWatch | null = null;
 
   constructor(world: PersistentSimulation) {
     this.#world = world;
@@ -64,9 +90,24 @@ export class TermWatch implements StreamObserver {
   }
 
   /** A coordinator asks for a term, at this time of the group. */
-  asked(name: string, leader: number, time: Millis, heard: Heard | null): WatchedTerm {
+  asked(
+    name: string,
+    leader: number,
+    time: Millis,
+    heard: Heard | null,
+    salvage: Salvage,
+  ): WatchedTerm {
     const aheadMs = time - this.#world.time.nowMs;
-    const term = { name, leader, aheadMs, heard, answered: null, isActing: false, granted: [] };
+    const term = {
+      name,
+      leader,
+      aheadMs,
+      heard,
+      answered: null,
+      isActing: false,
+      granted: [],
+      salvage,
+    };
     return this.#asked.getOrInsert(name, term);
   }
 
@@ -84,11 +125,31 @@ export class TermWatch implements StreamObserver {
       if (this.current !== undefined) counts.takeOvers++;
       if (this.current?.isActing) counts.deposed++;
       this.#stored.push({ term, storedAt: time.nowMs });
+      if (this.operator?.hasCutEnd) this.#wentBack(term.salvage, this.operator);
     }
     const events = term.granted.filter(({ isIn }) => isIn(entry)).map(({ event }) => event);
     term.granted = term.granted.filter(({ event }) => !events.includes(event));
     for (const event of events) this.#world.redo(event);
     this.#events.push(events);
+    if (this.operator === null) return;
+    this.#last = events.at(-1) ?? this.#last;
+    this.#steps.push({ mark: markOf(entry), term: entry.term, last: this.#last });
+    this.operator.stored(entry);
+  }
+
+  /** Only the next term shows how far back an operator has set the store, since a coordinator may still
+   * know what the stream has lost. Without such an act, the checkers excuse no loss. */
+  #wentBack({ state, loss }: Salvage, operator: OperatorWatch): void {
+    const step = this.#steps.findLast(({ mark, term }) =>
+      term === state.term && mark.answered === state.answered && mark.time <= state.time
+    );
+    const last = step?.last ?? null;
+    if (last === this.#last && loss === null) return;
+    const isRecorded = loss !== null || operator.isBucketAhead(state);
+    this.#last = { event: "restored", last, isRecorded };
+    this.#world.observe(this.#last);
+    this.#world.spans.note("restore", null);
+    operator.restored(state.lastSeq);
   }
 
   lostAfter(index: number): void {

@@ -1,0 +1,239 @@
+/**
+ * The operator of a replicated store's servers: purges, trims, deletes and restores the stream and the
+ * bucket, and limits the stream's size, while coordinators run or after killing them all.
+ *
+ * The roster is stored twice. If both copies are destroyed, and the coordinators as well, no protocol can
+ * keep its promises. So the operator leaves one copy alone while the other has yet to be repaired.
+ *
+ * @module
+ */
+
+import type { Millis } from "../../../core/protocol/process.ts";
+import type { Random } from "../../../core/protocol/random.ts";
+import { type Entry, isLater, type Mark, markOf } from "../../protocol/replication/entries.ts";
+import type { StoredCheckpoint } from "../../protocol/replication/tasks.ts";
+import type { PersistentSimulation } from "../persistent_simulation.ts";
+import {
+  entryAt,
+  read,
+  type StoreState,
+  type StreamState,
+  type StreamStates,
+} from "./stream_states.ts";
+import type { OperatorWatch } from "./term_watch.ts";
+
+/** The share of acts after which all coordinators are killed. */
+const KILL_SHARE = 0.4;
+
+/** A size limit leaves at most this much room. */
+const ROOM_MAX_BYTES = 2000;
+
+/** The coordinators, as the operator sees them. */
+export interface OperatedCoordinators {
+  /** Whether one leads, and has answered all that it has stored. */
+  isIdle(): boolean;
+  killAll(): void;
+}
+
+/** The operator. */
+export class StreamOperator implements OperatorWatch {
+  hasCutEnd = false;
+  readonly #world: PersistentSimulation;
+  readonly #random: Random;
+  readonly #states: StreamStates;
+  readonly #coordinators: OperatedCoordinators;
+  /** The latest entry that has a change of a member or an answer. */
+  #changed: Mark | null = null;
+  /** What is done once the next entry is stored. */
+  #followUp: (() => void) | null = null;
+
+  constructor(
+    world: PersistentSimulation,
+    random: Random,
+    states: StreamStates,
+    coordinators: OperatedCoordinators,
+  ) {
+    this.#world = world;
+    this.#random = random;
+    this.#states = states;
+    this.#coordinators = coordinators;
+  }
+
+  /** Schedules the acts of a run. */
+  plan(): void {
+    const world = this.#world;
+    const { time, options: { faults, faultPeriodMs } } = world;
+    world.schedule(faults.purges, () => this.#purge());
+    world.schedule(faults.trims, () => this.#trim());
+    world.schedule(faults.bucketLosses, () => this.#loseBucket());
+    world.schedule(faults.sizeLimits, () => this.#limitSize());
+    for (let i = 0; i < faults.snapshotRestores; i++) {
+      const at = this.#random.between(0, faultPeriodMs);
+      const saved: Partial<Record<"stream" | "bucket", StoreState>> = {};
+      for (const part of ["stream", "bucket"] as const) {
+        time.at(this.#random.between(0, at), () => saved[part] = this.#states.latest);
+      }
+      time.at(at, () => this.#restore(saved.stream!.stream, saved.bucket!.bucket));
+    }
+  }
+
+  // --- OperatorWatch
+
+  stored(entry: Entry): void {
+    this.hasCutEnd = false;
+    const { members, removed, answers, messages, store } = entry;
+    const isRequest = answers.length > messages.length;
+    const isOffline = members.some(({ state }) => state === "offline");
+    if (isRequest || isOffline || removed.length > 0 || store !== null) {
+      this.#changed = markOf(entry);
+    }
+    const followUp = this.#followUp;
+    this.#followUp = null;
+    if (followUp !== null && this.#now < this.#world.options.faultPeriodMs) followUp();
+  }
+
+  isBucketAhead(mark: Mark): boolean {
+    const latest = this.#latestInBucket;
+    return this.#world.counts.failedCalls === 0 && latest !== null && latest.time > mark.time;
+  }
+
+  restored(lastSeq: number): void {
+    let first = 1;
+    for (const { messages } of entriesOf(this.#states.latest.stream!)) {
+      if (messages.length === 0) continue;
+      this.#tellDeleted(first, messages[0]!.seq - 1);
+      first = messages.at(-1)!.seq + 1;
+    }
+    this.#tellDeleted(first, lastSeq);
+  }
+
+  // --- acts
+
+  #purge(): void {
+    const stream = this.#damageableStream;
+    if (stream === null) return;
+    this.#world.counts.purges++;
+    this.#remove(stream, stream.first, stream.last);
+    if (this.#random.chance(0.7)) this.#states.purge(Infinity, this.#now);
+    else this.#replace({ stream: null });
+    if (this.#random.chance(0.5)) return this.#mayKill();
+    // What is acknowledged next must not depend on anything but the stream.
+    this.#followUp = () => {
+      this.#replace({ bucket: {} });
+      this.#coordinators.killAll();
+    };
+  }
+
+  #trim(): void {
+    const stream = this.#damageableStream;
+    if (stream === null) return;
+    this.#world.counts.trims++;
+    const index = stream.first + this.#random.below(stream.last - stream.first + 1);
+    const kind = this.#random.below(5);
+    if (kind === 0) this.#states.publish("foreign", this.#now);
+    else if (kind <= 2) {
+      this.#remove(stream, stream.first, index - 1);
+      this.#states.purge(index, this.#now);
+    } else {
+      this.#remove(stream, index, index);
+      // No append notices a damaged entry, so it is one that was acknowledged some time ago.
+      if (kind === 3 || index === stream.last) this.#states.delete(index, this.#now);
+      else this.#replace({ stream: { ...stream, slots: stream.slots.with(index - 1, "damaged") } });
+    }
+    this.#mayKill();
+  }
+
+  #loseBucket(): void {
+    if (this.hasCutEnd || !isWhole(this.#states.latest.stream)) return;
+    this.#world.counts.bucketLosses++;
+    const older = this.#states.at(this.#random.between(0, this.#now)).bucket;
+    this.#replace({ bucket: [null, {}, older][this.#random.below(3)] ?? null });
+    this.#mayKill();
+  }
+
+  #restore(stream: StreamState | null, bucket: StoreState["bucket"]): void {
+    if (this.hasCutEnd || stream === null || !isWhole(stream)) return;
+    this.#world.counts.snapshotRestores++;
+    this.hasCutEnd = true;
+    this.#replace({ stream: { ...stream, isRestored: this.#random.chance(0.2) } });
+    if (this.#random.chance(0.7)) this.#replace({ bucket });
+    this.#mayKill();
+  }
+
+  #limitSize(): void {
+    const world = this.#world;
+    world.counts.sizeLimits++;
+    const bytes = this.#states.usedBytes + this.#random.below(ROOM_MAX_BYTES);
+    this.#states.limit = { bytes, isExact: this.#random.chance(0.5) };
+    world.time.at(world.endOf(world.options.faultPeriodMs), () => this.#states.limit = null);
+  }
+
+  // --- parts of acts
+
+  get #now(): Millis {
+    return this.#world.time.nowMs;
+  }
+
+  get #latestInBucket(): Mark | null {
+    const state = this.#states.latest;
+    if (state.bucket === null) return null;
+    const stored = read(state, { type: "getCheckpoint", key: "latest" }) as StoredCheckpoint | null;
+    return stored?.checkpoint ?? null;
+  }
+
+  /** The stream, if it has entries, and the bucket has the roster or the leader has had every chance to
+   * put it there. */
+  get #damageableStream(): StreamState | null {
+    const { stream } = this.#states.latest;
+    const latest = this.#latestInBucket;
+    if (this.hasCutEnd || stream === null || stream.first > stream.last) return null;
+    if (latest === null || this.#changed === null) return null;
+    const { failedCalls, staleReads, bucketLosses, snapshotRestores } = this.#world.counts;
+    const wasEasy = failedCalls + staleReads + bucketLosses + snapshotRestores === 0;
+    const isSaved = !isLater(this.#changed, latest) && latest.index <= stream.last;
+    return isSaved || wasEasy && this.#coordinators.isIdle() ? stream : null;
+  }
+
+  /** Tells the checkers of entries that are about to be lost. */
+  #remove(stream: StreamState, first: number, last: number): void {
+    for (const { index, messages } of entriesOf(stream)) {
+      if (index < first || index > last || messages.length === 0) continue;
+      this.#tellDeleted(messages[0]!.seq, messages.at(-1)!.seq);
+    }
+    this.hasCutEnd ||= entriesOf(stream).every(({ index }) => index <= last);
+    this.#world.spans.note("deletion", null);
+  }
+
+  #tellDeleted(first: number, last: number): void {
+    if (first <= last) this.#world.observe({ event: "deleted", first, last });
+  }
+
+  /** A stream that is deleted or restored is replaced on all servers, so none answers from before. */
+  #replace(parts: Partial<StoreState>): void {
+    this.#states.change(parts, this.#now);
+    this.#states.forgetPast();
+  }
+
+  #mayKill(): void {
+    if (this.#random.chance(KILL_SHARE)) this.#coordinators.killAll();
+  }
+}
+
+function entriesOf(stream: StreamState): Entry[] {
+  const entries: Entry[] = [];
+  for (let index = stream.first; index <= stream.last; index++) {
+    const entry = entryAt(stream, index);
+    if (typeof entry === "object" && entry !== null) entries.push(entry);
+  }
+  return entries;
+}
+
+/** Whether a stream has a snapshot entry, and all entries after it. */
+function isWhole(stream: StreamState | null): boolean {
+  for (let index = stream?.last ?? 0; index > 0; index--) {
+    const entry = entryAt(stream!, index);
+    if (entry === null || entry === "damaged") return false;
+    if (entry !== "foreign" && entry.isSnapshot) return true;
+  }
+  return false;
+}
