@@ -47,6 +47,11 @@ function checkSequence(
       for (const { sender, request, seq } of kept) seqOf.set(`${sender} ${request}`, seq);
       last = kept.at(-1) ?? { seq: 0, at: -Infinity };
     }
+    if (event.event === "deleted" && event.hasLostAnswers) {
+      for (const [key, seq] of seqOf) {
+        if (event.first <= seq && seq <= event.last) seqOf.delete(key);
+      }
+    }
     if (event.event !== "stored") continue;
     const { seq, at, handledAt, sender, request } = event;
     const key = `${sender} ${request}`;

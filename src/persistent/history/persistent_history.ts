@@ -67,6 +67,8 @@ export interface Deleted {
   readonly event: "deleted";
   readonly first: number;
   readonly last: number;
+  /** The answers to their requests are gone too, so a request that is repeated may be stored again. */
+  readonly hasLostAnswers?: boolean;
 }
 
 /** The coordinator repaired a membership after a restore, when the process with this log asked to come

@@ -14,9 +14,13 @@ import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Acknowledgement, ServerView } from "../../wire/persistent_messages.ts";
 import type { JetStream } from "./jet_stream.ts";
+import type { Room } from "./server_room.ts";
 
 /** How long a monitoring endpoint may take. */
 const ANSWER_MS: Millis = 1000;
+
+/** What stays free on each server, for the writes of others since it was last asked. */
+const MARGIN_BYTES = 64 * 1024;
 
 /** The stream's leader hears from the others every second. */
 const AWAY_NANOSECONDS = 3e9;
@@ -29,7 +33,8 @@ interface Varz {
   /** The number of other servers that it has routes to. */
   readonly remotes?: number;
   readonly jetstream?: {
-    readonly config?: { readonly sync_always?: boolean };
+    readonly config?: { readonly sync_always?: boolean; readonly max_storage?: number };
+    readonly stats?: { readonly storage?: number };
     /** Counts the servers with JetStream: also absent ones, and those of other clusters. */
     readonly meta?: { readonly cluster_size?: number };
   };
@@ -152,6 +157,21 @@ function canSync(version: string): boolean {
 }
 
 /** The answers of the servers in the cluster of `server`, by their names. */
+/** How much more can be stored below the limits that `server_room.ts` describes. */
+export async function findRoom(jetStream: JetStream, monitors: readonly Address[]): Promise<Room> {
+  const { leader = "", replicas = [] } = (await jetStream.describe())?.cluster ?? {};
+  if (replicas.length === 0) {
+    const bytes = await jetStream.admin.accountRoom();
+    return { bytes, refusal: "resource limits exceeded for account" };
+  }
+  const answers = await askMonitors(jetStream.server, monitors);
+  const free = [leader, ...replicas.map(({ name }) => name)].map((name) => {
+    const { config, stats } = answers.get(name)?.jetstream ?? {};
+    return (config?.max_storage || Infinity) - (stats?.storage ?? 0);
+  });
+  return { bytes: Math.min(...free) - MARGIN_BYTES, refusal: "insufficient resources" };
+}
+
 async function askMonitors(
   server: ServerInfo | undefined,
   monitors: readonly Address[],

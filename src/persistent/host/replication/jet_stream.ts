@@ -37,6 +37,7 @@ import {
 } from "../../wire/stored_data.ts";
 import { NatsLink, type NatsPlace } from "./nats_connection.ts";
 import { codeOf, explain, isFull, Unusable } from "./nats_errors.ts";
+import { ServerRoom } from "./server_room.ts";
 import { isOptionalSubject, StreamAdmin } from "./stream_admin.ts";
 import { entrySubject } from "./stream_config.ts";
 
@@ -59,6 +60,7 @@ const WRITES: ReadonlySet<Call["type"]> = new Set(["append", "purge", "delete", 
 /** A connection to the servers, which moves to another one when its own fails. */
 export class JetStream {
   readonly admin: StreamAdmin;
+  readonly room = new ServerRoom();
   /** Called whenever {@linkcode problem} may have changed. */
   onProblem: () => void = () => {};
   readonly #place: NatsPlace;
@@ -68,6 +70,12 @@ export class JetStream {
   readonly #manager: JetStreamManager;
   readonly #bucket: KV;
   readonly #subject: string;
+  /** The term of the latest append, and what that was when the stream was last deleted. */
+  #term: string | null = null;
+  #fencedTerm: string | null = null;
+  /** How far the server's count is ahead of the stream's last number: 2.10.27 also counts publications
+   * that an account's limit has refused. */
+  #skew = 0;
   /** Ends calls that are under way. */
   readonly #cancels = new Set<(outcome: StreamFailure) => void>();
 
@@ -103,6 +111,11 @@ export class JetStream {
     this.admin = new StreamAdmin(place, link.connection, client, manager, () => this.onProblem());
     this.#subject = entrySubject(place.name);
     this.#forbidden.promise.catch(() => {}); // It may not be awaited.
+    this.#connection.subscribe(`$JS.EVENT.ADVISORY.STREAM.DELETED.${place.name}`, {
+      callback: (error) => {
+        if (error === null) this.#fencedTerm = this.#term;
+      },
+    });
     void this.#followConnection();
   }
 
@@ -169,6 +182,7 @@ export class JetStream {
   }
 
   #failureOf({ type }: Call, error: unknown): StreamFailure {
+    if (error instanceof StreamFailure) return error;
     if (codeOf(error) === JetStreamApiCodes.StreamNotFound) {
       const part = type === "getCheckpoint" || type === "putCheckpoint" ? "bucket" : "stream";
       return new MissingFailure(`the ${part} ${this.#place.name} has been deleted`);
@@ -200,18 +214,8 @@ export class JetStream {
   async #ask(call: Exclude<Call, { readonly type: "pause" }>): Promise<unknown> {
     const { name } = this.#place;
     switch (call.type) {
-      case "append": {
-        // Without Nats-Msg-Id: 2.10 calls a repetition a duplicate while the first is only proposed.
-        const lastSequence = call.entry.index - 1;
-        // A purge keeps the stream's last number, but not that of the subject.
-        const expect = call.needsPrevious
-          ? { lastSequence, lastSubjectSequence: lastSequence }
-          : { lastSequence };
-        const data = encodeEntry(call.entry);
-        if (this.admin.mayOverflow) await this.admin.refuseOverflow(call.entry.index, data.length);
-        const { seq } = await this.#client.publish(this.#subject, data, { expect });
-        return seq === call.entry.index;
-      }
+      case "append":
+        return await this.#append(call.entry, call.needsPrevious ?? false);
       case "get": {
         this.admin.requireReadable();
         const stored = await this.#manager.direct.getMessage(name, { seq: call.index });
@@ -241,7 +245,9 @@ export class JetStream {
         const { key = "checkpoint", checkpoint, revision } = call;
         const stored = revision === 0 ? await this.#readKey(key) : { revision };
         if (stored.checkpoint !== undefined) return false;
-        await this.#bucket.put(key, encodePlain(checkpoint), { previousSeq: stored.revision ?? 0 });
+        const data = encodePlain(checkpoint);
+        if (!this.room.take(data.length)) await this.room.require(data.length);
+        await this.#bucket.put(key, data, { previousSeq: stored.revision ?? 0 });
         return true;
       }
       case "create":
@@ -250,6 +256,45 @@ export class JetStream {
       case "ping":
         return await this.#ping(call.name);
     }
+  }
+
+  async #append(entry: Entry, needsPrevious: boolean): Promise<boolean> {
+    const data = encodeEntry(entry);
+    const last = entry.index - 1;
+    if (this.admin.mayOverflow) await this.admin.refuseOverflow(entry.index, data.length);
+    if (!this.room.take(data.length)) await this.room.require(data.length);
+    this.#term = entry.term;
+    this.#refuseFenced();
+    // Without Nats-Msg-Id: 2.10 calls a repetition a duplicate while the first is only proposed.
+    // A purge keeps the stream's last number, but not that of the subject.
+    const publish = (lastSequence: number) =>
+      this.#client.publish(this.#subject, data, {
+        expect: needsPrevious ? { lastSequence, lastSubjectSequence: last } : { lastSequence },
+      });
+    const expected = needsPrevious ? last + this.#skew : last;
+    let seq: number;
+    try {
+      ({ seq } = await publish(expected));
+    } catch (error) {
+      const counted = Number(/wrong last sequence: (\d+)/.exec((error as Error).message)?.[1]);
+      if (!(counted >= last) || counted === expected || !await this.#endsAt(last)) throw error;
+      this.#skew = counted - last;
+      ({ seq } = await publish(counted));
+    }
+    this.#refuseFenced();
+    return seq === entry.index;
+  }
+
+  /** Whether the stream is on one server, which says that it ends at this index. */
+  async #endsAt(index: number): Promise<boolean> {
+    const { config, state } = await this.#manager.streams.info(this.#place.name);
+    return config.num_replicas === 1 && state.last_seq === index;
+  }
+
+  /** A term ends with its stream. A restored one may end just where a replaced leader expects it to. */
+  #refuseFenced(): void {
+    if (this.#term !== this.#fencedTerm) return;
+    throw new MissingFailure(`the stream ${this.#place.name} has been deleted`);
   }
 
   /** A key that was deleted or overwritten has a revision, but no checkpoint. */
@@ -304,7 +349,7 @@ function entryOf({ seq, data, header }: StoredMsg): Entry | Unreadable {
   } catch {
     // The header tells whether it ever was an entry.
   }
-  return header.get(INDEX_HEADER) === `${seq - 1}` ? "damaged" : "foreign";
+  return header.has(INDEX_HEADER) ? "damaged" : "foreign";
 }
 
 function boundsOf({ created, state }: StreamInfo): Bounds {

@@ -49,7 +49,8 @@ export function explain(error: unknown): string {
     error instanceof errors.RequestError && error.isNoResponders() ||
     /temporarily unavailable/.test(message);
   if (isLeaderless) {
-    return "the servers have no leader for the stream: half of them are away, or it was deleted";
+    return "the servers have no leader for the stream: half of them are away, " +
+      "or beyond their max_file_store, or it was deleted";
   }
   if (/resource limits exceeded for account/.test(message)) {
     return "the servers are full for this account: raise its JetStream limit (max_file)";

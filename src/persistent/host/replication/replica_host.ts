@@ -30,7 +30,7 @@ import type {
 import { MachineClock, readBoot } from "../machine_time.ts";
 import type { JetStream } from "./jet_stream.ts";
 import { relay } from "./relay.ts";
-import { findAcknowledgement, isUncertain } from "./acknowledgement.ts";
+import { findAcknowledgement, findRoom, isUncertain } from "./acknowledgement.ts";
 
 /** How long a client is kept waiting for a leader: less than it waits for an answer. */
 const LEADER_MS: Millis = 1500;
@@ -113,6 +113,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     const seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
     this.#advertised = advertise(this.address);
     const options = { ...PUSHING, tdMs, name, seed, address: this.#advertised };
+    jetStream.room.ask = () => findRoom(jetStream, this.#options.monitors);
     jetStream.answerPings(name, () => replica.pinged(this.#clock.now()));
     const replica = this.#replica = new Replica(options, this, this.#clock.now());
     this.#clock.follow(null, ({ at }, aheadMs) => replica.clockSetAhead(aheadMs, at));
@@ -282,6 +283,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
       try {
         const acknowledgement = await findAcknowledgement(jetStream, monitors);
         this.#checkAddress();
+        await jetStream.room.refresh();
         // A server that has just ended is still counted for some seconds.
         doubts = isUncertain(acknowledgement) ? doubts + 1 : 0;
         const isNews = acknowledgement.means !== this.#acknowledgement.means ||

@@ -139,6 +139,14 @@ export class StreamAdmin {
     });
   }
 
+  /** How much more the account may store in streams on one server; Infinity if that isn't known. */
+  async accountRoom(): Promise<number> {
+    const account = await optional(() => this.#manager.getAccountInfo());
+    if (account === null) return Infinity;
+    const { limits, storage } = account.tiers?.R1 ?? account;
+    return limits.max_storage > 0 ? limits.max_storage - storage : Infinity;
+  }
+
   /** Looks up both parts, and refuses those that aren't this group's. Their settings may be unsafe. */
   async inspect(): Promise<Parts> {
     const [stream, bucket] = await Promise.all([this.#info("stream"), this.#info("bucket")]);

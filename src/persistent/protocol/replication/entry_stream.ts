@@ -51,7 +51,7 @@ export class EntryStream {
   #holes = 0;
   /** The latest entry that this coordinator has deleted singly. */
   #deletedUpTo = 0;
-  /** The indexes at which another program's messages were found. */
+  /** The indexes of another program's messages, and those that a refused append may have used up. */
   readonly #foreign = new Set<number>();
   /** Null unless the stream didn't exist when its bounds were last asked for. */
   #missing: MissingFailure | null = null;
@@ -86,8 +86,10 @@ export class EntryStream {
     const needsPrevious = entry.leader === null && entry.index - 1 > this.#deletedUpTo;
     for (let isInDoubt = false;; isInDoubt = true) {
       const outcome = yield* attempt("append", { entry, needsPrevious });
+      if (outcome instanceof MissingFailure) throw outcome;
       if (outcome instanceof FullFailure) {
         if (isInDoubt) return false;
+        this.#foreign.add(entry.index);
         throw outcome;
       }
       if (typeof outcome === "boolean" && (outcome || !isInDoubt)) return outcome;
@@ -156,7 +158,7 @@ export class EntryStream {
     return (yield* call("locate", { index })) ?? index + 1;
   }
 
-  /** Whether all from `from` to `last` has been read, and found to be another program's. */
+  /** Whether all indexes from `from` to `last` are known never to have had an entry. */
   isForeign(from: number, last: number): boolean {
     while (from <= last && this.#foreign.has(from)) from++;
     return from > last;
@@ -241,6 +243,7 @@ export class EntryStream {
 
   /** Remembers the mark of an entry that is in the stream. */
   note(entry: Entry): Entry {
+    if (this.#foreign.size > 0) this.#foreign.delete(entry.index);
     if (this.#marks.length >= this.#world.limits.marksKept) {
       this.#marks = this.#marks.filter((_, i) => i % 2 === 0);
     }

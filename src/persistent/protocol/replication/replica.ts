@@ -320,8 +320,9 @@ export class Replica {
   }
 
   /** The previous leader knows most, so it gets the first chance to repair a store without loss. */
-  #mustWait({ state, loss }: Salvage): boolean {
-    if (loss === null) this.#damagedSince = null;
+  #mustWait({ state, loss, problems }: Salvage): boolean {
+    const isUnknown = state.store === "" && problems.length > 0;
+    if (loss === null && !isUnknown) this.#damagedSince = null;
     else if (state.term !== this.#ledTerm) {
       this.#damagedSince ??= this.#now;
       if (this.#now - this.#damagedSince < this.#world.limits.silenceMs) return true;

@@ -14,7 +14,7 @@ import { LoadedMessages } from "../loaded_messages.ts";
 import type { MemberRecord, MessageLog } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
 import { type Deletion, recordDeletion, type StoreHistory } from "../store_history.ts";
-import { type Entry, snapshotEntry } from "./entries.ts";
+import type { Entry } from "./entries.ts";
 import type { EntryStream } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";
 import { OpenBatch } from "./open_batch.ts";
@@ -46,7 +46,8 @@ export class ReplicatedLog implements MessageLog {
   #answersBefore: Millis = 0;
   /** Messages that were found missing, and that the history doesn't have yet. */
   #missing: Deletion[] = [];
-  #needsSnapshot = false;
+  /** Null unless a snapshot entry is due. */
+  #snapshotCopiesBefore: number | null = null;
 
   /** For the term that the ledger's latest entry has begun. */
   constructor(ledger: Ledger, stream: EntryStream, space: StoreSpace, entryBytes: number) {
@@ -91,14 +92,17 @@ export class ReplicatedLog implements MessageLog {
 
   /** Whether there is something to write that no input has caused. */
   get isDue(): boolean {
-    return this.#needsSnapshot || this.#missing.length > 0 || this.#space.isCheckDue;
+    return this.#snapshotCopiesBefore !== null || this.#missing.length > 0 ||
+      this.#space.isCheckDue;
   }
 
   // --- writing
 
-  /** The next write ends with a snapshot entry. */
-  requestSnapshot(): void {
-    this.#needsSnapshot = true;
+  /** The next write ends with a snapshot entry.
+   *
+   * @param copiesBefore It gets copies of the latest answers in the entries before this one. */
+  requestSnapshot(copiesBefore = 0): void {
+    this.#snapshotCopiesBefore = Math.max(copiesBefore, this.#snapshotCopiesBefore ?? 0);
   }
 
   /** Records the messages that were found missing, and returns them. Only during a turn: between two,
@@ -162,9 +166,11 @@ export class ReplicatedLog implements MessageLog {
       this.#batch = new OpenBatch(this.#entryBytes);
       for (const entry of entries) yield* this.#space.append(entry);
     }
-    if (!this.#needsSnapshot) return;
-    yield* this.#space.append(snapshotEntry(this.#ledger.state, this.#term, time));
-    this.#needsSnapshot = false;
+    const copyBefore = this.#snapshotCopiesBefore;
+    if (copyBefore === null) return;
+    this.#snapshotCopiesBefore = null;
+    const sources = this.#ledger.recent.filter(({ index }) => index < copyBefore);
+    yield* this.#space.appendSnapshot(sources, this.#entryBytes);
   }
 
   commit(): void {

@@ -246,9 +246,14 @@ export class StoreReader {
    * must be opened anew. */
   *verify(): Task<boolean> {
     const { index } = this.#ledger.mark;
+    const known = this.#bucket.get("latest");
     const failure = yield* failureOf(this.#readBucket("latest"));
     // A takeover doesn't wait for the bucket unless the stream's end is missing.
     if (failure !== null && index < this.#bounds.last) throw failure;
+    const latest = this.#bucket.get("latest");
+    // A server that lags may have hidden the checkpoint that fills a gap.
+    const isNews = latest !== undefined && (known === undefined || isLater(latest, known));
+    if (isNews && !this.#ledger.isComplete) return false;
     const entry = index === 0 ? null : yield* this.stream.get(index);
     return entry === null || entry.term === this.#ledger.term;
   }

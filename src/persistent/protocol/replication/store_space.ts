@@ -150,6 +150,13 @@ export class StoreSpace {
     }
   }
 
+  /** Appends a snapshot entry, with copies of the latest answers of some entries. */
+  *appendSnapshot(sources: readonly Entry[], maxBytes: number): Task<void> {
+    const { state } = this.#ledger;
+    const answers = sources.map((entry) => ({ ...entry, messages: [] }));
+    yield* this.append(withCopies(snapshotEntry(state, state.term, state.time), answers, maxBytes));
+  }
+
   *#append(contents: Entry): Task<void> {
     const entry = { ...contents, rosterIndex: this.#ledger.rosterIndex };
     if (!(yield* this.#stream.append(entry))) throw new Superseded("an entry was refused");
@@ -250,12 +257,13 @@ export class StoreSpace {
     // The messages' entry, and the one that follows here, take some space of their own.
     yield* this.#pad(this.#reservedBytes + bytes + 2 * ENTRY_BYTES);
     const probes = [...this.#reserve!.keys()].filter((one) => one > index);
+    // A server that is beyond its limit refuses this one.
+    yield* this.#append(this.#emptyEntry());
+    yield* this.#stream.delete(probes);
     for (const probe of probes) {
       this.#reservedBytes -= this.#reserve!.get(probe)!;
       this.#reserve!.delete(probe);
     }
-    yield* this.#stream.delete(probes);
-    yield* this.#append({ ...this.#emptyEntry(), reserve: [...this.#reserve!.keys()] });
   }
 
   /** Returns whether there was a reserve. */
@@ -276,7 +284,7 @@ export class StoreSpace {
   *#compact(): Task<void> {
     REPLICATION_LANDMARKS.compacted.pass();
     const ledger = this.#ledger;
-    const { index, lastSeq, prunedUpTo, time } = ledger.mark;
+    const { index, lastSeq, prunedUpTo } = ledger.mark;
     const needed = yield* this.#stream.find((mark) => mark.lastSeq > prunedUpTo, index);
     const unneeded: number[] = [];
     let from = yield* this.#stream.find((mark) => mark.lastSeq >= lastSeq, index);
@@ -289,11 +297,8 @@ export class StoreSpace {
       }
       from = (entries.at(-1)?.index ?? index) + 1;
     }
-    const sources = ledger.recent
-      .filter((entry) => entry.index < needed || entry.messages.length === 0)
-      .map((entry) => ({ ...entry, messages: [] }));
-    const snapshot = snapshotEntry(ledger.state, ledger.term, time);
-    yield* this.append(withCopies(snapshot, sources, this.#world.limits.reserveBytes / 4));
+    const sources = ledger.recent.filter((one) => one.index < needed || one.messages.length === 0);
+    yield* this.appendSnapshot(sources, this.#world.limits.reserveBytes / 4);
     yield* call("purge", { before: needed });
     yield* this.#stream.delete(unneeded);
     this.check(needed);

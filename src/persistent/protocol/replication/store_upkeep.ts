@@ -61,7 +61,7 @@ export class StoreUpkeep {
     if (first > space.snapshotIndex || holes > (this.#holes ?? holes) && !space.isTight) {
       REPLICATION_LANDMARKS.trimNoticed.pass();
       warn("entries have been deleted from the stream: storing the members again");
-      log.requestSnapshot();
+      log.requestSnapshot(holes > 0 ? Infinity : first);
     }
     this.#holes = holes;
     space.check(first);

@@ -111,6 +111,7 @@ export class ReplicatedCoordination implements Coordination {
     if (purges + trims + bucketLosses + snapshotRestores + sizeLimits === 0) return;
     const operator = new StreamOperator(world, this.#random, this.#cluster.servers.states, {
       isIdle: () => this.#leader?.term?.isInTurn === false,
+      terms: () => this.#watch.names,
       killAll: () => this.#processes.forEach((process) => process?.crashAfter(0)),
     });
     this.#watch.operator = operator;

@@ -32,16 +32,19 @@ const ROOM_MAX_BYTES = 2000;
 export interface OperatedCoordinators {
   /** Whether one leads, and has answered all that it has stored. */
   isIdle(): boolean;
+  /** All terms so far. */
+  terms(): Iterable<string>;
   killAll(): void;
 }
 
 /** The operator. */
 export class StreamOperator implements OperatorWatch {
-  hasCutEnd = false;
   readonly #world: PersistentSimulation;
   readonly #random: Random;
   readonly #states: StreamStates;
   readonly #coordinators: OperatedCoordinators;
+  /** Whether it has deleted the stream's end, or restored it, since the latest entry. */
+  #hasCutEnd = false;
   /** The latest entry that has a change of a member or an answer. */
   #changed: Mark | null = null;
   /** What is done once the next entry is stored. */
@@ -79,8 +82,15 @@ export class StreamOperator implements OperatorWatch {
 
   // --- OperatorWatch
 
+  excusesLoss({ index }: Entry): boolean {
+    // A leader that dies between releasing its reserve and its next entry leaves the same traces.
+    const { counts } = this.#world;
+    return this.#hasCutEnd ||
+      counts.sizeLimits > 0 && entryAt(this.#states.latest.stream!, index - 1) === null;
+  }
+
   stored(entry: Entry): void {
-    this.hasCutEnd = false;
+    this.#hasCutEnd = false;
     const { members, removed, answers, messages, store } = entry;
     const isRequest = answers.length > messages.length;
     const isOffline = members.some(({ state }) => state === "offline");
@@ -115,8 +125,10 @@ export class StreamOperator implements OperatorWatch {
     this.#world.counts.purges++;
     this.#remove(stream, stream.first, stream.last);
     if (this.#random.chance(0.7)) this.#states.purge(Infinity, this.#now);
-    else this.#replace({ stream: null });
-    if (this.#random.chance(0.5)) return this.#mayKill();
+    else this.#replaceStream(null);
+    this.#states.forgetPast();
+    // An entry after padding that the leader has deleted itself doesn't notice a purge.
+    if (this.#random.chance(0.5) || this.#world.counts.sizeLimits > 0) return this.#mayKill();
     // What is acknowledged next must not depend on anything but the stream.
     this.#followUp = () => {
       this.#replace({ bucket: {} });
@@ -144,7 +156,7 @@ export class StreamOperator implements OperatorWatch {
   }
 
   #loseBucket(): void {
-    if (this.hasCutEnd || !isWhole(this.#states.latest.stream)) return;
+    if (this.#hasCutEnd || !isWhole(this.#states.latest.stream)) return;
     this.#world.counts.bucketLosses++;
     const older = this.#states.at(this.#random.between(0, this.#now)).bucket;
     this.#replace({ bucket: [null, {}, older][this.#random.below(3)] ?? null });
@@ -152,10 +164,10 @@ export class StreamOperator implements OperatorWatch {
   }
 
   #restore(stream: StreamState | null, bucket: StoreState["bucket"]): void {
-    if (this.hasCutEnd || stream === null || !isWhole(stream)) return;
+    if (this.#hasCutEnd || stream === null || !isWhole(stream)) return;
     this.#world.counts.snapshotRestores++;
-    this.hasCutEnd = true;
-    this.#replace({ stream: { ...stream, isRestored: this.#random.chance(0.2) } });
+    this.#hasCutEnd = true;
+    this.#replaceStream({ ...stream, isRestored: this.#random.chance(0.2) });
     if (this.#random.chance(0.7)) this.#replace({ bucket });
     this.#mayKill();
   }
@@ -186,7 +198,7 @@ export class StreamOperator implements OperatorWatch {
   get #damageableStream(): StreamState | null {
     const { stream } = this.#states.latest;
     const latest = this.#latestInBucket;
-    if (this.hasCutEnd || stream === null || stream.first > stream.last) return null;
+    if (this.#hasCutEnd || stream === null || stream.first > stream.last) return null;
     if (latest === null || this.#changed === null) return null;
     const { failedCalls, staleReads, bucketLosses, snapshotRestores } = this.#world.counts;
     const wasEasy = failedCalls + staleReads + bucketLosses + snapshotRestores === 0;
@@ -200,18 +212,23 @@ export class StreamOperator implements OperatorWatch {
       if (index < first || index > last || messages.length === 0) continue;
       this.#tellDeleted(messages[0]!.seq, messages.at(-1)!.seq);
     }
-    this.hasCutEnd ||= entriesOf(stream).every(({ index }) => index <= last);
+    this.#hasCutEnd ||= entriesOf(stream).every(({ index }) => index <= last);
     this.#world.spans.note("deletion", null);
   }
 
   #tellDeleted(first: number, last: number): void {
-    if (first <= last) this.#world.observe({ event: "deleted", first, last });
+    if (first <= last) this.#world.observe({ event: "deleted", first, last, hasLostAnswers: true });
   }
 
   /** A stream that is deleted or restored is replaced on all servers, so none answers from before. */
   #replace(parts: Partial<StoreState>): void {
     this.#states.change(parts, this.#now);
     this.#states.forgetPast();
+  }
+
+  #replaceStream(stream: StreamState | null): void {
+    for (const term of this.#coordinators.terms()) this.#states.fencedTerms.add(term);
+    this.#replace({ stream });
   }
 
   #mayKill(): void {

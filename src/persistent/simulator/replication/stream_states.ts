@@ -50,6 +50,8 @@ export interface StoreState {
 
 /** All states. */
 export class StreamStates {
+  /** Terms whose hosts have been told that the stream was deleted. */
+  readonly fencedTerms = new Set<string>();
   /** How much the stream may take. Unless it `isExact`, one entry may go beyond, as with a server's own
    * limit. */
   limit: { readonly bytes: number; readonly isExact: boolean } | null = null;
@@ -83,6 +85,7 @@ export class StreamStates {
       if (bucket === null) return NO_RESPONDER;
       return call.revision === (bucket[call.key ?? "checkpoint"]?.revision ?? 0);
     }
+    if (call.type === "append" && this.fencedTerms.has(call.entry.term)) return NO_STREAM;
     if (stream === null) return call.type === "append" ? NO_RESPONDER : NO_STREAM;
     if (call.type !== "append" || call.isUnconditional) return true;
     const { entry, needsPrevious } = call;

@@ -48,8 +48,8 @@ interface Granted {
 
 /** What the watch needs of an operator. */
 export interface OperatorWatch {
-  /** Whether the operator has deleted the stream's end or restored it since the latest entry. */
-  readonly hasCutEnd: boolean;
+  /** Whether the stream may have lost its end before this entry. */
+  excusesLoss(entry: Entry): boolean;
   /** Whether the bucket shows that the store was further than this. */
   isBucketAhead(mark: Mark): boolean;
   /** The store has gone back to a state, which may lack some of its messages. */
@@ -78,6 +78,11 @@ export class TermWatch implements StreamObserver {
   /** The term that began last. */
   get current(): WatchedTerm | undefined {
     return this.#stored.at(-1)?.term;
+  }
+
+  /** The names of all that were asked for. */
+  get names(): Iterable<string> {
+    return this.#asked.keys();
   }
 
   /** All that began, for the checkers. */
@@ -125,7 +130,7 @@ export class TermWatch implements StreamObserver {
       if (this.current !== undefined) counts.takeOvers++;
       if (this.current?.isActing) counts.deposed++;
       this.#stored.push({ term, storedAt: time.nowMs });
-      if (this.operator?.hasCutEnd) this.#wentBack(term.salvage, this.operator);
+      if (this.operator?.excusesLoss(entry)) this.#wentBack(term.salvage, this.operator);
     }
     const events = term.granted.filter(({ isIn }) => isIn(entry)).map(({ event }) => event);
     term.granted = term.granted.filter(({ event }) => !events.includes(event));
