@@ -98,7 +98,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     explanation:
       "the leader goes on appending to a stream that has been purged, so it acknowledges messages that " +
       "the next leader can't deliver",
-    caughtBy: "order",
+    caughtBy: "loss",
     ...onServers({
       between: (send) => (call, onOutcome) =>
         send(call.type === "append" ? { ...call, needsPrevious: false } : call, onOutcome),

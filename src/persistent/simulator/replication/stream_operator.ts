@@ -25,6 +25,9 @@ import type { OperatorWatch } from "./term_watch.ts";
 /** The share of acts after which all coordinators are killed. */
 const KILL_SHARE = 0.4;
 
+/** How soon after a request a trim follows that waits for one. */
+const SOON_MS: Millis = 100;
+
 /** A size limit leaves at most this much room. */
 const ROOM_MAX_BYTES = 2000;
 
@@ -45,6 +48,10 @@ export class StreamOperator implements OperatorWatch {
   readonly #coordinators: OperatedCoordinators;
   /** Whether it has deleted the stream's end, or restored it, since the latest entry. */
   #hasCutEnd = false;
+  /** Whether it has killed all coordinators after its latest act. */
+  #hasKilled = false;
+  /** How many trims wait for a member to register. */
+  #waitingTrims = 0;
   /** The latest entry that has a change of a member or an answer. */
   #changed: Mark | null = null;
   /** What is done once the next entry is stored. */
@@ -67,7 +74,10 @@ export class StreamOperator implements OperatorWatch {
     const world = this.#world;
     const { time, options: { faults, faultPeriodMs } } = world;
     world.schedule(faults.purges, () => this.#purge());
-    world.schedule(faults.trims, () => this.#trim());
+    world.schedule(faults.trims, () => {
+      if (this.#random.chance(0.3)) this.#waitingTrims++;
+      else this.#trim();
+    });
     world.schedule(faults.bucketLosses, () => this.#loseBucket());
     world.schedule(faults.sizeLimits, () => this.#limitSize());
     for (let i = 0; i < faults.snapshotRestores; i++) {
@@ -82,11 +92,14 @@ export class StreamOperator implements OperatorWatch {
 
   // --- OperatorWatch
 
-  excusesLoss({ index }: Entry): boolean {
-    // A leader that dies between releasing its reserve and its next entry leaves the same traces.
+  excusesLoss({ index }: Entry, isRecorded: boolean): boolean {
     const { counts } = this.#world;
-    return this.#hasCutEnd ||
-      counts.sizeLimits > 0 && entryAt(this.#states.latest.stream!, index - 1) === null;
+    const stream = this.#states.latest.stream!;
+    do index--; while (entryAt(stream, index) === "foreign");
+    // A leader that dies between releasing its reserve and its next entry leaves the same traces.
+    // One that knew more than a restored stream may get to record that only after another one's term.
+    return this.#hasCutEnd || isRecorded && counts.snapshotRestores > 0 ||
+      counts.sizeLimits > 0 && entryAt(stream, index) === null;
   }
 
   stored(entry: Entry): void {
@@ -97,6 +110,10 @@ export class StreamOperator implements OperatorWatch {
     if (isRequest || isOffline || removed.length > 0 || store !== null) {
       this.#changed = markOf(entry);
     }
+    if (isRequest && this.#waitingTrims > 0) {
+      this.#waitingTrims--;
+      this.#world.time.after(this.#random.between(0, SOON_MS), () => this.#keepLast());
+    }
     const followUp = this.#followUp;
     this.#followUp = null;
     if (followUp !== null && this.#now < this.#world.options.faultPeriodMs) followUp();
@@ -104,7 +121,9 @@ export class StreamOperator implements OperatorWatch {
 
   isBucketAhead(mark: Mark): boolean {
     const latest = this.#latestInBucket;
-    return this.#world.counts.failedCalls === 0 && latest !== null && latest.time > mark.time;
+    // A coordinator that starts must read the bucket. One that runs goes on if that fails.
+    const isRead = this.#hasKilled || this.#world.counts.failedCalls === 0;
+    return isRead && latest !== null && latest.time > mark.time;
   }
 
   restored(lastSeq: number): void {
@@ -155,6 +174,15 @@ export class StreamOperator implements OperatorWatch {
     this.#mayKill();
   }
 
+  #keepLast(): void {
+    const stream = this.#damageableStream;
+    if (stream === null || this.#now >= this.#world.options.faultPeriodMs) return;
+    this.#world.counts.trims++;
+    this.#remove(stream, stream.first, stream.last - 1);
+    this.#states.purge(stream.last, this.#now);
+    this.#mayKill();
+  }
+
   #loseBucket(): void {
     if (this.#hasCutEnd || !isWhole(this.#states.latest.stream)) return;
     this.#world.counts.bucketLosses++;
@@ -199,10 +227,11 @@ export class StreamOperator implements OperatorWatch {
     const { stream } = this.#states.latest;
     const latest = this.#latestInBucket;
     if (this.#hasCutEnd || stream === null || stream.first > stream.last) return null;
-    if (latest === null || this.#changed === null) return null;
+    if (this.#changed === null) return null;
     const { failedCalls, staleReads, bucketLosses, snapshotRestores } = this.#world.counts;
     const wasEasy = failedCalls + staleReads + bucketLosses + snapshotRestores === 0;
-    const isSaved = !isLater(this.#changed, latest) && latest.index <= stream.last;
+    const isSaved = latest !== null && !isLater(this.#changed, latest) &&
+      latest.index <= stream.last;
     return isSaved || wasEasy && this.#coordinators.isIdle() ? stream : null;
   }
 
@@ -214,6 +243,8 @@ export class StreamOperator implements OperatorWatch {
     }
     this.#hasCutEnd ||= entriesOf(stream).every(({ index }) => index <= last);
     this.#world.spans.note("deletion", null);
+    // The bucket is read through its leader, which has what was there before the act.
+    this.#states.forgetPast();
   }
 
   #tellDeleted(first: number, last: number): void {
@@ -232,7 +263,8 @@ export class StreamOperator implements OperatorWatch {
   }
 
   #mayKill(): void {
-    if (this.#random.chance(KILL_SHARE)) this.#coordinators.killAll();
+    this.#hasKilled = this.#random.chance(KILL_SHARE);
+    if (this.#hasKilled) this.#coordinators.killAll();
   }
 }
 

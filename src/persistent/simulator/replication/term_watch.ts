@@ -49,7 +49,7 @@ interface Granted {
 /** What the watch needs of an operator. */
 export interface OperatorWatch {
   /** Whether the stream may have lost its end before this entry. */
-  excusesLoss(entry: Entry): boolean;
+  excusesLoss(entry: Entry, isRecorded: boolean): boolean;
   /** Whether the bucket shows that the store was further than this. */
   isBucketAhead(mark: Mark): boolean;
   /** The store has gone back to a state, which may lack some of its messages. */
@@ -130,7 +130,9 @@ export class TermWatch implements StreamObserver {
       if (this.current !== undefined) counts.takeOvers++;
       if (this.current?.isActing) counts.deposed++;
       this.#stored.push({ term, storedAt: time.nowMs });
-      if (this.operator?.excusesLoss(entry)) this.#wentBack(term.salvage, this.operator);
+      if (this.operator?.excusesLoss(entry, term.salvage.loss !== null)) {
+        this.#wentBack(term.salvage, this.operator);
+      }
     }
     const events = term.granted.filter(({ isIn }) => isIn(entry)).map(({ event }) => event);
     term.granted = term.granted.filter(({ event }) => !events.includes(event));
@@ -150,7 +152,7 @@ export class TermWatch implements StreamObserver {
     );
     const last = step?.last ?? null;
     if (last === this.#last && loss === null) return;
-    const isRecorded = loss !== null || operator.isBucketAhead(state);
+    const isRecorded = loss !== null || step !== undefined && operator.isBucketAhead(step.mark);
     this.#last = { event: "restored", last, isRecorded };
     this.#world.observe(this.#last);
     this.#world.spans.note("restore", null);
