@@ -31,6 +31,8 @@ export interface ClusterOptions {
   readonly command?: string;
   /** More lines of configuration. */
   readonly more?: string;
+  /** More settings of JetStream. */
+  readonly jetStream?: string;
 }
 
 /** A server's process. */
@@ -105,7 +107,7 @@ export class NatsCluster implements AsyncDisposable {
   /** Starts a server that doesn't run, with what it had stored. Resolves when it takes connections. */
   async startServer(
     i: number,
-    { syncs = CAN_SYNC, more = "", command }: ClusterOptions = {},
+    { syncs = CAN_SYNC, more = "", jetStream = "", command }: ClusterOptions = {},
   ): Promise<void> {
     const routes = this.#routes.map((route) => `"nats://${formatAddress(route)}"`);
     const config = `${this.#folder}/n${i + 1}.conf`;
@@ -113,7 +115,9 @@ export class NatsCluster implements AsyncDisposable {
       `server_name: n${i + 1}`,
       `listen: "${formatAddress(this.addresses[i]!)}"`,
       `http: "${formatAddress(this.monitors[i]!)}"`,
-      `jetstream { store_dir: "${this.storeOf(i)}"${syncs ? ", sync_interval: always" : ""} }`,
+      `jetstream { store_dir: "${this.storeOf(i)}"${
+        syncs ? ", sync_interval: always" : ""
+      }\n${jetStream} }`,
       routes.length === 1
         ? ""
         : `cluster { name: c, listen: "${formatAddress(this.#routes[i]!)}", routes: [${routes}] }`,

@@ -64,7 +64,7 @@ Deno.test("without faults the first leader stays, and everybody sends everything
 });
 
 Deno.test("a power cut loses acknowledged messages unless the servers sync", () => {
-  for (let seed = 1; seed <= 3; seed++) {
+  for (const seed of [2, 3, 4]) {
     assert.equal(REPLICATED.keep(plainRun(seed, { powerCuts: 1 })).faults.powerCuts, 1);
     const run = new PersistentSimulation(plainRun(seed, { powerCuts: 1, isSynced: false }));
     assert.equal(findPersistentViolations(finish(run))[0]?.property, "durable");
@@ -76,9 +76,24 @@ const ON_SERVERS = new Map(PERSISTENT_BUGS.entries().filter(([, bug]) => bug.nee
 REPLICATED.testMistakes(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ makers }), {
   "append-without-index": { witness: /^message \d+ of . follows message \d+$/ },
   "answer-before-stored": { witness: /^. was told that its message is number \d+, which is/ },
-  "deposed-leader-refuses": { witness: /^coordinator \d answered a request that arrived \d+ ms/ },
+  "deposed-leader-refuses": {
+    witness: /^coordinator \d answered a request that arrived \d+ ms/,
+    from: 200,
+  },
   "deposed-leader-tells-status": { witness: /^coordinator \d answered a request for the status/ },
-  "lagging-taken-for-deleted": { witness: /^. is online and never got message \d+$/, from: 200 },
+  "lagging-taken-for-deleted": { witness: /^. is online and never got message \d+$/ },
   "leader-keeps-old-address": { witness: /coordinator \d relays to .*, which the leader has left/ },
+  "purge-unnoticed": { witness: /^the log of . names another store, but no restore$/ },
+  "members-only-in-stream": {
+    witness: /^the log of . records a restore, but there was none$/,
+    from: 80,
+  },
+  "trimmed-taken-for-failure": {
+    witness: /had healed: . has not acknowledged \d+ messages$/,
+    from: 30,
+  },
+  "snapshot-restore-unrecorded": {
+    witness: /^the log of . doesn't record a restore that the store/,
+  },
   "own-clock": { witness: /^the group's time jumped (ahead|back) by \d+ ms when coordinator \d/ },
 });
