@@ -70,7 +70,7 @@ export class JetStream {
   readonly #manager: JetStreamManager;
   readonly #bucket: KV;
   readonly #subject: string;
-  /** The term of the latest append, and what that was when the stream was last deleted. */
+  /** The latest term that was begun, and what that was when the stream was last deleted. */
   #term: string | null = null;
   #fencedTerm: string | null = null;
   /** How far the server's count is ahead of the stream's last number: 2.10.27 also counts publications
@@ -263,8 +263,8 @@ export class JetStream {
     const last = entry.index - 1;
     if (this.admin.mayOverflow) await this.admin.refuseOverflow(entry.index, data.length);
     if (!this.room.take(data.length)) await this.room.require(data.length);
-    this.#term = entry.term;
-    this.#refuseFenced();
+    if (entry.leader !== null) this.#term = entry.term;
+    this.#refuseFenced(entry);
     // Without Nats-Msg-Id: 2.10 calls a repetition a duplicate while the first is only proposed.
     // A purge keeps the stream's last number, but not that of the subject.
     const publish = (lastSequence: number) =>
@@ -281,7 +281,7 @@ export class JetStream {
       this.#skew = counted - last;
       ({ seq } = await publish(counted));
     }
-    this.#refuseFenced();
+    this.#refuseFenced(entry);
     return seq === entry.index;
   }
 
@@ -292,8 +292,8 @@ export class JetStream {
   }
 
   /** A term ends with its stream. A restored one may end just where a replaced leader expects it to. */
-  #refuseFenced(): void {
-    if (this.#term !== this.#fencedTerm) return;
+  #refuseFenced({ term }: Entry): void {
+    if (term !== this.#fencedTerm) return;
     throw new MissingFailure(`the stream ${this.#place.name} has been deleted`);
   }
 
