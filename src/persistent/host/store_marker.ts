@@ -28,7 +28,7 @@ const MARKER_BYTES = 2048;
 const MARKER_EPOCHS = 8;
 
 /** The least time between two writes. */
-const WRITE_INTERVAL_MS = 20;
+const WRITE_INTERVAL_MS = 100;
 
 /** How far a store has got. */
 export interface StoreProgress {
