@@ -56,7 +56,7 @@ export class Reserve {
     this.#isReleased = this.shrink(0) || this.#isReleased;
   }
 
-  /** Takes back what is left of a released reserve, before whoever has filled the disk takes it. */
+  /** Takes back what is left of a released reserve, before another program takes it. */
   reclaim(): void {
     if (this.#isReleased) this.grow(RESERVE_BYTES);
     this.#isReleased = false;
