@@ -15,7 +15,7 @@
 import type { LossRemark, Remark } from "../protocol/log_state.ts";
 
 const STORE = /^# store (\S+) after (\d{1,15}) for (\S+)$/;
-const EPOCHS = /^# epochs((?: [!-~]{1,24}@\d{1,15}){0,16})$/;
+const EPOCHS = /^# epochs((?: [!-~]{1,24}@\d{1,15}){0,128})$/;
 const RESTORED =
   /^# restored: the store lost all messages after (\d{1,15})(?:, at least up to (\d{1,15}))?$/;
 const DELETED = /^# deleted: the store lost messages (\d{1,15}) to (\d{1,15})$/;

@@ -14,7 +14,7 @@
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { LineBuffer, printableAscii } from "../../core/host/line_buffer.ts";
 import type { LogState } from "../protocol/log_state.ts";
-import type { Epoch } from "../protocol/store_history.ts";
+import { type Epoch, MAX_EPOCH_ID, MAX_EPOCHS } from "../protocol/store_history.ts";
 import { isDamagedRemark, parseRemarkLine } from "./log_remarks.ts";
 
 // Control characters, those of C1 included; the separators that some programs take for line breaks;
@@ -179,8 +179,11 @@ export interface LogTail {
 
 const CHUNK_BYTES = 64 * 1024;
 
-/** How much of a line to read: a number, or the longest remark. */
-const HEAD_BYTES = 700;
+/** How much of a line to read: a number, or the longest remark, which lists epochs. */
+const HEAD_BYTES = 16 + MAX_EPOCHS * (MAX_EPOCH_ID + 17);
+
+/** The longest remark with a store and an ID. */
+const FIRST_LINE_BYTES = 400;
 
 /** The most a machine crash can leave unwritten: everything unacknowledged, escaped. */
 export const UNSAFE_BYTES = 5 * 1024 * 1024;
@@ -259,7 +262,7 @@ async function refuseJoinedLines(file: LogBytes, length: number, size: number): 
 
 /** Cut off nothing that we can't have written. */
 async function refuseForeignRest(file: LogBytes, length: number, size: number) {
-  if (size - length > HEAD_BYTES) throw foreign();
+  if (size - length > FIRST_LINE_BYTES) throw foreign();
   const rest = await readRange(file, length, size);
   const text = new TextDecoder().decode(rest).replace(/\0+$/, "");
   const start = "# store ";

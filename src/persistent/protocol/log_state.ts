@@ -17,9 +17,6 @@ import {
   type Timeline,
 } from "./store_history.ts";
 
-/** How many of a store's latest epochs a log keeps. */
-export const LOG_EPOCHS = 16;
-
 /** What a log says at its end. */
 export interface LogState {
   /** The store that its latest messages came from; null if it never had any. */
@@ -145,7 +142,7 @@ export function continueLog(state: LogState, offer: Offer): Continuation | null 
   const before = isNewSection ? [] : state.epochs ?? [];
   // A log without epochs may have diverged unnoticed, unless the coordinator has checked its end.
   const isVerified = before.length > 0 || isNewSection || offer.granted !== null || after === kept;
-  const epochs = offer.history?.epochs.slice(-LOG_EPOCHS) ?? [];
+  const epochs = offer.history?.epochs ?? [];
   if (isVerified && epochs.at(-1)?.id !== before.at(-1)?.id) {
     remarks.push({ type: "epochs", epochs });
   }

@@ -10,8 +10,7 @@ import {
 import { formatRemarkLine, parseRemarkLine } from "../../../src/persistent/host/log_remarks.ts";
 import { formatMessageLine } from "./message_line.ts";
 import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
-import { LOG_EPOCHS } from "../../../src/persistent/protocol/log_state.ts";
-import { MAX_EPOCH_ID } from "../../../src/persistent/protocol/store_history.ts";
+import { MAX_EPOCH_ID, MAX_EPOCHS } from "../../../src/persistent/protocol/store_history.ts";
 import { ANY_CHARACTER } from "../../any_character.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
@@ -268,7 +267,7 @@ testLog("a log tells members from others, and one store from another", async (pa
 });
 
 testLog("a log keeps its store's epochs, also in the file that replaces it", async (path) => {
-  const epochs = Array.from({ length: LOG_EPOCHS }, (_, i) => ({
+  const epochs = Array.from({ length: MAX_EPOCHS }, (_, i) => ({
     id: `${i}@`.padEnd(MAX_EPOCH_ID, "x"),
     after: 10 ** 14 + i,
   }));

@@ -3,7 +3,6 @@
  */
 
 import assert from "node:assert/strict";
-import { LOG_EPOCHS } from "../../../src/persistent/protocol/log_state.ts";
 import {
   MAX_EPOCHS,
   recordDeletion,
@@ -122,14 +121,14 @@ Deno.test("a log that has forgotten the epochs of an unnoticed second restore mi
   const ada = group.member("ada").join().send("a").leave();
   const backup = group.backup();
   group.restore(backup, 1);
-  for (let i = 0; i <= LOG_EPOCHS; i++) {
+  for (let i = 0; i <= MAX_EPOCHS; i++) {
     group.restart();
     ada.join().send("lost").leave();
   }
   group.restore(backup);
   group.member("ben").join().send("x");
   const lines = ada.join().lines.slice(-3);
-  assert.deepEqual(lines, [`(restored 0 ${LOG_EPOCHS + 2})`, "(missed 1 1)", "x"]);
+  assert.deepEqual(lines, [`(restored 0 ${MAX_EPOCHS + 2})`, "(missed 1 1)", "x"]);
 });
 
 Deno.test("a member that two backups lack gets what was sent since the first restore", () => {
@@ -200,7 +199,7 @@ Deno.test("restarts are no restore, however many a member has missed", () => {
   }
   assert.deepEqual(new Set(ben.join().lines), new Set(["first", "m"]));
   assert.deepEqual([ben.lines.length, ada.lines.length], [MAX_EPOCHS + 3, MAX_EPOCHS + 2]);
-  assert.deepEqual([group.log.store, ada.log.epochs!.length], ["first", LOG_EPOCHS]);
+  assert.deepEqual([group.log.store, ada.log.epochs!.length], ["first", MAX_EPOCHS]);
 });
 
 Deno.test("a start writes nothing, and a failed batch doesn't lose the epoch", () => {
