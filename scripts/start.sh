@@ -116,8 +116,9 @@ mpcomm_tune() {
     mpcomm_set MALLOC_ARENA_MAX 1 # glibc would keep a pool for each thread.
     mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=2,--no-turbofan,--no-sparkplug,--single-threaded-gc' ;;
   ' coordinator backup '* | ' coordinator restore '* | ' coordinator migrate '*)
-    # V8 would mistake the answers that a copy reads for long-lived objects, and take 50 MiB more.
-    mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=4,--no-allocation-site-pretenuring' ;;
+    # What a copy reads should die in the young generation; otherwise it takes 80 MiB more.
+    mpcomm_set MALLOC_ARENA_MAX 1
+    mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=16,--no-allocation-site-pretenuring' ;;
   ' coordinator '*) mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=8' ;;
   *) mpcomm_tuning= ;;
   esac

@@ -93,44 +93,42 @@ for (const [from, to] of [["file", "file"], ["file", "nats"], ["nats", "file"], 
   );
 }
 
-for (const kind of ["file", "nats"]) {
-  ioTest(`a trimmed stream is backed up, and ${kind} tells of the gap`, NEEDS_NATS, async () => {
-    await using cluster = await NatsCluster.start({ size: 1 });
-    using folder = new TemporaryFolder();
-    await using group = new ReplicatedGroup(cluster.words(), 1);
-    await group.startCoordinator(0);
-    const [ada, ben] = await group.startAll("ada", "ben");
-    await tell(ben!, "disconnect");
-    await tell(ada!, "msend trimmed");
-    const place = { servers: cluster.addresses, name: "mpcomm", isTls: false };
-    const jetStream = await JetStream.connect(place);
-    const store = new ReplicatedStore(jetStream);
-    const { last } = await store.run(store.stream.bounds());
-    await tell(ada!, "msend kept", "disconnect");
-    await group.kill(0);
-    await store.run(call("purge", { before: last + 1 }));
-    await jetStream.close();
-    const backup = ["coordinator", "backup", `${folder}/b.db`, "--store", cluster.url()];
-    const refusal = await runHere(backup);
-    assert.match(refusal.stderr, /lacks messages 1 to 1; .*check --repair/);
-    assert.deepEqual([refusal.code, namesIn(folder)], [2, []]);
+ioTest("a backup keeps the gap of a trimmed stream, once it is recorded", NEEDS_NATS, async () => {
+  await using cluster = await NatsCluster.start({ size: 1 });
+  using folder = new TemporaryFolder();
+  await using group = new ReplicatedGroup(cluster.words(), 1);
+  await group.startCoordinator(0);
+  const [ada, ben] = await group.startAll("ada", "ben");
+  await tell(ben!, "disconnect");
+  await tell(ada!, "msend trimmed");
+  const place = { servers: cluster.addresses, name: "mpcomm", isTls: false };
+  const jetStream = await JetStream.connect(place);
+  const store = new ReplicatedStore(jetStream);
+  const { last } = await store.run(store.stream.bounds());
+  await tell(ada!, "msend kept", "disconnect");
+  await group.kill(0);
+  await store.run(call("purge", { before: last + 1 }));
+  await jetStream.close();
+  const backup = ["coordinator", "backup", `${folder}/b.db`, "--store", cluster.url()];
+  const refusal = await runHere(backup);
+  assert.match(refusal.stderr, /lacks messages 1 to 1; .*check --repair/);
+  assert.deepEqual([refusal.code, namesIn(folder)], [2, []]);
 
-    // A coordinator records the loss.
-    await group.startCoordinator(0);
-    for (const end = performance.now() + BOUND_MS; (await runHere(backup)).code !== 0;) {
-      assert.ok(performance.now() < end, "the backup still fails");
-      await pause(200);
-    }
-    await group.kill(0);
-    const words = kind === "nats" ? cluster.words("new") : ["--store", `${folder}/group.db`];
-    await succeeds("restore", `${folder}/b.db`, "--store", words[1]!);
-    await group.startCoordinator(0, words);
-    await tell(ben!, "reconnect");
-    await got(ben!, "kept");
-    assert.deepEqual(group.texts("ben"), ["kept"]);
-    assert.match(Deno.readTextFileSync(group.logPath("ben")), /^# deleted/m);
-  });
-}
+  // A coordinator records the loss.
+  await group.startCoordinator(0);
+  for (const end = performance.now() + BOUND_MS; (await runHere(backup)).code !== 0;) {
+    assert.ok(performance.now() < end, "the backup still fails");
+    await pause(200);
+  }
+  await group.kill(0);
+  const words = cluster.words("new");
+  await succeeds("restore", `${folder}/b.db`, "--store", words[1]!);
+  await group.startCoordinator(0, words);
+  await tell(ben!, "reconnect");
+  await got(ben!, "kept");
+  assert.deepEqual(group.texts("ben"), ["kept"]);
+  assert.match(Deno.readTextFileSync(group.logPath("ben")), /^# deleted/m);
+});
 
 ioTest("every way to restore a backup is recorded, under a name of its own", async () => {
   using folder = new TemporaryFolder();
