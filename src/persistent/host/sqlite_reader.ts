@@ -7,7 +7,7 @@
 
 import { accessSync, constants } from "node:fs";
 import { dirname } from "node:path";
-import { DatabaseSync } from "node:sqlite";
+import { DatabaseSync, type StatementSync } from "node:sqlite";
 import type { Answer, MemberRecord } from "../protocol/message_log.ts";
 import type { Message } from "../protocol/messages.ts";
 import type { StoreHistory } from "../protocol/store_history.ts";
@@ -59,6 +59,11 @@ export class StoreReader implements Disposable {
   readonly #realPath: string;
   readonly #resources: DisposableStack;
   #loadedState: StoreState | undefined;
+  /** These outlive a snapshot, since a statement's memory is freed only by a full garbage collection. Only
+   * a stopped store gets new deletions. */
+  #messageRows: StatementSync | undefined;
+  #answerRows: StatementSync | undefined;
+  #deletions: StoreHistory["deletions"] | undefined;
 
   /**
    * Takes a snapshot of the store at `path`.
@@ -136,8 +141,8 @@ export class StoreReader implements Disposable {
           ),
           after,
         )
-        : messagesAbove(prepareMessages(this.db), after);
-      yield* withoutUnrecordedGaps(stored, null, this.history.deletions);
+        : messagesAbove(this.#messageRows ??= prepareMessages(this.db), after);
+      yield* withoutUnrecordedGaps(stored, null, this.#deletions ??= this.history.deletions);
     } catch (error) {
       throw storeError(error, this.#path);
     }
@@ -159,7 +164,7 @@ export class StoreReader implements Disposable {
         );
         return;
       }
-      for (const row of rowsOf<PageRow>(prepareAnswers(this.db), after)) {
+      for (const row of rowsOf<PageRow>(this.#answerRows ??= prepareAnswers(this.db), after)) {
         const answers = answersIn(row);
         let n = row.last - answers.length;
         for (const { request, seq } of answers) {

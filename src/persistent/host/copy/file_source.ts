@@ -84,8 +84,10 @@ export class FileSource implements Disposable {
       });
       this.#isVerified = true;
     }
+    const { store } = this.#reader;
     const moment = await this.#copyMessages(sink);
     await this.#copyAnswers(sink, moment);
+    if (this.#reader.store !== store) throw this.#replaced();
     // A reader without the permission to write takes no locks.
     if (!this.#usesWal && modifiedOf(this.#path) !== this.#modified) throw this.#replaced();
     return moment.state;
@@ -97,9 +99,7 @@ export class FileSource implements Disposable {
 
   async #copyMessages(sink: StoreSink): Promise<Moment> {
     let moment = this.#moment();
-    const { store } = moment.state;
     for (let after = moment.state.prunedUpTo, moments = 1; after < moment.state.lastSeq;) {
-      if (this.#reader.store !== store) throw this.#replaced();
       const messages = partOf(this.#reader.messages(after), moment.state.lastSeq);
       if (messages[0]?.seq !== after + 1 && this.#prunedUpTo() > after) {
         if (++moments > MOMENTS_MAX) throw overtaken();
@@ -118,7 +118,6 @@ export class FileSource implements Disposable {
   /** Those that the coordinator has forgotten since the moment are left out. */
   async #copyAnswers(sink: StoreSink, { state, lastAnswer }: Moment): Promise<void> {
     for (let after = 0;;) {
-      if (this.#reader.store !== state.store) throw this.#replaced();
       const answers = this.#reader.answers(after).take(PART_ITEMS).toArray()
         // A coordinator that starts without any answers counts them from 1 again.
         .filter(({ n, seq }) => n <= lastAnswer && seq <= state.lastSeq);

@@ -79,6 +79,21 @@ ioTest("a store that is written and pruned meanwhile is copied as of one moment"
   assert.deepEqual([backup.messages[0]!.seq, backup.state.lastSeq], [71, 85]);
 });
 
+ioTest("a store that is emptied meanwhile isn't mixed with the new one", async () => {
+  using folder = new TemporaryFolder();
+  let log = SqliteMessageLog.open(`${folder}/live.db`);
+  appendLarge(log, 10);
+  let reads = 0;
+  const source = interleaved(fileSource(`${folder}/live.db`), () => {
+    if (++reads !== 1) return;
+    log.close();
+    log = SqliteMessageLog.open(`${folder}/live.db`, { fresh: true });
+    appendLarge(log, 10);
+  });
+  await assert.rejects(writeStoreFile(`${folder}/backup.db`, source, AS_BACKUP), /replaced/);
+  log.close();
+});
+
 ioTest("a copy doesn't keep the store's write-ahead log from being checkpointed", async () => {
   using folder = new TemporaryFolder();
   using log = SqliteMessageLog.open(`${folder}/live.db`);
