@@ -58,6 +58,6 @@ export const REPLICATION_LANDMARKS = {
   trimNoticed: new Landmark("a leader noticed that somebody had deleted entries"),
   deletionRecorded: new Landmark("a leader recorded that messages were missing from the stream"),
   restoreRecorded: new Landmark("a coordinator found that the stream had lost its latest state"),
-  recreated: new Landmark("a deleted stream was created anew"),
+  recreated: new Landmark("a deleted stream was created again"),
   compacted: new Landmark("a leader compacted a stream that was full"),
 } as const satisfies Readonly<Record<string, Landmark>>;

@@ -1,5 +1,5 @@
 /**
- * What an operator can do to the stream and the bucket of real servers. The stories in
+ * What an operator can do to the stream and the bucket of real servers. The scenarios in
  * `protocol/replication/repair_test.ts` have more cases; these show that the servers behave as there.
  */
 

@@ -358,7 +358,7 @@ function boundsOf({ created, state }: StreamInfo): Bounds {
     first,
     last,
     holes: messages === 0 ? 0 : last - first + 1 - messages,
-    // A cluster dates a restored stream to the restore. A single server keeps the original date.
+    // The server that restores a stream keeps its original date. Its replicas date it to the restore.
     isRestored: messages > 0 && Date.parse(created) > Date.parse(state.last_ts),
   };
 }

@@ -177,7 +177,7 @@ export class Ledger {
     this.#members.clear();
     this.#isComplete = true;
     if (index > this.#mark.index || term === this.#term) return;
-    // The stream has begun anew, so earlier checkpoints refer to entries of another one.
+    // The stream has begun again, so earlier checkpoints refer to entries of another one.
     this.#drafts = [];
     this.#ripe = undefined;
   }

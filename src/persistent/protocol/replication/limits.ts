@@ -29,7 +29,7 @@ export interface ReplicationLimits {
   /** How often the leader looks for what can be deleted. */
   readonly upkeepMs: Millis;
   /** How long a deleted stream or bucket is left for an operator to restore, before it is created
-   * anew. Without the stream, the group waits that long. */
+   * again. Without the stream, the group waits that long. */
   readonly recreateMs: Millis;
   /** An entry takes no further message beyond this size. */
   readonly entryBytes: number;

@@ -109,7 +109,7 @@ export class Replica {
   readonly #tasks: Tasks;
   readonly #clock: GroupClock;
   #address: Address;
-  /** Null until it is read, and whenever it must be read anew. */
+  /** Null until it is read, and whenever it must be read again. */
   #reader: StoreReader | null = null;
   /** What it had read before that. */
   #former: Ledger | undefined;
@@ -245,7 +245,7 @@ export class Replica {
     if (this.#now - this.#missingSince < recreateMs) {
       const seconds = Math.ceil(recreateMs / 1000);
       return this.#tellTrouble(
-        `${message}: it is created anew unless restored within ${seconds} s`,
+        `${message}: it is created again unless restored within ${seconds} s`,
       );
     }
     const outcome = yield* attempt("create", {});
@@ -352,7 +352,7 @@ export class Replica {
     REPLICATION_LANDMARKS.readAnew.pass();
     this.#former = this.#reader!.latestLedger;
     this.#reader = null;
-    throw new StreamFailure("the stream lacks entries that it had; reading it anew");
+    throw new StreamFailure("the stream lacks entries that it had; reading it again");
   }
 
   // --- leading

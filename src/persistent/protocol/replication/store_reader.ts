@@ -103,7 +103,7 @@ export class StoreReader {
     return this.#ledger;
   }
 
-  /** The ledger that knows most: to be kept as a witness if the store must be read anew. */
+  /** The ledger that knows most: to be kept as a witness if the store must be read again. */
   get latestLedger(): Ledger {
     const former = this.#former;
     return former !== undefined && isLater(former.mark, this.#ledger.mark) ? former : this.#ledger;
@@ -211,7 +211,7 @@ export class StoreReader {
   }
 
   /** Reads on up to an index. Returns false if the stream doesn't continue what has been read: then the
-   * store must be opened anew. */
+   * store must be opened again. */
   *readTo(last: number): Task<boolean> {
     const ledger = this.#ledger;
     while (Math.max(ledger.mark.index, this.#openedTo) < last) {
@@ -243,7 +243,7 @@ export class StoreReader {
   }
 
   /** Looks at the bucket and the stream's end once more, before a term begins. Returns false if the store
-   * must be opened anew. */
+   * must be opened again. */
   *verify(): Task<boolean> {
     const { index } = this.#ledger.mark;
     const known = this.#bucket.get("latest");

@@ -84,7 +84,7 @@ export class StoreUpkeep {
       return isSaved ? checkpoint : undefined;
     } catch (error) {
       if (!(error instanceof MissingFailure)) throw error;
-      if (this.#missingSince === null) warn(`${error.message}: it will be created anew`);
+      if (this.#missingSince === null) warn(`${error.message}: it will be created again`);
       this.#missingSince ??= now();
       if (now() - this.#missingSince < limits.recreateMs) return undefined;
       yield* call("create", {});

@@ -143,7 +143,7 @@ export class StreamOperator implements OperatorWatch {
     if (stream === null) return;
     this.#world.counts.purges++;
     this.#remove(stream, stream.first, stream.last);
-    if (this.#random.chance(0.7)) this.#states.purge(Infinity, this.#now);
+    if (this.#random.chance(0.5)) this.#states.purge(Infinity, this.#now);
     else this.#replaceStream(null);
     this.#states.forgetPast();
     // An entry after padding that the leader has deleted itself doesn't notice a purge.

@@ -10,13 +10,19 @@ import {
   MAX_REQUEST,
   MAX_TEXT_BYTES,
 } from "../../../../src/persistent/protocol/messages.ts";
-import type { Entry } from "../../../../src/persistent/protocol/replication/entries.ts";
+import {
+  type Entry,
+  snapshotEntry,
+} from "../../../../src/persistent/protocol/replication/entries.ts";
 import {
   MAX_ENTRY_BYTES,
   REPLICATION_LIMITS,
 } from "../../../../src/persistent/protocol/replication/limits.ts";
-import { EMPTY_HISTORY } from "../../../../src/persistent/protocol/store_history.ts";
-import { OpenBatch } from "../../../../src/persistent/protocol/replication/open_batch.ts";
+import { EMPTY_HISTORY, MAX_CHANGED } from "../../../../src/persistent/protocol/store_history.ts";
+import {
+  OpenBatch,
+  withCopies,
+} from "../../../../src/persistent/protocol/replication/open_batch.ts";
 import { encodeEntry } from "../../../../src/persistent/wire/stored_data.ts";
 
 /** Numbers and names that take the most bytes. */
@@ -86,6 +92,27 @@ Deno.test("the longest message from a queue is in one entry with the record that
   const seq = append(batch, id, request, MAX_TEXT_BYTES);
   batch.change(id, recordOf(id, request, "2001:db8:ffff:ffff:ffff:ffff:ffff:ffff", seq));
   assert.equal(entriesOf(batch).length, 1);
+});
+
+Deno.test("a history that changes with every request of a batch takes its room once", () => {
+  const batch = new OpenBatch(REPLICATION_LIMITS.entryBytes);
+  for (let i = 0; i < 100; i++) batch.saveHistory(TERM, EMPTY_HISTORY);
+  assert.equal(entriesOf(batch).length, 1);
+});
+
+Deno.test("a snapshot of the longest records fits, with the latest messages that have room", () => {
+  const members = Array.from(
+    { length: MAX_MEMBERS },
+    (_, i) => recordOf(longId(i), REQUEST, "h".repeat(253)),
+  );
+  const batch = newBatch();
+  for (let i = 0; i < 2000; i++) append(batch, "ada", `${i}`, 1000);
+  const sources = entriesOf(batch);
+  const history = { ...EMPTY_HISTORY, changed: members.slice(0, MAX_CHANGED).map(({ id }) => id) };
+  const state = { ...sources.at(-1)!, store: TERM, history, members };
+  const snapshot = withCopies(snapshotEntry(state, TERM, LARGE), sources);
+  assert.ok(encodeEntry(snapshot).length <= MAX_ENTRY_BYTES);
+  assert.equal(snapshot.messages.at(-1)?.seq, snapshot.lastSeq);
 });
 
 Deno.test("only the last entry prunes, and only the first renames", () => {

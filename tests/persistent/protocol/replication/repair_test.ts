@@ -1,5 +1,5 @@
 /**
- * Stories of coordinators whose stream or bucket an operator purges, trims, deletes or restores.
+ * Scenarios with coordinators whose stream or bucket an operator purges, trims, deletes or restores.
  */
 
 import assert from "node:assert/strict";
@@ -212,12 +212,12 @@ Deno.test("a stream that is younger than its last entry has been restored", () =
   assert.deepEqual(lossesOf(stage), [[3, 3]]);
 });
 
-Deno.test("a deleted stream is left for a restore before it is created anew", () => {
+Deno.test("a deleted stream is left for a restore before it is created again", () => {
   const [stage, one] = group();
   const { stream } = stage.states.latest;
   deleteStream(stage, stage.time.nowMs);
   stage.pass(9000);
-  assert.match(one.trouble!, /has been deleted: it is created anew unless restored within 10 s/);
+  assert.match(one.trouble!, /has been deleted: it is created again unless restored within 10 s/);
   assert.equal(stage.states.latest.stream, null);
   stage.states.change({ stream: { ...stream!, isRestored: true } }, stage.time.nowMs);
   assert.equal(insist(stage, "d"), 4);
