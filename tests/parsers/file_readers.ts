@@ -11,6 +11,7 @@ import { LineReader } from "../../src/core/cli/terminal/line_reader.ts";
 import { parseTopology } from "../../src/core/cli/topology_file.ts";
 // Loading it lazily would need read access.
 import "../../src/core/cli/typed_files/json.ts";
+import { nkeys } from "@nats-io/transport-node";
 import { parseLog } from "../../src/core/history/parse_log.ts";
 import { ProcessKeys } from "../../src/core/history/process_keys.ts";
 import { asUtf8, decodeText } from "../../src/core/host/text_source.ts";
@@ -28,6 +29,7 @@ import {
 } from "../../src/persistent/cli/persistent_config.ts";
 import { type LogEntry, LogLines, UnreadableLog } from "../../src/persistent/host/log_reader.ts";
 import { readLogTail } from "../../src/persistent/host/participant_log_line.ts";
+import { LoginFile } from "../../src/persistent/host/replication/nats_login.ts";
 import { parseCosts } from "../../src/simulation/cli/earlier_costs.ts";
 import { parseRun } from "../../src/simulation/host/trace_file.ts";
 import { parseStateFile } from "../../src/multicast/host/manager_state_file.ts";
@@ -54,6 +56,9 @@ class Refusal extends Error {}
 
 /** The classes of errors with which readers refuse a file. */
 export const REFUSALS = [Refusal, Error, SyntaxError, RangeError, UsageError, UnreadableLog];
+
+/** A NATS user's seed that no server knows. */
+const NKEY_SEED = new TextDecoder().decode(nkeys.createUser().getSeed());
 
 function refuse(reason: string): never {
   throw new Refusal(reason);
@@ -207,6 +212,22 @@ export const FILE_READERS: readonly FileReader[] = [
     read(bytes) {
       const secret = readSecret(textOf(bytes));
       return typeof secret === "string" ? refuse(secret) : secret;
+    },
+  },
+  {
+    what: "the seed of a NATS login",
+    sources: ["persistent/host/replication/nats_login.ts"],
+    samples: [[
+      "lines",
+      `-----BEGIN USER NKEY SEED-----\n${NKEY_SEED}\n------END USER NKEY SEED------\n`,
+    ]],
+    read(bytes) {
+      const file = new LoginFile("f", textOf(bytes));
+      try {
+        return file.seed();
+      } catch (error) {
+        return refuse((error as Error).message);
+      }
     },
   },
   {

@@ -70,6 +70,7 @@ import {
   decodeCoordinatorRequest,
   decodeDeliveryMessage,
   decodeDeliveryReply,
+  decodeReceive,
   type DeliveryMessage,
 } from "../../src/persistent/wire/persistent_messages.ts";
 import type { Checkpoint, Entry } from "../../src/persistent/protocol/replication/entries.ts";
@@ -77,6 +78,7 @@ import {
   decodeAnswers,
   decodeCheckpoint,
   decodeEntry,
+  decodeHistory,
   decodeMessages,
   decodePong,
   encodeAnswers,
@@ -483,6 +485,15 @@ export const WIRE_PARSERS: readonly Parser[] = [
   ),
   stored("a page of answers", decodeAnswers, encodeAnswers, ENTRY.answers),
   stored("an entry of a replicated store", decodeEntry, encodeEntry, ENTRY),
+  stored("a store's history", decodeHistory, encodePlain, {
+    ...persistent.history,
+    changed: ["ada"],
+  }),
+  messages("a request for deliveries", decodeReceive, [{
+    type: "receive",
+    id: "ada",
+    session: "s",
+  }]),
   stored("a checkpoint", decodeCheckpoint, encodePlain, CHECKPOINT),
   stored("a coordinator's pong", decodePong, encodePlain, { term: "t", index: 3, time: 0.5 }),
   {

@@ -15,9 +15,8 @@ import type {
   Acknowledgement,
   CoordinatorEvent,
   CoordinatorStatus,
+  Loss,
 } from "../host/coordinator_news.ts";
-import type { Loss } from "../protocol/store_history.ts";
-import { isOutbound } from "../protocol/outbound_address.ts";
 
 /** What became of a member by its request. */
 const CHANGES = {
@@ -151,7 +150,7 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
     members.map((member) => [
       member.id,
       shownState(member),
-      isOutbound(member.address) ? "outbound" : formatAddress(member.address),
+      shownMember(member).outbound ? "outbound" : formatAddress(member.address),
       member.connected ? "yes" : "no",
       String(member.backlog),
       String(member.inFlight),

@@ -12,9 +12,8 @@ import type {
   ParticipantHost,
   ParticipantStatus,
 } from "../host/participant_host.ts";
-import type { LossRemark } from "../protocol/log_state.ts";
 import { shownMember, shownState } from "../host/coordinator_client.ts";
-import { describeLoss, describeRange } from "../host/log_remarks.ts";
+import { describeLoss, describeRange, type LossRemark } from "../host/log_remarks.ts";
 import { decodeUtf8 } from "../host/participant_log_line.ts";
 import { describeQueued } from "../host/participant_news.ts";
 import { printableAscii } from "../../core/host/line_buffer.ts";

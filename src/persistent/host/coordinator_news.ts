@@ -11,7 +11,7 @@ import type { MemberId, Request } from "../protocol/messages.ts";
 import type { Loss } from "../protocol/store_history.ts";
 import type { Acknowledgement, CoordinatorStatus } from "../wire/persistent_messages.ts";
 
-export type { Acknowledgement, CoordinatorStatus };
+export type { Acknowledgement, CoordinatorStatus, Loss };
 
 /** What happens to members and to the store. */
 export type CoordinatorEvent =

@@ -14,6 +14,8 @@
 
 import type { LossRemark, Remark } from "../protocol/log_state.ts";
 
+export type { LossRemark };
+
 const STORE = /^# store (\S+) after (\d{1,15}) for (\S+)$/;
 const EPOCHS = /^# epochs((?: [!-~]{1,24}@\d{1,15}){0,128})$/;
 const RESTORED =

@@ -8,12 +8,11 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
 import type { MessageLog } from "./message_log.ts";
-import type { MemberId, Message } from "./messages.ts";
+import { MAX_CHANGED, type MemberId, type Message } from "./messages.ts";
 import {
   type Epoch,
   type LogPosition,
   type Loss,
-  MAX_CHANGED,
   recordRestore,
   relate,
   type Relation,

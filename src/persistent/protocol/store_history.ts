@@ -11,21 +11,10 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import type { MemberId } from "./messages.ts";
-
-/** The longest ID of an epoch: printable ASCII without spaces. */
-export const MAX_EPOCH_ID = 24;
-
-/** How many of the latest epochs, restores and deletions a store remembers. */
-export const MAX_EPOCHS = 128;
-export const MAX_RESTORES = 16;
-export const MAX_DELETIONS = 64;
+import { MAX_DELETIONS, MAX_EPOCHS, MAX_RESTORES, type MemberId } from "./messages.ts";
 
 /** How much of a store's first name its later names begin with. A name has at most 64 characters. */
 const ORIGIN_LENGTH = 24;
-
-/** How many members {@linkcode StoreHistory.changed} lists. */
-export const MAX_CHANGED = 256;
 
 /** The messages that one run of a coordinator stored: from `after` + 1 to the next epoch's `after`. */
 export interface Epoch {

@@ -16,17 +16,19 @@ import {
   wrong,
 } from "../../core/wire/validation.ts";
 import {
-  type Deletion,
-  type Epoch,
-  type History,
-  type LogPosition,
   MAX_CHANGED,
   MAX_DELETIONS,
   MAX_EPOCH_ID,
   MAX_EPOCHS,
   MAX_RESTORES,
-  type Restore,
-  type StoreHistory,
+} from "../protocol/messages.ts";
+import type {
+  Deletion,
+  Epoch,
+  History,
+  LogPosition,
+  Restore,
+  StoreHistory,
 } from "../protocol/store_history.ts";
 import { memberId } from "./message_columns.ts";
 

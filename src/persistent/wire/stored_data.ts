@@ -27,7 +27,6 @@ import {
 import type { Answer, MemberRecord } from "../protocol/message_log.ts";
 import { MAX_MEMBERS, MAX_REQUEST, type Message } from "../protocol/messages.ts";
 import type { Checkpoint, Entry, Leader, Mark, Pong } from "../protocol/replication/entries.ts";
-import { MAX_ENTRY_BYTES } from "../protocol/replication/limits.ts";
 import type { StoreHistory } from "../protocol/store_history.ts";
 import { storeHistory } from "./history_fields.ts";
 import { columnsOf, memberId, messagesOf } from "./message_columns.ts";
@@ -156,7 +155,7 @@ const entry = record<Omit<Entry, "messages"> & { readonly messages: readonly unk
   leader,
   isSnapshot: optional(boolean),
   rosterIndex: optional(count),
-  padding: optional(bytes(MAX_ENTRY_BYTES)),
+  padding: optional(bytes(Infinity)),
   reserve: optional(array(count, Infinity)),
 });
 

@@ -39,7 +39,7 @@ export const status: CoordinatorReply = {
 
 const epochs = [{ id: "e1", after: 0 }, { id: "e2", after: 5 }];
 const position = { store: "s", logged: 7, at: 1000, epochs, isMember: true };
-const history = {
+export const history = {
   epochs,
   restores: [{ store: "old", after: 5, upTo: 8, at: 1000 }],
   deletions: [{ first: 1, last: 2 }],

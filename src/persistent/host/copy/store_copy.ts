@@ -15,11 +15,10 @@ import { TransientError } from "../../../core/host/transient_error.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { ANSWERS_KEPT } from "../../protocol/answer_index.ts";
 import type { Answer, MemberRecord } from "../../protocol/message_log.ts";
-import type { Message } from "../../protocol/messages.ts";
+import { MAX_DELETIONS, type Message } from "../../protocol/messages.ts";
 import {
   type Deletion,
   type HistoryLog,
-  MAX_DELETIONS,
   recordRestore,
   relate,
   type StoreHistory,

@@ -4,12 +4,11 @@
  * @module
  */
 
-import type { MemberId } from "../../protocol/messages.ts";
+import { MAX_DELETIONS, type MemberId } from "../../protocol/messages.ts";
 import {
   type Deletion,
   type HistoryLog,
   type Loss,
-  MAX_DELETIONS,
   recordDeletion,
   recordRestore,
   type StoreHistory,

@@ -133,7 +133,7 @@ function clientCertificate(certFile: LoginFile | undefined, keyFile: LoginFile |
 }
 
 /** One file of a login. Its methods throw an {@linkcode Unusable} if it lacks what they look for. */
-class LoginFile {
+export class LoginFile {
   readonly #place: string;
   readonly #text: string;
 
@@ -162,7 +162,8 @@ class LoginFile {
     }
   }
 
-  private constructor(place: string, text: string) {
+  /** @param place Names the file in errors. */
+  constructor(place: string, text: string) {
     this.#place = place;
     this.#text = text;
   }

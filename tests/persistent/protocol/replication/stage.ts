@@ -96,6 +96,8 @@ export class Actor {
   readonly warnings: string[] = [];
   /** The numbers of the messages that it has sent on delivery connections. */
   readonly delivered: number[] = [];
+  /** The latest one on each connection. */
+  readonly sent = new Map<number, number>();
   /** All calls but pauses. */
   readonly calls: Call[] = [];
   /** The size of its next messages. */
@@ -120,7 +122,10 @@ export class Actor {
     const outbox: CoordinatorOutbox = {
       reply: (_, reply) => this.replies.push(reply),
       ...{ connect: ignore, closeLink: ignore },
-      deliver: (_, messages) => this.delivered.push(...messages.map(({ seq }) => seq)),
+      deliver: (link, messages) => {
+        this.delivered.push(...messages.map(({ seq }) => seq));
+        this.sent.set(link, messages.at(-1)!.seq);
+      },
     };
     this.#replica = new Replica(options, {
       call: (number, call) => this.#call(number, call),
