@@ -192,7 +192,9 @@ export class ParticipantOutput extends SessionOutput {
   #changed({ state, why }: ParticipantEvent & { readonly type: "changed" }): void {
     this.#isOutageTold = false;
     this.event({ event: "changed", state, why });
-    if (why === "replaced") {
+    if (state === "online") {
+      this.terminal.notice(printable(`${this.self} is online again`));
+    } else if (why === "replaced") {
       this.terminal.warn(`another process has taken over ${this.self}, which is ${state} here now`);
     } else if (why === "left") {
       this.terminal.warn(`the coordinator now considers ${this.self} ${state}`);

@@ -10,6 +10,7 @@ import type {
   ParticipantEvent,
   ParticipantHost,
 } from "../host/participant_host.ts";
+import type { MsendOutcome } from "../host/participant_news.ts";
 import { MAX_TEXT_BYTES } from "../protocol/messages.ts";
 import { describeRoute, type ParticipantOutput } from "./participant_output.ts";
 import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
@@ -30,6 +31,7 @@ export type ParticipantPort = Pick<
   | "join"
   | "register"
   | "reconnect"
+  | "resume"
   | "disconnect"
   | "deregister"
   | "msend"
@@ -105,9 +107,8 @@ export class ParticipantSession {
     if (event.type === "listening") this.#route = describeRoute(event.address);
     if (event.type === "outbound") this.#route = describeRoute(null);
     this.output.report(event);
-    if (event.type !== "changed") return;
-    // The coordinator gave it up while this machine slept, for instance, or has lost its store.
-    if (this.#isJoined && event.why !== "replaced") void this.feed("join");
+    if (event.type !== "changed" || event.state === "online") return;
+    if (event.why !== "replaced") void this.#after(() => this.#comeBack());
     if (this.#isFed) void this.endOfInput();
   }
 
@@ -157,13 +158,21 @@ export class ParticipantSession {
 
   /** Ends the membership. */
   async deregister(): Promise<void> {
-    this.#answer("deregister", await this.#port.deregister(), () => "deregistered");
+    this.#answer(
+      "deregister",
+      await this.#despiteRestore(() => this.#port.deregister()),
+      () => "deregistered",
+    );
   }
 
   /** Goes offline for a while. */
   async disconnect(): Promise<void> {
     const story = "disconnected; the coordinator keeps messages for you, as long as td allows";
-    this.#answer("disconnect", await this.#port.disconnect(), () => story);
+    this.#answer(
+      "disconnect",
+      await this.#despiteRestore(() => this.#port.disconnect()),
+      () => story,
+    );
   }
 
   /** Multicasts what follows one space as it stands, whatever it says; an empty message if there is
@@ -175,7 +184,7 @@ export class ParticipantSession {
     if (payload.length > MAX_TEXT_BYTES) {
       throw new UsageError(`a message has at most ${MAX_TEXT_BYTES} bytes`);
     }
-    const outcome = await this.#port.msend(payload);
+    const outcome = await this.#despiteRestore(() => this.#port.msend(payload));
     if (!("waiting" in outcome)) {
       return this.#answer("msend", outcome, (seq) => `message ${seq} is stored`);
     }
@@ -216,6 +225,25 @@ export class ParticipantSession {
     if (failure === null) this.output.ok("quit", "goodbye");
     else this.output.refuse("quit", failure);
     this.#quit.resolve();
+  }
+
+  /** The coordinator gave it up while this machine slept, for instance, or its store was lost or restored. */
+  async #comeBack(): Promise<void> {
+    if (this.#port.state === "online") return;
+    if (this.#isJoined) await this.listen("join", "");
+    else await this.#resume();
+  }
+
+  #resume(): Promise<boolean> {
+    this.#isWaiting = true;
+    return this.#port.resume().finally(() => this.#isWaiting = false);
+  }
+
+  /** Repeats a command that was refused because a restore had undone the session. */
+  async #despiteRestore<T extends MsendOutcome>(command: () => Promise<T>): Promise<T> {
+    const outcome = await command();
+    const isOut = !outcome.ok && outcome.standing !== undefined;
+    return isOut && await this.#resume() ? await command() : outcome;
   }
 
   #after(act: () => Promise<void>): Promise<void> {

@@ -8,10 +8,11 @@
  * @module
  */
 
-import type { Gap, LogUpdate } from "../protocol/log_state.ts";
+import { type Gap, type LogUpdate, positionOf } from "../protocol/log_state.ts";
 import type { LinkEnd, MemberId, Message, Reply } from "../protocol/messages.ts";
 import { type Command, Participant } from "../protocol/participant.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
+import { showsRestore } from "../protocol/store_history.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { CoordinatorStatus } from "../wire/persistent_messages.ts";
@@ -55,6 +56,12 @@ const CLAIM_MS: Millis = 1000;
 /** A command that goes online. */
 type Start = Extract<Command, { readonly address: Address }>;
 
+/** How a command asked to get its messages. */
+interface Entry {
+  readonly port: number | undefined;
+  readonly mayFallBack: boolean;
+}
+
 /** A participant. Its commands must not overlap, except for `msend`. */
 export class ParticipantHost {
   readonly #options: ParticipantHostOptions;
@@ -68,6 +75,8 @@ export class ParticipantHost {
   /** Whether the user knows that the current command can't reach the coordinator. */
   #isTroubleTold = false;
   #state: ParticipantState;
+  /** How it came online; null once it has left, or the coordinator has ended its connection for good. */
+  #entry: Entry | null = null;
   #closed: Promise<void> | null = null;
 
   /** The files from which a line was cut off that a crash had torn. */
@@ -178,6 +187,27 @@ export class ParticipantHost {
     return this.#begin("reconnect", port);
   }
 
+  /**
+   * Goes online again if a restore of the store has undone its session or its membership. Unlike `join`, it
+   * never begins a new membership. Returns whether it did.
+   */
+  async resume(): Promise<boolean> {
+    const entry = this.#entry;
+    const position = positionOf(this.#log.state);
+    if (entry === null || position === undefined || this.state === "online") return false;
+    this.#entry = null;
+    const status = await this.#requests.status();
+    if (status instanceof Error || !showsRestore(position, status.store, status.lastSeq)) {
+      return false;
+    }
+    // Only `join` is allowed in every state, and its first request is `reconnect`.
+    const outcome = await this.#goOnline("join", entry, (start) => {
+      return this.#ask({ ...start, takeOver: false });
+    });
+    if (outcome.ok) this.#options.onEvent({ type: "changed", state: "online", why: null });
+    return outcome.ok;
+  }
+
   /** Goes offline, but stays a member. Frees the port. */
   disconnect(patienceMs?: Millis): Promise<CommandOutcome> {
     return this.#exclusively("disconnect", () => this.#ask({ type: "disconnect" }, patienceMs));
@@ -249,23 +279,33 @@ export class ParticipantHost {
   // --- commands
 
   async #begin(type: Start["type"], port: number | undefined): Promise<CommandOutcome> {
-    const { signal } = this.#requests;
-    const reason = await this.#claimLog(type === "join");
+    const isJoin = type === "join";
+    const reason = await this.#claimLog(isJoin);
     if (reason !== null) return { ok: false, reason };
+    const ask = (start: Start) => isJoin ? this.#join(start) : this.#ask(start);
+    return await this.#goOnline(type, { port, mayFallBack: isJoin }, ask);
+  }
+
+  async #goOnline(
+    type: Start["type"],
+    entry: Entry,
+    ask: (start: Start) => Promise<CommandOutcome>,
+  ): Promise<CommandOutcome> {
+    const { signal } = this.#requests;
     const outcome = await this.#exclusively(type, async () => {
       const { takeOver } = this.#options;
       let address: Address;
       try {
-        address = await this.#route.open(port, type === "join");
+        address = await this.#route.open(entry.port, entry.mayFallBack);
       } catch (error) {
         return { ok: false, reason: (error as Error).message };
       }
-      const start = { type, address, takeOver };
-      return type === "join" ? await this.#join(start) : await this.#ask(start);
+      return await ask({ type, address, takeOver });
     });
     if (!outcome.ok) return outcome;
+    this.#entry = entry;
     // Otherwise a short script would quit before any message could come.
-    if (type === "join" || this.#route.isOutbound) {
+    if (entry.mayFallBack || this.#route.isOutbound) {
       await this.#route.established(signal);
       if (this.state !== "online") {
         return { ok: false, reason: `${this.#options.id} became ${this.state} while connecting` };
@@ -358,6 +398,7 @@ export class ParticipantHost {
     if (reply.type === "error") {
       return { ok: false, reason: reply.reason, standing: reply.standing };
     }
+    if (type === "disconnect" || type === "deregister") this.#entry = null;
     if (type !== "msend") await this.#log.flush();
     if (!("address" in request)) return { ok: true, seq: reply.seq };
     if (this.logFailure !== null) return { ok: false, reason: this.logFailure };
@@ -391,6 +432,7 @@ export class ParticipantHost {
     const { state } = this;
     if (state !== this.#state) {
       this.#state = state;
+      if (why !== null) this.#entry = null;
       this.#options.onEvent({ type: "changed", state, why });
     }
     this.#route.watch();

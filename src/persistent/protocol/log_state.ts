@@ -156,7 +156,14 @@ function gapsOf(state: LogState, offer: Offer, relation: Relation, kept: number)
     : [];
   const isNewMember = granted === "register";
   if (isNewMember && !state.isMember) return gaps;
-  if (state.store === null) return after === 0 ? [] : [{ type: "new log", last: after }];
+  if (state.store === null) {
+    // A member that has acknowledged nothing since a restore may not have been told of it.
+    for (const restore of history?.restores ?? []) {
+      if (after > restore.after) continue;
+      gaps.push({ type: "restored", after: restore.after, upTo: restore.upTo });
+    }
+    return after === 0 ? gaps : [{ type: "new log", last: after }, ...gaps];
+  }
   if (relation.type === "unrelated") return [{ type: "other store" }];
 
   const deletions = isNewMember ? [] : history?.deletions.toSorted((a, b) => a.first - b.first);

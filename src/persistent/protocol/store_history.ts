@@ -153,6 +153,12 @@ function originOf(store: string): string {
   return store.split("~")[0]!.slice(0, ORIGIN_LENGTH);
 }
 
+/** Whether a store's name and last number alone show that it was restored since a log was last connected. */
+export function showsRestore(position: LogPosition, store: string, lastSeq: number): boolean {
+  if (store === position.store) return lastSeq < position.logged;
+  return originOf(store) === originOf(position.store);
+}
+
 /** Compares a log with a store. The coordinator and the participant come to the same result. */
 export function relate(position: LogPosition, { store, history }: Timeline): Relation {
   const isSameName = position.store === store;

@@ -179,3 +179,39 @@ ioTest("a store restored from an older copy loses nothing that is sent from then
     /too\n# restored: the store lost all messages after 1, at least up to 3\n# store /,
   );
 });
+
+ioTest("a restore doesn't end the session of a participant that is online", async () => {
+  using folder = new TemporaryFolder();
+  const place = `127.0.0.1:${freePort()}`;
+  const store = `${folder}/group.db`;
+  const backup = `${folder}/backup.db`;
+  const coordinator = async (path: string) => {
+    const words = ["coordinator", "--listen", place, "--td", "60", "--store", path, "--json"];
+    const program = startHere(words);
+    await program.event("listening");
+    return program;
+  };
+  const participant = (id: string) =>
+    startHere([
+      ...["participant", "--id", id, "--log", `${folder}/${id}.log`, "--coordinator", place],
+      "--json",
+    ]);
+  await using mia = participant("mia");
+  await using noa = participant("noa");
+  await using ole = participant("ole");
+  {
+    await using _ = await coordinator(store);
+    await tell(mia, "join", "disconnect");
+    await tell(ole, "register");
+    assert.equal((await runHere(["coordinator", "backup", backup, "--store", store])).code, 0);
+    await tell(mia, "join");
+    await tell(noa, "register");
+    await tell(ole, "disconnect", "reconnect");
+  }
+  await using _ = await coordinator(backup);
+  await tell(mia, "msend new");
+  await tell(ole, "deregister");
+  await tell(noa, "status");
+  assert.deepEqual(await noa.event("restored"), { event: "restored", after: 0, upTo: 0 });
+  await noa.event("message", ({ text }) => text === "new");
+});

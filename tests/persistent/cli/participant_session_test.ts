@@ -38,6 +38,7 @@ function makeSession(more: Partial<ParticipantPort> = {}) {
     disconnect: note("disconnect"),
     msend: (payload: Uint8Array) => note("msend")(UTF_8.decode(payload)),
     status: () => (did.push(["status"]), Promise.resolve(STATUS)),
+    resume: () => Promise.resolve(false),
     stopRetryingLog: () => {},
     ...more,
   } as unknown as ParticipantPort;
@@ -184,6 +185,7 @@ Deno.test("quit ends a command that waits for the coordinator", async () => {
   const waiting = Promise.withResolvers<{ ok: false; reason: string }>();
   const { session, streams } = makeSession({
     join: () => waiting.promise,
+    resume: () => Promise.resolve(false),
     stopRetryingLog: () => {},
     giveUp: () => waiting.resolve({ ok: false, reason: "given up" }),
   });

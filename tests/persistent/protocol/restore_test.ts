@@ -250,3 +250,10 @@ for (
     assert.deepEqual(ada.lines, ["a", "b", "c", "d", "new"]);
   });
 }
+
+Deno.test("a member whose log is new is told of a restore", () => {
+  const { group, ben, backup } = withBackup();
+  group.restore(backup, 3);
+  ben.log = { store: null, logged: 0, isMember: false };
+  assert.ok(ben.join().lines.includes("(restored 2 3)"));
+});
