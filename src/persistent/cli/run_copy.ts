@@ -15,6 +15,7 @@ import type { CoordinatorRestoreOptions } from "./coordinator_restore_command.ts
 import { openSource, openSourceOfCoordinator, type Source } from "./copy_sources.ts";
 import { openBackupTarget, openTarget, type Target } from "./copy_targets.ts";
 import { DEFAULT_STORE, parseNatsPlace } from "./store_option.ts";
+import { describeRange } from "../host/log_remarks.ts";
 
 /** One command's copy. */
 interface Plan {
@@ -153,7 +154,7 @@ function report(plan: Plan, source: Source, target: Target, outcome: Outcome, te
   if (restore === undefined) return;
   terminal.say(
     restore.upTo > lastSeq
-      ? `Messages ${lastSeq + 1} to ${restore.upTo} are lost. Members will be told.`
+      ? `This loses ${describeRange(lastSeq + 1, restore.upTo)}. Members will be told.`
       : `Any messages after number ${lastSeq} are lost. Members will be told.`,
   );
 }

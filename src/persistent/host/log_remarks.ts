@@ -74,12 +74,10 @@ export function describeLoss(loss: LossRemark): string {
       "before this member got them";
   }
   const { after, upTo } = loss;
-  const lost = upTo > after
-    ? `${describeRange(after + 1, upTo)}, and any later ones`
-    : "any later ones";
   const end = after === 0 ? "has no messages" : `ends at message ${after}`;
-  return `the coordinator's store was restored from an older copy, which ${end}: it has lost ${lost} ` +
-    "from before the restore, and uses their numbers again";
+  const known = upTo > after ? `, including ${describeRange(after + 1, upTo)}` : "";
+  return `the coordinator's store was restored from an older copy, which ${end}: it has lost all ` +
+    `that was sent between that copy and the restore${known}, and uses those numbers again`;
 }
 
 /** `message 3`, `messages 3 to 5`. */

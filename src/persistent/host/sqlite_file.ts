@@ -189,7 +189,7 @@ export class StoreFile {
   private constructor(path: string, options: FileOptions, isExclusive: boolean) {
     const found = path === IN_MEMORY ? null : prepareFiles(path, options);
     using resources = new DisposableStack();
-    const db = resources.use(new DatabaseSync(path, { timeout: OPENING_BUSY_MS }));
+    const db = resources.use(new DatabaseSync(notUri(path), { timeout: OPENING_BUSY_MS }));
     if (found !== null) resources.use(noteOpen(path));
     this.path = path;
     this.realPath = found === null ? path : realpathSync(path);
@@ -576,10 +576,19 @@ function prepareFiles(path: string, { fresh, acceptsIncomplete }: FileOptions): 
   const { realPath, hasStore, incomplete } = found;
   // A coordinator may still be running on a file that was deleted or overwritten.
   if (incomplete !== null || !hasStore) lockWal(path)[Symbol.dispose]();
-  if (incomplete === "foreign-wal") Deno.renameSync(`${realPath}-wal`, `${realPath}-wal.foreign`);
+  // SQLite would discard a WAL without its main file, which may only have been moved.
+  const isOrphan = !hasStore && !fresh && (walBytes(realPath) ?? 0) > 0;
+  if (incomplete === "foreign-wal" || isOrphan) {
+    Deno.renameSync(`${realPath}-wal`, `${realPath}-wal.foreign`);
+  }
   // A crash during the creation would otherwise leave an empty file where a store seems to have been.
   if (!hasStore) removeFiles(realPath, ["-marker"]);
   return found;
+}
+
+/** SQLite takes a name that begins with `file:` for a URI. */
+function notUri(path: string): string {
+  return path.startsWith("file:") ? `./${path}` : path;
 }
 
 function removeFiles(path: string, suffixes: readonly string[]): void {

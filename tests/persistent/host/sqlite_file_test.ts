@@ -448,3 +448,13 @@ withPaths("a new modification time does no harm", (path) => {
   log.file.maintain();
   assert.equal(log.failure, null);
 });
+
+withPaths("a WAL whose main file was moved away is kept, and completes that file", (path, copy) => {
+  using log = open(`${path}.running`);
+  store(log, 3);
+  copyBoth(`${path}.running`, path);
+  Deno.renameSync(path, copy);
+  assert.equal(lastSeqOf(path), 0);
+  Deno.renameSync(`${path}-wal.foreign`, `${copy}-wal`);
+  assert.equal(lastSeqOf(copy), 3);
+});
