@@ -9,7 +9,8 @@
  *
  * Both are also due at the end of the run, if the member is online. A restore that is never recorded, and
  * lost nothing that a log has, is unknowable for that log. A message that a restore has lost and the log has
- * marked as lost may come again: its sender may repeat it, or a later backup may bring it back.
+ * marked as lost may come again: its sender may repeat it, or a later backup may bring it back. Only
+ * if the store has lost everything, even its name, a `replaced` remark does instead.
  *
  * @module
  */
@@ -93,6 +94,14 @@ class Log {
         }
         if (this.#timelines.firstRestoreIndex < index) return null;
         return { property: "loss", what: "records a restore, but there was none", seq };
+      case "replaced":
+        this.#remarkedIndex = index;
+        this.#isRenameDue = true;
+        for (const message of this.#line) {
+          if (this.#timelines.wasLost(message, index)) this.#isMarked.set(message, true);
+        }
+        if (this.#timelines.wasEmptied(index)) return null;
+        return { property: "loss", what: "takes its own store for another one", seq };
       case "deleted":
         return this.#skip(remark.first, remark.last, index, deleted);
       case "deregistered":

@@ -88,7 +88,7 @@ export interface Remarked {
   readonly remark:
     /** It is a member of the store with this name, and goes on above `after`. */
     | { readonly type: "store"; readonly store: string; readonly after: number }
-    | { readonly type: "deregistered" }
+    | { readonly type: "deregistered" | "replaced" }
     | { readonly type: "restored"; readonly after: number; readonly upTo: number }
     | { readonly type: "deleted"; readonly first: number; readonly last: number };
 }

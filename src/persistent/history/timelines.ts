@@ -72,6 +72,13 @@ export class Timelines {
     this.knownAtEnd = known;
   }
 
+  /** Whether the store has lost everything before this event, and perhaps its name too. */
+  wasEmptied(index: number): boolean {
+    return this.#all.slice(1).some(({ begin, inherited }) =>
+      begin < index && inherited.length === 0
+    );
+  }
+
   #restore({ last }: Restored, begin: number): Timeline {
     const end = last === null ? -1 : this.#events.indexOf(last);
     if (last !== null && end < 0) throw new RangeError("A backup ends with an unknown event");

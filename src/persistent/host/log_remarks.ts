@@ -7,6 +7,7 @@
  * # deregistered
  * # restored: the store lost all messages after SEQ, at least up to SEQ
  * # deleted: the store lost messages SEQ to SEQ
+ * # replaced: another store begins; later messages of the earlier one won't come
  * ```
  *
  * @module
@@ -21,6 +22,7 @@ const EPOCHS = /^# epochs((?: [!-~]{1,24}@\d{1,15}){0,128})$/;
 const RESTORED =
   /^# restored: the store lost all messages after (\d{1,15})(?:, at least up to (\d{1,15}))?$/;
 const DELETED = /^# deleted: the store lost messages (\d{1,15}) to (\d{1,15})$/;
+const REPLACED = "# replaced: another store begins; later messages of the earlier one won't come";
 
 /** A remark's line, with its line break. */
 export function formatRemarkLine(remark: Remark): string {
@@ -31,6 +33,8 @@ export function formatRemarkLine(remark: Remark): string {
       return `# epochs${remark.epochs.map(({ id, after }) => ` ${id}@${after}`).join("")}\n`;
     case "deregistered":
       return "# deregistered\n";
+    case "replaced":
+      return `${REPLACED}\n`;
     case "restored": {
       const known = remark.upTo > remark.after ? `, at least up to ${remark.upTo}` : "";
       return `# restored: the store lost all messages after ${remark.after}${known}\n`;
@@ -43,6 +47,7 @@ export function formatRemarkLine(remark: Remark): string {
 /** Parses a line that begins with `#`, less its break; null if it is none of these remarks. */
 export function parseRemarkLine(line: string): Remark | null {
   if (line === "# deregistered") return { type: "deregistered" };
+  if (line === REPLACED) return { type: "replaced" };
   let match: RegExpExecArray | null;
   if ((match = STORE.exec(line)) !== null) {
     return { type: "store", store: match[1]!, after: Number(match[2]), id: match[3]! };

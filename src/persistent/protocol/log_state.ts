@@ -44,6 +44,8 @@ export type Remark =
   | { readonly type: "epochs"; readonly epochs: readonly Epoch[] }
   /** The membership has ended. */
   | { readonly type: "deregistered" }
+  /** The coordinator has a store that knows nothing of the earlier one. */
+  | { readonly type: "replaced" }
   | LossRemark;
 
 /** What the store has lost. */
@@ -101,6 +103,7 @@ export function applyRemark(state: LogState, remark: Remark): LogState {
       return { ...state, isMember: false };
     case "restored":
     case "deleted":
+    case "replaced":
       return state;
   }
 }
@@ -134,6 +137,7 @@ export function continueLog(state: LogState, offer: Offer): Continuation | null 
     : 0;
   const gaps = gapsOf(state, offer, relation, kept);
   const remarks: Remark[] = gaps.filter((gap) => gap.type === "restored" || gap.type === "deleted");
+  if (relation.type === "unrelated" && state.store !== null) remarks.push({ type: "replaced" });
 
   const { store, id, after } = offer;
   const isNewSection = relation.type !== "same" || !state.isMember || after > kept;

@@ -274,7 +274,7 @@ Deno.test("another store begins anew, and says so", () => {
     type: "opened",
     logged: 2,
     update: {
-      remarks: [{ type: "store", store: "other", after: 2, id: "A" }],
+      remarks: [{ type: "replaced" }, { type: "store", store: "other", after: 2, id: "A" }],
       gaps: [{ type: "other store" }],
     },
     replaces: null,
