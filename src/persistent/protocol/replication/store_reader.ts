@@ -174,7 +174,11 @@ export class StoreReader {
       // Earlier versions have the name only in the bucket, and took it from their first leader.
       ledger.adopt({ ...UNKNOWN_STATE, store: entry.leader.name });
     }
-    if (entry.index > index + 1 && !ledger.isNext(entry)) this.#skipTo(entry);
+    if (entry.index > index + 1) {
+      if (!ledger.isNext(entry)) this.#skipTo(entry);
+      // The checkpoint that fills an earlier gap may be that of padding which has been deleted.
+      else if (!ledger.isComplete) this.#adoptWitnessBefore(entry);
+    }
     // After a restore, a replaced leader may have found the stream's end where it expected it.
     const isStray = entry.index === index + 1 && ledger.isComplete && !ledger.isNext(entry);
     if (isStray && !entry.isSnapshot) return;
@@ -195,6 +199,13 @@ export class StoreReader {
   #skipTo(entry: Entry): void {
     const { mark, isComplete } = this.#ledger;
     if (isComplete) this.#problems.push(lacks(mark.index + 1, entry.index - 1));
+    this.#adoptWitnessBefore(entry);
+    this.#hasSkipped = true;
+  }
+
+  /** Goes on from the latest known state between what has been read and this entry, if there is one. */
+  #adoptWitnessBefore(entry: Entry): void {
+    const { mark } = this.#ledger;
     const witness = latestOf(
       this.#witnesses.filter((one) =>
         mark.index < one.index && one.index < entry.index &&
@@ -202,7 +213,6 @@ export class StoreReader {
       ),
     );
     if (witness !== undefined) this.#adopt(witness);
-    this.#hasSkipped = true;
   }
 
   #adopt(witness: Checkpoint): void {
