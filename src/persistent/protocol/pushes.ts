@@ -24,6 +24,9 @@ const ROUND_MAX_MS: Millis = 10;
 const BUSY_GAP_MS: Millis = 4;
 const GAPS_AVERAGED = 8;
 
+/** A larger batch counts as several: under full load, batches get larger, not more frequent. */
+const BATCH_MESSAGES = 64;
+
 /** How much is sent at once, and how often. */
 export interface PushOptions {
   /** The most messages in flight to one member: more helps on long paths and with slow disks, fewer
@@ -92,7 +95,8 @@ export class Pushes {
   add(messages: readonly Message[], members: Iterable<Member>, now: Millis): void {
     this.#recent.add(messages);
     const before = Math.min(this.#gapMs, 2 * BUSY_GAP_MS);
-    this.#gapMs = before + (now - this.#addedAt - before) / GAPS_AVERAGED;
+    const gapMs = (now - this.#addedAt) / Math.ceil(messages.length / BATCH_MESSAGES);
+    this.#gapMs = before + (gapMs - before) / GAPS_AVERAGED;
     this.#addedAt = now;
     let count = 0;
     for (const member of members) {

@@ -400,6 +400,22 @@ Deno.test("turns are further apart while batches follow each other closely, and 
   assert.ok(pushesOf(5) > 90);
 });
 
+Deno.test("turns are also further apart under large batches, which follow each other less closely", () => {
+  const options = { pushPauseMs: 4, busyPauseTimes: 5, windowMessages: 4096 };
+  const { host, links } = withQuietMembers(2, options);
+  const link = links[0]!;
+  let pushes = 0;
+  for (let batch = 0; batch < 100; batch++) {
+    const before = host.texts(link).length;
+    for (let i = 0; i < 256; i++) host.ask({ type: "msend", id: "m0", text: "m" });
+    host.endTurn();
+    host.wait(8);
+    if (host.texts(link).length > before) pushes++;
+    for (const each of links) host.acknowledge(each, host.texts(each).length);
+  }
+  assert.ok(pushes > 10 && pushes < 30, `${pushes} pushes, expected about one in 40 ms`);
+});
+
 Deno.test("who lacks half a window, in messages or in bytes, doesn't wait for a turn", () => {
   for (const options of [{ windowMessages: 8 }, { limits: { windowBytes: 8 } }]) {
     const { host, counts } = withQuietMembers(2, { pushPauseMs: 2, ...options });
