@@ -65,7 +65,7 @@ export interface ConnectionOptions {
 /** The ending of a connection that the other side closed after a whole message. */
 const CLOSED_THERE = "closed by the other side";
 
-/** One write: everything queued during the previous one. */
+/** Everything that was queued while the previous batch was written. */
 interface Batch {
   readonly frames: Uint8Array[];
   bytes: number;
@@ -75,6 +75,8 @@ interface Batch {
 /** A connection that receives more than the first at once gets the second. */
 const FIRST_READ_BUFFER_BYTES = 4 * 1024;
 const READ_BUFFER_BYTES = 64 * 1024;
+/** To join frames of this average size costs more than to write each. */
+const LARGE_FRAME_BYTES = 32 * 1024;
 /** How long `finish` waits for the other side to read what was sent. */
 const LINGER_MS = 2000;
 
@@ -151,8 +153,8 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   }
 
   /**
-   * Sends a message after all earlier ones. Everything sent in one turn of the event loop goes out
-   * in one write.
+   * Sends a message after all earlier ones. Small messages that are sent in one turn of the event
+   * loop go out in one write.
    *
    * @returns a promise that never rejects: true once the operating system has the message, false if
    *   the connection ended first.
@@ -357,7 +359,8 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     while (this.#queue.frames.length > 0 && !this.#closed) {
       const batch = this.#queue;
       this.#queue = newBatch();
-      const ok = await this.#writeAll(join(batch));
+      let ok = true;
+      for (const chunk of chunksOf(batch)) ok &&= await this.#writeAll(chunk);
       this.#queuedBytes -= batch.bytes;
       batch.written.resolve(ok);
     }
@@ -401,13 +404,14 @@ function newBatch(): Batch {
   return { frames: [], bytes: 0, written: Promise.withResolvers() };
 }
 
-function join({ frames, bytes }: Batch): Uint8Array {
-  if (frames.length === 1) return frames[0]!;
+/** What to pass to each write: small frames are joined. */
+function chunksOf({ frames, bytes }: Batch): readonly Uint8Array[] {
+  if (frames.length === 1 || bytes >= LARGE_FRAME_BYTES * frames.length) return frames;
   const all = new Uint8Array(bytes);
   let offset = 0;
   for (const frame of frames) {
     all.set(frame, offset);
     offset += frame.length;
   }
-  return all;
+  return [all];
 }

@@ -24,14 +24,18 @@ export class MsgpackWriter {
     this.view = new DataView(this.buffer.buffer);
   }
 
-  /** Begins an array of fewer than 2^16 elements. */
+  /** Begins an array. */
   array(length: number): void {
     if (length < 16) {
       this.buffer[this.length++] = 0x90 | length;
-    } else {
+    } else if (length <= 0xffff) {
       this.buffer[this.length] = 0xdc;
       this.view.setUint16(this.length + 1, length);
       this.length += 3;
+    } else {
+      this.buffer[this.length] = 0xdd;
+      this.view.setUint32(this.length + 1, length);
+      this.length += 5;
     }
   }
 
@@ -96,22 +100,27 @@ export class MsgpackWriter {
     this.raw(bytes);
   }
 
-  /** A string of fewer than 256 bytes, which are given as UTF-8. */
+  /** A string of fewer than 2^16 bytes, which are given as UTF-8. */
   string(utf8: Uint8Array): void {
     const { length } = utf8;
     if (length < 32) {
       this.buffer[this.length++] = 0xa0 | length;
-    } else {
+    } else if (length <= 0xff) {
       this.buffer[this.length] = 0xd9;
       this.buffer[this.length + 1] = length;
       this.length += 2;
+    } else {
+      this.buffer[this.length] = 0xda;
+      this.view.setUint16(this.length + 1, length);
+      this.length += 3;
     }
     this.raw(utf8);
   }
 
-  /** A string of fewer than 256 bytes. */
+  /** A string of fewer than 2^16 bytes. */
   text(text: string): void {
     const { length } = text;
+    if (length > 0xff) return this.string(encoder.encode(text));
     const head = length < 32 ? 1 : 2;
     const at = this.length + head;
     for (let i = 0; i < length; i++) {

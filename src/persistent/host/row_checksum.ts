@@ -15,9 +15,14 @@ export type Column = null | number | string | Uint8Array;
 
 /** The checksum of these columns, of which at most one is a blob. */
 export function checksumOf(columns: readonly Column[]): number {
-  const blob = columns.find((column) => column instanceof Uint8Array);
-  const checksum = crc32(columns.filter((column) => column !== blob).join("\n"));
-  return blob === undefined ? checksum : crc32(blob, checksum);
+  let blob: Uint8Array | null = null;
+  let text: string | null = null;
+  for (const column of columns) {
+    if (column instanceof Uint8Array) blob = column;
+    else text = text === null ? `${column ?? ""}` : `${text}\n${column ?? ""}`;
+  }
+  const checksum = crc32(text ?? "");
+  return blob === null ? checksum : crc32(blob, checksum);
 }
 
 /** Compares the columns of a row with its checksum, which is undefined if the table has none.

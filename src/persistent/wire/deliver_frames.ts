@@ -11,13 +11,11 @@ import { isMemberId, MAX_TEXT_BYTES, type Message } from "../protocol/messages.t
 import { MAX_FRAME_BYTES } from "../../core/wire/framing.ts";
 import { MsgpackReader } from "../../core/wire/msgpack_reader.ts";
 import { MsgpackWriter } from "../../core/wire/msgpack_writer.ts";
+import { MESSAGE_HEADER_BYTES, writeColumns } from "./message_columns.ts";
 
 /** A frame ends before exceeding this, unless a single message is larger: so participants decode
  * little at a time. */
 const FRAME_BYTES = 256 * 1024;
-
-/** The most a message takes besides its payload: a time, a sender of 64 characters, lengths. */
-const MESSAGE_HEADER_BYTES = 9 + (2 + 3 * 64) + 5;
 
 const encoder = new TextEncoder();
 /** Map of three, "type": "deliver", and the key of the next field. */
@@ -27,8 +25,6 @@ const MESSAGES = encoder.encode("messages");
 /** Writes `deliver` frames. */
 export class DeliverFrames {
   readonly #out = new MsgpackWriter(4 + MAX_FRAME_BYTES);
-  #sender = "";
-  #senderBytes: Uint8Array = encoder.encode("");
 
   /** Encodes `messages`, numbered without gaps, into frames in their own memory.
    *
@@ -48,23 +44,9 @@ export class DeliverFrames {
     this.#out.raw(HEAD);
     this.#out.number(messages[from]!.seq);
     this.#out.string(MESSAGES);
-    this.#out.array(3 * (end - from));
-    for (let i = from; i < end; i++) {
-      const { at, sender, payload } = messages[i]!;
-      this.#out.number(at);
-      this.#string(sender);
-      this.#out.binary(payload);
-    }
+    writeColumns(this.#out, messages, from, end);
     this.#out.view.setUint32(0, this.#out.length - 4);
     return this.#out.buffer.slice(0, this.#out.length);
-  }
-
-  #string(value: string): void {
-    if (value !== this.#sender) {
-      this.#sender = value;
-      this.#senderBytes = encoder.encode(value);
-    }
-    this.#out.string(this.#senderBytes);
   }
 }
 

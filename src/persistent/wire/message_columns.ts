@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { MsgpackWriter } from "../../core/wire/msgpack_writer.ts";
 import { bytes, type Check, integer } from "../../core/wire/validation.ts";
 import {
   isMemberId,
@@ -23,6 +24,25 @@ export const memberId: Check<MemberId> = (value, field) => {
 
 const time = integer(0, Number.MAX_SAFE_INTEGER);
 const payload = bytes(MAX_TEXT_BYTES);
+
+/** The most that a message takes besides its payload: a time, a sender of 64 characters, lengths. */
+export const MESSAGE_HEADER_BYTES = 9 + (2 + 3 * MAX_ID) + 5;
+
+/** Writes the columns of the messages from index `from` to `end`, without building the array. */
+export function writeColumns(
+  out: MsgpackWriter,
+  messages: readonly Message[],
+  from: number,
+  end: number,
+): void {
+  out.array(3 * (end - from));
+  for (let i = from; i < end; i++) {
+    const { at, sender, payload } = messages[i]!;
+    out.number(at);
+    out.text(sender);
+    out.binary(payload);
+  }
+}
 
 /** The columns of messages. */
 export function columnsOf(messages: readonly Message[]): unknown[] {

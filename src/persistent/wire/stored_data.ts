@@ -1,5 +1,5 @@
 /**
- * What stores keep, as msgpack: pages of messages and of answers in a file (format 2), and the entries
+ * What stores keep, as msgpack: pages of messages and of answers in a file (formats 2 and 3), and the entries
  * and the checkpoint of a replicated store (format 1). Also what its coordinators tell each other.
  *
  * Messages and answers are columns in one flat array, so they cost no map each.
@@ -8,6 +8,7 @@
  */
 
 import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
+import { MsgpackWriter } from "../../core/wire/msgpack_writer.ts";
 import {
   address,
   array,
@@ -29,16 +30,45 @@ import { MAX_MEMBERS, MAX_REQUEST, type Message } from "../protocol/messages.ts"
 import type { Checkpoint, Entry, Leader, Mark, Pong } from "../protocol/replication/entries.ts";
 import type { StoreHistory } from "../protocol/store_history.ts";
 import { storeHistory } from "./history_fields.ts";
-import { columnsOf, memberId, messagesOf } from "./message_columns.ts";
+import {
+  columnsOf,
+  memberId,
+  MESSAGE_HEADER_BYTES,
+  messagesOf,
+  writeColumns,
+} from "./message_columns.ts";
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const time = number(0, Number.MAX_SAFE_INTEGER);
 const request = text(1, MAX_REQUEST);
 const name = text(0, 64);
 
-/** Encodes messages. The result is valid until anything else is encoded. */
+const ARRAY_HEADER_BYTES = 5;
+
+/** The most that an answer takes besides the characters of its request: their length, and a number. */
+const ANSWER_HEADER_BYTES = 3 + 9;
+
+/** The most bytes that a UTF-16 unit takes. */
+const CHARACTER_BYTES = 3;
+
+/** Pages are written by hand, since each commit has two. It grows to the largest page so far. */
+let pageWriter = new MsgpackWriter(0);
+
+/** The page writer, empty and with room for an array of this size. */
+function writerFor(bytes: number): MsgpackWriter {
+  const size = ARRAY_HEADER_BYTES + bytes;
+  if (size > pageWriter.buffer.length) pageWriter = new MsgpackWriter(2 * size);
+  pageWriter.length = 0;
+  return pageWriter;
+}
+
+/** Encodes messages. The result is valid until the next page is encoded. */
 export function encodeMessages(messages: readonly Message[]): Uint8Array {
-  return encodeValue(columnsOf(messages));
+  let bytes = 0;
+  for (const { payload } of messages) bytes += MESSAGE_HEADER_BYTES + payload.length;
+  const out = writerFor(bytes);
+  writeColumns(out, messages, 0, messages.length);
+  return out.buffer.subarray(0, out.length);
 }
 
 /** Decodes messages, of which the last has this number. Payloads are views into `bytes`.
@@ -48,9 +78,19 @@ export function decodeMessages(bytes: Uint8Array, lastSeq: number): Message[] {
   return messagesUpTo(columns(3)(decodeValue(bytes), "messages"), lastSeq);
 }
 
-/** Encodes answers. The result is valid until anything else is encoded. */
+/** Encodes answers. The result is valid until the next page is encoded. */
 export function encodeAnswers(answers: readonly Answer[]): Uint8Array {
-  return encodeValue(answerColumns(answers));
+  let bytes = 0;
+  for (const { request } of answers) {
+    bytes += ANSWER_HEADER_BYTES + CHARACTER_BYTES * request.length;
+  }
+  const out = writerFor(bytes);
+  out.array(2 * answers.length);
+  for (const { request, seq } of answers) {
+    out.text(request);
+    out.number(seq);
+  }
+  return out.buffer.subarray(0, out.length);
 }
 
 /** Decodes answers.
@@ -141,15 +181,23 @@ export const memberRecord: Check<MemberRecord> = record<MemberRecord>({
 });
 
 const MARK: Shape<Mark> = {
-  ...{ index: count, lastSeq: count, lastAt: count },
-  ...{ time: count, answered: count, prunedUpTo: count },
+  index: count,
+  lastSeq: count,
+  lastAt: count,
+  time: count,
+  answered: count,
+  prunedUpTo: count,
 };
 
 const leader = nullable(record<Leader>({ name, address, tdMs: time }));
 
 const entry = record<Omit<Entry, "messages"> & { readonly messages: readonly unknown[] }>({
-  ...{ ...MARK, term: name, messages: columns(3), answers },
-  ...{ members: array(memberRecord, Infinity), removed: array(memberId, Infinity) },
+  ...MARK,
+  term: name,
+  messages: columns(3),
+  answers,
+  members: array(memberRecord, Infinity),
+  removed: array(memberId, Infinity),
   store: nullable(name),
   history: optional(storeHistory),
   leader,

@@ -90,6 +90,16 @@ ioTest("what is sent arrives in order, whether it is awaited or not", async () =
   assert.equal((await arrived).toHex(), joined(...frames).toHex());
 });
 
+ioTest("large and small messages that are sent together arrive in order", async () => {
+  using both = await pair();
+  const messages = [200_000, 1, 300_000, 2].map((size, i) => new Uint8Array(size).fill(i));
+  const received = readToEnd(both.theirs);
+  const sent = await Promise.all(messages.map((message) => both.ours.send(message)));
+  both.ours.close();
+  assert.deepEqual(sent, [true, true, true, true]);
+  assert.deepEqual(await received, joined(...messages.map((message) => encodeFrame(message))));
+});
+
 ioTest("a message may be sent in answer after the other side has closed its half", async () => {
   using both = await pair();
   await writeAll(both.theirs, encodeFrame("question"));
