@@ -104,6 +104,8 @@ export class CoordinatorHost implements RunningCoordinator {
       (reason) => tellSoon({ type: "warning", reason }),
     );
     log.file.onCheckpoint = (id) => this.#marker?.noteCheckpoint(id);
+    // Answers are written in a microtask that is queued after the commit.
+    log.file.afterCommit = (work) => queueMicrotask(() => queueMicrotask(work));
     const epoch = crypto.randomUUID().slice(-12); // 48 random bits.
     this.#acting = new ActingCoordinator({
       ...{ tdMs, door, now: () => clock.now() },

@@ -4,8 +4,8 @@
  *
  * - A second coordinator is kept out by a `flock` on the write-ahead log (WAL), a file on which SQLite takes
  *   no locks itself. Earlier versions need SQLite's exclusive lock, which no open connection allows.
- * - Other writers are kept out by SQLite's write lock: the next transaction begins as soon as one ends. A
- *   writer that gets in between is noticed.
+ * - Other writers are kept out by SQLite's write lock: the next transaction begins as soon as one has been
+ *   answered. A writer that gets in between is noticed.
  * - Checkpoints are run here and not by SQLite, because each needs a stamp: see `sqlite_stamp.ts`.
  *
  * @module
@@ -120,6 +120,9 @@ export class StoreFile {
   readonly space: StoreSpace;
   /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
   onCheckpoint: (id: string | null) => void = () => {};
+  /** Runs the work that follows a commit: taking the write lock again, and a checkpoint if one is due. A
+   * host may first send its answers. */
+  afterCommit: (work: () => void) => void = (work) => work();
   readonly #resources: DisposableStack;
   readonly #statements: Readonly<Record<"begin" | "commit" | "version" | "wal", StatementSync>>;
   readonly #pageBytes: number;
@@ -131,7 +134,9 @@ export class StoreFile {
   /** Changes when another connection has written. */
   #dataVersion = 0;
   #cookie = 0;
-  #wal: WalPosition = { log: 0, checkpointed: 0 };
+  #walPosition: WalPosition = { log: 0, checkpointed: 0 };
+  /** A transaction has ended since that was read. It can only be read between two. */
+  #isWalPositionStale = false;
   /** The ID of the stamp in the main file, and of the latest one. They differ until a checkpoint succeeds. */
   #mainId = "";
   #stampId = "";
@@ -293,11 +298,18 @@ export class StoreFile {
       this.#writeFailure = described.message;
       throw described;
     } finally {
-      if (this.#isCheckpointDue) this.checkpoint();
-      this.#holdWriteLock();
+      // When space is short, the checkpoint needs the reserve, which `endBatch` takes back.
+      if (this.space.isShort) this.#prepareNextTransaction();
+      else this.afterCommit(this.#prepareNextTransaction);
       this.space.endBatch();
     }
   }
+
+  readonly #prepareNextTransaction = (): void => {
+    if (!this.db.isOpen) return;
+    this.#holdWriteLock();
+    if (this.#isCheckpointDue) this.checkpoint();
+  };
 
   /** Nothing is acknowledged before the main file says that it needs the WAL. */
   #commitChecked(write: () => void): void {
@@ -334,12 +346,13 @@ export class StoreFile {
       this.#rollBack();
       throw error;
     } finally {
-      this.#readWalPosition();
+      this.#isWalPositionStale = true;
     }
   }
 
   #begin(): void {
     if (this.db.isTransaction) return;
+    if (this.#isWalPositionStale) this.#readWalPosition();
     this.#statements.begin.run();
     const version = this.#statements.version.get()!.data_version as number;
     if (version === this.#dataVersion) return;
@@ -350,7 +363,7 @@ export class StoreFile {
       throw this.#lost = new StoreLostError(this.path, reason, true);
     }
     this.#dataVersion = version;
-    this.#wal = { log: 0, checkpointed: 0 };
+    this.#walPosition = { log: 0, checkpointed: 0 };
     this.#stampState = null;
   }
 
@@ -366,10 +379,16 @@ export class StoreFile {
     if (this.db.isTransaction) this.db.exec("ROLLBACK");
   }
 
+  get #wal(): WalPosition {
+    if (this.#isWalPositionStale) this.#readWalPosition();
+    return this.#walPosition;
+  }
+
   #readWalPosition(): void {
+    this.#isWalPositionStale = false;
     if (this.#guard === null) return;
     const position = this.#statements.wal.get() as unknown as WalPosition;
-    if (position.log >= 0) this.#wal = position;
+    if (position.log >= 0) this.#walPosition = position;
   }
 
   #describe(error: unknown): Error {
