@@ -26,8 +26,9 @@ import type { Answer, MemberRecord, MessageLog } from "../protocol/message_log.t
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../protocol/store_history.ts";
 import type { ClockNote } from "./machine_time.ts";
+import type { FileOptions } from "./sqlite_connection.ts";
 import { storeError } from "./sqlite_errors.ts";
-import { type FileOptions, StoreFile } from "./sqlite_file.ts";
+import { StoreFile } from "./sqlite_file.ts";
 import {
   answersIn,
   insertAnswers,

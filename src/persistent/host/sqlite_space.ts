@@ -25,7 +25,7 @@ const REFUSAL_MS = 200;
 /** What is needed of the store's file. */
 export interface SpaceUser {
   readonly db: DatabaseSync;
-  /** The size of the main file; null if the store takes no disk space, or is only read. */
+  /** The size of the main file; null if the store takes no disk space. */
   mainBytes(): number | null;
   /** Whether a checkpoint would gain nothing. */
   isCheckpointed(): boolean;

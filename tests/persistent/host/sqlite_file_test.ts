@@ -276,9 +276,8 @@ withPaths(
     writeFileSync(`${copy}-wal`, "");
     assertIncomplete(copy, "missing-wal");
 
-    SqliteMessageLog.open(copy, { acceptsIncomplete: true }).close();
-    using accepted = open(copy);
-    assert.ok(accepted.isBackup && accepted.lastSeq > 1 && accepted.lastSeq < 401);
+    using accepted = StoreReader.open(copy, { acceptsIncomplete: true });
+    assert.ok(accepted.lastSeq > 1 && accepted.lastSeq < 401);
   },
 );
 
@@ -359,8 +358,8 @@ for (const [what, makeCopy] of Object.entries(OLDER_COPIES)) {
     store(log, 5);
     copyFileSync(`${path}-wal`, `${copy}-wal`);
     assertIncomplete(copy, "foreign-wal");
-    using accepted = SqliteMessageLog.open(copy, { acceptsIncomplete: true });
-    assert.deepEqual([accepted.lastSeq, accepted.isBackup], [2, true]);
+    using accepted = SqliteMessageLog.open(copy, { fresh: true });
+    assert.equal(accepted.lastSeq, 0);
     assert.ok(existsSync(`${copy}-wal.foreign`));
   });
 }

@@ -14,10 +14,9 @@ import { DatabaseSync } from "node:sqlite";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Answer } from "../../protocol/message_log.ts";
 import type { Message } from "../../protocol/messages.ts";
-import { isNamed } from "../named_file.ts";
+import { isNamed, syncFolder } from "../named_file.ts";
 import { addChecksum } from "../sqlite_backup.ts";
 import { fileError, storeError, transientError } from "../sqlite_errors.ts";
-import { replaceStoreFile } from "../sqlite_file.ts";
 import {
   insertAnswers,
   insertMessages,
@@ -243,5 +242,18 @@ class Draft implements StoreSink, Disposable {
     await this.#file.sync().catch((error) => {
       throw fileError(error, this.#path);
     });
+  }
+}
+
+/** Gives a closed store the name of another one, durably. The other's marker stays: it shows what is lost.
+ *
+ * @param path Without symbolic links. */
+async function replaceStoreFile(path: string, draft: string): Promise<void> {
+  try {
+    for (const suffix of ["-wal", "-shm"]) rmSync(path + suffix, { force: true });
+    await Deno.rename(draft, path);
+    await syncFolder(path);
+  } catch (error) {
+    throw fileError(error, path);
   }
 }

@@ -1,0 +1,218 @@
+/**
+ * Copies a store's write-ahead log (WAL) to its main file. SQLite's automatic checkpoints are off, because
+ * each checkpoint needs a stamp: `sqlite_stamp.ts` has the three steps, and why.
+ *
+ * @module
+ */
+
+import type { DatabaseSync } from "node:sqlite";
+import { CheckpointThread } from "./sqlite_checkpoint_thread.ts";
+import { type Connection, SETTINGS } from "./sqlite_connection.ts";
+import { mayBeFull } from "./sqlite_errors.ts";
+import { fileSizeLimit } from "./sqlite_reserve.ts";
+import { addOptionalTables, pragma } from "./sqlite_schema.ts";
+import type { StoreSpace } from "./sqlite_space.ts";
+import { newStampId, readMainStamp, readStamp, type Stamp, writeStamp } from "./sqlite_stamp.ts";
+import type { Transactions } from "./sqlite_transactions.ts";
+
+/** How many frames of the WAL call for a checkpoint: SQLite's default, and what fits into the reserve. */
+const CHECKPOINT_FRAMES = 1000;
+const CHECKPOINT_FRAMES_WHEN_FULL = 16;
+
+/** The frames that a checkpoint leaves in the WAL. */
+const STAMP_FRAMES = 1;
+
+/** If a reader has held back more frames than this, another thread copies them. */
+const BLOCKING_FRAMES_MAX = 2500;
+
+/** How large the WAL stays after a checkpoint. A larger one shrinks by as much at a time, since freeing
+ * space takes time too. */
+const WAL_BYTES = 16 * 1024 * 1024;
+const WAL_BYTES_WHEN_FULL = 128 * 1024;
+
+/** What the owner of a {@linkcode Checkpointer} is told. */
+export interface CheckpointListener {
+  /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
+  onCheckpoint(id: string | null): void;
+  /** This thread has written to the main file. */
+  onMainWritten(): void;
+  /** The other thread has copied frames, so a checkpoint may now be complete. */
+  onBackgroundProgress(): void;
+}
+
+/** Keeps a store's stamp, and runs its checkpoints. The caller checks the files first. */
+export class Checkpointer {
+  readonly #connection: Connection;
+  readonly #db: DatabaseSync;
+  readonly #transactions: Transactions;
+  readonly #space: StoreSpace;
+  readonly #listener: CheckpointListener;
+  readonly #thread = new CheckpointThread();
+  /** The ID of the stamp in the main file, and of the latest one. They differ until a checkpoint succeeds. */
+  #mainId: string;
+  #stampId: string;
+  /** The state of the latest stamp; null if this process hasn't written one since the main file was
+   * complete. */
+  #stampState: Stamp["state"] | null = null;
+  #cookie: number;
+  /** Where the WAL ended when a checkpoint last fell short; null if the latest one was complete. */
+  #blockedAt: number | null = null;
+  /** How many frames take half of the file size limit. */
+  #limitFrames = Infinity;
+
+  constructor(connection: Connection, space: StoreSpace, listener: CheckpointListener) {
+    this.#connection = connection;
+    this.#db = connection.db;
+    this.#transactions = connection.transactions;
+    this.#space = space;
+    this.#listener = listener;
+    this.#mainId = readMainStamp(connection.realPath).id;
+    this.#stampId = readStamp(this.#db).id;
+    this.#cookie = pragma(this.#db, "schema_version");
+    this.#transactions.onWalTruncated = () => this.#stampState = null;
+    this.readFileSizeLimit();
+  }
+
+  /** The stamps that the main file may have. */
+  get stampIds(): readonly string[] {
+    return [this.#mainId, this.#stampId];
+  }
+
+  /** The main file's schema cookie; null if it isn't known. */
+  get mainCookie(): number | null {
+    return this.#stampState === null || this.#blockedAt !== null ? null : this.#cookie;
+  }
+
+  /** Whether the other thread is copying. */
+  get isBusy(): boolean {
+    return this.#thread.isBusy;
+  }
+
+  /** Whether a checkpoint would gain nothing. */
+  get isCheckpointed(): boolean {
+    return this.#transactions.wal.log <= STAMP_FRAMES;
+  }
+
+  /** Whether the WAL has grown enough for a checkpoint. It is asked after every commit. */
+  get isDue(): boolean {
+    const { log, checkpointed } = this.#transactions.wal;
+    if (this.#blockedAt !== null) return log - this.#blockedAt >= CHECKPOINT_FRAMES;
+    const frames = this.#space.isShort ? CHECKPOINT_FRAMES_WHEN_FULL : CHECKPOINT_FRAMES;
+    return log - checkpointed >= Math.min(frames, this.#limitFrames);
+  }
+
+  /** Whether the latest checkpoint fell short, or has left a WAL that should shrink. */
+  get isUnfinished(): boolean {
+    return this.#blockedAt !== null || this.#stampState !== "open" ||
+      this.#connection.walBytes > WAL_BYTES;
+  }
+
+  /** Notices a file size limit that was changed from outside. */
+  readFileSizeLimit(): void {
+    this.#limitFrames = fileSizeLimit() / this.#connection.pageBytes / 2;
+  }
+
+  /** Another connection has copied the WAL's stamp, so the main file claims to be complete. */
+  noteOtherCheckpoint(): void {
+    if (this.#blockedAt === null) this.#stampState = null;
+  }
+
+  /** Commits `write`, but only once the main file says that it needs the WAL. */
+  commit(write: () => void): void {
+    if (this.#stampState === null) this.#checkpoint("open");
+    // A checkpoint copies only the latest frame of a page. So the other thread's leaves the stamp in the main
+    // file alone, unless it copies everything.
+    if (this.#stampState === "open" && this.#blockedAt === null) this.#transactions.commit(write);
+    else this.#commitStamp("open", write);
+  }
+
+  /** Copies as much as readers allow; in the other thread, if that would take long. */
+  run(): void {
+    const { log, checkpointed } = this.#transactions.wal;
+    const isLong = this.#blockedAt !== null && log - checkpointed > BLOCKING_FRAMES_MAX;
+    if (isLong && this.#thread.isUsable) this.#checkpointInBackground();
+    else this.#checkpoint("open");
+  }
+
+  /** Copies in this thread, even if the disk is full. */
+  emptyWal(): void {
+    try {
+      this.#checkpoint("open");
+    } catch (error) {
+      if (!mayBeFull(error)) throw error;
+      // The WAL may have no room for the stamp until it is restarted.
+      if (this.#copyWal()) this.#checkpoint("open");
+    }
+  }
+
+  /** The checkpoint of a clean stop: after it, the main file is complete. */
+  finish(): void {
+    this.#checkpoint("closed");
+    // A reader keeps SQLite from removing the WAL, which would be in the way of a restore.
+    this.#db.exec("PRAGMA wal_checkpoint(TRUNCATE)");
+  }
+
+  /** Ends the other thread. */
+  close(): void {
+    this.#thread.close();
+  }
+
+  /** @param end The state of the stamp afterwards. */
+  #checkpoint(end: "open" | "closed"): void {
+    if (this.#stampId === this.#mainId) this.#stampId = newStampId();
+    const keptBytes = this.#space.isShort
+      ? WAL_BYTES_WHEN_FULL
+      : Math.max(WAL_BYTES, this.#connection.walBytes - WAL_BYTES);
+    this.#listener.onCheckpoint(this.#stampId);
+    try {
+      this.#commitStamp(end === "open" ? "partial" : "closed");
+      this.#blockedAt = this.#transactions.wal.log;
+      try {
+        if (this.#copyWal()) {
+          this.#mainId = this.#stampId;
+          this.#blockedAt = null;
+        }
+      } finally {
+        this.#db.exec(`PRAGMA journal_size_limit = ${keptBytes}`);
+        if (end === "open") this.#commitStamp("open");
+      }
+    } finally {
+      this.#listener.onCheckpoint(null);
+    }
+  }
+
+  #commitStamp(state: Stamp["state"], write?: () => void): void {
+    let cookie = this.#cookie;
+    this.#transactions.commit(() => {
+      if (this.#stampState === null) addOptionalTables(this.#db);
+      write?.();
+      writeStamp(this.#db, { id: this.#stampId, previous: this.#mainId, state });
+      cookie = pragma(this.#db, "schema_version");
+    });
+    this.#cookie = cookie;
+    this.#stampState = state;
+  }
+
+  /** Returns whether the main file has everything. */
+  #copyWal(): boolean {
+    try {
+      const { busy, log, checkpointed } = this.#db.prepare("PRAGMA wal_checkpoint(PASSIVE)").get()!;
+      return busy === 0 && log === checkpointed;
+    } finally {
+      this.#listener.onMainWritten();
+    }
+  }
+
+  #checkpointInBackground(): void {
+    const transactions = this.#transactions;
+    const before = transactions.wal.checkpointed;
+    const sql = `${SETTINGS} PRAGMA wal_checkpoint(PASSIVE)`;
+    this.#thread.run(this.#connection.realPath, sql, () => {
+      if (!this.#db.isOpen || transactions.lost !== null) return;
+      transactions.rollBack(); // So that the WAL's position can be read.
+      this.#blockedAt = transactions.wal.log;
+      if (transactions.wal.checkpointed > before) this.#listener.onBackgroundProgress();
+      transactions.holdWriteLock();
+    });
+  }
+}

@@ -1,0 +1,242 @@
+/**
+ * Opens a store's file for the one process that writes it: creates, checks, migrates and locks it.
+ *
+ * A second coordinator is kept out by a `flock` on the write-ahead log (WAL), a file on which SQLite takes no
+ * locks itself. Earlier versions need SQLite's exclusive lock, which no open connection allows.
+ *
+ * @module
+ */
+
+import { realpathSync, rmSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
+import { dropChecksum, hasChecksum, verifyBackup } from "./sqlite_backup.ts";
+import {
+  DAMAGED,
+  IN_USE,
+  mayBeFull,
+  openingError,
+  StoreError,
+  storeError,
+} from "./sqlite_errors.ts";
+import { inspect, type Inspection, isOpenHere, lockWal, noteOpen } from "./sqlite_open.ts";
+import { Reserve } from "./sqlite_reserve.ts";
+import {
+  addOptionalTables,
+  checkContents,
+  createIfEmpty,
+  formatOf,
+  IN_MEMORY,
+  migrate,
+  pragma,
+} from "./sqlite_schema.ts";
+import { isCopyOfRunning, readStamp, usesWal, walBytes, writeStamp } from "./sqlite_stamp.ts";
+import { Transactions } from "./sqlite_transactions.ts";
+
+/** How long to wait for SQLite's write lock, which readers may hold for a moment. */
+const BUSY_MS = 50;
+const OPENING_BUSY_MS = 200;
+
+/** The settings of every connection that writes or checkpoints. */
+export const SETTINGS = `
+  PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = 0; PRAGMA cache_size = -4096;
+  -- On macOS, fsync leaves data in the drive's cache. Elsewhere these do nothing.
+  PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON;
+`;
+
+/** How to open a store's file. */
+export interface FileOptions {
+  /** Starts afresh, discarding whatever it holds.
+   *
+   * @default {false} */
+  readonly fresh?: boolean;
+}
+
+/** The connection that writes a store. */
+export class Connection {
+  readonly path: string;
+  /** The path without symbolic links. */
+  readonly realPath: string;
+  readonly db: DatabaseSync;
+  readonly transactions: Transactions;
+  readonly pageBytes: number;
+  /** Whether there was no store. */
+  readonly isNew: boolean;
+  /** Whether it is known to be a copy that may lack the latest changes of its original. */
+  readonly isOlderCopy: boolean;
+  readonly #isExclusive: boolean;
+  readonly #resources: DisposableStack;
+  #walFile: Deno.FsFile | null = null;
+  /** While this second connection is open, closing the first one doesn't checkpoint. */
+  #bystander: DatabaseSync | null = null;
+
+  /**
+   * Opens or creates the store at `path`, and migrates one of an earlier format.
+   *
+   * @param start Gets the connection inside a transaction, and calls {@linkcode commitOpening}. If it throws
+   * before that, the store stays as it was. On a full disk, it may be called again with another connection.
+   * @throws {Error} in one line that names the file: it is not such a store, or damaged, or incomplete, or in
+   * use by another process, or can't be read or written.
+   */
+  static open<T>(path: string, options: FileOptions, start: (connection: Connection) => T): T {
+    const existed = path === IN_MEMORY || hasName(path);
+    const attempt = (isExclusive: boolean): T => {
+      const found = path === IN_MEMORY ? null : prepareFiles(path, options);
+      using undo = new DisposableStack();
+      const connection = new Connection(path, found, options, isExclusive);
+      undo.defer(() => connection.close());
+      const started = start(connection);
+      undo.move();
+      return started;
+    };
+    try {
+      return existed ? retryIfFull(path, attempt) : attempt(false);
+    } catch (error) {
+      const described = isOpenHere(path) ? storeError(error, path) : openingError(error, path);
+      const isOthers = existed || described.message.endsWith(IN_USE);
+      if (!isOthers) removeFiles(path, ["", "-wal", "-shm", "-journal"]);
+      throw described;
+    }
+  }
+
+  private constructor(
+    path: string,
+    found: Inspection | null,
+    { fresh }: FileOptions,
+    isExclusive: boolean,
+  ) {
+    using resources = new DisposableStack();
+    const db = resources.use(new DatabaseSync(notUri(path), { timeout: OPENING_BUSY_MS }));
+    if (found !== null) resources.use(noteOpen(path));
+    this.path = path;
+    this.realPath = found === null ? path : realpathSync(path);
+    this.db = db;
+    this.#isExclusive = isExclusive;
+    if (isExclusive) db.exec("PRAGMA locking_mode = EXCLUSIVE");
+    // Written into the file at once, so only if it holds nothing yet.
+    if (!found?.hasStore) db.exec("PRAGMA auto_vacuum = INCREMENTAL");
+    db.exec(SETTINGS);
+    if (usesWal(db)) this.#lock(resources);
+    db.exec("BEGIN IMMEDIATE");
+    this.isNew = createIfEmpty(db);
+    this.pageBytes = pragma(db, "page_size");
+    this.isOlderCopy = (found?.incomplete ?? null) !== null || isCopyOfRunning(db, this.realPath);
+    const isCut = found?.hasStore && !walBytes(this.realPath) &&
+      Deno.statSync(path).size % this.pageBytes !== 0;
+    if (isCut) throw new StoreError(`${path}: ${DAMAGED}`);
+    checkContents(db, path);
+    if (hasChecksum(db)) {
+      if (!fresh) verifyBackup(db, path);
+      dropChecksum(db);
+    }
+    if (formatOf(db, path) === 1) migrate(db);
+    this.transactions = new Transactions(db, path, this.realPath);
+    this.#resources = resources.move();
+  }
+
+  /** The size of the WAL that is open, whatever has its name now. */
+  get walBytes(): number {
+    return this.#walFile?.statSync().size ?? 0;
+  }
+
+  /** Commits what opening has changed. Returns the WAL, open for reading; null for a store in memory. */
+  commitOpening(): Deno.FsFile | null {
+    const { db, transactions } = this;
+    // The next start mustn't take the same file for an older copy again.
+    transactions.commit(() => this.isOlderCopy && clearStamp(db));
+    if (this.path === IN_MEMORY) return null;
+    if (this.#walFile === null) {
+      transactions.startWal();
+      this.#lock(this.#resources);
+    }
+    db.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
+    if (!this.#isExclusive) {
+      const options = { readOnly: true, timeout: OPENING_BUSY_MS };
+      this.#bystander = new DatabaseSync(this.realPath, options);
+      this.#bystander.exec("SELECT 1 FROM store");
+    }
+    return this.#walFile;
+  }
+
+  /** Closes it, and releases its locks.
+   *
+   * @param isCheckpointed Lets SQLite remove the WAL. Otherwise that stays, as after a crash. */
+  close(isCheckpointed: boolean = false): void {
+    if (isCheckpointed) this.#bystander?.close();
+    this.db.close();
+    if (!isCheckpointed) this.#bystander?.close();
+    this.#resources.dispose();
+  }
+
+  /** SQLite must have opened the WAL, so that nobody removes it. */
+  #lock(resources: DisposableStack): void {
+    this.#walFile = resources.use(Deno.openSync(`${this.realPath}-wal`));
+    resources.use(lockWal(this.path));
+  }
+}
+
+/** Opens a store with less and less need for disk space, until that succeeds. */
+function retryIfFull<T>(path: string, attempt: (isExclusive: boolean) => T): T {
+  try {
+    return attempt(false);
+  } catch (error) {
+    if (!mayBeFull(error)) throw error;
+  }
+  const reserve = new Reserve(realpathSync(path));
+  reserve.release();
+  try {
+    return attempt(false);
+  } catch (error) {
+    if (!mayBeFull(error)) throw error;
+    // There is no space for the WAL's index. With an exclusive lock, SQLite keeps it in memory.
+    return attempt(true);
+  } finally {
+    reserve.reclaim();
+  }
+}
+
+/** Refuses an incomplete copy, or gets out of the way what doesn't belong to the store. */
+function prepareFiles(path: string, { fresh }: FileOptions): Inspection {
+  const found = inspect(path, fresh ? ["missing-wal", "foreign-wal", "empty"] : []);
+  const { realPath, hasStore, incomplete } = found;
+  // A coordinator may still be running on a file that was deleted or overwritten.
+  if (incomplete !== null || !hasStore) lockWal(path)[Symbol.dispose]();
+  // SQLite would discard a WAL without its main file, which may only have been moved.
+  const isOrphan = !hasStore && !fresh && (walBytes(realPath) ?? 0) > 0;
+  if (incomplete === "foreign-wal" || isOrphan) {
+    Deno.renameSync(`${realPath}-wal`, `${realPath}-wal.foreign`);
+  }
+  // A crash during the creation would otherwise leave an empty file where a store seems to have been.
+  if (!hasStore) removeFiles(realPath, ["-marker"]);
+  return found;
+}
+
+function clearStamp(db: DatabaseSync): void {
+  addOptionalTables(db);
+  const { id, previous } = readStamp(db);
+  writeStamp(db, { id, previous, state: "closed" });
+}
+
+/** SQLite takes a name that begins with `file:` for a URI. */
+function notUri(path: string): string {
+  return path.startsWith("file:") ? `./${path}` : path;
+}
+
+function removeFiles(path: string, suffixes: readonly string[]): void {
+  for (const suffix of suffixes) {
+    try {
+      rmSync(path + suffix, { force: true });
+    } catch {
+      // What stays is found again by the next start.
+    }
+  }
+}
+
+/** Whether anything has this name, even a link that leads nowhere. */
+function hasName(path: string): boolean {
+  try {
+    Deno.lstatSync(path);
+    return true;
+  } catch (error) {
+    return !(error instanceof Deno.errors.NotFound);
+  }
+}

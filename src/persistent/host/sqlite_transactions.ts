@@ -1,0 +1,126 @@
+/**
+ * The transactions of the one connection that writes a store.
+ *
+ * Other writers are kept out by SQLite's write lock: the next transaction begins as soon as one has been
+ * answered. A writer that gets in between is noticed.
+ *
+ * @module
+ */
+
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { StoreLostError } from "./sqlite_guard.ts";
+import { IN_MEMORY } from "./sqlite_schema.ts";
+import { walBytes } from "./sqlite_stamp.ts";
+
+/** How many frames the write-ahead log (WAL) has, and how many of those the main file has too. */
+export interface WalPosition {
+  readonly log: number;
+  readonly checkpointed: number;
+}
+
+const EMPTY_WAL: WalPosition = { log: 0, checkpointed: 0 };
+
+/** Begins and ends transactions, and follows the WAL's position. */
+export class Transactions {
+  /** Set once the files no longer hold this store. */
+  lost: StoreLostError | null = null;
+  /** Called when another program's checkpoint has emptied the WAL. */
+  onWalTruncated: () => void = () => {};
+  readonly #db: DatabaseSync;
+  readonly #path: string;
+  readonly #realPath: string;
+  readonly #statements: Readonly<Record<"begin" | "commit" | "version" | "wal", StatementSync>>;
+  /** Changes when another connection has written. */
+  #dataVersion: number;
+  #wal = EMPTY_WAL;
+  /** A transaction has ended since `#wal` was read. It can only be read between two transactions. */
+  #isWalStale = false;
+
+  /** @param realPath The store's path without symbolic links. */
+  constructor(db: DatabaseSync, path: string, realPath: string) {
+    this.#db = db;
+    this.#path = path;
+    this.#realPath = realPath;
+    this.#statements = {
+      begin: db.prepare("BEGIN IMMEDIATE"),
+      commit: db.prepare("COMMIT"),
+      version: db.prepare("PRAGMA data_version"),
+      wal: db.prepare("PRAGMA wal_checkpoint(NOOP)"),
+    };
+    this.#dataVersion = this.#readDataVersion();
+  }
+
+  /** The WAL's position after the latest transaction. */
+  get wal(): WalPosition {
+    if (this.#isWalStale) this.#readWal();
+    return this.#wal;
+  }
+
+  /** Runs `write` in the open transaction or a new one, and commits it. If that fails, nothing is stored. */
+  commit(write: () => void): void {
+    this.begin();
+    try {
+      write();
+      this.#statements.commit.run();
+    } catch (error) {
+      this.rollBack();
+      throw error;
+    } finally {
+      this.#isWalStale = true;
+    }
+  }
+
+  /** Takes the write lock, unless this connection has it.
+   *
+   * @throws {StoreLostError} if another program has written since the last transaction. */
+  begin(): void {
+    if (this.#db.isTransaction) return;
+    if (this.#isWalStale) this.#readWal();
+    this.#statements.begin.run();
+    const version = this.#readDataVersion();
+    if (version === this.#dataVersion) return;
+    // A checkpoint that truncates the WAL counts as a change too.
+    const wasTruncated = walBytes(this.#realPath) === 0;
+    if (!wasTruncated) {
+      const reason = "another program has written to it while the coordinator was running";
+      throw this.lost = new StoreLostError(this.#path, reason, true);
+    }
+    this.#dataVersion = version;
+    this.#wal = EMPTY_WAL;
+    this.onWalTruncated();
+  }
+
+  /** Like {@linkcode begin}, but never throws. */
+  holdWriteLock(): void {
+    try {
+      if (this.lost === null) this.begin();
+    } catch {
+      // The next transaction tries again, or reports it.
+    }
+  }
+
+  /** Ends the transaction without storing anything. */
+  rollBack(): void {
+    // SQLite may have done that already, as it does when the disk is full.
+    if (this.#db.isTransaction) this.#db.exec("ROLLBACK");
+    this.#isWalStale = true;
+  }
+
+  /** Switches the store to WAL mode. Call it between two transactions. */
+  startWal(): void {
+    // SQLite opens the WAL at the first read.
+    this.#db.exec("PRAGMA journal_mode = WAL; SELECT 1 FROM store");
+    this.#dataVersion = this.#readDataVersion();
+  }
+
+  #readDataVersion(): number {
+    return this.#statements.version.get()!.data_version as number;
+  }
+
+  #readWal(): void {
+    this.#isWalStale = false;
+    if (this.#path === IN_MEMORY) return;
+    const position = this.#statements.wal.get() as unknown as WalPosition;
+    if (position.log >= 0) this.#wal = position;
+  }
+}
