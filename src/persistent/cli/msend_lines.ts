@@ -38,7 +38,8 @@ export async function msendLines(
   const stream = new RequestStream(coordinator, {
     patienceMs,
     door,
-    onTrouble: (reason) => sending.trouble(reason),
+    onTrouble: (reason) => sending.warnOfRetry(reason),
+    onCause: (cause) => sending.warnOfRetry(cause),
   });
   const lines = new LineReader(terminal.input, MAX_TEXT_BYTES + 2, BYTE_DECODER);
   const prefix = newRequestId();
@@ -113,7 +114,7 @@ class Sending {
     }
   }
 
-  trouble(reason: string): void {
+  warnOfRetry(reason: string): void {
     if (!this.isOver) this.#terminal.warn(`${reason}; trying again`);
   }
 

@@ -164,6 +164,7 @@ export class ParticipantOutput extends SessionOutput {
         ...coordinator,
         members: coordinator.members.map(shownMember),
       },
+      ...(status.cause === undefined ? {} : { cause: status.cause }),
     });
   }
 
@@ -222,6 +223,7 @@ function describeStatus(id: string, status: ParticipantStatus): string {
   const log = logged === 0 ? "no messages logged" : `logged up to message ${logged}`;
   const queue = queued === 0 ? "" : `; ${describeQueued(queued)} to send`;
   const own = `${id} is ${state}${where}${link}; ${log}${queue}`;
+  if (status.cause !== undefined) return `${own}. ${printable(status.cause)}`;
   if (coordinator === null) return `${own}; the coordinator doesn't answer`;
   const { lastSeq, tdMs, members } = coordinator;
   const online = members.filter((member) => shownState(member) === "online").length;

@@ -43,7 +43,7 @@ export const PUSHING = {
 const REQUESTS_PER_TURN = 512;
 
 /** How long a status waits for the store: less than its client waits. */
-const CONFIRMATION_MS = 2000;
+const CONFIRMATION_MS = 1500;
 
 /** What differs with the store. */
 export interface ActingOptions<Core> {

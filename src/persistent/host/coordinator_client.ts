@@ -27,6 +27,7 @@ import {
   NoAnswer,
   NoLeader,
 } from "./coordinator_choice.ts";
+import { StallDiagnosis, type StallOptions } from "./stall_diagnosis.ts";
 import { outwardHosts } from "../../core/host/own_addresses.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Door } from "../../core/host/door.ts";
@@ -48,6 +49,8 @@ export interface AskOptions {
   readonly signal?: AbortSignal;
   /** Told once why the first attempt at each coordinator failed, while retrying. */
   readonly onTrouble?: (reason: string) => void;
+  /** Told why a coordinator says that it can't answer, while retrying: once for each cause. */
+  readonly onCause?: (cause: string) => void;
 }
 
 /** If the coordinator doesn't answer within this time, try another connection. */
@@ -101,17 +104,27 @@ export class CoordinatorClient {
    * @throws {Error} in one line, if there is no answer, or on abort. Then the request may or may
    * not have been done.
    */
-  ask(request: Request, options: AskOptions = {}): Promise<Reply> {
-    return this.#until(options, async (connection, address) => {
-      for (const fence = new ConnectionFence();;) {
-        const reply = await exchange(connection, address, fence.stamp(request));
-        if (reply.type === "status" || reply.request !== request.request && reply.type === "ok") {
-          throw new WrongAnswer(address, "it answered a different request");
-        }
-        // If the coordinator could not read the request, its answer has no ID.
-        if (!fence.mustRepeat(reply)) return { ...reply, request: request.request };
-      }
-    });
+  async ask(request: Request, options: AskOptions = {}): Promise<Reply> {
+    const { patienceMs: timeoutMs = PATIENCE_MS, isOnce, signal, onCause } = options;
+    const since = performance.now();
+    using stall = isOnce ? null : this.diagnose({ timeoutMs, waitingSince: () => since, onCause });
+    try {
+      return await this.#until(
+        options,
+        (connection, at) => exchangeFenced(connection, at, request),
+      );
+    } catch (error) {
+      throw stall === null || signal?.aborted ? error : stall.explain(error as Error);
+    }
+  }
+
+  /** Looks for the cause whenever a request of the caller stays unanswered, until it is disposed of. */
+  diagnose(options: StallOptions): StallDiagnosis {
+    return new StallDiagnosis(
+      this.#choice.addresses,
+      (address, signal) => this.#attempt(address, ANSWER_MS, signal, exchangeStatus),
+      options,
+    );
   }
 
   /**
@@ -120,18 +133,7 @@ export class CoordinatorClient {
    * @throws {Error} in one line, if there is no answer, or no coordinator leads.
    */
   status(options: AskOptions = {}): Promise<CoordinatorStatus> {
-    return this.#until(options, async (connection, address) => {
-      const reply = await exchange(connection, address, { type: "status" });
-      if (reply.type === "ok") {
-        throw new WrongAnswer(address, "it answered a different request");
-      }
-      if (reply.type === "status") {
-        const { type: _type, ...status } = reply;
-        return status;
-      }
-      const isLeaderless = reply.request === "" && /\blead(?:s|er|ing)?\b/i.test(reply.reason);
-      throw isLeaderless ? new NoLeader(reply.reason) : new WrongAnswer(address, reply.reason);
-    });
+    return this.#until(options, exchangeStatus);
   }
 
   /**
@@ -220,6 +222,36 @@ export class CoordinatorClient {
 
 function localHostOf(connection: TcpConnection): Promise<string> {
   return Promise.resolve(connection.local.host);
+}
+
+/** Gets a fencing token for the connection, and sends the request with it. */
+async function exchangeFenced(
+  connection: TcpConnection,
+  address: Address,
+  request: Request,
+): Promise<Reply> {
+  for (const fence = new ConnectionFence();;) {
+    const reply = await exchange(connection, address, fence.stamp(request));
+    if (reply.type === "status" || reply.request !== request.request && reply.type === "ok") {
+      throw new WrongAnswer(address, "it answered a different request");
+    }
+    // If the coordinator could not read the request, its answer has no ID.
+    if (!fence.mustRepeat(reply)) return { ...reply, request: request.request };
+  }
+}
+
+async function exchangeStatus(
+  connection: TcpConnection,
+  address: Address,
+): Promise<CoordinatorStatus> {
+  const reply = await exchange(connection, address, { type: "status" });
+  if (reply.type === "ok") throw new WrongAnswer(address, "it answered a different request");
+  if (reply.type === "status") {
+    const { type: _type, ...status } = reply;
+    return status;
+  }
+  const isLeaderless = reply.request === "" && /\blead(?:s|er|ing)?\b/i.test(reply.reason);
+  throw isLeaderless ? new NoLeader(reply.reason) : new WrongAnswer(address, reply.reason);
 }
 
 async function exchange(

@@ -16,6 +16,7 @@ import { showsRestore } from "../protocol/store_history.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { CoordinatorStatus } from "../wire/persistent_messages.ts";
+import { NoLeader } from "./coordinator_choice.ts";
 import { newRequestId } from "./coordinator_client.ts";
 import { DeliveryRoute } from "./delivery_route.ts";
 import {
@@ -256,6 +257,7 @@ export class ParticipantHost {
       logged: this.lastSeq,
       queued: this.queued,
       coordinator: coordinator instanceof Error ? null : coordinator,
+      ...(coordinator instanceof NoLeader ? { cause: coordinator.message } : {}),
     };
   }
 

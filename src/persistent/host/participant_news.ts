@@ -64,6 +64,8 @@ export interface ParticipantStatus {
   readonly queued: number;
   /** Null if the coordinator doesn't answer. */
   readonly coordinator: CoordinatorStatus | null;
+  /** Why, if a coordinator has said that none can answer. */
+  readonly cause?: string;
 }
 
 /** `1 queued message`, `2 queued messages`. */

@@ -109,6 +109,8 @@ export class ParticipantRequests {
   }
 
   #patience(patienceMs = this.#options.patienceMs) {
-    return { patienceMs, signal: this.signal, onTrouble: this.#onTrouble };
+    const onCause = (cause: string) =>
+      this.#options.onEvent({ type: "warning", reason: `${cause}; trying again` });
+    return { patienceMs, signal: this.signal, onTrouble: this.#onTrouble, onCause };
   }
 }

@@ -24,7 +24,7 @@ import {
   Misunderstanding,
   NoAnswer,
 } from "./coordinator_choice.ts";
-import { PATIENCE_MS } from "./coordinator_client.ts";
+import { CoordinatorClient, PATIENCE_MS } from "./coordinator_client.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Door } from "../../core/host/door.ts";
 import { connectTcp, isOutdated } from "../../core/host/tcp_client.ts";
@@ -56,6 +56,8 @@ export interface RequestStreamOptions {
   readonly patienceMs?: number;
   /** Told why no connection holds, while retrying: once until there is an answer again. */
   readonly onTrouble?: (reason: string) => void;
+  /** Told why a coordinator says that it can't answer, while retrying: once for each cause. */
+  readonly onCause?: (cause: string) => void;
 }
 
 /** An unanswered request. */
@@ -156,6 +158,11 @@ export class RequestStream {
   async #run(): Promise<void> {
     const backoff = new Backoff();
     const failures = new Failures(this.#choice);
+    using stall = new CoordinatorClient(this.#choice, this.#options.door).diagnose({
+      timeoutMs: this.#patienceMs,
+      waitingSince: () => this.#waiting.length === 0 ? null : this.#movedAt,
+      onCause: this.#options.onCause,
+    });
     let toldAt = -1;
     let failed = 0;
     for (;;) {
@@ -173,7 +180,7 @@ export class RequestStream {
       const isRoundOver = ++failed % this.#choice.addresses.length === 0;
       const retryAt = isRoundOver ? backoff.after(performance.now()) : performance.now();
       if (failures.isHopeless || retryAt - this.#movedAt > this.#patienceMs) {
-        this.#fail(failures.error);
+        this.#fail(stall.explain(failures.error));
         break;
       }
       if (!isRoundOver) continue;

@@ -124,6 +124,17 @@ withGroup("the bucket may be saved after the stream", {}, async (scene) => {
   assert.deepEqual(group.texts("ben"), ["one", "two"]);
 });
 
+withGroup("a participant is told why its requests get no answer", {}, async (scene) => {
+  const { ada, ben, streams } = scene;
+  await streams.update("mpcomm", { max_msg_size: 100 });
+  const [sent, joined] = [ask(ada, "msend two"), ask(ben, "join")];
+  await ada.complaint(/the stream mpcomm has max_msg_size 100.*; trying again/);
+  await ben.complaint(/the stream mpcomm has max_msg_size 100.*; trying again/);
+  assert.match(String((await sent).reason), /the outcome is unknown\. .* has max_msg_size 100/);
+  await streams.update("mpcomm", { max_msg_size: -1 });
+  assert.equal((await joined).event, "ok");
+});
+
 const LIMITS = {
   "a cluster's max_file_store": { size: 3, jetStream: "max_file_store: 2MB" },
   "an account's limit": {

@@ -15,8 +15,9 @@ function msend(request: string, bytes = 0): Request {
   return { type: "msend", request, id: "a", payload: new Uint8Array(bytes) };
 }
 
-function requestsOf(coordinator: FakeCoordinator): (string | undefined)[] {
-  return coordinator.requests.map((request) => "request" in request ? request.request : undefined);
+/** Without those for the status, which a slow answer may cause. */
+function requestsOf(coordinator: FakeCoordinator): string[] {
+  return coordinator.requests.flatMap((request) => "request" in request ? [request.request] : []);
 }
 
 ioTest("a request without an answer is sent again with the same ID", async () => {
@@ -48,10 +49,10 @@ ioTest("patience ends, and a signal ends it earlier", async () => {
   const client = new CoordinatorClient(coordinator.address);
   const noAnswer = /^Error: No (?:answer from the )?coordinator at 127\.0\.0\.1:\d+ \(/;
   await assert.rejects(client.ask(msend("x"), { patienceMs: 1000 }), noAnswer);
-  const tries = coordinator.requests.length;
+  const tries = requestsOf(coordinator).length;
   assert.ok(tries > 1, `${tries}`);
-  await assert.rejects(client.status({ isOnce: true }), noAnswer);
-  assert.equal(coordinator.requests.length, tries + 1);
+  await assert.rejects(client.ask(msend("x"), { isOnce: true }), noAnswer);
+  assert.equal(requestsOf(coordinator).length, tries + 1);
   const stop = new AbortController();
   const asked = client.ask(msend("y"), { signal: stop.signal, onTrouble: () => stop.abort() });
   await assert.rejects(asked);
@@ -265,3 +266,47 @@ ioTest("the own address is one that coordinators on other machines can reach", a
     assert.equal(await new CoordinatorClient([near.address, { host, port }]).localHost(), host);
   }
 });
+
+ioTest("a request that times out names the cause that a coordinator gives", async () => {
+  const reason = "No coordinator leads at the moment: the stream has max_msg_size 100";
+  const blocked = (silence: unknown): Answerer => ({ type }) =>
+    type === "status" ? { type: "error", request: "", reason } : silence;
+  await using follower = await FakeCoordinator.start(blocked(null));
+  await using leader = await FakeCoordinator.start(blocked(SILENCE));
+  await using stopped = await FakeCoordinator.start(() => SILENCE);
+  const groups = [[follower.address], [leader.address], [
+    stopped.address,
+    nowhere(),
+    leader.address,
+  ]];
+  const message = new RegExp(`^No .*answer.*\\), so the outcome is unknown\\. ${reason}$`);
+  await Promise.all(
+    groups.flatMap((group) => askers(group, 1500)).map(async ({ ask, close }) => {
+      await assert.rejects(ask(msend("x")), { message });
+      await close();
+    }),
+  );
+});
+
+ioTest(
+  "a cause is reported while the request waits, and is forgotten once it is gone",
+  async () => {
+    const reason = "The leading coordinator waits for its store: the servers don't answer";
+    const coordinator = await FakeCoordinator.start(({ type }) =>
+      type === "status" ? { type: "error", request: "", reason } : SILENCE
+    );
+    const cause = Promise.withResolvers<string>();
+    const stream = new RequestStream(coordinator.address, {
+      patienceMs: 2500,
+      onCause: cause.resolve,
+    });
+    const sent = assert.rejects(
+      stream.send(msend("x")),
+      /^Error: No coordinator at [^ ]+ \([^)]*\)$/,
+    );
+    assert.equal(await cause.promise, reason);
+    await coordinator[Symbol.asyncDispose]();
+    await sent;
+    await stream.close();
+  },
+);
