@@ -131,6 +131,7 @@ async function inspect(jetStream: JetStream, isFresh: boolean): Promise<boolean>
   const unsafe = jetStream.admin.unsafeSettings();
   if (isFresh) await refuseIfInUse(jetStream);
   else if (unsafe !== null) throw new Unusable(unsafe);
+  await jetStream.requirePingAccess();
   return isFresh || stream === null;
 }
 

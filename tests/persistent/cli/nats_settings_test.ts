@@ -168,6 +168,40 @@ ioTest("a start that fails neither deletes nor creates a stream", WITH_SERVER, a
   assert.deepEqual(await operator.list(), before);
 });
 
+ioTest("a login that lacks a permission changes no stream", WITH_SERVER, async () => {
+  const denials = [
+    ["publish", "mpcomm.*.entries"],
+    ["publish", "$KV.>"],
+    ["publish", "$JS.API.STREAM.CREATE.>"],
+    ["publish", "$JS.API.STREAM.DELETE.old"],
+    ["subscribe", "mpcomm.>"],
+  ] as const;
+  const users = denials.map(([operation, subject], i) =>
+    `{ user: u${i}, password: p, permissions: { ${operation}: { deny: "${subject}" } } }`
+  );
+  const more = `authorization { users: [${users}, { user: root, password: p }] }`;
+  await using cluster = await NatsCluster.start({ size: 1, syncs: false, more });
+  await using operator = await administer(cluster, { user: "root", pass: "p" });
+  const as = (user: string, name: string) =>
+    cluster.words(name).map((word) => word.replace("//", `//${user}:p@`));
+  await leads(as("root", "old"));
+  const backup = `${cluster.storeOf(0)}/backup.db`;
+  const storeOf = (user: string) => as(user, "old").slice(0, 2);
+  assert.equal((await runHere(["coordinator", "backup", backup, ...storeOf("root")])).code, 0);
+  const before = await operator.list();
+  for (const [i, [operation, subject]] of denials.entries()) {
+    const commands = [words(as(`u${i}`, "old"), "--fresh")];
+    if (!subject.includes("DELETE")) commands.push(words(as(`u${i}`, "new")));
+    if (operation === "publish") {
+      commands.push(["coordinator", "restore", backup, ...storeOf(`u${i}`), "--fresh"]);
+    }
+    for (const command of commands) {
+      await isRefused(command, /lacks the permission/, 1);
+      assert.deepEqual(await operator.list(), before, `${subject}: ${command}`);
+    }
+  }
+});
+
 ioTest("one unsuitable server of three doesn't stop a start", { ignore: !CAN_SYNC }, async () => {
   await using cluster = await NatsCluster.start();
   await leads(cluster.words(), "--acknowledge", "disk");

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { isDeepStrictEqual } from "node:util";
+import { errors } from "@nats-io/transport-node";
 import { JetStream } from "../../../src/persistent/host/replication/jet_stream.ts";
-import { Unusable } from "../../../src/persistent/host/replication/nats_errors.ts";
+import { explain, Unusable } from "../../../src/persistent/host/replication/nats_errors.ts";
 import { BEGINNING, emptyEntry } from "../../../src/persistent/protocol/replication/entries.ts";
 import { type Call, StreamFailure } from "../../../src/persistent/protocol/replication/tasks.ts";
 import { NATS_SERVER, NatsCluster, OLD_SERVER } from "../nats_cluster.ts";
@@ -36,6 +37,17 @@ ioTest("a NATS server that resets its connection doesn't end the process", async
   ) {
     await Promise.all(Array.from({ length: 10 }, () => assert.rejects(connectTo(serve))));
   }
+});
+
+ioTest("a connection that ends before the greeting is tried again for the cause", async () => {
+  let connections = 0;
+  const serve = (socket: Socket) => socket.end(connections++ === 0 ? "" : "SSH-2.0-OpenSSH\r\n");
+  await assert.rejects(connectTo((socket) => serve(socket.resume())), /isn't a NATS server/);
+});
+
+Deno.test("a missing permission for inboxes has the same reason each time", () => {
+  const error = new errors.PermissionViolationError("", "subscription", "_INBOX.xVFkSr0X.*");
+  assert.match(explain(error), /for a subscription on _INBOX\.>$/);
 });
 
 ioTest("another program at a server's port is no NATS server", async () => {

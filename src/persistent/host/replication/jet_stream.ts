@@ -37,6 +37,7 @@ import {
 } from "../../wire/stored_data.ts";
 import { NatsLink, type NatsPlace } from "./nats_connection.ts";
 import { codeOf, explain, isFull, Unusable } from "./nats_errors.ts";
+import { requireSubscribing } from "./nats_permissions.ts";
 import { ServerRoom } from "./server_room.ts";
 import { isOptionalSubject, StreamAdmin } from "./stream_admin.ts";
 import { entrySubject } from "./stream_config.ts";
@@ -154,6 +155,11 @@ export class JetStream {
   /** See {@linkcode StreamAdmin.destroy}. */
   destroy(): Promise<void> {
     return this.admin.destroy();
+  }
+
+  /** @throws {Unusable} if the login lacks the permission for {@linkcode answerPings}. */
+  requirePingAccess(): Promise<void> {
+    return requireSubscribing(this.#connection, this.#pingSubject(crypto.randomUUID()));
   }
 
   /** Answers pings for the coordinator of this name. */

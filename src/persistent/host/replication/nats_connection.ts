@@ -228,7 +228,8 @@ class Dialer {
       maxPingOut: 2,
       noAsyncTraces: true,
     }).catch(async (error: Error) => {
-      const needsProbe = error instanceof errors.TimeoutError || isNotTls(error);
+      const needsProbe = error instanceof errors.TimeoutError || isNotTls(error) ||
+        isUnexplainedClose(error);
       throw (needsProbe ? await this.#probe(address) : null) ?? this.#explain(error);
     });
     try {
@@ -305,6 +306,11 @@ class Dialer {
     }
     return new Unusable(`TLS fails: ${reason}`);
   }
+}
+
+/** Whether the connection has ended before the greeting. The library may have missed a TLS alert. */
+function isUnexplainedClose({ message }: Error): boolean {
+  return /node provided an undefined error/.test(message);
 }
 
 function notNats(): Error {

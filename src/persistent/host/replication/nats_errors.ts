@@ -40,7 +40,9 @@ export function explain(error: unknown): string {
   const { name, message } = error as Error;
   const refusal = permissionErrorOf(error);
   if (refusal !== undefined) {
-    return `the NATS login lacks the permission for a ${refusal.operation} on ${refusal.subject}`;
+    // Each attempt has a new random inbox, which would make the same warning look like a new one.
+    const subject = refusal.subject.replace(/^_INBOX\..*/, "_INBOX.>");
+    return `the NATS login lacks the permission for a ${refusal.operation} on ${subject}`;
   }
   if (isAccountWithoutJetStream(error)) {
     return "JetStream isn't enabled for the login's account: enable it, or use another account";

@@ -27,6 +27,7 @@ import {
   permissionErrorOf,
   Unusable,
 } from "./nats_errors.ts";
+import { requireDeleteAccess, requireWriteAccess } from "./nats_permissions.ts";
 import {
   DESCRIPTION,
   entrySubject,
@@ -170,7 +171,10 @@ export class StreamAdmin {
     const { name } = this.#place;
     const { stream, bucket } = await this.inspect();
     if (stream !== null && bucket !== null) return;
-    if (!this.#hasExisted) await this.#refuseSimilarNames();
+    if (!this.#hasExisted) {
+      await this.#refuseSimilarNames();
+      await requireWriteAccess(this.#connection, name);
+    }
     const replicas = stream?.config.num_replicas ?? this.newReplicas;
     await this.#refuseAccountLimits(replicas, stream === null && bucket === null);
     try {
@@ -199,10 +203,13 @@ export class StreamAdmin {
     await this.inspect();
   }
 
-  /** Deletes the parts that exist, whatever their settings, unless they couldn't be created again. */
+  /** Deletes the parts that exist, whatever their settings, unless they couldn't be created and
+   * written again. */
   async destroy(): Promise<void> {
     const parts = await this.inspect();
     if (parts.stream === null && parts.bucket === null) return;
+    await requireWriteAccess(this.#connection, this.#place.name);
+    await requireDeleteAccess(this.#connection, this.#place.name);
     await this.#refuseAccountLimits(this.newReplicas, false);
     if (this.newReplicas > 1) await this.#tryPlacement();
     for (const part of ["bucket", "stream"] as const) {

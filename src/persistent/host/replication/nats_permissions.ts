@@ -1,0 +1,72 @@
+/**
+ * Tests a login's permissions before a store is deleted or created. NATS doesn't list them, so each test
+ * is a request that the servers reject after they have checked the permission.
+ *
+ * @module
+ */
+
+import { headers, type NatsConnection } from "@nats-io/transport-node";
+import { TransientError } from "../../../core/host/transient_error.ts";
+import type { Millis } from "../../../core/protocol/process.ts";
+import { explain, permissionErrorOf, Unusable } from "./nats_errors.ts";
+import { entrySubject, PARTS, streamName } from "./stream_config.ts";
+
+/** How long to wait for a rejection. The connection's own server checks permissions, at once. */
+const REPLY_MS: Millis = 500;
+
+/** @throws {Unusable} if the login may not create and write a group's store. */
+export async function requireWriteAccess(connection: NatsConnection, group: string): Promise<void> {
+  await requirePublishing(connection, [
+    ...PARTS.map((part) => `$JS.API.STREAM.CREATE.${streamName(group, part)}`),
+    entrySubject(group),
+    `$KV.${group}.checkpoint`,
+    `$KV.${group}.latest`,
+  ]);
+}
+
+/** @throws {Unusable} if the login may not delete both parts of a group's store. */
+export async function requireDeleteAccess(
+  connection: NatsConnection,
+  group: string,
+): Promise<void> {
+  const subjects = PARTS.map((part) => `$JS.API.STREAM.DELETE.${streamName(group, part)}`);
+  await requirePublishing(connection, subjects);
+}
+
+/** @throws {Unusable} if the login may not subscribe to the subject. */
+export async function requireSubscribing(
+  connection: NatsConnection,
+  subject: string,
+): Promise<void> {
+  const failures: unknown[] = [];
+  const subscription = connection.subscribe(subject, {
+    callback: (error) => void (error !== null && failures.push(error)),
+  });
+  await connection.flush();
+  subscription.unsubscribe();
+  throwIfForbidden(failures);
+}
+
+/** The API rejects a body that isn't JSON, and a stream rejects a message that expects another stream. */
+async function requirePublishing(
+  connection: NatsConnection,
+  subjects: readonly string[],
+): Promise<void> {
+  const options = { headers: headers(), timeout: REPLY_MS };
+  options.headers.set("Nats-Expected-Stream", "no such stream");
+  const failures: unknown[] = [];
+  await Promise.all(
+    subjects.map((subject) =>
+      connection.request(subject, "permission test", options).catch((error) => failures.push(error))
+    ),
+  );
+  throwIfForbidden(failures);
+}
+
+function throwIfForbidden(failures: readonly unknown[]): void {
+  const refusal = failures.find(permissionErrorOf);
+  if (refusal === undefined) return;
+  throw new Unusable(explain(refusal), {
+    cause: new TransientError("The servers can reload their permissions"),
+  });
+}
