@@ -7,6 +7,7 @@
 import { nameList, oneLine } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { affectedBy, type Lost, type Outcome } from "../host/repair/findings.ts";
+import { describeRange } from "../protocol/store_history.ts";
 
 /** Prints the details, then the verdict. */
 export function reportCheck(terminal: Terminal, store: string, outcome: Outcome): void {
@@ -25,11 +26,11 @@ export function reportCheck(terminal: Terminal, store: string, outcome: Outcome)
     const affected = affectedBy({ what: "messages", first, last }, state);
     terminal.event({ event: "recorded", what: "deletion", first, last, affected });
     const rest = affected.length === 0 ? "" : `; still to be told: ${nameList(affected)}`;
-    terminal.say(`Recorded earlier: the loss of ${range(first, last)}${rest}`);
+    terminal.say(`Recorded earlier: the loss of ${describeRange(first, last)}${rest}`);
   }
   for (const { after, upTo, at } of state?.history.restores ?? []) {
     terminal.event({ event: "recorded", what: "restore", after, upTo, at });
-    const rest = upTo > after ? `, which lost at least ${range(after + 1, upTo)}` : "";
+    const rest = upTo > after ? `, which lost at least ${describeRange(after + 1, upTo)}` : "";
     terminal.say(`Recorded earlier: a restore to message ${after}${rest}`);
   }
   if (result === "whole" && findings.hasChecksums === false) {
@@ -71,12 +72,12 @@ function verdict({ result, findings: { lost, state }, original }: Outcome, count
 function describeLoss(loss: Lost, affected: readonly string[]): string {
   switch (loss.what) {
     case "messages":
-      return `Lost: ${range(loss.first, loss.last)}, needed by ` +
+      return `Lost: ${describeRange(loss.first, loss.last)}, needed by ` +
         (affected.length === 0 ? "no known member" : nameList(affected, Infinity));
     case "end":
       return loss.upTo > loss.after
         ? `Lost: ${
-          range(loss.after + 1, loss.upTo)
+          describeRange(loss.after + 1, loss.upTo)
         } and any later changes, which affects all members`
         : `May be lost: whatever came after message ${loss.after}, which affects all members`;
     case "members": {
@@ -95,8 +96,4 @@ function describeLoss(loss: Lost, affected: readonly string[]): string {
     case "name":
       return "Lost: the store's name; members may take it for a new store, and miss or repeat messages";
   }
-}
-
-function range(first: number, last: number): string {
-  return first === last ? `message ${first}` : `messages ${first} to ${last}`;
 }

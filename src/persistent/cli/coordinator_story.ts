@@ -17,6 +17,7 @@ import type {
   CoordinatorStatus,
   Loss,
 } from "../host/coordinator_news.ts";
+import { describeRange } from "../protocol/store_history.ts";
 
 /** What became of a member by its request. */
 const CHANGES = {
@@ -84,7 +85,7 @@ function describeRestore(id: string | null, { after, upTo }: Loss): string {
     ? "was restored from a copy"
     : `is an older copy, which lacks messages that ${id} has`;
   const end = after === 0 ? "before the first message" : `at message ${after}`;
-  const known = upTo === after + 1 ? `message ${upTo}` : `messages ${after + 1} to ${upTo}`;
+  const known = describeRange(after + 1, upTo);
   const lost = upTo > after
     ? `has lost ${known} and any later ones`
     : "has lost any later messages";

@@ -13,7 +13,8 @@ import type {
   ParticipantStatus,
 } from "../host/participant_host.ts";
 import { shownMember, shownState } from "../host/coordinator_client.ts";
-import { describeLoss, describeRange, type LossRemark } from "../host/log_remarks.ts";
+import { describeLoss, type LossRemark } from "../host/log_remarks.ts";
+import { describeRange } from "../protocol/store_history.ts";
 import { decodeUtf8 } from "../host/participant_log_line.ts";
 import { describeQueued } from "../host/participant_news.ts";
 import { printableAscii } from "../../core/host/line_buffer.ts";

@@ -14,6 +14,7 @@
  */
 
 import type { LossRemark, Remark } from "../protocol/log_state.ts";
+import { describeRange } from "../protocol/store_history.ts";
 
 export type { LossRemark };
 
@@ -83,9 +84,4 @@ export function describeLoss(loss: LossRemark): string {
   const known = upTo > after ? `, including ${describeRange(after + 1, upTo)}` : "";
   return `the coordinator's store was restored from an older copy, which ${end}: it has lost all ` +
     `that was sent between that copy and the restore${known}, and uses those numbers again`;
-}
-
-/** `message 3`, `messages 3 to 5`. */
-export function describeRange(first: number, last: number): string {
-  return first === last ? `message ${first}` : `messages ${first} to ${last}`;
 }

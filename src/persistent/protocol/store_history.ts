@@ -256,3 +256,13 @@ function firstComparable(ours: readonly Epoch[], theirs: readonly Epoch[], known
   if (ours[0] === undefined || theirs[0] === undefined || known <= theirs[0].after) return Infinity;
   return Math.min(ours[0].after, theirs[0].after);
 }
+
+/** Whether a history says that all of these messages were deleted. */
+export function isRecorded({ deletions }: StoreHistory, { first, last }: Deletion): boolean {
+  return deletions.some((known) => known.first <= first && last <= known.last);
+}
+
+/** `message 3`, `messages 3 to 5`. */
+export function describeRange(first: number, last: number): string {
+  return first === last ? `message ${first}` : `messages ${first} to ${last}`;
+}

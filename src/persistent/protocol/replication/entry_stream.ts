@@ -55,6 +55,7 @@ export class EntryStream {
   readonly #foreign = new Set<number>();
   /** Null unless the stream didn't exist when its bounds were last asked for. */
   #missing: MissingFailure | null = null;
+  #wasDeleted = false;
   /** How many entries to ask for next. */
   #runLength = 2;
 
@@ -62,10 +63,16 @@ export class EntryStream {
     this.#world = world;
   }
 
+  /** Whether the servers have said that the stream doesn't exist, since it was last read or appended to. */
+  get wasDeleted(): boolean {
+    return this.#wasDeleted;
+  }
+
   /** Where it begins and ends, or did a moment ago. */
   *bounds(): Task<Bounds> {
     const bounds = yield* attempt("bounds", {});
     this.#missing = bounds instanceof MissingFailure ? bounds : null;
+    this.#wasDeleted ||= this.#missing !== null;
     if (bounds instanceof StreamFailure) throw bounds;
     this.#first = Math.max(1, bounds.first);
     this.#holes = bounds.holes;
@@ -243,6 +250,7 @@ export class EntryStream {
 
   /** Remembers the mark of an entry that is in the stream. */
   note(entry: Entry): Entry {
+    this.#wasDeleted = false;
     if (this.#foreign.size > 0) this.#foreign.delete(entry.index);
     if (this.#marks.length >= this.#world.limits.marksKept) {
       this.#marks = this.#marks.filter((_, i) => i % 2 === 0);

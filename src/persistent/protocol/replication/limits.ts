@@ -29,7 +29,7 @@ export interface ReplicationLimits {
   /** How often the leader looks for what can be deleted. */
   readonly upkeepMs: Millis;
   /** How long a deleted stream or bucket is left for an operator to restore, before it is created
-   * again. Without the stream, the group waits that long. */
+   * again. Without the stream, the group waits that long, so it is well below a request's default timeout. */
   readonly recreateMs: Millis;
   /** An entry takes no further message beyond this size. */
   readonly entryBytes: number;
@@ -51,7 +51,7 @@ export const REPLICATION_LIMITS: ReplicationLimits = {
   pulseMs: 1000,
   aloofMs: 2500,
   upkeepMs: 5000,
-  recreateMs: 10_000,
+  recreateMs: 5000,
   entryBytes: 256 * 1024,
   reserveBytes: 32 * 1024,
   answersKept: ANSWERS_KEPT,

@@ -22,6 +22,7 @@ import { Backoff } from "../backoff.ts";
 import { Coordinator, type CoordinatorOptions } from "../coordinator.ts";
 import { REPLICATION_LANDMARKS } from "../landmarks.ts";
 import type { CoordinatorOutbox } from "../message_log.ts";
+import { type Deletion, describeRange } from "../store_history.ts";
 import { latestTime } from "../td_rule.ts";
 import { type Leader, type Pong, UNKNOWN_STATE } from "./entries.ts";
 import { EntryStream, type StreamWorld } from "./entry_stream.ts";
@@ -44,6 +45,9 @@ import {
   Tasks,
 } from "./tasks.ts";
 import { Term, type TermWorld } from "./term.ts";
+
+/** The most ranges of lost messages that one warning names. */
+const GAPS_NAMED = 8;
 
 /** How a replica works. */
 export interface ReplicaOptions extends Omit<CoordinatorOptions, "log" | "epoch"> {
@@ -311,7 +315,9 @@ export class Replica {
       if (salvage.loss !== null) REPLICATION_LANDMARKS.restoreRecorded.pass();
       this.#ledTerm = term;
       this.#damagedSince = null;
-      if (salvage.problems.length > 0) this.#outbox.warn(describeSalvage(salvage));
+      if (salvage.problems.length > 0) {
+        this.#outbox.warn(describeSalvage(salvage, reader.missingMessages));
+      }
       return;
     }
     REPLICATION_LANDMARKS.raceLost.pass();
@@ -416,10 +422,16 @@ export class Replica {
 }
 
 /** What was wrong with a store, and how a term has gone on from it. */
-function describeSalvage({ state, loss, problems }: Salvage): string {
+function describeSalvage({ state, loss, problems }: Salvage, missing: readonly Deletion[]): string {
   const found = problems.join(", and ");
   if (state.store === "") return `${found}: the group goes on as a new store`;
-  if (loss === null) return `${found}: the store has been repaired`;
-  const lost = loss.upTo > loss.after ? `, at least up to ${loss.upTo},` : ", if there were any,";
-  return `${found}: messages after ${loss.after}${lost} are lost, and members are told`;
+  const lost = missing.slice(0, GAPS_NAMED).map(({ first, last }) => describeRange(first, last));
+  if (missing.length > GAPS_NAMED) lost.push(`others up to ${missing.at(-1)!.last}`);
+  if (loss !== null) {
+    const known = loss.upTo > loss.after ? `at least up to ${loss.upTo}` : "if there were any";
+    lost.push(`messages after ${loss.after}, ${known},`);
+  }
+  if (lost.length === 0) return `${found}: the store has been repaired`;
+  const isOne = loss === null && missing[0]!.first === missing.at(-1)!.last;
+  return `${found}: ${lost.join(" and ")} ${isOne ? "is" : "are"} lost, and members are told`;
 }

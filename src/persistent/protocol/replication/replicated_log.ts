@@ -13,7 +13,7 @@ import { REPLICATION_LANDMARKS } from "../landmarks.ts";
 import { LoadedMessages } from "../loaded_messages.ts";
 import type { MemberRecord, MessageLog } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
-import { type Deletion, recordDeletion, type StoreHistory } from "../store_history.ts";
+import { type Deletion, isRecorded, recordDeletion, type StoreHistory } from "../store_history.ts";
 import type { Entry } from "./entries.ts";
 import type { EntryStream } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";
@@ -112,16 +112,12 @@ export class ReplicatedLog implements MessageLog {
     for (const missing of this.#missing.splice(0)) {
       const { last } = missing;
       const first = Math.max(missing.first, this.#ledger.mark.prunedUpTo + 1);
-      if (first > last || this.#isRecorded(first, last)) continue;
+      if (first > last || isRecorded(this.history, { first, last })) continue;
       REPLICATION_LANDMARKS.deletionRecorded.pass();
       recordDeletion(this, { first, last });
       recorded.push({ first, last });
     }
     return recorded;
-  }
-
-  #isRecorded(first: number, last: number): boolean {
-    return this.history.deletions.some((known) => known.first <= first && last <= known.last);
   }
 
   saveHistory(store: string, history: StoreHistory): void {
@@ -193,7 +189,8 @@ export class ReplicatedLog implements MessageLog {
     const { lastSeq, prunedUpTo } = this.#ledger.mark;
     const from = Math.max(after, prunedUpTo);
     const messages = this.#loaded.after(from, maxMessages, maxBytes);
-    const isWanted = messages === null && from < lastSeq && !this.#isRecorded(from + 1, from + 1);
+    const isWanted = messages === null && from < lastSeq &&
+      !isRecorded(this.history, { first: from + 1, last: from + 1 });
     if (isWanted) this.wanted.add(from);
     return messages ?? [];
   }

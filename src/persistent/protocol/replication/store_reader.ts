@@ -13,7 +13,14 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import { EMPTY_HISTORY, type HistoryLog, recordRestore, type Restore } from "../store_history.ts";
+import {
+  type Deletion,
+  EMPTY_HISTORY,
+  type HistoryLog,
+  isRecorded,
+  recordRestore,
+  type Restore,
+} from "../store_history.ts";
 import {
   type Checkpoint,
   type Entry,
@@ -83,6 +90,9 @@ export class StoreReader {
   #problems: string[] = [];
   /** Where the stream ended when it was opened. */
   #openedTo = 0;
+  /** The messages that were found missing, oldest first, and the last one that opening has accounted for. */
+  #gaps: Deletion[] = [];
+  #openedSeq = 0;
 
   /** Reads a store up to its end. */
   static *open(stream: EntryStream, options: ReaderOptions): Task<StoreReader> {
@@ -112,6 +122,17 @@ export class StoreReader {
   /** Whether no coordinator has ever written to the store, for all that is known. */
   get isBlank(): boolean {
     return this.#bounds.last === 0 && this.#witnesses.length === 0;
+  }
+
+  /** The messages that members may still need, and that were found missing when the store was opened or
+   * its latest term began. Those that the history has are left out. */
+  get missingMessages(): Deletion[] {
+    const { lastSeq, prunedUpTo, members, history = EMPTY_HISTORY } = this.#ledger.state;
+    const delivered = members.reduce((least, { cursor }) => Math.min(least, cursor), lastSeq);
+    const needed = Math.max(prunedUpTo, delivered) + 1;
+    return this.#gaps
+      .map(({ first, last }) => ({ first: Math.max(first, needed), last }))
+      .filter((gap) => gap.first <= gap.last && !isRecorded(history, gap));
   }
 
   get #isEmpty(): boolean {
@@ -160,6 +181,7 @@ export class StoreReader {
     const isOwn = entry?.index === checkpoint.index;
     if (isOwn ? entry.term !== checkpoint.term : entry && entry.time < checkpoint.time) return;
     this.#ledger = new Ledger(checkpoint, limits, seed);
+    if (this.#bounds.first <= checkpoint.index) this.#openedSeq = checkpoint.lastSeq;
     if (!isOwn || !entry.isSnapshot) return;
     // It may have copies of answers.
     this.#ledger.apply(entry);
@@ -182,6 +204,8 @@ export class StoreReader {
     // After a restore, a replaced leader may have found the stream's end where it expected it.
     const isStray = entry.index === index + 1 && ledger.isComplete && !ledger.isNext(entry);
     if (isStray && !entry.isSnapshot) return;
+    this.#noteGap(this.#openedSeq, entry);
+    this.#openedSeq = entry.lastSeq;
     ledger.apply(entry);
     this.#options.onEntry?.(entry);
     if (entry.isSnapshot) {
@@ -194,6 +218,14 @@ export class StoreReader {
     const same = [...this.#bucket.values()]
       .find(({ index, term }) => index === entry.index && term === entry.term);
     if (same !== undefined) this.#adopt(same);
+  }
+
+  /** @param after The last message before this entry that the stream has. */
+  #noteGap(after: number, { lastSeq, messages }: Entry): void {
+    const last = lastSeq - messages.length;
+    if (last <= after) return;
+    const first = this.#gaps.at(-1)?.last === after ? this.#gaps.pop()!.first : after + 1;
+    this.#gaps.push({ first, last });
   }
 
   #skipTo(entry: Entry): void {
@@ -239,7 +271,7 @@ export class StoreReader {
   }
 
   /** The same up to the stream's end. A stream that seems shorter than what was read is usually that of
-   * a server that lags, so it is asked again for a while. */
+   * a server that lags, so it is asked again for a while, unless it has been deleted and created again. */
   *readToEnd(): Task<boolean> {
     const { silenceMs, retryMs } = this.#options.limits;
     for (let waitedMs = 0; waitedMs < silenceMs; waitedMs += retryMs) {
@@ -247,6 +279,7 @@ export class StoreReader {
       if (last >= Math.max(this.#ledger.mark.index, this.#openedTo)) {
         return yield* this.readTo(last);
       }
+      if (this.stream.wasDeleted) break;
       yield* call("pause", { ms: retryMs });
     }
     return false;
@@ -341,6 +374,9 @@ export class StoreReader {
     const lost = yield* this.#lostEntries(ledger);
     const entry = withCopies({ ...snapshot, leader }, lost);
     if (!(yield* this.stream.append(entry))) return false;
+    const { index, lastSeq } = this.#ledger.mark;
+    if (this.#isEmpty) this.#gaps = [];
+    this.#noteGap(this.#isEmpty ? 0 : index > this.#openedTo ? lastSeq : this.#openedSeq, entry);
     ledger.apply(this.stream.note(entry));
     if (this.#isEmpty) ledger.ripen();
     this.#ledger = ledger;

@@ -13,7 +13,7 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import type { Coordinator, CoordinatorCore, MemberView } from "../coordinator.ts";
 import { REPLICATION_LANDMARKS } from "../landmarks.ts";
 import { isStart, type MemberId, type Request } from "../messages.ts";
-import type { Deletion, LogPosition } from "../store_history.ts";
+import { type Deletion, describeRange, type LogPosition } from "../store_history.ts";
 import type { ReplicatedLog } from "./replicated_log.ts";
 import { spaceFor, Superseded } from "./store_space.ts";
 import type { StoreUpkeep, UpkeepWorld } from "./store_upkeep.ts";
@@ -262,6 +262,6 @@ export class Term implements CoordinatorCore {
 }
 
 function describeDeletion({ first, last }: Deletion): string {
-  const what = first === last ? `message ${first} is` : `messages ${first} to ${last} are`;
+  const what = `${describeRange(first, last)} ${first === last ? "is" : "are"}`;
   return `${what} missing from the stream: members that still need any are told, and go on`;
 }

@@ -142,6 +142,33 @@ for (const damage of ["deleted", "damaged"] as const) {
   });
 }
 
+Deno.test("a new leader names the needed messages that the stream has lost", () => {
+  const [stage, one] = group();
+  for (const request of ["d", "e"]) one.ask("msend", "ada", request);
+  stage.states.delete(indexOf(stage, 4), stage.time.nowMs);
+  stage.states.purge(indexOf(stage, 3), stage.time.nowMs);
+  assert.match(restart(stage).warnings[0]!, /damaged: messages 1 to 2 and message 4 are lost, /);
+});
+
+Deno.test("a leader names the needed messages that it can't store again after a purge", () => {
+  const [stage, one] = group();
+  one.payloadBytes = 600_000;
+  for (const request of ["d", "e", "f"]) one.ask("msend", "ada", request);
+  purge(stage, stage.time.nowMs);
+  assert.equal(insist(stage, "g"), 7);
+  assert.match(one.warnings[0]!, /^the stream has been purged: messages 1 to 5 are lost, /);
+  assert.deepEqual(deliverToBen(stage), [6, 7]);
+});
+
+Deno.test("a store is repaired if no member needs the messages that it has lost", () => {
+  const [stage, one] = group();
+  stage.pass(3100);
+  for (const id of ["ada", "ben"]) one.ask("deregister", id);
+  one.ask("register", "ada");
+  stage.states.purge(stage.states.latest.stream!.last, stage.time.nowMs);
+  assert.match(restart(stage).warnings.join(), /damaged: the store has been repaired$/);
+});
+
 Deno.test("after a purge while no coordinator ran, members stay and the loss is recorded", () => {
   const [stage, one] = group();
   one.kill();
@@ -217,12 +244,27 @@ Deno.test("a deleted stream is left for a restore before it is created again", (
   const { stream } = stage.states.latest;
   deleteStream(stage, stage.time.nowMs);
   stage.pass(9000);
-  assert.match(one.trouble!, /has been deleted: it is created again unless restored within 10 s/);
+  assert.match(one.trouble!, /has been deleted: it is created again unless restored within 5 s/);
   assert.equal(stage.states.latest.stream, null);
   stage.states.change({ stream: { ...stream!, isRestored: true } }, stage.time.nowMs);
   assert.equal(insist(stage, "d"), 4);
   assert.deepEqual(lossesOf(stage), [], "nothing was lost");
 });
+
+for (const hasFollower of [false, true]) {
+  const leader = hasFollower ? "a leader with a follower" : "a leader";
+  Deno.test(`${leader} repairs a deleted stream as soon as the time for a restore is over`, () => {
+    const [stage, one] = group();
+    if (hasFollower) stage.start("two");
+    const now = stage.time.nowMs;
+    // The servers announce the deletion.
+    stage.states.fencedTerms.add(entriesOf(stage).at(-1)!.term);
+    deleteStream(stage, now);
+    assert.equal(insist(stage, "d"), 4);
+    assert.equal(leaderOf(stage), one);
+    assert.ok(stage.time.nowMs - now < 6500, `${stage.time.nowMs - now} ms`);
+  });
+}
 
 Deno.test("terms that keep ending begin less and less often", () => {
   const [stage, one] = group();
