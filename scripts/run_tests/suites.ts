@@ -15,7 +15,7 @@ export type Suite = "default" | "system";
 const SYSTEM_TESTS: readonly string[] = [
   // Root, for namespaces, mounts and systemd; and ssh.
   "app/cli/full_disk_test.ts",
-  "persistent/cli/full_store_test.ts",
+  "persistent/cli/{full,read_only}_store_test.ts",
   "cloud/*_test.ts",
   "docs/{newcomer,typed_*}_test.ts",
   "*/cli/*namespaces_test.ts",

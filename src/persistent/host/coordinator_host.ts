@@ -97,6 +97,7 @@ export class CoordinatorHost implements RunningCoordinator {
     const loss = log.isInMemory ? null : recordIfRestored(log, clock.now());
     // The caller first says that it listens.
     const tellSoon = (event: CoordinatorEvent) => setImmediate(() => options.onEvent?.(event));
+    for (const reason of log.file.warnings) tellSoon({ type: "warning", reason });
     if (loss !== null) tellSoon({ type: "restored", id: null, loss });
     this.#marker = log.isInMemory ? null : new MarkerWriter(
       log.file.realPath,

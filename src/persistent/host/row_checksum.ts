@@ -13,6 +13,9 @@ import { crc32 } from "node:zlib";
 /** What a column holds. */
 export type Column = null | number | string | Uint8Array;
 
+/** A row has changed since it was written. */
+export class ChecksumError extends TypeError {}
+
 /** The checksum of these columns, of which at most one is a blob. */
 export function checksumOf(columns: readonly Column[]): number {
   let blob: Uint8Array | null = null;
@@ -27,8 +30,8 @@ export function checksumOf(columns: readonly Column[]): number {
 
 /** Compares the columns of a row with its checksum, which is undefined if the table has none.
  *
- * @throws {TypeError} if they don't match. */
+ * @throws {ChecksumError} if they don't match. */
 export function verifyChecksum(checksum: unknown, columns: readonly unknown[]): void {
   if (checksum === undefined || checksum === checksumOf(columns as Column[])) return;
-  throw new TypeError("A row doesn't match its checksum");
+  throw new ChecksumError("A row doesn't match its checksum");
 }

@@ -7,18 +7,12 @@
  * @module
  */
 
-import { realpathSync, rmSync } from "node:fs";
+import { realpathSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { dropChecksum, hasChecksum, verifyBackup } from "./sqlite_backup.ts";
-import {
-  DAMAGED,
-  IN_USE,
-  mayBeFull,
-  openingError,
-  StoreError,
-  storeError,
-} from "./sqlite_errors.ts";
-import { inspect, type Inspection, isOpenHere, lockWal, noteOpen } from "./sqlite_open.ts";
+import { damagedError, IN_USE, mayBeFull, openingError, storeError } from "./sqlite_errors.ts";
+import { isOpenHere, lockWal, noteOpen } from "./sqlite_open.ts";
+import { hasName, type Prepared, prepareFiles, putWalBack, removeFiles } from "./sqlite_prepare.ts";
 import { Reserve } from "./sqlite_reserve.ts";
 import {
   addOptionalTables,
@@ -29,7 +23,14 @@ import {
   migrate,
   pragma,
 } from "./sqlite_schema.ts";
-import { isCopyOfRunning, readStamp, usesWal, walBytes, writeStamp } from "./sqlite_stamp.ts";
+import {
+  isBeforeFirstCheckpoint,
+  isCopyOfRunning,
+  readStamp,
+  usesWal,
+  walBytes,
+  writeStamp,
+} from "./sqlite_stamp.ts";
 import { Transactions } from "./sqlite_transactions.ts";
 
 /** How long to wait for SQLite's write lock, which readers may hold for a moment. */
@@ -63,6 +64,8 @@ export class Connection {
   readonly isNew: boolean;
   /** Whether it is known to be a copy that may lack the latest changes of its original. */
   readonly isOlderCopy: boolean;
+  /** What the operator should know about the files that were found. */
+  readonly warnings: string[];
   readonly #isExclusive: boolean;
   readonly #resources: DisposableStack;
   #walFile: Deno.FsFile | null = null;
@@ -79,8 +82,9 @@ export class Connection {
    */
   static open<T>(path: string, options: FileOptions, start: (connection: Connection) => T): T {
     const existed = path === IN_MEMORY || hasName(path);
+    let found: Prepared | null = null;
     const attempt = (isExclusive: boolean): T => {
-      const found = path === IN_MEMORY ? null : prepareFiles(path, options);
+      if (path !== IN_MEMORY) found ??= prepareFiles(path, options.fresh ?? false);
       using undo = new DisposableStack();
       const connection = new Connection(path, found, options, isExclusive);
       undo.defer(() => connection.close());
@@ -93,14 +97,15 @@ export class Connection {
     } catch (error) {
       const described = isOpenHere(path) ? storeError(error, path) : openingError(error, path);
       const isOthers = existed || described.message.endsWith(IN_USE);
-      if (!isOthers) removeFiles(path, ["", "-wal", "-shm", "-journal"]);
+      if (!isOthers) removeFiles(path, found === null ? [""] : ["", "-wal", "-shm", "-journal"]);
+      if (found !== null) putWalBack(found);
       throw described;
     }
   }
 
   private constructor(
     path: string,
-    found: Inspection | null,
+    found: Prepared | null,
     { fresh }: FileOptions,
     isExclusive: boolean,
   ) {
@@ -110,6 +115,7 @@ export class Connection {
     this.path = path;
     this.realPath = found === null ? path : realpathSync(path);
     this.db = db;
+    this.warnings = [...found?.warnings ?? []];
     this.#isExclusive = isExclusive;
     if (isExclusive) db.exec("PRAGMA locking_mode = EXCLUSIVE");
     // Written into the file at once, so only if it holds nothing yet.
@@ -122,13 +128,16 @@ export class Connection {
     this.isOlderCopy = (found?.incomplete ?? null) !== null || isCopyOfRunning(db, this.realPath);
     const isCut = found?.hasStore && !walBytes(this.realPath) &&
       Deno.statSync(path).size % this.pageBytes !== 0;
-    if (isCut) throw new StoreError(`${path}: ${DAMAGED}`);
+    if (isCut) throw damagedError(path);
     checkContents(db, path);
     if (hasChecksum(db)) {
       if (!fresh) verifyBackup(db, path);
       dropChecksum(db);
     }
-    if (formatOf(db, path) === 1) migrate(db);
+    if (formatOf(db, path) === 1) {
+      if (!fresh && isBeforeFirstCheckpoint(db)) this.warnings.push(mayBeIncomplete(path));
+      migrate(db);
+    }
     this.transactions = new Transactions(db, path, this.realPath);
     this.#resources = resources.move();
   }
@@ -194,20 +203,9 @@ function retryIfFull<T>(path: string, attempt: (isExclusive: boolean) => T): T {
   }
 }
 
-/** Refuses an incomplete copy, or gets out of the way what doesn't belong to the store. */
-function prepareFiles(path: string, { fresh }: FileOptions): Inspection {
-  const found = inspect(path, fresh ? ["missing-wal", "foreign-wal", "empty"] : []);
-  const { realPath, hasStore, incomplete } = found;
-  // A coordinator may still be running on a file that was deleted or overwritten.
-  if (incomplete !== null || !hasStore) lockWal(path)[Symbol.dispose]();
-  // SQLite would discard a WAL without its main file, which may only have been moved.
-  const isOrphan = !hasStore && !fresh && (walBytes(realPath) ?? 0) > 0;
-  if (incomplete === "foreign-wal" || isOrphan) {
-    Deno.renameSync(`${realPath}-wal`, `${realPath}-wal.foreign`);
-  }
-  // A crash during the creation would otherwise leave an empty file where a store seems to have been.
-  if (!hasStore) removeFiles(realPath, ["-marker"]);
-  return found;
+function mayBeIncomplete(path: string): string {
+  return `${path} has no members or messages. If it is a copy of an earlier version's store that had some, ` +
+    `it lacks ${path}-wal: stop the coordinator, and copy both files`;
 }
 
 function clearStamp(db: DatabaseSync): void {
@@ -219,24 +217,4 @@ function clearStamp(db: DatabaseSync): void {
 /** SQLite takes a name that begins with `file:` for a URI. */
 function notUri(path: string): string {
   return path.startsWith("file:") ? `./${path}` : path;
-}
-
-function removeFiles(path: string, suffixes: readonly string[]): void {
-  for (const suffix of suffixes) {
-    try {
-      rmSync(path + suffix, { force: true });
-    } catch {
-      // What stays is found again by the next start.
-    }
-  }
-}
-
-/** Whether anything has this name, even a link that leads nowhere. */
-function hasName(path: string): boolean {
-  try {
-    Deno.lstatSync(path);
-    return true;
-  } catch (error) {
-    return !(error instanceof Deno.errors.NotFound);
-  }
 }

@@ -4,14 +4,15 @@
  * @module
  */
 
-import { statSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { fileReason } from "../../core/host/files.ts";
+import { shellQuote } from "../../core/host/shell_quote.ts";
 import { TransientError } from "../../core/host/transient_error.ts";
 import { folderOf } from "./named_file.ts";
+import { ChecksumError } from "./row_checksum.ts";
 
 /** Reasons that are found in more than one way. */
-export const DAMAGED =
-  "the store is damaged; `mpcomm coordinator check --repair` saves what is left";
+const DAMAGED = "the store is damaged";
 export const IN_USE = "another process is using this store";
 export const DISK_FULL = "the disk is full";
 const IO_ERROR = "the disk can't be read or written";
@@ -60,20 +61,32 @@ export class IncompleteStoreError extends StoreError {
   readonly kind: Incompleteness;
 
   constructor(path: string, kind: Incompleteness) {
-    const repair = "`mpcomm coordinator check --repair`";
+    const repair = repairCommand(path);
     const reasons = {
       "missing-wal":
         `an incomplete copy: its latest changes are in ${path}-wal, which is missing ` +
         `or empty. Put that file beside it, or accept the loss with ${repair}`,
       "foreign-wal":
-        `${path}-wal belongs to another store, or to another state of this one. If you ` +
-        `have restored a backup, delete ${path}-wal or run ${repair}`,
+        `${path}-wal belongs to another store, or to another state of this one, and the file ` +
+        `may be incomplete without its own. Put the right one beside it, or accept the loss with ${repair}`,
       "empty": "the file is empty, but a store was here. Restore a backup, or start a new group " +
         "with --fresh",
     };
     super(`${path}: ${reasons[kind]}`);
     this.kind = kind;
   }
+}
+
+/** The command that repairs the store at `path`, in backticks. */
+export function repairCommand(path: string): string {
+  return `\`mpcomm coordinator check --repair ${shellQuote(path)}\``;
+}
+
+/** Only a repair or a restore helps. */
+export function damagedError(path: string, cause?: unknown): StoreError {
+  const detail = cause instanceof ChecksumError ? ": a row doesn't match its checksum" : "";
+  const message = `${path}: ${DAMAGED}${detail}; ${repairCommand(path)} saves what is left`;
+  return new StoreError(message, { cause });
 }
 
 /** A failure that may pass by itself. */
@@ -86,8 +99,8 @@ export function storeError(error: unknown, path: string): Error {
   if (error instanceof StoreError) return error;
   const [said] = (error as Error).message.split("\n");
   const isUnreadable = error instanceof SyntaxError || error instanceof TypeError;
-  if (isUnreadable) return new StoreError(`${path}: ${DAMAGED}`, { cause: error });
   const failure = FAILURES.find(({ pattern }) => pattern.test(said!));
+  if (isUnreadable || failure?.reason === DAMAGED) return damagedError(path, error);
   const cause = failure?.isTransient ? new TransientError(said, { cause: error }) : error;
   return new StoreError(`${path}: ${failure?.reason ?? said}`, { cause });
 }
@@ -100,8 +113,12 @@ export function fileError(error: unknown, path: string): Error {
 
 /** The same for a store that couldn't be opened for writing, and that this process has closed. */
 export function openingError(error: unknown, path: string): Error {
-  const isNoAccess = NO_ACCESS.test((error as Error).message);
-  return (isNoAccess ? accessError(path) : null) ?? storeError(error, path);
+  return (isNoAccess(error) ? accessError(path) : null) ?? storeError(error, path);
+}
+
+/** Whether SQLite couldn't open or create one of a store's files, or only for reading. */
+export function isNoAccess(error: unknown): boolean {
+  return NO_ACCESS.test((error as Error).message);
 }
 
 /** Whether SQLite may have failed for lack of space. It reports a quota or a file size limit as an I/O
@@ -111,22 +128,47 @@ export function mayBeFull(error: unknown): boolean {
   return failure?.reason === DISK_FULL || failure?.reason === IO_ERROR;
 }
 
-/** Why SQLite can't write to the store or create its journal beside it: a missing permission, a
- * read-only file system, too many open files. Null if nothing is in the way now. The store must be
- * closed, because closing any descriptor of a file releases the process's locks on it. */
-function accessError(path: string): Error | null {
+/** Why a file can't be written: a missing permission, a read-only file system, too many open files. Null if
+ * it can, or isn't there. SQLite must not have it open, because closing any descriptor of a file releases the
+ * process's locks on it. */
+export function writeError(file: string): Error | null {
   try {
-    Deno.openSync(path, { write: true, create: true }).close();
-    for (const journal of [`${path}-wal`, `${path}-shm`, `${path}-journal`]) {
-      if (statSync(journal, { throwIfNoEntry: false })) {
-        Deno.openSync(journal, { write: true }).close();
-      }
-    }
-    Deno.removeSync(Deno.makeTempFileSync({ dir: folderOf(path) || "." }));
+    // Deno's `access` only looks at the mode bits. Opening a pipe would block.
+    if (Deno.statSync(file).isFile) Deno.openSync(file, { write: true }).close();
     return null;
   } catch (error) {
-    const isForbidden = error instanceof Deno.errors.PermissionDenied;
-    const reason = isForbidden ? "no permission to write" : fileReason(error);
-    return new StoreError(`${path}: ${reason}`, { cause: error });
+    if (error instanceof Deno.errors.NotFound) return null;
+    return describeWriteError(error, file, "no permission to write");
   }
+}
+
+/** @throws {Error} the first {@linkcode writeError} of a store's files. */
+export function requireWritable(path: string): void {
+  const error = storeWriteError(path);
+  if (error !== null) throw error;
+}
+
+function storeWriteError(path: string): Error | null {
+  let error = writeError(path);
+  const realPath = existsSync(path) ? realpathSync(path) : path;
+  for (const suffix of ["-wal", "-shm", "-journal"]) error ??= writeError(realPath + suffix);
+  return error;
+}
+
+/** Why SQLite can't write to a closed store, or create its files. Null if nothing is in the way now. */
+function accessError(path: string): Error | null {
+  const error = storeWriteError(path);
+  if (error !== null) return error;
+  try {
+    Deno.openSync(path, { write: true, create: true }).close();
+    Deno.removeSync(Deno.makeTempFileSync({ dir: folderOf(realpathSync(path)) }));
+    return null;
+  } catch (error) {
+    return describeWriteError(error, path, "no permission to write in its folder");
+  }
+}
+
+function describeWriteError(error: unknown, file: string, ifForbidden: string): StoreError {
+  const reason = error instanceof Deno.errors.PermissionDenied ? ifForbidden : fileReason(error);
+  return new StoreError(`${file}: ${reason}`, { cause: error });
 }

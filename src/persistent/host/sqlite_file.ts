@@ -3,7 +3,7 @@
  *
  * This module decides what happens around each commit, and when. Its parts:
  *
- * - `sqlite_connection.ts` opens and locks the file;
+ * - `sqlite_connection.ts` opens and locks the file, once `sqlite_prepare.ts` has accepted it;
  * - `sqlite_transactions.ts` commits, and keeps other writers out;
  * - `sqlite_checkpoints.ts` copies the write-ahead log (WAL) to the main file;
  * - `sqlite_guard.ts` checks before each write that the files still hold the store;
@@ -40,6 +40,8 @@ export class StoreFile {
   readonly isNew: boolean;
   /** Whether it is known to be a copy that may lack the latest changes of its original. */
   readonly isOlderCopy: boolean;
+  /** What the operator should know about the files that were found. */
+  readonly warnings: readonly string[];
   readonly space: StoreSpace;
   /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
   onCheckpoint: (id: string | null) => void = () => {};
@@ -73,6 +75,7 @@ export class StoreFile {
     this.db = connection.db;
     this.isNew = connection.isNew;
     this.isOlderCopy = connection.isOlderCopy;
+    this.warnings = connection.warnings;
     this.#connection = connection;
     this.#transactions = connection.transactions;
     this.space = new StoreSpace(this.path, new Reserve(this.realPath), {

@@ -6,7 +6,6 @@
  */
 
 import { realpathSync, statSync } from "node:fs";
-import { hasChecksum } from "./sqlite_backup.ts";
 import {
   IN_USE,
   type Incompleteness,
@@ -14,7 +13,7 @@ import {
   transientError,
 } from "./sqlite_errors.ts";
 import { hasRollbackJournal, isStore } from "./sqlite_schema.ts";
-import { findIncompleteness, openMainFile, WAL, walBytes } from "./sqlite_stamp.ts";
+import { findIncompleteness, isCompleteAlone, WAL, walBytes } from "./sqlite_stamp.ts";
 import { readMarker } from "./store_marker.ts";
 
 /** How often to look at files that seem not to belong together: a running coordinator may have
@@ -82,7 +81,8 @@ export function inspect(path: string, accepted: readonly Incompleteness[]): Insp
   const realPath = exists ? realpathSync(path) : path;
   let incomplete: Incompleteness | null = null;
   const hasWal = (walBytes(realPath) ?? 0) >= WAL.headerBytes;
-  if (hasStore && hasWal && !isOpenHere(path) && hasRollbackJournal(path)) {
+  const needsNoWal = hasStore && !isOpenHere(path) && hasRollbackJournal(path);
+  if (needsNoWal && hasWal) {
     incomplete = "foreign-wal";
   } else if (hasStore) {
     for (let look = 0; look < LOOKS; look++) {
@@ -92,15 +92,10 @@ export function inspect(path: string, accepted: readonly Incompleteness[]): Insp
   } else if (exists) {
     if (hasWal || readMarker(realPath) !== null) incomplete = "empty";
   }
-  // A backup was copied over a store that had crashed.
-  const isRestore = incomplete === "foreign-wal" && isUnusedBackup(realPath);
+  // A complete copy was put over a store that had crashed.
+  const isRestore = incomplete === "foreign-wal" && isCompleteAlone(realPath, needsNoWal);
   if (incomplete !== null && !accepted.includes(incomplete) && !isRestore) {
     throw new IncompleteStoreError(path, incomplete);
   }
   return { realPath, hasStore, incomplete };
-}
-
-function isUnusedBackup(path: string): boolean {
-  using db = openMainFile(path);
-  return hasChecksum(db);
 }

@@ -5,15 +5,19 @@
  * @module
  */
 
-import { accessSync, constants } from "node:fs";
-import { dirname } from "node:path";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import type { Answer, MemberRecord } from "../protocol/message_log.ts";
 import type { Message } from "../protocol/messages.ts";
 import type { StoreHistory } from "../protocol/store_history.ts";
 import type { ClockNote } from "./machine_time.ts";
-import { type Incompleteness, StoreError, storeError } from "./sqlite_errors.ts";
-import { inspect, type Inspection, noteOpen } from "./sqlite_open.ts";
+import {
+  type Incompleteness,
+  isNoAccess,
+  StoreError,
+  storeError,
+  writeError,
+} from "./sqlite_errors.ts";
+import { inspect, type Inspection, isOpenHere, noteOpen } from "./sqlite_open.ts";
 import {
   answersIn,
   messagesAbove,
@@ -28,7 +32,7 @@ import {
   withoutUnrecordedGaps,
 } from "./sqlite_queries.ts";
 import { formatOf } from "./sqlite_schema.ts";
-import { isCopyOfRunning, openMainFile, openSnapshot, walBytes } from "./sqlite_stamp.ts";
+import { isCopyOfRunning, openMainFile, openSnapshot, usesWal, walBytes } from "./sqlite_stamp.ts";
 
 /** How long to wait for a coordinator that is starting or stopping. */
 const BUSY_MS = 1000;
@@ -83,8 +87,8 @@ export class StoreReader implements Disposable {
 
   private constructor(path: string, found: Inspection, options: ReaderOptions) {
     using resources = new DisposableStack();
-    resources.use(noteOpen(path));
     this.db = resources.use(connect(found, options));
+    resources.use(noteOpen(path));
     if (!this.db.isTransaction) this.db.exec("BEGIN");
     this.format = formatOf(this.db, path);
     this.incomplete = found.incomplete;
@@ -102,9 +106,18 @@ export class StoreReader implements Disposable {
     return this.#state.history;
   }
 
-  /** Whether it is marked as a backup, or is SQLite's copy of a running store. */
+  /** Whether a coordinator may write meanwhile, and {@linkcode renew} shows its changes. If not, one that
+   * does start may spoil the snapshot, since a reader without the permission to write takes no locks. */
+  get seesChanges(): boolean {
+    return usesWal(this.db) &&
+      this.db.prepare("PRAGMA locking_mode").get()!.locking_mode === "normal";
+  }
+
+  /** Whether it is marked as a backup, is SQLite's copy of a running store, or has replaced a store whose
+   * WAL is still there. */
   get isBackup(): boolean {
-    return this.#state.isBackup || this.#read(() => isCopyOfRunning(this.db, this.#realPath));
+    return this.#state.isBackup || this.incomplete === "foreign-wal" ||
+      this.#read(() => isCopyOfRunning(this.db, this.#realPath));
   }
 
   /** See {@linkcode StoreState.changedAt}. */
@@ -216,19 +229,17 @@ function connect({ realPath, incomplete }: Inspection, options: ReaderOptions): 
   if (incomplete !== null) return openMainFile(realPath);
   // A connection that may write would checkpoint the WAL of a crashed store when it closes.
   if (walBytes(realPath) !== null) {
-    if (options.isOneSnapshot) return openSnapshot(realPath, BUSY_MS);
-    return new DatabaseSync(realPath, { readOnly: true, timeout: BUSY_MS });
+    return openSnapshot(realPath, BUSY_MS, options.isOneSnapshot ?? false);
   }
-  if (!isWritable(realPath) || !isWritable(dirname(realPath))) return openMainFile(realPath);
+  if (!isOpenHere(realPath) && writeError(realPath) !== null) return openMainFile(realPath);
   // SQLite creates a WAL and its index, and only a connection that may write removes them.
-  return new DatabaseSync(realPath, { timeout: BUSY_MS });
-}
-
-function isWritable(path: string): boolean {
+  const db = new DatabaseSync(realPath, { timeout: BUSY_MS });
   try {
-    accessSync(path, constants.W_OK);
-    return true;
-  } catch {
-    return false;
+    db.exec("BEGIN; PRAGMA schema_version");
+    return db;
+  } catch (error) {
+    db.close();
+    if (!isNoAccess(error)) throw error;
+    return openMainFile(realPath); // The folder is read-only.
   }
 }

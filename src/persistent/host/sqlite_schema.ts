@@ -12,7 +12,7 @@ import type { Answer } from "../protocol/message_log.ts";
 import type { Message } from "../protocol/messages.ts";
 import { encodeAnswers, encodeMessages } from "../wire/stored_data.ts";
 import { PAGE_BYTES } from "./repair/sqlite_wal.ts";
-import { DAMAGED, StoreError } from "./sqlite_errors.ts";
+import { damagedError, repairCommand, StoreError } from "./sqlite_errors.ts";
 
 /** The path that means a store which ends with the process. */
 export const IN_MEMORY = ":memory:";
@@ -114,7 +114,7 @@ export function isStore(path: string): boolean {
   const view = new DataView(header.buffer);
   if (length < HEADER.bytes || new TextDecoder().decode(header.subarray(0, 16)) !== MAGIC) {
     const mayBeOne = Deno.statSync(path).size % PAGE_BYTES === 0;
-    const advice = "; if it was one, `mpcomm coordinator check --repair` saves what is left";
+    const advice = `; if it was one, ${repairCommand(path)} saves what is left`;
     throw new StoreError(`${path}: not a coordinator's store${mayBeOne ? advice : ""}`);
   }
   if (isUnfinished(view)) return false;
@@ -232,5 +232,5 @@ export function checkContents(db: DatabaseSync, path: string): void {
   const { quick_check: found } = db.prepare("PRAGMA quick_check(1)").get() as {
     quick_check: string;
   };
-  if (found !== "ok") throw new StoreError(`${path}: ${DAMAGED}`);
+  if (found !== "ok") throw damagedError(path);
 }

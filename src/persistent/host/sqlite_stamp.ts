@@ -15,11 +15,11 @@
  * @module
  */
 
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 import { PAGE_BYTES, WAL_MAGIC } from "./repair/sqlite_wal.ts";
-import { type Incompleteness, mayBeFull } from "./sqlite_errors.ts";
+import { type Incompleteness, isNoAccess, mayBeFull, writeError } from "./sqlite_errors.ts";
 import { hasTable, pragma } from "./sqlite_schema.ts";
 import { readMarker } from "./store_marker.ts";
 
@@ -86,23 +86,35 @@ export function openMainFile(path: string): DatabaseSync {
   return db;
 }
 
-/** Opens a store that has a WAL, inside a read transaction. A read-only connection never checkpoints. If
- * possible, this one doesn't even write to the WAL's index. */
-export function openSnapshot(path: string, timeout: number): DatabaseSync {
-  const open = (name: string): DatabaseSync => {
+/** Opens a store that has a WAL, inside a read transaction. A read-only connection never checkpoints.
+ *
+ * @param isOneSnapshot No other transaction follows, so if possible, it doesn't write to the WAL's index. */
+export function openSnapshot(path: string, timeout: number, isOneSnapshot: boolean): DatabaseSync {
+  const open = (parameters: string, settings: string = ""): DatabaseSync => {
     using resources = new DisposableStack();
+    const name = `${pathToFileURL(path).href}?${parameters}`;
     const db = resources.use(new DatabaseSync(name, { readOnly: true, timeout }));
-    db.exec("BEGIN; PRAGMA schema_version");
+    db.exec(`${settings} BEGIN; PRAGMA schema_version`);
     resources.move();
     return db;
   };
-  // Otherwise SQLite would take the WAL for one that keeps changing, and retry for ten seconds.
-  if (!hasUsableWal(path)) return open(path);
+  const hasIndex = existsSync(`${path}-shm`);
   try {
-    return open(`${pathToFileURL(path).href}?readonly_shm=1`);
+    // With an unusable WAL, SQLite would take it for one that keeps changing, and retry for ten seconds.
+    if (hasIndex && isOneSnapshot && hasUsableWal(path)) return open("readonly_shm=1");
   } catch {
-    return open(path); // There is no index yet, or it needs an update. Other errors happen again.
+    // The index needs an update. Other errors happen again.
   }
+  try {
+    // An index that another user has created would lock the owner out.
+    return open(hasIndex || writeError(`${path}-wal`) === null ? "" : "readonly_shm=1");
+  } catch (error) {
+    if (hasIndex || !isNoAccess(error)) throw error;
+  }
+  // Nobody uses the store, and no index can be created, as in a mounted snapshot. In exclusive mode, SQLite
+  // keeps the index in memory. It can't lock a read-only file for that, so it is told to take no locks.
+  const vfs = Deno.build.os === "windows" ? "win32-none" : "unix-none";
+  return open(`vfs=${vfs}`, "PRAGMA locking_mode = EXCLUSIVE;");
 }
 
 function hasUsableWal(path: string): boolean {
@@ -152,7 +164,7 @@ export function findIncompleteness(path: string): Incompleteness | null {
   // decides: readers may have kept the WAL from restarting for several checkpoints.
   if (!isFirstRelated && first.page !== stampPageInMain(path)) return "foreign-wal";
   try {
-    using db = openSnapshot(path, 200);
+    using db = openSnapshot(path, 200, true);
     const whole = readStamp(db);
     return [whole.id, whole.previous].includes(main.id) ? null : "foreign-wal";
   } catch (error) {
@@ -168,19 +180,30 @@ function stampPageInMain(path: string): unknown {
 }
 
 /** Whether the main file says that a WAL has its latest changes. */
-export function lacksWal(path: string): boolean {
+function lacksWal(path: string): boolean {
   using db = openMainFile(path);
   const { id, state, cookie, actualCookie } = readStamp(db);
-  if (id === NO_ID) return isBeforeFirstCheckpoint(db);
+  if (id === NO_ID) return pragma(db, "user_version") === 2 && isBeforeFirstCheckpoint(db);
   // After a crash between steps 1 and 3, another program may have finished the checkpoint.
   return state === "partial" && cookie === actualCookie && readMarker(path)?.checkpoint !== id;
 }
 
-/** Whether a store without a stamp is as it was created. The first thing that an earlier version of format 2
- * writes to the WAL is the table `clock`. */
-function isBeforeFirstCheckpoint(db: DatabaseSync): boolean {
-  if (pragma(db, "user_version") !== 2 || hasTable(db, "clock")) return false;
-  return ["members", "message_pages", "answer_pages"]
+/** Whether the main file proves that it needs no WAL. That of an earlier version can't.
+ *
+ * @param hasRollbackJournal What its header says. */
+export function isCompleteAlone(path: string, hasRollbackJournal: boolean): boolean {
+  const { id, state } = readMainStamp(path);
+  return id === NO_ID ? hasRollbackJournal : state !== "partial";
+}
+
+/** Whether an earlier version's store is as it was created, like its main file until the first checkpoint.
+ * In format 2, the first thing in the WAL is the table `clock`. In format 1, a store that has never had a
+ * member is the same, byte for byte. */
+export function isBeforeFirstCheckpoint(db: DatabaseSync): boolean {
+  if (hasTable(db, "clock")) return false;
+  const isFormat1 = pragma(db, "user_version") === 1;
+  const tables = isFormat1 ? ["messages", "answers"] : ["message_pages", "answer_pages"];
+  return ["members", ...tables]
     .every((table) => db.prepare(`SELECT 1 FROM ${table}`).get() === undefined);
 }
 

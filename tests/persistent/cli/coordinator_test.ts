@@ -195,3 +195,21 @@ ioTest({
       await coordinator.event("store", ({ works }) => works === true);
     }),
 });
+
+ioTest(
+  "an empty file becomes a new store, with a warning unless that was asked for",
+  () =>
+    inFolder(async (folder) => {
+      const store = `${folder}/group.db`;
+      for (const more of [[], ["--fresh"]]) {
+        Deno.writeTextFileSync(store, "");
+        await using coordinator = startHere(words("--td", "2", "--store", store, ...more));
+        assert.equal((await register(await clientOf(coordinator))).type, "ok");
+        const warnings = coordinator.events("warning").map(({ reason }) => reason).join();
+        assert.match(
+          warnings,
+          more.length > 0 ? /^$/ : /group\.db was an empty file, so this is a new store/,
+        );
+      }
+    }),
+);

@@ -13,6 +13,7 @@ import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_lo
 import { StoreReader } from "../../../src/persistent/host/sqlite_reader.ts";
 import { MarkerWriter } from "../../../src/persistent/host/store_marker.ts";
 import { recordDeletion } from "../../../src/persistent/protocol/store_history.ts";
+import { copyReleasedStore } from "./repair/damaged_stores.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
@@ -241,7 +242,7 @@ withPaths("a gap that isn't recorded is damage", (path) => {
   using reader = StoreReader.open(path);
   using log = open(path);
   assert.equal(log.read(0, 100, 1e6).length, 2);
-  assert.throws(() => log.read(2, 100, 1e6), /damaged; `mpcomm coordinator check --repair`/);
+  assert.throws(() => log.read(2, 100, 1e6), /damaged; `mpcomm coordinator check --repair \S+`/);
   assert.throws(() => [...reader.messages()], /damaged/);
 });
 
@@ -340,29 +341,89 @@ withPaths("the main file of an earlier version that was never checkpointed is re
   assertIncomplete(path, "missing-wal");
 });
 
-const OLDER_COPIES: Readonly<Record<string, (path: string, copy: string) => void>> = {
+withPaths(
+  "the same in format 1, where an unused store looks alike, opens with a warning",
+  (path) => {
+    copyReleasedStore(1, path);
+    sql(path, "DELETE FROM members; DELETE FROM messages; DELETE FROM answers");
+    using log = open(path);
+    assert.match(log.file.warnings.join(), /has no members or messages.* lacks \S+-wal/);
+  },
+);
+
+/** Puts the WAL of a run of the store at `path` beside another file. Returns its bytes. */
+function leaveWal(path: string, beside: string): Uint8Array {
+  using log = open(path);
+  store(log, 5);
+  copyFileSync(`${path}-wal`, `${beside}-wal`);
+  return readFileSync(`${beside}-wal`);
+}
+
+const COMPLETE_COPIES: Readonly<Record<string, (path: string, copy: string) => void>> = {
   "a copy of the stopped store": copyFileSync,
   "a copy by VACUUM INTO": (path, copy) => sql(path, `VACUUM INTO '${copy}'`),
-  "a copy from an earlier version": (path, copy) => {
-    copyFileSync(path, copy);
-    sql(copy, "DROP TABLE stamp");
+  "a copy of the running store by VACUUM INTO": (path, copy) => {
+    using _log = open(path);
+    sql(path, `VACUUM INTO '${copy}'`);
   },
   "another store": (_, copy) => make(copy, 2),
 };
 
-for (const [what, makeCopy] of Object.entries(OLDER_COPIES)) {
+for (const [what, makeCopy] of Object.entries(COMPLETE_COPIES)) {
+  withPaths(`a WAL that is left beside ${what} is kept, and shows a restore`, (path, copy) => {
+    make(path, 2);
+    makeCopy(path, copy);
+    const wal = leaveWal(path, copy);
+    writeFileSync(`${copy}-wal.foreign`, "an earlier one");
+    {
+      using reader = StoreReader.open(copy);
+      assert.deepEqual([reader.lastSeq, reader.isBackup], [2, true]);
+    }
+    using log = open(copy);
+    assert.deepEqual([log.lastSeq, log.isBackup], [2, true]);
+    assert.match(log.file.warnings.join(), /was replaced.* kept as \S+copy\.db-wal\.foreign\.2$/);
+    assert.equal(readFileSync(`${copy}-wal.foreign`, "utf8"), "an earlier one");
+    assert.deepEqual(readFileSync(`${copy}-wal.foreign.2`), wal);
+  });
+}
+
+const DOUBTFUL_COPIES: Readonly<Record<string, (path: string, copy: string) => void>> = {
+  "the main file of the running store": (path, copy) => {
+    using _log = open(path);
+    copyFileSync(path, copy);
+  },
+  "a copy from an earlier version": (path, copy) => {
+    copyFileSync(path, copy);
+    sql(copy, "DROP TABLE stamp");
+  },
+};
+
+for (const [what, makeCopy] of Object.entries(DOUBTFUL_COPIES)) {
   withPaths(`a WAL that is left beside ${what} is refused`, (path, copy) => {
     make(path, 2);
     makeCopy(path, copy);
-    using log = open(path);
-    store(log, 5);
-    copyFileSync(`${path}-wal`, `${copy}-wal`);
+    leaveWal(path, copy);
     assertIncomplete(copy, "foreign-wal");
-    using accepted = SqliteMessageLog.open(copy, { fresh: true });
-    assert.equal(accepted.lastSeq, 0);
-    assert.ok(existsSync(`${copy}-wal.foreign`));
+    using log = SqliteMessageLog.open(copy, { fresh: true });
+    assert.equal(log.lastSeq, 0);
   });
 }
+
+withPaths("a truncated copy is refused, and the WAL beside it keeps its name", (path, copy) => {
+  {
+    using log = open(path);
+    store(log, 2, 20_000);
+  }
+  const bytes = readFileSync(path);
+  const wal = leaveWal(path, copy);
+  for (const missingBytes of [1, 4096, 20_000, bytes.length - 4096]) {
+    writeFileSync(copy, bytes.subarray(0, -missingBytes));
+    assert.throws(() => open(copy), /check --repair/);
+    assert.deepEqual(readFileSync(copy), bytes.subarray(0, -missingBytes));
+    assert.deepEqual(readFileSync(`${copy}-wal`), wal);
+    assert.ok(!existsSync(`${copy}-wal.foreign`));
+  }
+});
 
 withPaths(
   "a WAL that was copied before a checkpoint doesn't fit the main file after it",
@@ -391,6 +452,19 @@ withPaths(
   },
 );
 
+withPaths("a changed byte is reported with the command that repairs this store", (path) => {
+  const name = `${path} 2`;
+  for (let i = 0; i < 3; i++) make(name, 1);
+  const bytes = readFileSync(name);
+  bytes[bytes.indexOf(message(2).payload)] = 0;
+  writeFileSync(name, bytes);
+  using log = open(name);
+  assert.throws(() => log.read(1, 100, 1e6), {
+    message: `${name}: the store is damaged: a row doesn't match its checksum; ` +
+      `\`mpcomm coordinator check --repair '${name}'\` saves what is left`,
+  });
+});
+
 withPaths("a copy that lacks its last bytes is refused", (path) => {
   make(path, 2);
   Deno.truncateSync(path, Deno.statSync(path).size - 1);
@@ -416,7 +490,8 @@ withPaths(
       );
     }
     assert.deepEqual(readFileSync(path), readFileSync(copy));
-    assertIncomplete(path, "foreign-wal");
+    using restored = open(path);
+    assert.deepEqual([restored.lastSeq, restored.isBackup], [2, true]);
   },
 );
 
@@ -453,7 +528,9 @@ withPaths("a WAL whose main file was moved away is kept, and completes that file
   store(log, 3);
   copyBoth(`${path}.running`, path);
   Deno.renameSync(path, copy);
-  assert.equal(lastSeqOf(path), 0);
+  using created = open(path);
+  assert.equal(created.lastSeq, 0);
+  assert.match(created.file.warnings.join(), /was missing, so this is a new store/);
   Deno.renameSync(`${path}-wal.foreign`, `${copy}-wal`);
   assert.equal(lastSeqOf(copy), 3);
 });

@@ -102,6 +102,15 @@ withCopy("a backup is a restore without a marker, once", async (_, copy) => {
   assert.deepEqual(await run(copy), []);
 });
 
+withCopy("so is a copy over a crashed store, even without a marker", async (path, copy) => {
+  {
+    using _log = SqliteMessageLog.open(path);
+    copyFileSync(`${path}-wal`, `${copy}-wal`);
+  }
+  assert.deepEqual(await run(copy), [2, 2]);
+  assert.deepEqual(await run(copy), []);
+});
+
 /** Changes after which the store has lost nothing. */
 const HARMLESS: Readonly<Record<string, (path: string, copy: string) => Promise<unknown> | void>> =
   {

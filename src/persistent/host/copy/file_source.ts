@@ -15,7 +15,6 @@ import { hasChecksum, verifyChecksum } from "../sqlite_backup.ts";
 import { IN_USE, storeError, transientError } from "../sqlite_errors.ts";
 import { lockWal } from "../sqlite_open.ts";
 import { StoreReader } from "../sqlite_reader.ts";
-import { usesWal } from "../sqlite_stamp.ts";
 import { lossSince, readMarker } from "../store_marker.ts";
 import { MOMENTS_MAX, overtaken, runSteps, type StoreSink, type StoreState } from "./store_copy.ts";
 
@@ -36,8 +35,8 @@ export class FileSource implements Disposable {
   readonly #path: string;
   readonly #reader: StoreReader;
   readonly #resources: DisposableStack;
-  /** Without a write-ahead log, a file isn't in use, and is read in one transaction. */
-  readonly #usesWal: boolean;
+  /** If not, the file isn't in use, and is read in one transaction. */
+  readonly #seesChanges: boolean;
   readonly #modified: string;
   #isVerified: boolean;
 
@@ -69,7 +68,7 @@ export class FileSource implements Disposable {
     const asBackup = isBackup ? { after: lastSeq, upTo: lastSeq } : null;
     this.loss = (marker && lossSince(marker, reader)) ?? asBackup;
     this.#path = path;
-    this.#usesWal = usesWal(reader.db);
+    this.#seesChanges = reader.seesChanges;
     this.#modified = modifiedOf(path);
     this.#isVerified = !hasChecksum(reader.db);
     this.#endTransaction();
@@ -89,7 +88,7 @@ export class FileSource implements Disposable {
     await this.#copyAnswers(sink, moment);
     if (this.#reader.store !== store) throw this.#replaced();
     // A reader without the permission to write takes no locks.
-    if (!this.#usesWal && modifiedOf(this.#path) !== this.#modified) throw this.#replaced();
+    if (!this.#seesChanges && modifiedOf(this.#path) !== this.#modified) throw this.#replaced();
     return moment.state;
   }
 
@@ -146,7 +145,7 @@ export class FileSource implements Disposable {
   }
 
   #endTransaction(): void {
-    if (this.#usesWal) this.#reader.renew();
+    if (this.#seesChanges) this.#reader.renew();
   }
 
   #replaced(): Error {

@@ -8,8 +8,8 @@
 import { fileReason } from "../../../core/host/files.ts";
 import { isTransient } from "../../../core/host/transient_error.ts";
 import { hasChecksum } from "../sqlite_backup.ts";
-import { IN_USE, StoreError, transientError } from "../sqlite_errors.ts";
-import { fileUnder, lockWal } from "../sqlite_open.ts";
+import { IN_USE, requireWritable, StoreError, transientError } from "../sqlite_errors.ts";
+import { fileUnder, isOpenHere, lockWal } from "../sqlite_open.ts";
 import { StoreReader } from "../sqlite_reader.ts";
 import { isStore } from "../sqlite_schema.ts";
 import { lossSince, type Marker, readMarker } from "../store_marker.ts";
@@ -29,13 +29,15 @@ export class ReplacedFile implements Disposable {
   readonly #marker: Marker | null;
   readonly #resources: DisposableStack;
 
-  /** @throws {Error} in one line that names the file, if it isn't a regular one, or is in use. */
+  /** @throws {Error} in one line that names the file, if it isn't a regular one, is read-only, or is in use. */
   constructor(path: string) {
     using resources = new DisposableStack();
     this.#path = path;
     this.#file = fileUnder(path);
     this.#marker = readMarker(path);
     this.hasContents = sizeOf(path) > 0;
+    // Renaming would get past a write protection, and take another user's store from them.
+    if (!isOpenHere(path)) requireWritable(path);
     try {
       isStore(path);
     } catch (error) {

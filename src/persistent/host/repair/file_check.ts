@@ -21,6 +21,7 @@ import {
   IN_MEMORY,
   LATEST_FORMAT,
 } from "../sqlite_schema.ts";
+import { isBeforeFirstCheckpoint } from "../sqlite_stamp.ts";
 import { type Marker, readMarker } from "../store_marker.ts";
 import { isWhole, UNKNOWN_MEMBERS } from "./findings.ts";
 import { salvageRows, tablesInSchema } from "./salvage.ts";
@@ -143,7 +144,7 @@ async function readWithSqlite(
   try {
     using reader = StoreReader.open(path, { acceptsIncomplete: true, isOneSnapshot: true });
     const { db, format } = reader;
-    reading.incomplete = reader.incomplete ?? (wasNeverCheckpointed(reader) ? "missing-wal" : null);
+    reading.incomplete = reader.incomplete ?? (isBeforeFirstCheckpoint(db) ? "missing-wal" : null);
     if (reading.incomplete !== null) problems.push(INCOMPLETE[reading.incomplete]);
     problems.push(...schemaProblems(reader), ...integrityProblems(db));
     if (problems.length > 0) return reading;
@@ -162,14 +163,6 @@ async function readWithSqlite(
     problems.push(`it can't be opened or read: ${reason}`);
   }
   return reading;
-}
-
-/** Earlier versions have no stamp. Until their first checkpoint, the main file has only the empty tables
- * that it was created with. */
-function wasNeverCheckpointed(reader: StoreReader): boolean {
-  const { db } = reader;
-  if (hasTable(db, "clock")) return false;
-  return reader.lastSeq + reader.lastAnswer + reader.members().length === 0;
 }
 
 /** The schema is text without a checksum, and may still parse after damage. */

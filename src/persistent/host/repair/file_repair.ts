@@ -8,7 +8,7 @@
 import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
 import { writeStoreFile } from "../copy/file_target.ts";
 import type { CopyOptions } from "../copy/store_copy.ts";
-import { fileError, IN_USE, transientError } from "../sqlite_errors.ts";
+import { fileError, IN_USE, requireWritable, transientError } from "../sqlite_errors.ts";
 import { fileUnder, lockWal } from "../sqlite_open.ts";
 import { checkFile } from "./file_check.ts";
 import { type Outcome, outcomeOf, repairedState } from "./findings.ts";
@@ -29,6 +29,7 @@ export async function repairFile(path: string, options: CopyOptions): Promise<Ou
   const outcome = outcomeOf(findings);
   if (outcome.result === "whole" || findings.state === null) return outcome;
 
+  requireWritable(path);
   using _lock = lockWal(path);
   const original = freeName(realPath);
   const file = fileUnder(realPath);

@@ -321,7 +321,7 @@ withStore("one that fails or is stopped changes nothing", async (path, folder) =
 withStore("one that can't rename its file puts the WAL back", async (path, folder) => {
   crash(path);
   Deno.writeFileSync(path, Deno.readFileSync(path).fill(0, 0, 100));
-  assert.throws(() => contentsOf(path), /if it was one, `mpcomm coordinator check --repair`/);
+  assert.throws(() => contentsOf(path), /if it was one, `mpcomm coordinator check --repair \S+`/);
   const files = filesIn(folder);
   const { rename } = Deno;
   using undo = new DisposableStack();

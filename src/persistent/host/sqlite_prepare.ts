@@ -1,0 +1,98 @@
+/**
+ * What a coordinator does with the files at a store's path before SQLite opens them, and how it undoes that
+ * if the start fails.
+ *
+ * @module
+ */
+
+import { existsSync, rmSync } from "node:fs";
+import { fileError, requireWritable } from "./sqlite_errors.ts";
+import { inspect, type Inspection, isOpenHere, lockWal } from "./sqlite_open.ts";
+import { walBytes } from "./sqlite_stamp.ts";
+
+/** Files that are ready to be opened. */
+export interface Prepared extends Inspection {
+  /** The new name of a write-ahead log (WAL) that doesn't belong to the store; null if there was none. */
+  readonly foreignWal: string | null;
+  /** What the operator should know. */
+  readonly warnings: readonly string[];
+}
+
+/** Refuses an incomplete copy, and moves aside what doesn't belong to the store.
+ *
+ * @param fresh The store is to be discarded, so it needn't be complete.
+ * @throws {Error} in one line that names the file. Then nothing has changed. */
+export function prepareFiles(path: string, fresh: boolean): Prepared {
+  // SQLite would open it for reading, and leave a WAL that its owner can't write to.
+  if (!isOpenHere(path)) requireWritable(path);
+  const found = inspect(path, fresh ? ["missing-wal", "foreign-wal", "empty"] : []);
+  const { realPath, hasStore, incomplete } = found;
+  // A coordinator may still be running on a file that was deleted or overwritten.
+  using _lock = incomplete !== null || !hasStore ? lockWal(path) : null;
+  const warnings: string[] = [];
+  // An interrupted copy leaves an empty file, but so does `mktemp`.
+  if (!hasStore && !fresh && existsSync(path)) {
+    warnings.push(
+      `${path} was an empty file, so this is a new store. If it should have been a copy of a store, that ` +
+        "copy failed: stop the coordinator, and copy or restore it again",
+    );
+  }
+  // SQLite would discard a WAL without its main file, which may only have been moved.
+  const isOrphan = !hasStore && !fresh && (walBytes(realPath) ?? 0) > 0;
+  const foreignWal = incomplete === "foreign-wal" || isOrphan ? moveWalAside(realPath) : null;
+  if (foreignWal !== null) {
+    const reason = isOrphan
+      ? `${path} was missing, so this is a new store, but ${path}-wal has changes of an earlier one`
+      : `${path} was replaced, and ${path}-wal has changes of the file that was there before`;
+    warnings.push(`${reason}; it is kept as ${foreignWal}`);
+  }
+  // A crash during the creation would otherwise leave an empty file where a store seems to have been.
+  if (!hasStore) removeFiles(realPath, ["-marker"]);
+  return { ...found, foreignWal, warnings };
+}
+
+/** Gives the WAL a name that nothing has, and returns that. */
+function moveWalAside(path: string): string {
+  let name = `${path}-wal.foreign`;
+  for (let number = 2; hasName(name); number++) name = `${path}-wal.foreign.${number}`;
+  try {
+    Deno.renameSync(`${path}-wal`, name);
+  } catch (error) {
+    throw fileError(error, `${path}-wal`);
+  }
+  // A program that still has the earlier store open would keep that WAL's index alive.
+  removeFiles(path, ["-shm"]);
+  return name;
+}
+
+/** After a start that has failed, gives a WAL that was moved aside its name back. */
+export function putWalBack({ realPath, foreignWal }: Prepared): void {
+  try {
+    if (foreignWal !== null && !hasName(`${realPath}-wal`)) {
+      Deno.renameSync(foreignWal, `${realPath}-wal`);
+    }
+  } catch {
+    // It is kept under its new name, and the reason why the start has failed matters more.
+  }
+}
+
+/** Removes the files with these suffixes, as far as possible. */
+export function removeFiles(path: string, suffixes: readonly string[]): void {
+  for (const suffix of suffixes) {
+    try {
+      rmSync(path + suffix, { force: true });
+    } catch {
+      // What stays is found again by the next start.
+    }
+  }
+}
+
+/** Whether anything has this name, even a link that leads nowhere. */
+export function hasName(path: string): boolean {
+  try {
+    Deno.lstatSync(path);
+    return true;
+  } catch (error) {
+    return !(error instanceof Deno.errors.NotFound);
+  }
+}
