@@ -5,6 +5,7 @@
  * @module
  */
 
+import type { StreamInfo } from "@nats-io/jetstream";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { Door } from "../../core/host/door.ts";
@@ -29,6 +30,7 @@ import {
   isUncertain,
   predictAcknowledgement,
 } from "../host/replication/acknowledgement.ts";
+import { whyStuckWhenFull } from "../host/replication/stream_config.ts";
 import type { CoordinatorOptions } from "./coordinator_command.ts";
 import type { CoordinatorConfig } from "./persistent_config.ts";
 import { formatNatsPlace } from "./store_option.ts";
@@ -119,7 +121,9 @@ export async function openReplica(
   }
   await patiently(() => jetStream.create());
   if (isNew) acknowledgement = await checked(findAcknowledgement);
+  const stream = await patiently(() => jetStream.describe());
   if (acknowledgement === null || stop.aborted) return null;
+  for (const warning of fullStoreWarnings(stream, acknowledgement)) terminal.warn(warning);
   host.acknowledgement = acknowledgement;
   undo.move();
   return host;
@@ -133,6 +137,22 @@ async function inspect(jetStream: JetStream, isFresh: boolean): Promise<boolean>
   else if (unsafe !== null) throw new Unusable(unsafe);
   await jetStream.requirePingAccess();
   return isFresh || stream === null;
+}
+
+/** Says what to change if the store wouldn't recover from being full. */
+function fullStoreWarnings(stream: StreamInfo | null, { servers = [] }: Acknowledgement): string[] {
+  if (stream === null) return [];
+  const { config } = stream;
+  const warnings = whyStuckWhenFull(config.name, { ...config });
+  const unmonitored = servers.find(({ state, syncs }) => state !== "away" && syncs === null);
+  if (unmonitored !== undefined && servers.length > 1 && config.max_bytes <= 0) {
+    warnings.push(
+      `the free space of ${unmonitored.name} is unknown, so the group stops if the servers reach ` +
+        "their max_file_store: give them monitoring endpoints (http_port, and --monitor here), or " +
+        `give the stream ${config.name} a lower max_bytes`,
+    );
+  }
+  return warnings;
 }
 
 /** Does something with the servers; errors name them. */

@@ -9,6 +9,7 @@ import { connect, type NatsConnection } from "@nats-io/transport-node";
 import { formatAddress } from "../../../src/core/protocol/address.ts";
 import { decodeEntry } from "../../../src/persistent/wire/stored_data.ts";
 import { ask } from "../../core/cli/nodes.ts";
+import { runHere } from "../../core/cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 import { type ClusterOptions, NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
 import { got, tell } from "./persistent_group.ts";
@@ -158,3 +159,18 @@ for (const [limit, options] of Object.entries(LIMITS)) {
     assert.deepEqual(group.texts("ben"), group.texts("ada"));
   });
 }
+
+withGroup("a store at max_msgs lets a member be removed, and recovers", {}, async (scene) => {
+  const { group, ada, streams } = scene;
+  await streams.update("mpcomm", { max_msgs: 128 });
+  let answer = await ask(ada, "msend more");
+  while (answer.event === "ok") answer = await ask(ada, "msend more");
+  assert.match(String(answer.reason), /^Not stored: the servers are full .* max_msgs/);
+  // Each status takes an entry.
+  for (let count = 0; count < 150; count++) await group.status();
+  const removal = await runHere(["coordinator", "remove", "ben", "--coordinator", group.place]);
+  assert.equal(removal.code, 0);
+  await group.settled(({ kept }) => kept === 1);
+  await tell(ada, "msend last");
+  await got(ada, "last");
+});

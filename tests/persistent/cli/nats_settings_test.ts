@@ -44,10 +44,11 @@ function words(store: readonly string[], ...more: string[]): string[] {
   return ["coordinator", ...listen, "--td", "60", "--json", ...store, ...more];
 }
 
-/** Runs a coordinator until it leads. */
-async function leads(store: readonly string[], ...more: string[]): Promise<void> {
+/** Runs a coordinator until it leads; returns its stderr. */
+async function leads(store: readonly string[], ...more: string[]): Promise<string> {
   await using coordinator = startHere(words(store, ...more));
   await coordinator.event("role", ({ role }) => role === "leader");
+  return coordinator.stderr;
 }
 
 async function isRefused(args: readonly string[], reason: RegExp, code = 2): Promise<void> {
@@ -123,6 +124,19 @@ ioTest(
     await coordinator.event("store", ({ works }) => works === true);
   },
 );
+
+ioTest("a start warns if the store couldn't recover from being full", WITH_SERVER, async () => {
+  await using cluster = await NatsCluster.start();
+  await using operator = await administer(cluster);
+  const unmonitored = ["--store", cluster.url(), "--monitor", `127.0.0.1:${freePort()}`];
+  assert.doesNotMatch(await leads(cluster.words()), /the group (?:may )?stop/);
+  assert.match(await leads(unmonitored), /max_file_store: give them monitoring endpoints/);
+  await operator.edit("mpcomm", { deny_delete: true, max_msgs: 100, max_bytes: 10_000_000 });
+  const stderr = await leads(unmonitored);
+  assert.match(stderr, /has deny_delete true, .* restore it with --fresh/);
+  assert.match(stderr, /has max_msgs 100, .* 128 or more/);
+  assert.doesNotMatch(stderr, /max_file_store/);
+});
 
 ioTest("an old server drops no entry at max_bytes", { ignore: !OLD_SERVER }, async () => {
   await using cluster = await NatsCluster.start({ size: 1, syncs: false, ...OLD_SERVER });

@@ -156,7 +156,6 @@ function canSync(version: string): boolean {
   return major > 2 || minor >= 10;
 }
 
-/** The answers of the servers in the cluster of `server`, by their names. */
 /** How much more can be stored below the limits that `server_room.ts` describes. */
 export async function findRoom(jetStream: JetStream, monitors: readonly Address[]): Promise<Room> {
   const { leader = "", replicas = [] } = (await jetStream.describe())?.cluster ?? {};
@@ -172,6 +171,7 @@ export async function findRoom(jetStream: JetStream, monitors: readonly Address[
   return { bytes: Math.min(...free) - MARGIN_BYTES, refusal: "insufficient resources" };
 }
 
+/** The answers of the servers in the cluster of `server`, by their names. */
 async function askMonitors(
   server: ServerInfo | undefined,
   monitors: readonly Address[],

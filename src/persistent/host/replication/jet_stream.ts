@@ -267,6 +267,9 @@ export class JetStream {
   async #append(entry: Entry, needsPrevious: boolean): Promise<boolean> {
     const data = encodeEntry(entry);
     const last = entry.index - 1;
+    if (this.admin.mayTakeSpareEntry(entry.index) && isRefusable(entry)) {
+      await this.admin.refuseSpareEntry(entry.index);
+    }
     if (this.admin.mayOverflow) await this.admin.refuseOverflow(entry.index, data.length);
     if (!this.room.take(data.length)) await this.room.require(data.length);
     if (entry.leader !== null) this.#term = entry.term;
@@ -346,6 +349,11 @@ export class JetStream {
   #cancelAll(reason: string): void {
     for (const cancel of [...this.#cancels]) cancel(new StreamFailure(reason));
   }
+}
+
+/** Whether a full store can do without this entry, and still let members catch up or leave. */
+function isRefusable({ isSnapshot, messages, padding }: Entry): boolean {
+  return !isSnapshot && (messages.length > 0 || padding !== undefined);
 }
 
 function entryOf({ seq, data, header }: StoredMsg): Entry | Unreadable {

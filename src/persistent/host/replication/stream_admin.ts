@@ -33,6 +33,7 @@ import {
   entrySubject,
   type Part,
   PARTS,
+  spareEntries,
   streamName,
   whyForeign,
   whyUnsafe,
@@ -138,6 +139,20 @@ export class StreamAdmin {
       err_code: 10077,
       description: "maximum bytes exceeded",
     });
+  }
+
+  /** Whether an entry with messages or padding needs {@linkcode refuseSpareEntry}. */
+  mayTakeSpareEntry(index: number): boolean {
+    return this.#known.stream !== null && takesSpareEntry(this.#known.stream, index);
+  }
+
+  /** @throws {Error} as a server does at `max_msgs`, if this is the next entry and only spare ones are
+   * left. */
+  async refuseSpareEntry(index: number): Promise<void> {
+    const info = await this.#info("stream");
+    if (info?.state.last_seq === index - 1 && takesSpareEntry(info, index)) {
+      throw new Error("maximum messages exceeded");
+    }
   }
 
   /** How much more the account may store in streams on one server; Infinity if that isn't known. */
@@ -324,6 +339,12 @@ export class StreamAdmin {
         `store needs ${PARTS.length}: raise that limit`,
     );
   }
+}
+
+/** Assumes that nothing has been deleted since the servers gave this answer. */
+function takesSpareEntry({ config, state }: StreamInfo, index: number): boolean {
+  const count = state.messages + index - state.last_seq;
+  return config.max_msgs > 0 && count > config.max_msgs - spareEntries(config.max_msgs);
 }
 
 /** Makes a call for which the login may lack the permission; null if it does. */

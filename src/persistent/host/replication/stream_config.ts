@@ -16,6 +16,12 @@ export const DESCRIPTION = "A part of an mpcomm coordinator's store, format 1";
 /** The size of the largest entry with its headers. */
 export const MAX_PUBLICATION_BYTES = MAX_ENTRY_BYTES + 128;
 
+/** A full stream is compacted after about 30 entries, and one more for every two members. */
+const SPARE_ENTRIES_MAX = 256;
+
+/** The lowest `max_msgs` that leaves enough spare entries for a small group. */
+const MAX_MSGS_MIN = 128;
+
 /** The two parts of a store. To the servers, a bucket is a stream too. */
 export const PARTS = ["stream", "bucket"] as const;
 export type Part = (typeof PARTS)[number];
@@ -168,8 +174,10 @@ const RULES: Readonly<Record<string, Rule>> = {
     (value) => value === true ? null : "so entries can't be read: set it to true",
   ),
 
-  // These apply to calls, headers and consumers that mpcomm doesn't use.
+  // It only matters when the servers are full: see `whyStuckWhenFull`.
   deny_delete: ANY,
+
+  // These apply to calls, headers and consumers that mpcomm doesn't use.
   duplicate_window: ANY,
   allow_msg_ttl: ANY,
   allow_atomic: ANY,
@@ -204,6 +212,31 @@ export function whyUnsafe(
     },
   );
   return findings.length === 0 ? null : `the ${part} ${group} has ${findings.join("; and ")}`;
+}
+
+/** How many of a stream's `max_msgs` are kept for entries without messages. The leader's reserve of
+ * padding can't serve for that: it has many bytes, but few entries. */
+export function spareEntries(maxMessages: number): number {
+  return Math.min(Math.floor(maxMessages / 2), SPARE_ENTRIES_MAX);
+}
+
+/** Names the safe settings of a group's stream with which it can't recover from being full. */
+export function whyStuckWhenFull(group: string, settings: Settings): string[] {
+  const { deny_delete: deniesDelete, max_msgs: maxMessages } = settings;
+  const reasons: string[] = [];
+  if (deniesDelete === true) {
+    reasons.push(
+      `the stream ${group} has deny_delete true, so the group stops if the servers get full: ` +
+        "to remove that setting, back the store up and restore it with --fresh",
+    );
+  }
+  if (isLimit(maxMessages) && maxMessages < MAX_MSGS_MIN) {
+    reasons.push(
+      `the stream ${group} has max_msgs ${maxMessages}, so the group may stop when it is full: ` +
+        `set it to -1, or to ${MAX_MSGS_MIN} or more`,
+    );
+  }
+  return reasons;
 }
 
 /** Both 0 and -1 mean no limit. */
