@@ -111,9 +111,8 @@ function demand({ acknowledge }: CoordinatorOptions, acknowledgement: Acknowledg
   const message = `--acknowledge: ${acknowledge} was asked for, but ${
     describeAcknowledgement(acknowledgement)
   }`;
-  const isKnown =
-    acknowledgement.servers?.some(({ state, syncs }) => state !== "away" && syncs === false) ??
-      true;
+  const isKnown = acknowledgement.servers?.some(({ syncs }) => syncs === false) ??
+    true;
   throw isKnown ? new UsageError(message) : new Error(message);
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { runHere } from "../../core/cli/run_here.ts";
 import { runToEnd } from "../../core/cli/processes.ts";
-import { freePort } from "../../free_ports.ts";
+import { freePort, freePorts } from "../../free_ports.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../nats_cluster.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 import { ioTest } from "../../permissions.ts";
@@ -84,7 +84,10 @@ ioTest("disk is demanded of every server that is there", { ignore: !CAN_SYNC }, 
   await Promise.all([group.kill(0), cluster.killServer(follower)]);
   const coordinator = await group.startCoordinator(0);
   assert.equal((await group.status()).acknowledgement!.means, "disk");
-  await cluster.startServer(follower, { syncs: false });
+  // Without routes, the stream's leader doesn't hear from it. They could come back at any moment.
+  const [own, other] = freePorts(2).map((port) => `127.0.0.1:${port}`);
+  const more = `cluster { name: c, listen: "${own}", routes: ["nats://${other}"] }`;
+  await cluster.startServer(follower, { syncs: false, more });
   const { code, stderr } = await coordinator.end();
   assert.equal(code, 1);
   assert.match(stderr, /disk was asked for, but .* runs without sync_interval: always\n$/);

@@ -103,7 +103,9 @@ function judge(
   monitors: readonly Address[],
 ): Acknowledgement {
   const known = new Map<string, Known>();
-  if (!canSync(server.version)) known.set(server.server_name, { ...server, syncs: false });
+  if (server.jetstream && !canSync(server.version)) {
+    known.set(server.server_name, { ...server, syncs: false });
+  }
   for (const [name, { version = "", jetstream }] of answers) {
     // One that has disabled JetStream confirms nothing, and is soon counted as away.
     if (jetstream?.config === undefined) continue;
@@ -113,9 +115,9 @@ function judge(
     ...holder,
     syncs: known.get(holder.name)?.syncs ?? null,
   }));
-  const present = servers.filter(({ state }) => state !== "away");
-  const { name } = present.find(({ syncs }) => syncs === false) ??
-    present.find(({ syncs }) => syncs === null) ?? {};
+  // One that runs but is cut off from the stream's leader may confirm entries again at any moment.
+  const { name } = servers.find(({ syncs }) => syncs === false) ??
+    servers.find(({ state, syncs }) => state !== "away" && syncs === null) ?? {};
   if (name === undefined) return { means: "disk", servers };
   return { means: "majority", servers, why: whyNotOnDisk(name, known.get(name), monitors) };
 }
@@ -136,8 +138,7 @@ function whyNotOnDisk(
 
 /** Whether it may mean more than is known. */
 export function isUncertain({ means, servers = [] }: Acknowledgement): boolean {
-  return means !== "disk" &&
-    servers.every(({ state, syncs }) => state === "away" || syncs !== false);
+  return means !== "disk" && servers.every(({ syncs }) => syncs !== false);
 }
 
 /** The servers that have the stream, by name. */
