@@ -116,9 +116,11 @@ mpcomm_tune() {
     mpcomm_set MALLOC_ARENA_MAX 1 # glibc would keep a pool for each thread.
     mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=2,--no-turbofan,--no-sparkplug,--single-threaded-gc' ;;
   ' coordinator backup '* | ' coordinator restore '* | ' coordinator migrate '*)
-    # What a copy reads should die in the young generation; otherwise it takes 80 MiB more.
+    # A copy keeps about 15 MiB, and the rest is garbage. By default V8 lets that pile up, and frees
+    # buffers on another thread, so a long copy would take twice the memory of a short one.
     mpcomm_set MALLOC_ARENA_MAX 1
-    mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=16,--no-allocation-site-pretenuring' ;;
+    mpcomm_tuning='--no-code-cache --v8-flags=--min-semi-space-size=8,--max-semi-space-size=8'
+    mpcomm_tuning=$mpcomm_tuning,--no-allocation-site-pretenuring,--heap-growing-percent=60,--single-threaded-gc ;;
   ' coordinator '*) mpcomm_tuning='--no-code-cache --v8-flags=--max-semi-space-size=8' ;;
   *) mpcomm_tuning= ;;
   esac

@@ -16,11 +16,14 @@ import { IN_USE, storeError, transientError } from "../sqlite_errors.ts";
 import { lockWal } from "../sqlite_open.ts";
 import { StoreReader } from "../sqlite_reader.ts";
 import { lossSince, readMarker } from "../store_marker.ts";
-import { MOMENTS_MAX, overtaken, runSteps, type StoreSink, type StoreState } from "./store_copy.ts";
-
-/** The most messages or answers in one part. Larger parts outlive the young generation of the garbage
- * collector, and then take much more memory. */
-const PART_ITEMS = 1024;
+import {
+  MOMENTS_MAX,
+  overtaken,
+  PART_ITEMS,
+  runSteps,
+  type StoreSink,
+  type StoreState,
+} from "./store_copy.ts";
 
 /** A store's state, and the number of its latest answer. */
 interface Moment {

@@ -70,6 +70,10 @@ export interface Copy {
   readonly answers: number;
 }
 
+/** About how many messages or answers a source reads at once. Larger parts outlive the young generation of
+ * the garbage collector, and then take much more memory. */
+export const PART_ITEMS = 1024;
+
 /** How often a source picks a later moment before it gives up. */
 export const MOMENTS_MAX = 32;
 

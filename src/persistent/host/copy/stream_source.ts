@@ -26,23 +26,24 @@ import {
   DamagedSource,
   MOMENTS_MAX,
   overtaken,
+  PART_ITEMS,
   type StoreHead,
   type StoreSink,
   type StoreState,
 } from "./store_copy.ts";
 
-/** A store that is only read remembers almost no answers. */
-const READING = { limits: { ...REPLICATION_LIMITS, answersKept: 16 }, seed: 0 };
+/** A store that is only read, and in order, needs almost no answers and few marks. */
+const READING = { limits: { ...REPLICATION_LIMITS, answersKept: 16, marksKept: 256 }, seed: 0 };
 
 const KEYS: readonly CheckpointKey[] = ["checkpoint", "latest"];
 
-/** A replicated store, for whoever isn't its coordinator. */
+/** A replicated store, as read by a process that isn't its coordinator. */
 export class ReplicatedStore {
   readonly stream: EntryStream = new EntryStream({
-    limits: REPLICATION_LIMITS,
+    limits: READING.limits,
     now: (): Millis => performance.now(),
     trouble: () => {}, // If it lasts, the task fails and says why.
-  });
+  }, PART_ITEMS);
   readonly #jetStream: JetStream;
   readonly #signal: AbortSignal | undefined;
   /** What was read last, to go on from. */
@@ -76,9 +77,14 @@ export class ReplicatedStore {
 
   /** The furthest that it is known to have come, even if it is damaged; null if nothing is known. */
   async head(): Promise<StoreHead | null> {
+    const state = await this.furthestState();
+    return state && stateOf(state);
+  }
+
+  /** The same as a checkpoint. During an incomplete copy, it is that of the store being replaced. */
+  async furthestState(): Promise<Checkpoint | null> {
     const states = (await this.#knownStates()).filter(({ store }) => store !== "");
-    const [state] = states.sort((one, other) => other.lastSeq - one.lastSeq);
-    return state === undefined ? null : stateOf(state);
+    return states.sort((one, other) => other.lastSeq - one.lastSeq)[0] ?? null;
   }
 
   /**

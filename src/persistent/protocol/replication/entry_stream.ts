@@ -44,6 +44,7 @@ export interface Following {
 /** The stream. Its tasks throw a {@linkcode StreamFailure} when their patience is over. */
 export class EntryStream {
   readonly #world: StreamWorld;
+  readonly #runMessages: number;
   /** Of some entries, by index: the more recent, the more of them. */
   #marks: Mark[] = [];
   /** Entries before this one are known to be deleted. */
@@ -59,8 +60,10 @@ export class EntryStream {
   /** How many entries to ask for next. */
   #runLength = 2;
 
-  constructor(world: StreamWorld) {
+  /** @param runMessages About how many messages or answers to read at once. */
+  constructor(world: StreamWorld, runMessages: number = LOAD_MESSAGES) {
     this.#world = world;
+    this.#runMessages = runMessages;
   }
 
   /** Whether the servers have said that the stream doesn't exist, since it was last read or appended to. */
@@ -184,8 +187,10 @@ export class EntryStream {
       const entry = isEntry(outcome) ? this.note(outcome) : yield* this.next(from + i, last);
       if (entry === null) break;
       entries.push(entry);
+      // The entries of a copy have answers without their messages.
+      load += Math.max(0, entry.answers.length - entry.messages.length) / this.#runMessages;
       for (const { payload } of entry.messages) {
-        load += Math.max(payload.length / LOAD_BYTES, 1 / LOAD_MESSAGES);
+        load += Math.max(payload.length / LOAD_BYTES, 1 / this.#runMessages);
       }
     }
     this.#runLength = Math.max(1, Math.min(RUN_MAX, Math.floor(length / load) || 1));

@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import {
+  BEGINNING,
+  emptyEntry,
+  type Entry,
+} from "../../../../src/persistent/protocol/replication/entries.ts";
+import { EntryStream } from "../../../../src/persistent/protocol/replication/entry_stream.ts";
+import { REPLICATION_LIMITS } from "../../../../src/persistent/protocol/replication/limits.ts";
+
+/** How many such entries a stream asks for at once, when it has seen some and wants 400 items. */
+function runLengthFor(contents: Partial<Entry>): number {
+  const world = { limits: REPLICATION_LIMITS, now: () => 0, trouble: () => {} };
+  const stream = new EntryStream(world, 400);
+  const first = stream.run(1, 1);
+  first.next([]);
+  assert.ok(first.next([{ ...emptyEntry(BEGINNING, "term", 0), ...contents }]).done);
+  return stream.run(2, 100).next([]).value.length;
+}
+
+Deno.test("a read is limited by its messages, or by its answers if those are more", () => {
+  const seqs = Array.from({ length: 90 }, (_, i) => i + 1);
+  const messages = seqs.map((seq) => ({ seq, at: 0, sender: "ada", payload: new Uint8Array(1) }));
+  const answers = seqs.map((seq) => ({ request: `r${seq}`, seq }));
+  assert.equal(runLengthFor({ messages }), 4);
+  assert.equal(runLengthFor({ messages, answers }), 4);
+  assert.equal(runLengthFor({ answers }), 4);
+});
