@@ -1,34 +1,31 @@
 /**
- * What a backup costs: how long it delays acknowledgements, and how much memory it takes as the store
- * grows. Linux only.
+ * What a backup costs: how long it delays acknowledgements, and how much memory it and a restore take as
+ * the store grows. Linux only.
  *
- * `deno run -A bench/backup.ts [--messages 1000000] [--rate 10000] [--store file|nats] [--executable FILE]`
+ * `deno run -A bench/backup.ts [--messages 100000 --messages 1000000] [--rate 10000] [--store file|nats] [--executable FILE]`
  *
  * One member is away, so all messages stay in the store. Another one is online, and logs what a sender
- * multicasts at a fixed rate. The backup goes to the disk that has the store. JetStream is one server
- * that syncs.
+ * multicasts at a fixed rate: during the backup, and then for as long without one. The backup goes to the
+ * disk that has the store, and is restored to the same kind of store. JetStream is one server that syncs.
  *
  * @module
  */
 
 import { parseArgs } from "node:util";
 import { pause } from "../src/core/host/pause.ts";
-import { CoordinatorClient } from "../src/persistent/host/coordinator_client.ts";
 import { RequestStream } from "../src/persistent/host/request_stream.ts";
 import { formatTable } from "../src/report/table.ts";
 import { NatsCluster } from "../tests/persistent/nats_cluster.ts";
 import { write } from "./peers/output.ts";
+import { BacklogGroup } from "./peers/persistent/backlog_group.ts";
 import { endServer } from "./peers/persistent/broker.ts";
 import { compile, EXECUTABLE, memoryOf } from "./peers/persistent/executable.ts";
 import { now, payloadOf } from "./peers/persistent/measurement.ts";
 import { startCoordinator } from "./peers/persistent/mpcomm.ts";
 
-/** How long the sender runs without a backup. */
-const BASELINE_MS = 5000;
-
 const { values } = parseArgs({
   options: {
-    messages: { type: "string", default: "1000000" },
+    messages: { type: "string", multiple: true, default: ["100000", "1000000"] },
     rate: { type: "string", default: "10000" },
     store: { type: "string", multiple: true, default: ["file", "nats"] },
     executable: { type: "string" },
@@ -61,12 +58,17 @@ class Sender implements AsyncDisposable {
   async during(work: Promise<unknown>): Promise<Float64Array> {
     let isDone = false;
     const done = work.finally(() => isDone = true);
-    const times: Promise<number>[] = [];
+    // Keeping a promise for each would make this process pause for its garbage collector.
+    const times: number[] = [];
+    const first = this.sent;
+    let last: Promise<unknown> | undefined;
     for (const begin = now(); !isDone; await pause(1)) {
-      while (times.length < (now() - begin) * Number(values.rate) / 1000) times.push(this.#send());
+      while (this.sent - first < (now() - begin) * Number(values.rate) / 1000) {
+        last = this.#send().then((ms) => times.push(ms));
+      }
     }
-    await done;
-    return Float64Array.from(await Promise.all(times)).sort();
+    await Promise.all([done, last]);
+    return Float64Array.from(times).sort();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -82,10 +84,10 @@ class Sender implements AsyncDisposable {
   }
 }
 
-/** Makes a backup. Returns its messages, its seconds, and its peak memory in MiB. */
-async function backUp(path: string, store: string) {
+/** Makes a backup or a restore. Returns its messages, its seconds, and its peak memory in MiB. */
+async function copy(command: "backup" | "restore", path: string, store: string) {
   const begin = now();
-  const args = ["coordinator", "backup", path, "--store", store, "--json", "--quiet"];
+  const args = ["coordinator", command, path, "--store", store, "--fresh", "--json", "--quiet"];
   const child = new Deno.Command(executable, { args, stdout: "piped" }).spawn();
   let peakMiB = 0;
   const timer = setInterval(() => {
@@ -97,7 +99,7 @@ async function backUp(path: string, store: string) {
   }, 10);
   const { success, stdout } = await child.output();
   clearInterval(timer);
-  if (!success) throw new Error("The backup has failed");
+  if (!success) throw new Error(`The ${command} has failed`);
   const { messages } = JSON.parse(new TextDecoder().decode(stdout)) as { messages: number };
   return { messages, seconds: (now() - begin) / 1000, peakMiB };
 }
@@ -112,32 +114,21 @@ async function measure(kind: string): Promise<string[][]> {
   const words = cluster?.words() ?? ["--store", `${folder}/messages.db`];
   const { coordinator, port } = await startCoordinator(folder, executable, words);
   running.defer(() => endServer(coordinator));
-  const join = (id: string, commands: string) => {
-    const place = ["--coordinator", `127.0.0.1:${port}`, "--log", `${folder}/${id}.log`];
-    const args = ["participant", "--id", id, ...place, "--quiet", "--exec", commands];
-    return new Deno.Command(executable, { args, stdin: "null", stdout: "null" }).spawn();
-  };
-  await join("away", "join; quit").status;
-  const online = join("online", "join");
-  running.defer(() => endServer(online));
-  const client = new CoordinatorClient({ host: "127.0.0.1", port });
-  const untilCaughtUp = async () => {
-    while (!(await client.status()).members.some((one) => one.connected && one.backlog === 0)) {
-      await pause(20);
-    }
-  };
-  await untilCaughtUp();
-
+  const group = running.use(await BacklogGroup.start(port, folder, executable));
   const sender = running.use(new Sender(port));
+  const file = `${folder}/backup.db`;
+  const restoredStore = cluster?.url("restored") ?? `${folder}/restored.db`;
   const rows: string[][] = [];
-  for (const count of [Number(values.messages) / 10, Number(values.messages)]) {
-    await sender.fill(count);
-    await untilCaughtUp();
-    const backup = backUp(`${folder}/backup.db`, words[1]!);
+  for (const count of values.messages) {
+    await sender.fill(Number(count));
+    await group.untilCaughtUp();
+    const backup = copy("backup", file, words[1]!);
     const during = await sender.during(backup);
-    const without = await sender.during(pause(BASELINE_MS));
     const { messages, seconds, peakMiB } = await backup;
-    const figures = [seconds, peakMiB, ...[without, during].flatMap(tailOf)];
+    const without = await sender.during(pause(1000 * seconds));
+    const restore = await copy("restore", file, restoredStore);
+    const tails = [without, during].flatMap(tailOf);
+    const figures = [seconds, peakMiB, ...tails, restore.seconds, restore.peakMiB];
     rows.push([kind, messages.toLocaleString("en-US"), ...figures.map((one) => one.toFixed(1))]);
   }
   return rows;
@@ -151,9 +142,10 @@ function tailOf(sorted: Float64Array): number[] {
 if (values.executable === undefined) await compile();
 const rows: string[][] = [];
 for (const kind of values.store) rows.push(...await measure(kind));
-write(`Acknowledgements in ms, at ${values.rate} messages a second, without and with a backup:`);
-write(formatTable(
-  ["store", "messages", "seconds", "peak MiB", "p99 without", "longest", "p99 with", "longest"],
-  rows,
-  { alignRight: [1, 2, 3, 4, 5, 6, 7] },
-));
+write(
+  `Peak memory, and acknowledgements in ms at ${values.rate} messages a second, without and with a backup:`,
+);
+const backupColumns = ["backup s", "MiB", "p99 without", "longest", "p99 with", "longest"];
+write(formatTable(["store", "messages", ...backupColumns, "restore s", "MiB"], rows, {
+  alignRight: [1, 2, 3, 4, 5, 6, 7, 8, 9],
+}));

@@ -14,10 +14,10 @@
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { pause } from "../src/core/host/pause.ts";
-import { CoordinatorClient } from "../src/persistent/host/coordinator_client.ts";
 import { ParticipantHost } from "../src/persistent/host/participant_host.ts";
 import { RequestStream } from "../src/persistent/host/request_stream.ts";
 import { write } from "./peers/output.ts";
+import { BacklogGroup } from "./peers/persistent/backlog_group.ts";
 import { endServer } from "./peers/persistent/broker.ts";
 import { compile, EXECUTABLE, memoryOf } from "./peers/persistent/executable.ts";
 import { linesOf } from "./peers/persistent/lines.ts";
@@ -108,8 +108,11 @@ async function takePart(share: number, port: number, folder: string): Promise<vo
   for (let i = share; i < participants; i += PROCESSES) {
     const [connected, end] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const host = await ParticipantHost.open({
-      ...{ id: `p${i}`, log: `${folder}/p${i}.log`, coordinator: { host: "127.0.0.1", port } },
-      ...{ takeOver: false, patienceMs: 60_000 },
+      id: `p${i}`,
+      log: `${folder}/p${i}.log`,
+      coordinator: { host: "127.0.0.1", port },
+      takeOver: false,
+      patienceMs: 60_000,
       onEvent(event) {
         if (event.type === "connected") connected.resolve();
         if (event.type !== "message") return;
@@ -128,29 +131,16 @@ async function takePart(share: number, port: number, folder: string): Promise<vo
 
 /** One member is away, so all messages stay; another one logs them as fast as they can be sent. */
 async function measureMemory({ pid, port, folder, running }: Scene): Promise<void> {
-  const participant = (id: string, stdin: "null" | "piped", ...words: string[]) =>
-    new Deno.Command(EXECUTABLE, {
-      args: ["participant", "--id", id, "--coordinator", `127.0.0.1:${port}`, "--quiet", ...words],
-      ...{ stdin, stdout: "null" },
-    }).spawn();
-  const join = (id: string, commands: string) =>
-    participant(id, "null", "--log", `${folder}/${id}.log`, "--exec", commands);
-  await join("away", "join; quit").status;
-  const online = join("online", "join");
-  running.defer(() => endServer(online));
-  const client = new CoordinatorClient({ host: "127.0.0.1", port });
-  const untilCaughtUp = async () => {
-    while (!(await client.status()).members.some((one) => one.connected && one.backlog === 0)) {
-      await pause(20);
-    }
-  };
-  await untilCaughtUp();
+  const group = running.use(await BacklogGroup.start(port, folder));
+  const { online, client } = group;
   const idle = memoryOf(online.pid);
   const begin = now();
-  const sender = participant("online", "piped", "msend", "--stdin");
+  const member = ["--id", "online", "--coordinator", `127.0.0.1:${port}`];
+  const args = ["participant", ...member, "--quiet", "msend", "--stdin"];
+  const sender = new Deno.Command(EXECUTABLE, { args, stdin: "piped", stdout: "null" }).spawn();
   await new Blob([`${"x".repeat(100)}\n`.repeat(STORED)]).stream().pipeTo(sender.stdin);
   await sender.status;
-  await untilCaughtUp();
+  await group.untilCaughtUp();
   const perSecond = Math.round(STORED * 1000 / (now() - begin));
   const show = ({ peak, own }: typeof idle) => `${peak.toFixed(1)} MiB (${own.toFixed(0)} its own)`;
   const { kept } = await client.status();
