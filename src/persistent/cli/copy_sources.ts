@@ -118,7 +118,7 @@ export async function refuseIfInUse(store: ReplicatedStore): Promise<void> {
 }
 
 /** Asks a coordinator where its store is, and opens that. No message goes through the coordinator, so
- * whoever can't read the store itself gets none. */
+ * a user who can't read the store itself gets none. */
 export async function openSourceOfCoordinator(
   coordinators: readonly Address[],
   secret: SecretOptions,

@@ -31,7 +31,7 @@ export interface Target extends AsyncDisposable {
   /** Its path, or its URL without a login. */
   readonly name: string;
   /** Whether a copy has begun to replace it, and hasn't finished. */
-  readonly isSpoiled: boolean;
+  readonly isIncomplete: boolean;
   /** The highest message number that is known to be lost if this state replaces it. */
   lostUpTo(state: StoreHead): number;
   write(source: StoreSource, options: CopyOptions): Promise<Copy>;
@@ -99,7 +99,7 @@ function openFile(
   let discard = () => {};
   return {
     name: path,
-    isSpoiled: false,
+    isIncomplete: false,
     lostUpTo: (state) => replaced.lostUpTo(state),
     async write(read, options) {
       const copy = await writeStoreFile(path, read, {
@@ -139,27 +139,27 @@ async function openReplicated(
   undo.defer(() => jetStream.close());
   const store = new ReplicatedStore(jetStream, signal);
   const refuseIfOccupied = async () => {
-    if (!await store.isUsed()) return;
-    if (!isFresh) throw inputError(occupied(name), option);
+    if (!isFresh && await store.isUsed()) throw inputError(occupied(name), option);
     await refuseIfInUse(store);
   };
   await atServers(option, place, refuseIfOccupied);
   const replaced = await atServers(option, place, () => store.head());
   undo.move();
-  let isSpoiled = false;
+  let isIncomplete = false;
   return {
     name,
-    get isSpoiled() {
-      return isSpoiled;
+    get isIncomplete() {
+      return isIncomplete;
     },
     lostUpTo: (state) => lostUpTo(state, replaced),
     async write(read, options) {
       const copy = await writeReplicatedStore(jetStream, read, {
         ...options,
+        replaced: store,
         beforeChange: refuseIfOccupied, // A coordinator may have started meanwhile.
-        onChanged: () => isSpoiled = true,
+        onChanged: () => isIncomplete = true,
       });
-      isSpoiled = false;
+      isIncomplete = false;
       return copy;
     },
     abandon: () => {}, // An incomplete copy stays, so that no coordinator starts with an empty store.

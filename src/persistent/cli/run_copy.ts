@@ -93,11 +93,11 @@ async function runPlan(plan: Plan, terminal: Terminal): Promise<number> {
     report(plan, source, target, copy, terminal);
     return 0;
   } catch (error) {
-    if (target?.isSpoiled) {
+    if (target?.isIncomplete) {
       terminal.warn(`${target.name} can't be used until this command has been run again`);
     }
     if (!signals.stop.aborted) throw error;
-    if (!target?.isSpoiled) terminal.warn("stopped; nothing has changed");
+    if (!target?.isIncomplete) terminal.warn("stopped; nothing has changed");
     return signals.exitCode(1);
   }
 }

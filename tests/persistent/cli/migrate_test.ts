@@ -155,7 +155,7 @@ withServer("half a copy serves nobody, and is made again", async (cluster, folde
   await jetStream.close();
   await using group = new ReplicatedGroup(cluster.words(), 1);
   const coordinator = await group.startCoordinator(0);
-  await coordinator.complaint(/a migration to it hasn't finished/);
+  await coordinator.complaint(/a restore or a migration to it hasn't finished/);
   assert.deepEqual(coordinator.events("role"), []);
   await group.kill(0);
   assert.equal((await migrate(path, cluster.url())).code, 0);

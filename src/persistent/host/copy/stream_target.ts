@@ -2,8 +2,11 @@
  * Writes a copy of a store to JetStream.
  *
  * Messages go into entries before the checkpoint, which coordinators read only when a member needs them,
- * and answers into entries after it. Until the end, the checkpoint has no store name, so no coordinator
- * uses an incomplete copy.
+ * and answers into entries after it.
+ *
+ * JetStream can't rename a stream, so the old one must be deleted first. The bucket outlives it: the first
+ * change replaces the checkpoint by a marker without a store name, which coordinators refuse, and the last
+ * change replaces the marker. So an interruption leaves the old store, the marker, or the whole copy.
  *
  * @module
  */
@@ -20,8 +23,9 @@ import {
   type Entry,
   type Mark,
   markOf,
+  UNKNOWN_STATE,
 } from "../../protocol/replication/entries.ts";
-import { call } from "../../protocol/replication/tasks.ts";
+import { call, FullFailure } from "../../protocol/replication/tasks.ts";
 import { latestTime } from "../../protocol/td_rule.ts";
 import type { JetStream } from "../replication/jet_stream.ts";
 import {
@@ -40,21 +44,19 @@ const ENTRY_ITEMS = 2048;
 /** The term of a copy's entries. */
 const TERM = "migration";
 
-/** The checkpoint of an incomplete copy. */
-const UNFINISHED: Checkpoint = { ...BEGINNING, term: TERM, store: "", leader: null, members: [] };
-
 const DISTURBED = "another process is writing to the store: stop all of its coordinators first";
 
 /** How a replicated store is written. */
 export interface StreamTargetOptions extends CopyOptions {
+  /** The store that is replaced, if it has been read already. */
+  readonly replaced?: ReplicatedStore;
   /** Called when the source has been checked, as the last step before anything is changed. */
   readonly beforeChange?: () => Promise<void>;
-  /** Called when the earlier store is gone. */
+  /** Called just before the earlier store becomes unusable. */
   readonly onChanged?: () => void;
 }
 
-/** Replaces whatever the servers have. JetStream can't rename a stream,
- * so the earlier store must go first; the source is checked completely before that.
+/** Replaces whatever the servers have. The source is checked completely before anything is changed.
  *
  * @param source Gives all messages before any answer, as a file does that nobody is using. */
 export async function writeReplicatedStore(
@@ -64,17 +66,47 @@ export async function writeReplicatedStore(
 ): Promise<Copy> {
   const copy = await copyStore(source, null, options);
   await options.beforeChange?.();
-  await jetStream.destroy();
-  options.onChanged?.();
-  await jetStream.create();
-  const writer = new EntryWriter(new ReplicatedStore(jetStream, options.signal), copy.state);
-  await writer.begin();
+  // The term tells this copy's marker from that of a concurrent one.
+  const marker: Checkpoint = { ...UNKNOWN_STATE, term: crypto.randomUUID() };
+  await replaceStream(jetStream, marker, options);
+  const store = new ReplicatedStore(jetStream, options.signal);
+  const writer = new EntryWriter(store, copy.state);
   const { state, messages } = await copyStore(source, writer, options);
   if (state.lastSeq !== copy.state.lastSeq || messages !== copy.messages) {
     throw new Error("the original has changed meanwhile: stop all of its coordinators first");
   }
-  await writer.finish();
+  const checkpoint = await writer.finish();
+  const stored = await store.run(call("getCheckpoint", {}));
+  if (stored?.checkpoint.term !== marker.term) throw new Error(DISTURBED);
+  await jetStream.overwriteCheckpoint("latest", checkpoint);
+  const { revision } = stored;
+  if (!await store.run(call("putCheckpoint", { checkpoint, revision }))) throw new Error(DISTURBED);
   return copy;
+}
+
+/** Writes the marker, and replaces the stream by an empty one. The key `latest` keeps how far the old
+ * store had come, so that a repeated restore still knows which messages are lost. */
+async function replaceStream(
+  jetStream: JetStream,
+  marker: Checkpoint,
+  { signal, replaced = new ReplicatedStore(jetStream, signal), onChanged }: StreamTargetOptions,
+): Promise<void> {
+  const furthest = await replaced.furthestState();
+  await jetStream.admin.prepareNewStream();
+  signal.throwIfAborted();
+  const writeMarker = async () => {
+    await jetStream.overwriteCheckpoint("checkpoint", marker);
+    if (furthest !== null) await jetStream.overwriteCheckpoint("latest", furthest);
+  };
+  onChanged?.();
+  // Full servers have room only after the deletion. Until then, the old checkpoints reveal the loss.
+  const isMarked = await writeMarker().then(() => true, (error) => {
+    if (error instanceof FullFailure) return false;
+    throw error;
+  });
+  await jetStream.admin.deleteStream();
+  if (!isMarked) await writeMarker();
+  await jetStream.create();
 }
 
 /** Appends the entries of one copy: first all messages, then all answers. */
@@ -94,10 +126,6 @@ class EntryWriter implements StoreSink {
     this.#mark = { ...BEGINNING, lastSeq: prunedUpTo, prunedUpTo };
   }
 
-  async begin(): Promise<void> {
-    await this.#replaceCheckpoint(UNFINISHED);
-  }
-
   async addMessages(all: readonly Message[]): Promise<void> {
     assert(this.#checkpoint === null, "messages come before answers");
     const needed = all.filter(({ seq }) => seq > this.#state.prunedUpTo);
@@ -115,8 +143,9 @@ class EntryWriter implements StoreSink {
     }
   }
 
-  async finish(): Promise<void> {
-    await this.#replaceCheckpoint(this.#checkpoint ?? await this.#endMessages());
+  /** Returns the copy's checkpoint. */
+  async finish(): Promise<Checkpoint> {
+    return this.#checkpoint ?? await this.#endMessages();
   }
 
   /** Returns the checkpoint that follows the messages. */
@@ -126,20 +155,12 @@ class EntryWriter implements StoreSink {
     if (this.#mark.lastSeq < lastSeq || this.#mark.lastAt < lastAt) {
       await this.#append({ lastSeq, lastAt });
     }
-    return { ...UNFINISHED, ...this.#mark, time: this.#time, store, history, members };
+    return { ...this.#mark, time: this.#time, term: TERM, store, history, leader: null, members };
   }
 
   async #append(contents: Partial<Entry>): Promise<void> {
     const entry = { ...emptyEntry(this.#mark, TERM, this.#time), ...contents };
     if (!await this.#store.run(this.#store.stream.append(entry))) throw new Error(DISTURBED);
     this.#mark = markOf(entry);
-  }
-
-  async #replaceCheckpoint(checkpoint: Checkpoint): Promise<void> {
-    const stored = await this.#store.run(call("getCheckpoint", {}));
-    if (stored !== null && stored.checkpoint.store !== "") throw new Error(DISTURBED);
-    const revision = stored?.revision ?? 0;
-    const isWritten = await this.#store.run(call("putCheckpoint", { checkpoint, revision }));
-    if (!isWritten) throw new Error(DISTURBED);
   }
 }

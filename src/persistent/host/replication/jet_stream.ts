@@ -17,7 +17,7 @@ import {
 import { type KV, Kvm } from "@nats-io/kv";
 import { errors, type NatsConnection } from "@nats-io/transport-node";
 import type { Millis } from "../../../core/protocol/process.ts";
-import type { Entry, Pong } from "../../protocol/replication/entries.ts";
+import type { Checkpoint, Entry, Pong } from "../../protocol/replication/entries.ts";
 import {
   type Bounds,
   type Call,
@@ -162,6 +162,17 @@ export class JetStream {
     return requireSubscribing(this.#connection, this.#pingSubject(crypto.randomUUID()));
   }
 
+  /** Sets a key of the bucket unconditionally, even if the stream's settings are unsafe.
+   *
+   * @throws {StreamFailure} */
+  async overwriteCheckpoint(key: CheckpointKey, checkpoint: Checkpoint): Promise<void> {
+    try {
+      await this.#bucket.put(key, encodePlain(checkpoint));
+    } catch (error) {
+      throw this.#failureOf({ type: "putCheckpoint" }, error);
+    }
+  }
+
   /** Answers pings for the coordinator of this name. */
   answerPings(name: string, pong: () => Pong): void {
     this.#connection.subscribe(this.#pingSubject(name), {
@@ -187,7 +198,7 @@ export class JetStream {
     return promise;
   }
 
-  #failureOf({ type }: Call, error: unknown): StreamFailure {
+  #failureOf({ type }: Pick<Call, "type">, error: unknown): StreamFailure {
     if (error instanceof StreamFailure) return error;
     if (codeOf(error) === JetStreamApiCodes.StreamNotFound) {
       const part = type === "getCheckpoint" || type === "putCheckpoint" ? "bucket" : "stream";

@@ -205,17 +205,45 @@ export class StreamAdmin {
           allow_direct: true,
         });
       }
-      await new Kvm(this.#client).create(name, {
-        description: DESCRIPTION,
-        replicas,
-        history: 1,
-        allow_direct: false,
-      });
+      await this.#createBucket(replicas);
     } catch (error) {
       throw failure(error, `the stream can't be made on ${replicas} servers: `);
     }
     // The client takes any stream with the bucket's name for the bucket, even one created just now.
     await this.inspect();
+  }
+
+  /** Does nothing if it exists. */
+  async #createBucket(replicas: number): Promise<void> {
+    const options = { description: DESCRIPTION, replicas, history: 1, allow_direct: false };
+    await new Kvm(this.#client).create(this.#place.name, options);
+  }
+
+  /** Checks that the stream can be replaced, and makes sure that there is a bucket that suits a new one. An
+   * existing bucket is kept unless its settings would be unsafe. The stream isn't changed. */
+  async prepareNewStream(): Promise<void> {
+    const { name } = this.#place;
+    const { stream, bucket } = await this.inspect();
+    const isNew = stream === null && bucket === null;
+    const replicas = this.newReplicas;
+    if (!this.#hasExisted) await this.#refuseSimilarNames();
+    await requireWriteAccess(this.#connection, name);
+    if (!isNew) await requireDeleteAccess(this.#connection, name);
+    await this.#refuseAccountLimits(replicas, isNew);
+    if (!isNew && replicas > 1) await this.#tryPlacement();
+    if (bucket !== null) {
+      if (whyUnsafe(name, "bucket", { ...bucket.config }, replicas) === null) return;
+      await this.#delete(streamName(name, "bucket"));
+    }
+    await this.#createBucket(replicas).catch((error) => {
+      throw failure(error, `the stream can't be made on ${replicas} servers: `);
+    });
+    await this.inspect();
+  }
+
+  /** Deletes the stream, if it exists, and leaves the bucket. */
+  async deleteStream(): Promise<void> {
+    if (await this.#info("stream") !== null) await this.#delete(this.#place.name);
   }
 
   /** Deletes the parts that exist, whatever their settings, unless they couldn't be created and

@@ -77,7 +77,7 @@ export interface TermStart {
 }
 
 /** A store, as far as it has been read. Its tasks throw a `StreamFailure` if the servers don't answer, if
- * the stream doesn't exist, or if a migration to it hasn't finished; never because of damage. */
+ * the stream doesn't exist, or if a copy to it hasn't finished; never because of damage. */
 export class StoreReader {
   readonly stream: EntryStream;
   readonly #options: ReaderOptions;
@@ -153,7 +153,7 @@ export class StoreReader {
     yield* this.#readBucket("latest");
     const checkpoint = this.#bucket.get("checkpoint");
     if (checkpoint?.store === "") {
-      throw new StreamFailure("a migration to it hasn't finished: run it again, or use --fresh");
+      throw new StreamFailure("a restore or a migration to it hasn't finished: run that again");
     }
     const { last } = this.#bounds = yield* this.stream.bounds();
     this.#openedTo = last;
