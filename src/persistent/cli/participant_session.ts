@@ -32,6 +32,7 @@ export type ParticipantPort = Pick<
   | "register"
   | "reconnect"
   | "resume"
+  | "rejoin"
   | "disconnect"
   | "deregister"
   | "msend"
@@ -150,9 +151,9 @@ export class ParticipantSession {
     this.#isWaiting = true;
     const outcome = await this.#port[command](port).finally(() => this.#isWaiting = false);
     if (outcome.ok) this.#isJoined = command === "join";
-    const story = (seq: number) =>
+    const describe = (seq: number) =>
       `${command}ed, ${this.#route}; you will get the messages after ${seq}`;
-    this.#answer(command, outcome, story);
+    this.#answer(command, outcome, describe);
     if (outcome.ok && this.#port.queued > 0 && !this.#hasEnded) await this.#port.sendQueued();
   }
 
@@ -167,11 +168,11 @@ export class ParticipantSession {
 
   /** Goes offline for a while. */
   async disconnect(): Promise<void> {
-    const story = "disconnected; the coordinator keeps messages for you, as long as td allows";
+    const summary = "disconnected; the coordinator keeps messages for you, as long as td allows";
     this.#answer(
       "disconnect",
       await this.#despiteRestore(() => this.#port.disconnect()),
-      () => story,
+      () => summary,
     );
   }
 
@@ -184,15 +185,15 @@ export class ParticipantSession {
     if (payload.length > MAX_TEXT_BYTES) {
       throw new UsageError(`a message has at most ${MAX_TEXT_BYTES} bytes`);
     }
-    const outcome = await this.#despiteRestore(() => this.#port.msend(payload));
+    const outcome = await this.#despiteRestore(() => this.#port.msend(payload), this.#isJoined);
     if (!("waiting" in outcome)) {
       return this.#answer("msend", outcome, (seq) => `message ${seq} is stored`);
     }
     const { waiting } = outcome;
-    const story = `queued; it goes out after join${
+    const summary = `queued; it goes out after join${
       waiting === 1 ? "" : `, as the last of ${waiting}`
     }`;
-    this.output.ok("msend", story, { queued: true, waiting });
+    this.output.ok("msend", summary, { queued: true, waiting });
   }
 
   /** Shows the participant's status. */
@@ -234,16 +235,24 @@ export class ParticipantSession {
     else await this.#resume();
   }
 
-  #resume(): Promise<boolean> {
+  #resume(mayRejoin = false): Promise<boolean> {
     this.#isWaiting = true;
-    return this.#port.resume().finally(() => this.#isWaiting = false);
+    return (mayRejoin ? this.#port.rejoin() : this.#port.resume()).finally(() =>
+      this.#isWaiting = false
+    );
   }
 
-  /** Repeats a command that was refused because a restore had undone the session. */
-  async #despiteRestore<T extends MsendOutcome>(command: () => Promise<T>): Promise<T> {
+  /** Repeats a command that was refused because a restore had undone the session.
+   *
+   * @param mayRejoin Whether to do so even if nothing shows a restore, with a new membership if need be. */
+  async #despiteRestore<T extends MsendOutcome>(
+    command: () => Promise<T>,
+    mayRejoin = false,
+  ): Promise<T> {
     const outcome = await command();
-    const isOut = !outcome.ok && outcome.standing !== undefined;
-    return isOut && await this.#resume() ? await command() : outcome;
+    if (outcome.ok || outcome.standing === undefined) return outcome;
+    const isBack = await this.#resume(mayRejoin && outcome.standing !== "replaced");
+    return isBack ? await command() : outcome;
   }
 
   #after(act: () => Promise<void>): Promise<void> {
@@ -254,9 +263,9 @@ export class ParticipantSession {
     return done;
   }
 
-  #answer(command: string, outcome: CommandOutcome, story: (seq: number) => string): void {
+  #answer(command: string, outcome: CommandOutcome, describe: (seq: number) => string): void {
     if (!outcome.ok) this.output.refuse(command, outcome.reason);
-    else this.output.ok(command, story(outcome.seq), factsOf(command, outcome.seq));
+    else this.output.ok(command, describe(outcome.seq), factsOf(command, outcome.seq));
   }
 }
 

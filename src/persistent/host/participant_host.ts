@@ -202,11 +202,15 @@ export class ParticipantHost {
       return false;
     }
     // Only `join` is allowed in every state, and its first request is `reconnect`.
-    const outcome = await this.#goOnline("join", entry, (start) => {
-      return this.#ask({ ...start, takeOver: false });
-    });
-    if (outcome.ok) this.#options.onEvent({ type: "changed", state: "online", why: null });
-    return outcome.ok;
+    return await this.#comeBack(entry, (start) => this.#ask(start));
+  }
+
+  /** Joins again if it came online with `join`, and the coordinator has ended that session since. Returns
+   * whether it did. */
+  async rejoin(): Promise<boolean> {
+    const entry = this.#entry;
+    if (!entry?.mayFallBack || this.state === "online") return false;
+    return await this.#comeBack(entry, (start) => this.#join(start));
   }
 
   /** Goes offline, but stays a member. Frees the port. */
@@ -315,6 +319,17 @@ export class ParticipantHost {
     }
     if (this.queued > 0 && !signal.aborted) void this.#sender.flush();
     return outcome;
+  }
+
+  /** Goes online without a command, so never in another process's place. */
+  async #comeBack(entry: Entry, ask: (start: Start) => Promise<CommandOutcome>): Promise<boolean> {
+    const { ok } = await this.#goOnline(
+      "join",
+      entry,
+      (start) => ask({ ...start, takeOver: false }),
+    );
+    if (ok) this.#options.onEvent({ type: "changed", state: "online", why: null });
+    return ok;
   }
 
   async #enqueue(payload: Uint8Array): Promise<MsendOutcome> {

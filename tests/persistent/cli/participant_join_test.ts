@@ -215,3 +215,29 @@ ioTest("a restore doesn't end the session of a participant that is online", asyn
   assert.deepEqual(await noa.event("restored"), { event: "restored", after: 0, upTo: 0 });
   await noa.event("message", ({ text }) => text === "new");
 });
+
+ioTest("a member's first message is stored after a restore that nothing shows", async () => {
+  using folder = new TemporaryFolder();
+  const place = `127.0.0.1:${freePort()}`;
+  const store = `${folder}/group.db`;
+  const coordinator = async () => {
+    const words = ["coordinator", "--listen", place, "--td", "60", "--store", store, "--json"];
+    const program = startHere(words);
+    await program.event("listening");
+    return program;
+  };
+  await (await coordinator())[Symbol.asyncDispose]();
+  // As in a snapshot of the whole machine, the store's marker goes back too.
+  const names = [...Deno.readDirSync(`${folder}`)].map(({ name }) => `${folder}/${name}`);
+  const files = names.map((path) => [path, Deno.readFileSync(path)] as const);
+  const words = ["participant", "--id", "mia", "--log", `${folder}/mia.log`, "--json"];
+  await using mia = startHere([...words, "--coordinator", place]);
+  {
+    await using _ = await coordinator();
+    await tell(mia, "join");
+  }
+  for (const [path, bytes] of files) Deno.writeFileSync(path, bytes);
+  await using _ = await coordinator();
+  await tell(mia, "msend first");
+  await mia.event("message", ({ text }) => text === "first");
+});

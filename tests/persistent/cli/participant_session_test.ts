@@ -39,6 +39,7 @@ function makeSession(more: Partial<ParticipantPort> = {}) {
     msend: (payload: Uint8Array) => note("msend")(UTF_8.decode(payload)),
     status: () => (did.push(["status"]), Promise.resolve(STATUS)),
     resume: () => Promise.resolve(false),
+    rejoin: () => Promise.resolve(false),
     stopRetryingLog: () => {},
     ...more,
   } as unknown as ParticipantPort;
