@@ -94,7 +94,7 @@ export const REPLICATION_KNOBS = {
     times,
     "How often the stream, and mostly the bucket, are restored from snapshots of any earlier moments",
   ],
-  "--size-limits": ["sizeLimits", times, "How often the stream is at a size limit for a while"],
+  "--size-limits": ["sizeLimits", times, "How often the stream gets a size limit"],
   "--ping": [
     "pingMs",
     pause,

@@ -11,6 +11,7 @@ import type { Request } from "../../protocol/messages.ts";
 import type { Mark } from "../../protocol/replication/entries.ts";
 import { EntryStream, type Following } from "../../protocol/replication/entry_stream.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
+import { StoreSpace } from "../../protocol/replication/store_space.ts";
 import { StoreUpkeep } from "../../protocol/replication/store_upkeep.ts";
 import { StreamFailure, type Task } from "../../protocol/replication/tasks.ts";
 import type { PersistentBug } from "../persistent_bugs.ts";
@@ -134,6 +135,16 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       replicaParts: { salvage: (reader, term) => ({ ...reader.salvage(term), loss: null }) },
     }),
   },
+  {
+    // right:  keep a reserve; when the stream is full, delete it, and then what members have got
+    // here:   write until the servers refuse
+    name: "full-store-without-reserve",
+    explanation:
+      "the leader fills the stream to its limit, so there is no room to record that members have " +
+      "caught up or are removed, and the store stays full",
+    caughtBy: "liveness",
+    ...onServers({ replicaParts: { makeSpace: (...words) => new UnreservedSpace(...words) } }),
+  },
 ];
 
 function onServers(
@@ -205,7 +216,18 @@ class InsistentStream extends EntryStream {
 /** Doesn't keep a turn waiting for the bucket. */
 class LateUpkeep extends StoreUpkeep {
   override *saveRoster(): Task<void> {
-    // That is the mistake.
+    // That is the bug.
+  }
+}
+
+/** Accepts every message, and neither keeps a reserve nor compacts. */
+class UnreservedSpace extends StoreSpace {
+  override get isCheckDue(): boolean {
+    return false;
+  }
+
+  override *prepare(): Task<void> {
+    // That is the bug.
   }
 }
 

@@ -31,6 +31,9 @@ const SOON_MS: Millis = 100;
 /** A size limit leaves at most this much room. */
 const ROOM_MAX_BYTES = 2000;
 
+/** More than twice the reserve of a simulated store. */
+const SUSTAINABLE_BYTES = 20_000;
+
 /** The coordinators, as the operator sees them. */
 export interface OperatedCoordinators {
   /** Whether one leads, and has answered all that it has stored. */
@@ -205,10 +208,20 @@ export class StreamOperator implements OperatorWatch {
     world.counts.sizeLimits++;
     const bytes = this.#states.usedBytes + this.#random.below(ROOM_MAX_BYTES);
     this.#states.limit = { bytes, isExact: this.#random.chance(0.5) };
-    world.time.at(world.endOf(world.options.faultPeriodMs), () => this.#states.limit = null);
+    const end = world.endOf(world.options.faultPeriodMs);
+    if (!this.#isSustainable(bytes)) world.time.at(end, () => this.#states.limit = null);
   }
 
   // --- parts of acts
+
+  /** Whether the group must recover under this limit, so that it is never lifted. That takes room for the
+   * reserve, and a reserve that neither another limit has used up nor another act has deleted. */
+  #isSustainable(limitBytes: number): boolean {
+    const { sizeLimits, purges, trims, snapshotRestores } = this.#world.options.faults;
+    return sizeLimits === 1 && purges + trims + snapshotRestores === 0 &&
+      limitBytes >= SUSTAINABLE_BYTES &&
+      entriesOf(this.#states.latest.stream!).some(({ lastSeq }) => lastSeq > 0);
+  }
 
   get #now(): Millis {
     return this.#world.time.nowMs;
