@@ -3,8 +3,8 @@
  * and member, whether the member must get it, may get it, or must not.
  *
  * A member that disconnected is offline from then on. One that just stopped is offline since its
- * last sign of life; but the observer can't always tell when the coordinator could know that, so
- * there are two readings: since the last sign of life that arrived, or since a later moment when it
+ * last heartbeat; but the observer can't always tell when the coordinator could know that, so
+ * there are two readings: since the last heartbeat that arrived, or since a later moment when it
  * may still have counted as alive. What both promise is promised, and what both forbid is
  * forbidden.
  *
@@ -42,14 +42,14 @@ export class Membership {
   /** The log of the process that it has now. */
   log: MemberNumber;
   isOnline = false;
-  /** Whether its connection has failed since its last sign of life. */
+  /** Whether its connection has failed since its last heartbeat. */
   #isLost = false;
   /** Whether nobody can tell from outside what the coordinator remembers of it after a crash. */
   #isVague = false;
   /** The earliest and latest moments since when it may count as offline. */
   #earliest = 0;
   #latest = 0;
-  /** The last sign of life that a crash of the coordinator doesn't erase. */
+  /** The last heartbeat that a crash of the coordinator doesn't erase. */
   #saved = 0;
 
   constructor(
@@ -153,7 +153,7 @@ export class Membership {
     // A crash may have made the coordinator forget that it had failed to reach it.
     if (sleptMs === null) this.#isLost = false;
     // It was online as far as the coordinator knew, which may not have noticed its death yet. And a
-    // clock that was set back shows that much less time since the last sign of life.
+    // clock that was set back shows that much less time since the last heartbeat.
     this.#latest = at;
     this.#earliest = Math.min(this.#earliest, this.#saved, at);
   }

@@ -107,7 +107,7 @@ export type PersistentEvent =
   | { readonly event: "asked"; readonly member: MemberNumber; readonly request: string }
   /** It was told that the request is refused. */
   | { readonly event: "refused"; readonly member: MemberNumber; readonly request: string }
-  /** A member's sign of life reached the coordinator. `session` is the request that began the session
+  /** A member's heartbeat reached the coordinator. `session` is the request that began the session
    * it was given in, `at` a time of the coordinator's clock. After a crash the coordinator may have
    * forgotten it if `isUnsaved`. */
   | {
@@ -145,7 +145,7 @@ export type PersistentEvent =
   }
   | Logged;
 
-/** What somebody waited for: a message, an answer, a sign of life, that the coordinator notices a dead
+/** What somebody waited for: a message, an answer, a heartbeat, that the coordinator notices a dead
  * connection (`notice`), or its next attempt to connect, which shouldn't come too soon either
  * (`pause`). */
 export type Awaited = "message" | "answer" | "sign" | "notice" | "connection" | "pause";
@@ -186,7 +186,7 @@ export interface PersistentHistory {
   /** The longest waits, as compared with their bounds: at most one of each kind. */
   readonly waits?: readonly Wait[];
   readonly tdMs: Millis;
-  /** A member that gave a sign of life within this time may count as alive. */
+  /** A member that sent a heartbeat within this time may count as alive. */
   readonly silenceMs: Millis;
   /** Nobody is given up who has been silent for less than this. */
   readonly giveUpMs?: Millis;

@@ -43,7 +43,7 @@ import {
 } from "./messages.ts";
 import { cursorAfterReturn, latestTime, prunable, SteadyClock } from "./td_rule.ts";
 
-/** A delivery connection without so many signs of life is closed and reopened. */
+/** A delivery connection without so many heartbeats is closed and reopened. */
 const LINK_TIMEOUT_SIGNS = 10;
 
 /** When there are no messages to prune, old answers are pruned this many times while one is kept. */
@@ -90,7 +90,7 @@ export interface MemberView {
   readonly backlog: number;
   /** How many of those are in flight. */
   readonly inFlight: number;
-  /** Since its last sign of life; null if none since the coordinator started. */
+  /** Since its last heartbeat; null if none since the coordinator started. */
   readonly lastAckAgeMs: Millis | null;
   /** How long it has counted as offline; null if it doesn't. A process that seems to have died counts
    * as offline too, though its state is `online`: it may still be alive, and then it goes on. */

@@ -10,7 +10,7 @@ import { MAX_TEXT_BYTES } from "./messages.ts";
 
 /** What a coordinator keeps to. */
 export interface CoordinatorLimits {
-  /** How often participants give a sign of life. How long to wait for one is a multiple of this. */
+  /** How often participants send a heartbeat. How long to wait for one is a multiple of this. */
   readonly signOfLifeMs: Millis;
   /** How long to keep answers for clients that ask again: longer than any retries. */
   readonly rememberMs: Millis;
@@ -36,7 +36,7 @@ export const COORDINATOR_LIMITS: CoordinatorLimits = {
   keptMessages: 8192,
 };
 
-/** One that gives no sign of life for this many times the usual interval may be dead: then another
+/** One that sends no heartbeat for this many times the usual interval may be dead: then another
  * process may take its place without being told to. */
 export const SILENT_SIGNS = 3;
 

@@ -188,7 +188,7 @@ export class MembershipRules {
   }
 
   /** Since when a member counts as offline: now if it seems to be alive; if it has died, since its
-   * last sign of life. */
+   * last heartbeat. */
   #offlineSince(member: Member, now: Millis): Millis {
     const { state, offlineSince } = member.record!;
     if (state === "offline") return offlineSince!;

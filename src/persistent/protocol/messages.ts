@@ -158,7 +158,7 @@ export interface Message {
  *
  * - `replaced`: another session of the member has begun.
  * - `left`: the member disconnected or deregistered, or was given up.
- * - `silent`: no sign of life for too long; it will be retried.
+ * - `silent`: no heartbeat for too long; it will be retried.
  * - `invalid`: the participant said something impossible, or needs a new `open`; it will be retried. */
 export type LinkEnd = "replaced" | "left" | "silent" | "invalid";
 

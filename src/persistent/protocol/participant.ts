@@ -48,7 +48,7 @@ import {
 } from "./participant_states.ts";
 import type { LogPosition, Timeline } from "./store_history.ts";
 
-/** How often participants usually give a sign of life. */
+/** How often participants usually send a heartbeat. */
 export const SIGN_OF_LIFE_MS: Millis = 1000;
 
 /** A command with its arguments. */
@@ -123,7 +123,7 @@ export class Participant {
   #acknowledged = -1;
   #acknowledgeAt: Millis = Infinity;
 
-  /** @param signOfLifeMs How often to give a sign of life when there is nothing else to say. */
+  /** @param signOfLifeMs How often to send a heartbeat when there is nothing else to say. */
   constructor(id: MemberId, log: LogState, signOfLifeMs: Millis = SIGN_OF_LIFE_MS) {
     this.#signOfLifeMs = signOfLifeMs;
     this.#id = id;
@@ -237,7 +237,7 @@ export class Participant {
       this.#log = applyRemark(this.#log, remark);
       return { remarks: [remark], gaps: [] };
     }
-    // A delivery connection that has overtaken the answer has more recent news.
+    // A delivery connection that has overtaken the answer is more up to date.
     if (this.#starting === null || this.#sessionStart !== null) return NO_UPDATE;
     return this.#continueLog({ store, history, after }) ?? NO_UPDATE;
   }

@@ -1,5 +1,5 @@
 /**
- * Which members seem to be alive, by their signs of life and a clock that may jump.
+ * Which members seem to be alive, by their heartbeats and a clock that may jump.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { SILENT_SIGNS } from "./limits.ts";
  * it reads the clock at least that often. */
 const STALL_SIGNS = 1.5;
 
-/** Notes signs of life, and their absence. */
+/** Notes heartbeats, and their absence. */
 export class Presence {
   readonly #roster: Roster;
   readonly #clock: SteadyClock;
@@ -60,7 +60,7 @@ export class Presence {
     }
   }
 
-  /** A sign of life. */
+  /** A heartbeat. */
   heard(member: Member, now: Millis): void {
     member.aliveAt = now;
     member.isHeard = true;
@@ -74,7 +74,7 @@ export class Presence {
     return record!.state === "online" && lostSince === null && now - aliveAt <= this.silenceMs;
   }
 
-  /** It seems to have died: if so, right after its last sign of life. */
+  /** It seems to have died: if so, right after its last heartbeat. */
   lost(member: Member): void {
     if (member.lostSince !== null) return;
     member.lostSince = member.aliveAt;

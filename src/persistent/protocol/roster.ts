@@ -15,7 +15,7 @@ import type { MemberRecord, MessageLog } from "./message_log.ts";
 interface Progress {
   /** It needs nothing up to this number. Never below the record's. */
   cursor: number;
-  /** Its last sign of life. */
+  /** Its last heartbeat. */
   aliveAt: Millis;
   /** Since when its process has seemed dead; null while it seems alive. Only while it is online.
    * The record has it too, unless the store has failed since. */
@@ -30,7 +30,7 @@ export class Member implements Progress {
   cursor: number;
   aliveAt: Millis;
   lostSince: Millis | null;
-  /** Whether it has given a sign of life since the coordinator started. */
+  /** Whether it has sent a heartbeat since the coordinator started. */
   isHeard = false;
   /** Whether its process is known to have ended. */
   isGone = false;
@@ -100,7 +100,7 @@ export class Roster {
     return this.#members.get(id);
   }
 
-  /** Begins a session of a new or known member, with a sign of life. */
+  /** Begins a session of a new or known member, with a heartbeat. */
   begin(record: MemberRecord, now: Millis): void {
     const member = this.#members.get(record.id) ?? new Member(record.id, null, now);
     this.#members.set(record.id, member);
@@ -142,7 +142,7 @@ export class Roster {
     return changed;
   }
 
-  /** The batch has failed. Returns the members it had changed. Signs of life still count. */
+  /** The batch has failed. Returns the members it had changed. Heartbeats still count. */
   rollBack(): Member[] {
     for (const [member, { record, progress }] of this.#before) {
       this.#size += Number(record !== null) - Number(member.record !== null);

@@ -42,7 +42,7 @@ interface Watched {
   failures: number;
   /** Whether the coordinator must have counted them too: it doesn't if its store fails. */
   isCounted: boolean;
-  /** When its last sign of life arrived on its connection; null if there is none. */
+  /** When its last heartbeat arrived on its connection; null if there is none. */
   heardAt: Millis | null;
   /** Since when the next attempt is due; null if none is. */
   redialSince: Millis | null;
@@ -227,7 +227,7 @@ export class MemberWatch {
     this.#proceed(watched, logged);
   }
 
-  /** A process gives a sign of life. */
+  /** A process sends a heartbeat. */
   heard(session: string): void {
     const watched = this.#serving(session);
     if (watched === undefined) return;

@@ -12,13 +12,13 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { PersistentSimulationOptions } from "./persistent_simulation_options.ts";
 import { NOTICE_MAX_MS } from "./simulated_connection.ts";
 
-/** Participants give a sign of life this often, unless the run says otherwise. */
+/** Participants send a heartbeat this often, unless the run says otherwise. */
 export const USUAL_SIGN_MS: Millis = 1000;
 
 /** Silent members are given up after so long, likewise. */
 export const USUAL_GIVE_UP_MS: Millis = 3_600_000;
 
-/** A silent connection is given up after so many signs of life. */
+/** A silent connection is given up after so many heartbeats. */
 const SILENT_SIGNS = 10;
 
 /** The first pause between attempts to connect, which doubles, and the longest. */
@@ -75,7 +75,7 @@ export class PersistentBounds {
     return Math.min(RETRY_MAX_MS, pauseMs) - ROUNDING_MS;
   }
 
-  /** From one sign of life to the next. */
+  /** From one heartbeat to the next. */
   signMs(wayMs: Millis): Millis {
     return this.#signMs + wayMs + 2 * TURN_MAX_MS;
   }

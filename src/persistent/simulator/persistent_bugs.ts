@@ -184,7 +184,7 @@ const BUGS: readonly PersistentBug[] = [
     makers: withParts({ makeLink: (...link) => new PedanticLink(...link) }),
   },
   {
-    // right:  a connection without signs of life is closed and made anew
+    // right:  a connection without heartbeats is closed and reopened
     // here:   it is kept until the network says that it has ended
     name: "silent-connection-kept",
     explanation:

@@ -26,7 +26,7 @@ import { StoreOperator } from "./store_operator.ts";
 const TURN_MAX_MS: Millis = 1;
 
 /** How soon after a store failure the state of members is stored again, in the usual times between two
- * signs of life. */
+ * heartbeats. */
 const CATCH_UP_SIGNS = 1.1;
 
 /** Steps of a turn, before each of which it may crash. */
@@ -47,7 +47,7 @@ interface Incarnation {
   readonly links: SimulatedLinks;
   /** What the open batch will have done once durable. */
   batch: PersistentEvent[];
-  /** Signs of life that a crash makes it forget. */
+  /** Heartbeats that a crash makes it forget. */
   signs: { isUnsaved: boolean }[];
   /** When the store last failed. */
   failedAtMs: Millis;
@@ -302,7 +302,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#wakeAfter(incarnation, core.deadline - now);
   }
 
-  /** Signs of life are on disk, unless the store fails or has failed just now. */
+  /** Heartbeats are on disk, unless the store fails or has failed just now. */
   #saveSigns(incarnation: Incarnation): void {
     const { time, options: { signOfLifeMs = USUAL_SIGN_MS } } = this.#world;
     const sinceFailureMs = time.nowMs - incarnation.failedAtMs;
@@ -461,7 +461,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#world.observe({ event: "lost", member: this.#world.numberOf(id), session });
   }
 
-  /** A sign of life counts as soon as it arrives. */
+  /** A heartbeat counts as soon as it arrives. */
   #observeAlive(id: MemberId, session: string): void {
     const member = this.#world.numberOf(id);
     const sign = { event: "alive" as const, member, session, at: this.clockMs, isUnsaved: false };

@@ -12,7 +12,7 @@ import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import type { PersistentSimulation } from "./persistent_simulation.ts";
 import type { ConnectionEnd, DeliveryAnswer, DeliveryConnection } from "./simulated_connection.ts";
 
-/** When to give up an attempt to connect, in the usual times between two signs of life. */
+/** When to give up an attempt to connect, in the usual times between two heartbeats. */
 const CONNECT_TIMEOUT_SIGNS = 5;
 
 /** A delivery connection, and whom it serves. */

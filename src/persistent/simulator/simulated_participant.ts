@@ -25,7 +25,7 @@ const PORTS = 5;
 const ORDEAL_MAX_MS: Millis = 50;
 
 /** An online participant without a delivery connection asks the coordinator how it stands, after so many
- * of the usual times between two signs of life. */
+ * of the usual times between two heartbeats. */
 const INQUIRY_SIGNS = 5;
 
 /** A process from its start to its crash. */
@@ -68,7 +68,7 @@ export class SimulatedParticipant implements Machine {
   #process: Incarnation | null = null;
   #requests = 0;
   #links = 0;
-  /** The usual time between two signs of life. */
+  /** The usual time between two heartbeats. */
   readonly #signMs: Millis;
   /** What a connection to each of its earlier addresses meets. */
   readonly #oldHosts = new Map<string, Block>();

@@ -83,7 +83,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   /** The leader that was last found to have this coordinator's address. */
   #misaddressed: Leader | null = null;
   /** Why the protocol's calls fail, and the reason that was reported: a known cause goes first. */
-  #trouble: string | null = null;
+  #callFailure: string | null = null;
   #storeFailure: string | null = null;
   #deliveredBefore = 0;
 
@@ -195,7 +195,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   }
 
   trouble(failure: string | null): void {
-    this.#trouble = failure;
+    this.#callFailure = failure;
     this.#reportStore();
   }
 
@@ -204,7 +204,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   }
 
   #reportStore(): void {
-    const failure = this.#options.jetStream.problem ?? this.#trouble;
+    const failure = this.#options.jetStream.problem ?? this.#callFailure;
     if (failure === this.#storeFailure) return;
     this.#storeFailure = failure;
     this.#options.onEvent({ type: "store", failure });
@@ -286,13 +286,13 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
         await jetStream.room.refresh();
         // A server that has just ended is still counted for some seconds.
         doubts = isUncertain(acknowledgement) ? doubts + 1 : 0;
-        const isNews = acknowledgement.means !== this.#acknowledgement.means ||
+        const hasChanged = acknowledgement.means !== this.#acknowledgement.means ||
           acknowledgement.servers?.length !== this.#acknowledgement.servers?.length;
-        if (signal.aborted || isNews && doubts > 0 && doubts < DOUBTS_MAX) continue;
+        if (signal.aborted || hasChanged && doubts > 0 && doubts < DOUBTS_MAX) continue;
         this.#acknowledgement = acknowledgement;
-        if (isNews) onEvent({ type: "acknowledgement", acknowledgement });
+        if (hasChanged) onEvent({ type: "acknowledgement", acknowledgement });
       } catch {
-        // Unsafe settings are reported through `onProblem`, and absent servers by whoever writes.
+        // Unsafe settings are reported through `onProblem`, and absent servers by the calls that fail.
       }
     }
   }

@@ -77,7 +77,7 @@ export interface ReplicaOutbox {
   warn(reason: string): void;
 }
 
-/** The parts of a replica that a simulated mistake replaces. */
+/** The parts of a replica that a simulated bug replaces. */
 export interface ReplicaParts {
   makeCoordinator(options: CoordinatorOptions, outbox: CoordinatorOutbox, now: Millis): Coordinator;
   makeStream(world: StreamWorld): EntryStream;
@@ -130,7 +130,7 @@ export class Replica {
   #terms = 0;
   /** The term that the host knows of; null if it knows of none. */
   #followed: string | null = null;
-  #trouble: string | null = null;
+  #failure: string | null = null;
   #now: Millis;
   /** It has been stopped, and neither follows nor takes over before this. */
   #aloofUntil: Millis = -Infinity;
@@ -153,7 +153,7 @@ export class Replica {
     this.#world = {
       limits: { ...REPLICATION_LIMITS, ...options.replication },
       now: () => this.#now,
-      trouble: (reason) => this.#tellTrouble(reason),
+      trouble: (reason) => this.#reportFailure(reason),
     };
     this.#tasks = new Tasks((number, call) => outbox.call(number, call));
     this.#tasks.run(this.#standBy());
@@ -226,7 +226,7 @@ export class Replica {
       if (failure === null) continue;
       this.#tellLeader(null);
       if (failure instanceof MissingFailure) yield* this.#recreate(failure);
-      else this.#tellTrouble(failure.message);
+      else this.#reportFailure(failure.message);
       if (failure instanceof FullFailure) yield* failureOf(this.#makeRoom(failure));
       yield* call("pause", { ms: this.#world.limits.pingMs });
     }
@@ -248,12 +248,12 @@ export class Replica {
     this.#missingSince ??= this.#now;
     if (this.#now - this.#missingSince < recreateMs) {
       const seconds = Math.ceil(recreateMs / 1000);
-      return this.#tellTrouble(
+      return this.#reportFailure(
         `${message}: it is created again unless restored within ${seconds} s`,
       );
     }
     const outcome = yield* attempt("create", {});
-    if (outcome instanceof StreamFailure) this.#tellTrouble(`${message}, and ${outcome.message}`);
+    if (outcome instanceof StreamFailure) this.#reportFailure(`${message}, and ${outcome.message}`);
     else REPLICATION_LANDMARKS.recreated.pass();
   }
 
@@ -291,7 +291,7 @@ export class Replica {
         this.#clock.heard(pong.time, askedAt, this.#now);
         this.#tellLeader(reader.ledger);
         this.#damagedSince = null;
-        this.#tellTrouble(null);
+        this.#reportFailure(null);
         yield* this.#require(reader.readTo(pong.index));
         heardAt = this.#now;
       }
@@ -378,7 +378,7 @@ export class Replica {
       space,
       warn: (reason) => this.#outbox.warn(reason),
       time: (now) => this.#time(now),
-      isTroubled: () => this.#trouble !== null,
+      isTroubled: () => this.#failure !== null,
       hasMoved: () => formatAddress(this.#address) !== address,
       run: (task) => this.#tasks.run(task),
       end: () => {
@@ -391,7 +391,7 @@ export class Replica {
       },
     };
     this.#followed = this.#term;
-    this.#tellTrouble(null);
+    this.#reportFailure(null);
     const epoch = this.#epoch;
     this.#outbox.lead((outbox) =>
       new Term(
@@ -414,9 +414,9 @@ export class Replica {
     this.#outbox.follow(ledger?.leader ?? null);
   }
 
-  #tellTrouble(reason: string | null): void {
-    if (reason === this.#trouble) return;
-    this.#trouble = reason;
+  #reportFailure(reason: string | null): void {
+    if (reason === this.#failure) return;
+    this.#failure = reason;
     this.#outbox.trouble(reason);
   }
 }

@@ -295,8 +295,8 @@ export class StoreReader {
     if (failure !== null && index < this.#bounds.last) throw failure;
     const latest = this.#bucket.get("latest");
     // A server that lags may have hidden the checkpoint that fills a gap.
-    const isNews = latest !== undefined && (known === undefined || isLater(latest, known));
-    if (isNews && !this.#ledger.isComplete) return false;
+    const isNewer = latest !== undefined && (known === undefined || isLater(latest, known));
+    if (isNewer && !this.#ledger.isComplete) return false;
     const entry = index === 0 ? null : yield* this.stream.get(index);
     return entry === null || entry.term === this.#ledger.term;
   }

@@ -199,7 +199,7 @@ export class Term implements CoordinatorCore {
 
   *#turn(): Task<void> {
     const { log, ledger, space } = this.#world;
-    // What comes meanwhile is for the next turn, or this one might never end. Signs of life that wait
+    // What comes meanwhile is for the next turn, or this one might never end. Heartbeats that wait
     // aren't taken for silence, since they came after this time.
     const time = this.#turnTime = this.#world.time();
     const inputs = this.#inputs;

@@ -1,5 +1,5 @@
 /**
- * Deliberate mistakes of coordinators that share a replicated store.
+ * Deliberate bugs of coordinators that share a replicated store.
  *
  * @module
  */
@@ -18,7 +18,7 @@ import type { PersistentBug } from "../persistent_bugs.ts";
 import { type PersistentMakers, REAL_PROTOCOLS } from "../persistent_simulation_options.ts";
 import type { SendCall, ServerCall } from "./replication_options.ts";
 
-/** The mistakes, each with what the real protocol does at that point and what happens here. */
+/** The bugs, each with what the real protocol does at that point and what happens here. */
 export const REPLICATION_BUGS: readonly PersistentBug[] = [
   {
     // right:  append the entry if the stream ends where this coordinator thinks it does
@@ -234,6 +234,6 @@ class UnreservedSpace extends StoreSpace {
 /** Doesn't listen to leaders. */
 class DeafClock extends GroupClock {
   override heard(): void {
-    // That is the mistake.
+    // That is the bug.
   }
 }

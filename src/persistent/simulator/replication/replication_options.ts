@@ -80,7 +80,7 @@ export interface ReplicationFaults {
   /** How often the stream is restored from a snapshot of any earlier moment, mostly with the bucket of
    * another one. */
   readonly snapshotRestores: number;
-  /** How often the stream is at a size limit for a while. */
+  /** How often the stream gets a size limit. */
   readonly sizeLimits: number;
 }
 

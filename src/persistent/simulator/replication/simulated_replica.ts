@@ -23,7 +23,7 @@ import { type Asker, SimulatedTerm, type TermProcess } from "./simulated_term.ts
 import type { Heard, TermWatch, WatchedTerm } from "./term_watch.ts";
 import { WatchedCoordinator } from "./watched_coordinator.ts";
 
-/** How long a connection waits for a leader, in the usual times between two signs of life: as with real
+/** How long a connection waits for a leader, in the usual times between two heartbeats: as with real
  * hosts, less than a participant waits before it goes to the next coordinator. */
 const LEADERLESS_SIGNS = 2 / 3;
 
@@ -284,7 +284,7 @@ export class SimulatedReplica implements TermProcess {
 
 /** The limits that a run sets. No answer is forgotten for lack of room, but there is no room for a
  * million either: each start would take longer than most runs. Participants here wait for an answer
- * for the time between two signs of life, so a stop of that length must be noticed. */
+ * for the time between two heartbeats, so a stop of that length must be noticed. */
 function replicationLimitsOf(options: PersistentSimulationOptions): ReplicationLimits {
   const answers = Math.max(1024, 8 * options.participants * options.messages);
   const signMs = options.signOfLifeMs ?? USUAL_SIGN_MS;

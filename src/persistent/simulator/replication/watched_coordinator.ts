@@ -1,6 +1,6 @@
 /**
  * Watches what a term hands to its coordinator, and when. Input waits for the servers there, so this is
- * where a request or a sign of life gets its time.
+ * where a request or a heartbeat gets its time.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import type { PersistentSimulation } from "../persistent_simulation.ts";
 import type { TermWatch, WatchedTerm } from "./term_watch.ts";
 
 /** A coordinator that looks after its members so late may take itself for having slept; in the usual
- * times between two signs of life. */
+ * times between two heartbeats. */
 const LATE_SIGNS = 0.45;
 
 /** Clocks are rounded by less than this. */
@@ -39,7 +39,7 @@ export class WatchedCoordinator {
   readonly #signMs: Millis;
   /** Whom the delivery connections serve that the coordinator knows of. */
   readonly #links = new Map<number, { readonly id: MemberId; readonly session: string }>();
-  /** Signs of life that a next leader doesn't know of. */
+  /** Heartbeats that a next leader doesn't know of. */
   #signs: { isUnsaved: boolean }[] = [];
   /** What the request in hand has added to the store; null if nothing. */
   #added: { readonly message: Message | null; readonly key: string } | null = null;
