@@ -173,6 +173,6 @@ REPLICATED.testMistakes(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ m
   "snapshot-restore-unrecorded": {
     witness: /^the log of . doesn't record a restore that the store/,
   },
-  "full-store-without-reserve": { witness: /had healed: no coordinator leads$/, from: 1100 },
+  "full-store-without-reserve": { witness: /had healed: no coordinator leads$/, from: 610 },
   "own-clock": { witness: /^the group's time jumped (ahead|back) by \d+ ms when coordinator \d/ },
 });

@@ -31,8 +31,8 @@ const SOON_MS: Millis = 100;
 /** A size limit leaves at most this much room. */
 const ROOM_MAX_BYTES = 2000;
 
-/** More than twice the reserve of a simulated store. */
-const SUSTAINABLE_BYTES = 20_000;
+/** A size limit is permanent only if the stream has this much in its reserve, and as much besides. */
+const PERMANENT_MIN_BYTES = 8192;
 
 /** The coordinators, as the operator sees them. */
 export interface OperatedCoordinators {
@@ -53,6 +53,10 @@ export class StreamOperator implements OperatorWatch {
   #hasCutEnd = false;
   /** Whether it has killed all coordinators after its latest act. */
   #hasKilled = false;
+  /** Whether the stream's size limit is never lifted. */
+  #isLimitPermanent = false;
+  /** Whether any leader has written a reserve. */
+  #hasPadded = false;
   /** How many trims wait for a member to register. */
   #waitingTrims = 0;
   /** The latest entry that has a change of a member or an answer. */
@@ -107,6 +111,7 @@ export class StreamOperator implements OperatorWatch {
 
   stored(entry: Entry): void {
     this.#hasCutEnd = false;
+    this.#hasPadded ||= entry.padding !== undefined;
     const { members, removed, answers, messages, store } = entry;
     const isRequest = answers.length > messages.length;
     const isOffline = members.some(({ state }) => state === "offline");
@@ -207,20 +212,27 @@ export class StreamOperator implements OperatorWatch {
     const world = this.#world;
     world.counts.sizeLimits++;
     const bytes = this.#states.usedBytes + this.#random.below(ROOM_MAX_BYTES);
-    this.#states.limit = { bytes, isExact: this.#random.chance(0.5) };
+    const limit = { bytes, isExact: this.#random.chance(0.5) };
     const end = world.endOf(world.options.faultPeriodMs);
-    if (!this.#isSustainable(bytes)) world.time.at(end, () => this.#states.limit = null);
+    if (this.#isLimitPermanent) return;
+    this.#states.limit = limit;
+    this.#isLimitPermanent = world.counts.sizeLimits === 1 && this.#canRecover;
+    if (!this.#isLimitPermanent) world.time.at(end, () => this.#states.limit = null);
   }
 
   // --- parts of acts
 
-  /** Whether the group must recover under this limit, so that it is never lifted. That takes room for the
-   * reserve, and a reserve that neither another limit has used up nor another act has deleted. */
-  #isSustainable(limitBytes: number): boolean {
-    const { sizeLimits, purges, trims, snapshotRestores } = this.#world.options.faults;
-    return sizeLimits === 1 && purges + trims + snapshotRestores === 0 &&
-      limitBytes >= SUSTAINABLE_BYTES &&
-      entriesOf(this.#states.latest.stream!).some(({ lastSeq }) => lastSeq > 0);
+  /** Whether the group must recover under a limit at the stream's present size: it has messages, and so a
+   * reserve, which no other act deletes; and enough besides to make room by compacting. */
+  get #canRecover(): boolean {
+    const { purges, trims, snapshotRestores } = this.#world.options.faults;
+    if (purges + trims + snapshotRestores > 0) return false;
+    const entries = entriesOf(this.#states.latest.stream!);
+    const paddingBytes = entries.reduce((sum, { padding }) => sum + (padding?.length ?? 0), 0);
+    // A leader whose upkeep has just deleted the reserve writes a new one with its next turn.
+    if (this.#hasPadded && paddingBytes < PERMANENT_MIN_BYTES) return false;
+    return entries.some(({ lastSeq }) => lastSeq > 0) &&
+      this.#states.usedBytes - paddingBytes >= PERMANENT_MIN_BYTES;
   }
 
   get #now(): Millis {
