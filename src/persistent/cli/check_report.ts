@@ -7,7 +7,7 @@
 import { nameList, oneLine } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { affectedBy, type Lost, type Outcome } from "../host/repair/findings.ts";
-import { describeRange } from "../protocol/store_history.ts";
+import { describeRange } from "../protocol/messages.ts";
 
 /** Prints the details, then the verdict. */
 export function reportCheck(terminal: Terminal, store: string, outcome: Outcome): void {

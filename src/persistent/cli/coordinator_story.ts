@@ -17,7 +17,7 @@ import type {
   CoordinatorStatus,
   Loss,
 } from "../host/coordinator_news.ts";
-import { describeRange } from "../protocol/store_history.ts";
+import { describeRange } from "../protocol/messages.ts";
 
 /** What became of a member by its request. */
 const CHANGES = {

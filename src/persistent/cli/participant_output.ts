@@ -14,7 +14,7 @@ import type {
 } from "../host/participant_host.ts";
 import { shownMember, shownState } from "../host/coordinator_client.ts";
 import { describeLoss, type LossRemark } from "../host/log_remarks.ts";
-import { describeRange } from "../protocol/store_history.ts";
+import { describeRange } from "../protocol/messages.ts";
 import { decodeUtf8 } from "../host/participant_log_line.ts";
 import { describeQueued } from "../host/participant_news.ts";
 import { printableAscii } from "../../core/host/line_buffer.ts";

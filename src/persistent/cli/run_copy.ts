@@ -15,7 +15,7 @@ import type { CoordinatorRestoreOptions } from "./coordinator_restore_command.ts
 import { openSource, openSourceOfCoordinator, type Source } from "./copy_sources.ts";
 import { openBackupTarget, openTarget, type Target } from "./copy_targets.ts";
 import { DEFAULT_STORE, parseNatsPlace } from "./store_option.ts";
-import { describeRange } from "../protocol/store_history.ts";
+import { describeRange } from "../protocol/messages.ts";
 
 /** One command's copy. */
 interface Plan {

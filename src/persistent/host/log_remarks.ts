@@ -14,7 +14,7 @@
  */
 
 import type { LossRemark, Remark } from "../protocol/log_state.ts";
-import { describeRange } from "../protocol/store_history.ts";
+import { describeRange } from "../protocol/messages.ts";
 
 export type { LossRemark };
 

@@ -172,3 +172,8 @@ export function isMemberId(text: string): boolean {
   // deno-lint-ignore no-control-regex -- control characters are what it looks for.
   return text.length >= 1 && text.length <= MAX_ID && !/[\s\u0000-\u001f\u007f-\u009f]/.test(text);
 }
+
+/** `message 3`, `messages 3 to 5`. */
+export function describeRange(first: number, last: number): string {
+  return first === last ? `message ${first}` : `messages ${first} to ${last}`;
+}

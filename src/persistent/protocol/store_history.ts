@@ -261,8 +261,3 @@ function firstComparable(ours: readonly Epoch[], theirs: readonly Epoch[], known
 export function isRecorded({ deletions }: StoreHistory, { first, last }: Deletion): boolean {
   return deletions.some((known) => known.first <= first && last <= known.last);
 }
-
-/** `message 3`, `messages 3 to 5`. */
-export function describeRange(first: number, last: number): string {
-  return first === last ? `message ${first}` : `messages ${first} to ${last}`;
-}

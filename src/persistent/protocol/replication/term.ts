@@ -12,8 +12,8 @@
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Coordinator, CoordinatorCore, MemberView } from "../coordinator.ts";
 import { REPLICATION_LANDMARKS } from "../landmarks.ts";
-import { isStart, type MemberId, type Request } from "../messages.ts";
-import { type Deletion, describeRange, type LogPosition } from "../store_history.ts";
+import { describeRange, isStart, type MemberId, type Request } from "../messages.ts";
+import type { Deletion, LogPosition } from "../store_history.ts";
 import type { ReplicatedLog } from "./replicated_log.ts";
 import { spaceFor, Superseded } from "./store_space.ts";
 import type { StoreUpkeep, UpkeepWorld } from "./store_upkeep.ts";
