@@ -131,7 +131,9 @@ export async function openSourceOfCoordinator(
   const source = await openSource("--coordinator", location, { mayRun: true, signal, terminal })
     .catch((error: Error) => {
       const reason = error.message.replace(/^--coordinator: /, "");
-      const message = `--coordinator: its store can't be read from here (${reason}): ${advice}`;
+      // A NATS login is fixed here, as its error says.
+      const remedy = error.cause instanceof Unusable ? "" : `: ${advice}`;
+      const message = `--coordinator: its store can't be read from here (${reason})${remedy}`;
       throw new (error instanceof UsageError ? UsageError : Error)(message, { cause: error });
     });
   return {

@@ -62,7 +62,7 @@ export async function openReplica(
   { config, door, terminal, stop, onEvent, check }: Surroundings,
 ): Promise<ReplicaHost | null> {
   let told = "";
-  const patiently = async <T>(act: () => Promise<T>): Promise<T | null> => {
+  const withRetries = async <T>(act: () => Promise<T>): Promise<T | null> => {
     for (; !stop.aborted; await pause(RETRY_MS, stop)) {
       try {
         return await atServers("--store", place, act);
@@ -74,24 +74,24 @@ export async function openReplica(
     }
     return null;
   };
-  const jetStream = await patiently(() => JetStream.connect(place));
+  const jetStream = await withRetries(() => JetStream.connect(place));
   if (jetStream === null) return null;
   await using undo = new AsyncDisposableStack();
   undo.defer(() => jetStream.close());
   const monitors = options.monitor ?? usualMonitors(place);
   const needsDisk = options.acknowledge === "disk";
   const checked = async (find: typeof findAcknowledgement): Promise<Acknowledgement | null> => {
-    let found = await patiently(() => find(jetStream, monitors));
+    let found = await withRetries(() => find(jetStream, monitors));
     const end = performance.now() + (needsDisk ? UNCERTAIN_MS : 0);
     while (found !== null && isUncertain(found) && performance.now() < end) {
       await pause(RETRY_MS, stop);
-      found = await patiently(() => find(jetStream, monitors));
+      found = await withRetries(() => find(jetStream, monitors));
     }
     if (found !== null) check(found);
     return found;
   };
 
-  const isNew = await patiently(() => inspect(jetStream, options.fresh));
+  const isNew = await withRetries(() => inspect(jetStream, options.fresh));
   if (isNew === null) return null;
   // Every stream gives at least a majority, so only `disk` needs a prediction.
   let acknowledgement: Acknowledgement | null = { means: "majority" };
@@ -117,11 +117,11 @@ export async function openReplica(
   undo.defer(() => host.close());
 
   if (options.fresh) {
-    await patiently(() => refuseIfInUse(jetStream).then(() => jetStream.destroy()));
+    await withRetries(() => refuseIfInUse(jetStream).then(() => jetStream.destroy()));
   }
-  await patiently(() => jetStream.create());
+  await withRetries(() => jetStream.create());
   if (isNew) acknowledgement = await checked(findAcknowledgement);
-  const stream = await patiently(() => jetStream.describe());
+  const stream = await withRetries(() => jetStream.describe());
   if (acknowledgement === null || stop.aborted) return null;
   for (const warning of fullStoreWarnings(stream, acknowledgement)) terminal.warn(warning);
   host.acknowledgement = acknowledgement;

@@ -4,7 +4,7 @@ import { Kvm } from "@nats-io/kv";
 import { connect } from "@nats-io/transport-node";
 import { formatAddress } from "../../../src/core/protocol/address.ts";
 import { RunningProcess, runToEnd } from "../../core/cli/processes.ts";
-import { startHere } from "../../core/cli/run_here.ts";
+import { runHere, startHere } from "../../core/cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
@@ -45,6 +45,10 @@ ioTest(
     for (const [start, options] of [["nats://ada:s3,cr/et@@", {}], ["nats://", { env }]] as const) {
       await using coordinator = RunningProcess.start(words(cluster, start), options);
       await coordinator.event("role");
+      const address = `${(await coordinator.event("listening")).address}`;
+      const file = `${cluster.storeOf(0)}/backup.db`;
+      const backup = await runHere(["coordinator", "backup", file, "--coordinator", address]);
+      assert.match(backup.stderr, /without a login: set NATS_USER .* or NATS_NKEY\)\n$/);
       assert.doesNotMatch(coordinator.stdout + coordinator.stderr, /s3/);
     }
   },
