@@ -109,7 +109,9 @@ export class CoordinatorHost implements RunningCoordinator {
     log.file.afterCommit = (work) => queueMicrotask(() => queueMicrotask(work));
     const epoch = crypto.randomUUID().slice(-12); // 48 random bits.
     this.#acting = new ActingCoordinator({
-      ...{ tdMs, door, now: () => clock.now() },
+      tdMs,
+      door,
+      now: () => clock.now(),
       begin: (outbox) => new Coordinator({ tdMs, log, epoch, ...PUSHING }, outbox, clock.now()),
       log: () => log,
       confirm: (_, onConfirmed) => onConfirmed(),

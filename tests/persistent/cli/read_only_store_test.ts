@@ -1,6 +1,7 @@
 /** A store that can't be written can be checked and backed up. Other commands say why they fail. */
 
 import assert from "node:assert/strict";
+import { hash } from "node:crypto";
 import { chmodSync, copyFileSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
 import { type Ending, RunningProcess } from "../../core/cli/processes.ts";
@@ -54,9 +55,9 @@ const PROTECTIONS: Readonly<Record<string, Protection>> = {
   },
 };
 
-function contentsOf(folder: string): Record<string, Uint8Array> {
+function contentsOf(folder: string): Record<string, string> {
   return Object.fromEntries(
-    readdirSync(folder).map((name) => [name, readFileSync(`${folder}/${name}`)]),
+    readdirSync(folder).map((name) => [name, hash("sha1", readFileSync(`${folder}/${name}`))]),
   );
 }
 

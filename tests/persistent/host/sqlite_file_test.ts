@@ -156,6 +156,28 @@ withPaths("a writer that gets in between two transactions is noticed", (path) =>
   assert.throws(() => log.file.maintain(), /another program has written to it/);
 });
 
+withPaths("the work after a commit may wait, even until after others or the end", (path, copy) => {
+  using log = open(path);
+  const waiting: (() => void)[] = [];
+  let checkpoints = 0;
+  log.file.afterCommit = (work) => waiting.push(work);
+  log.file.onCheckpoint = (id) => checkpoints += id === null ? 0 : 1;
+  for (let i = 0; i < 5; i++) store(log, 1, 1_000_000);
+  assert.equal(checkpoints, 0);
+  for (const work of waiting.splice(0)) work();
+  assert.equal(checkpoints, 1);
+  assert.throws(() => sql(path, "BEGIN IMMEDIATE"), /database is locked/);
+
+  store(log, 1);
+  sql(path, "PRAGMA wal_checkpoint(TRUNCATE)");
+  store(log, 1);
+  copyFileSync(path, copy);
+  assertIncomplete(copy, "missing-wal");
+  log.close();
+  for (const work of waiting) work();
+  assert.equal(lastSeqOf(path), 7);
+});
+
 for (const mode of ["PASSIVE", "TRUNCATE"]) {
   withPaths(`another program's ${mode} checkpoint does no harm`, (path, copy) => {
     using log = open(path);
