@@ -63,8 +63,8 @@ mpcomm_start() {
   mpcomm_set MPCOMM_EXECUTABLE "$mpcomm_self"
   mpcomm_set DENO_DIR "$mpcomm_cache/deno"
   mpcomm_tune "$@"
-  # shellcheck disable=SC2086 # It has several words, or none.
-  exec "$mpcomm_cache/$mpcomm_runtime" run @FLAGS@ $mpcomm_tuning "$mpcomm_cache/$mpcomm_program" "$@"
+  # shellcheck disable=SC2086 # They have several words, or none.
+  exec $mpcomm_nice "$mpcomm_cache/$mpcomm_runtime" run @FLAGS@ $mpcomm_tuning "$mpcomm_cache/$mpcomm_program" "$@"
 }
 
 # Writes $2 bytes from byte $1 of this file.

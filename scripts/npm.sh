@@ -39,6 +39,6 @@ for mpcomm_runtime in "$mpcomm_place/deno" \
   "$mpcomm_place"/node_modules/@deno/*/deno "$mpcomm_place"/../@deno/*/deno; do
   # shellcheck disable=SC2086 # The tuning has several words, or none.
   [ ! -x "$mpcomm_runtime" ] ||
-    exec "$mpcomm_runtime" run @FLAGS@ $mpcomm_tuning "$mpcomm_package/program/mpcomm.js" "$@"
+    exec $mpcomm_nice "$mpcomm_runtime" run @FLAGS@ $mpcomm_tuning "$mpcomm_package/program/mpcomm.js" "$@"
 done
 mpcomm_fail "there is no Deno for this machine in $mpcomm_place: install mpcomm again"

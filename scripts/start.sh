@@ -108,7 +108,14 @@ mpcomm_open_cache() {
 # Sets mpcomm_tuning to the runtime's further flags for the program's arguments. A machine may have many
 # participants, and a coordinator runs for months: those two give up a little speed for less memory.
 # Code that was compiled with other flags is of no use to them, and theirs would replace it.
+#
+# Sets mpcomm_nice to a command that lowers the priority, or to nothing. A backup yields the CPU to the
+# coordinator; with a still lower priority it might read more slowly than the store is pruned.
 mpcomm_tune() {
+  mpcomm_nice=
+  case " $* " in
+  ' coordinator backup '*) ! command -v nice >/dev/null || mpcomm_nice='nice -n 5' ;;
+  esac
   case " $* " in
   ' participant'*' --stdin '* | ' coordinator status '* | ' coordinator remove '* | *' --help '*)
     mpcomm_tuning= ;;

@@ -14,8 +14,9 @@ import { HAS_PERMISSIONS } from "../permissions.ts";
 const RUNTIME = `
 [ "$1" = --version ] && exit 0
 [ "$1 $2" = "run --flag" ] || exit 99
-program=$3
-shift 3
+while case $2 in --*) ;; *) false ;; esac; do shift; done
+program=$2
+shift 2
 . "$program"
 `;
 

@@ -382,6 +382,14 @@ Deno.test("words that the shell would read as syntax are refused", async () => {
   });
 });
 
+ioTest("a backup runs with a lower priority, and a coordinator doesn't", async () => {
+  await using archive = await Archive.make(`ps -o nice= -p $$\n`);
+  const niceness = async (...words: string[]) => parseInt((await archive.run(words)).stdout);
+  const usual = await niceness();
+  assert.equal(await niceness("coordinator", "c.conf"), usual);
+  assert.equal(await niceness("coordinator", "backup", "b.db"), Math.min(19, usual + 5));
+});
+
 ioTest("only participants, coordinators and copies of a store get a small heap", async () => {
   const start = await readStart();
   for (
