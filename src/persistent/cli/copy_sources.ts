@@ -17,6 +17,7 @@ import { ReplicatedStore } from "../host/copy/stream_source.ts";
 import { JetStream } from "../host/replication/jet_stream.ts";
 import type { NatsPlace } from "../host/replication/nats_connection.ts";
 import { Unusable } from "../host/replication/nats_errors.ts";
+import { repairCommand } from "../host/sqlite_errors.ts";
 import { IN_MEMORY } from "../host/sqlite_schema.ts";
 import { patienceFor } from "./ask_coordinator.ts";
 import { atServers, serverError, whyInUse } from "./open_replica.ts";
@@ -44,6 +45,8 @@ export interface SourceOptions {
   readonly terminal: Terminal;
 }
 
+const REPAIR_STREAM = "`mpcomm coordinator check --repair` with this URL";
+
 const NOT_STORED =
   "a store in memory can't be copied or checked: only a file or NATS JetStream can";
 
@@ -59,7 +62,9 @@ export async function openSource(
     inputError(
       error,
       option,
-      error instanceof DamagedSource ? `${text}: ${error.message}` : undefined,
+      error instanceof DamagedSource
+        ? `${text}: ${error.message}; ${repairCommand(text)} saves the rest`
+        : undefined,
     );
   if (text === IN_MEMORY) throw blame(new Error(NOT_STORED));
   try {
@@ -105,7 +110,9 @@ async function openReplicated(
       serverError(
         option,
         place,
-        error instanceof DamagedSource ? new Unusable(error.message) : error,
+        error instanceof DamagedSource
+          ? new Unusable(`${error.message}; ${REPAIR_STREAM} saves the rest`)
+          : error,
       ),
     [Symbol.asyncDispose]: () => jetStream.close(),
   };

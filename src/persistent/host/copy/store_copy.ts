@@ -102,7 +102,7 @@ export class SourceError extends Error {
 /** The source contradicts itself. */
 export class DamagedSource extends Error {
   constructor(what: string) {
-    super(`the store is damaged: ${what}; mpcomm coordinator check --repair saves the rest`);
+    super(`the store is damaged: ${what}`);
   }
 }
 
