@@ -27,6 +27,7 @@ import {
 } from "../../protocol/replication/entries.ts";
 import { call, FullFailure } from "../../protocol/replication/tasks.ts";
 import { latestTime } from "../../protocol/td_rule.ts";
+import { encodeAnswers, encodeMessages } from "../../wire/stored_data.ts";
 import type { JetStream } from "../replication/jet_stream.ts";
 import {
   type Copy,
@@ -40,6 +41,9 @@ import { ReplicatedStore } from "./stream_source.ts";
 
 /** How many messages or answers go into one entry: at most 400 bytes each, besides payloads. */
 const ENTRY_ITEMS = 2048;
+
+/** A generous bound for an entry's other fields, and for what a server stores with it. */
+const ENTRY_OVERHEAD_BYTES = 1024;
 
 /** The term of a copy's entries. */
 const TERM = "migration";
@@ -64,11 +68,12 @@ export async function writeReplicatedStore(
   source: StoreSource,
   options: StreamTargetOptions,
 ): Promise<Copy> {
-  const copy = await copyStore(source, null, options);
+  let bytes = 0;
+  const copy = await copyStore(measured(source, (part) => bytes += part), null, options);
   await options.beforeChange?.();
   // The term tells this copy's marker from that of a concurrent one.
   const marker: Checkpoint = { ...UNKNOWN_STATE, term: crypto.randomUUID() };
-  await replaceStream(jetStream, marker, options);
+  await replaceStream(jetStream, marker, bytes, options);
   const store = new ReplicatedStore(jetStream, options.signal);
   const writer = new EntryWriter(store, copy.state);
   const { state, messages } = await copyStore(source, writer, options);
@@ -84,15 +89,31 @@ export async function writeReplicatedStore(
   return copy;
 }
 
+/** The source, which also reports about how much room each of its parts will take in a stream. */
+function measured(source: StoreSource, onBytes: (bytes: number) => void): StoreSource {
+  return (sink) =>
+    source({
+      addMessages(messages) {
+        onBytes(ENTRY_OVERHEAD_BYTES + encodeMessages(messages).length);
+        return sink.addMessages(messages);
+      },
+      addAnswers(answers, at) {
+        onBytes(ENTRY_OVERHEAD_BYTES + encodeAnswers(answers).length);
+        return sink.addAnswers(answers, at);
+      },
+    });
+}
+
 /** Writes the marker, and replaces the stream by an empty one. The key `latest` keeps how far the old
  * store had come, so that a repeated restore still knows which messages are lost. */
 async function replaceStream(
   jetStream: JetStream,
   marker: Checkpoint,
+  bytes: number,
   { signal, replaced = new ReplicatedStore(jetStream, signal), onChanged }: StreamTargetOptions,
 ): Promise<void> {
   const furthest = await replaced.furthestState();
-  await jetStream.admin.prepareNewStream();
+  await jetStream.admin.prepareNewStream(bytes);
   signal.throwIfAborted();
   const writeMarker = async () => {
     await jetStream.overwriteCheckpoint("checkpoint", marker);

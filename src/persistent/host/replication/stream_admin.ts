@@ -7,10 +7,12 @@
 
 import {
   DiscardPolicy,
+  type JetStreamAccountStats,
   JetStreamApiCodes,
   JetStreamApiError,
   type JetStreamClient,
   type JetStreamManager,
+  type JetStreamUsageAccountLimits,
   RetentionPolicy,
   StorageType,
   type StreamInfo,
@@ -60,7 +62,7 @@ const TOO_MANY_STREAMS = 10027;
 /** Whether a store works without the permission for this subject. */
 export function isOptionalSubject(subject: string): boolean {
   return subject.startsWith(ADVISORIES) || subject.endsWith(TRIAL_SUFFIX) ||
-    ["$JS.API.INFO", "$JS.API.STREAM.NAMES"].includes(subject);
+    ["$JS.API.INFO", "$JS.API.STREAM.NAMES", "$JS.API.STREAM.LIST"].includes(subject);
 }
 
 /** The administrative calls for one group's store. Unless they say otherwise, they throw in one line:
@@ -155,12 +157,15 @@ export class StreamAdmin {
     }
   }
 
-  /** How much more the account may store in streams on one server; Infinity if that isn't known. */
-  async accountRoom(): Promise<number> {
+  /** How much more the account may store in a stream on this many servers; Infinity if that isn't known. */
+  async accountRoom(replicas = 1): Promise<number> {
     const account = await optional(() => this.#manager.getAccountInfo());
     if (account === null) return Infinity;
-    const { limits, storage } = account.tiers?.R1 ?? account;
-    return limits.max_storage > 0 ? limits.max_storage - storage : Infinity;
+    const tier = tierOf(account, replicas);
+    const { limits, storage } = tier ?? account;
+    if (limits.max_storage <= 0) return Infinity;
+    // The usage counts every replica. So does the limit, unless it is that of a tier.
+    return limits.max_storage / (tier === undefined ? replicas : 1) - storage / replicas;
   }
 
   /** Looks up both parts, and refuses those that aren't this group's. Their settings may be unsafe. */
@@ -220,8 +225,10 @@ export class StreamAdmin {
   }
 
   /** Checks that the stream can be replaced, and makes sure that there is a bucket that suits a new one. An
-   * existing bucket is kept unless its settings would be unsafe. The stream isn't changed. */
-  async prepareNewStream(): Promise<void> {
+   * existing bucket is kept unless its settings would be unsafe. The stream isn't changed.
+   *
+   * @param bytes The size that the new stream will have. */
+  async prepareNewStream(bytes: number): Promise<void> {
     const { name } = this.#place;
     const { stream, bucket } = await this.inspect();
     const isNew = stream === null && bucket === null;
@@ -230,7 +237,7 @@ export class StreamAdmin {
     await requireWriteAccess(this.#connection, name);
     if (!isNew) await requireDeleteAccess(this.#connection, name);
     await this.#refuseAccountLimits(replicas, isNew);
-    if (!isNew && replicas > 1) await this.#tryPlacement();
+    await this.#requireRoom(bytes, stream);
     if (bucket !== null) {
       if (whyUnsafe(name, "bucket", { ...bucket.config }, replicas) === null) return;
       await this.#delete(streamName(name, "bucket"));
@@ -239,6 +246,38 @@ export class StreamAdmin {
       throw failure(error, `the stream can't be made on ${replicas} servers: `);
     });
     await this.inspect();
+  }
+
+  /** Refuses a stream of this size that wouldn't fit even without the old one. */
+  async #requireRoom(bytes: number, old: StreamInfo | null): Promise<void> {
+    const replicas = this.newReplicas;
+    const freed = old === null ? 0 : old.state.bytes * old.config.num_replicas / replicas;
+    const room = await this.accountRoom(replicas) + freed;
+    if (bytes > room) {
+      throw new Error(
+        `nothing is deleted, since the copy needs ${
+          mebibytes(bytes)
+        } and the account has room for ` +
+          `${mebibytes(Math.max(0, room))}: raise its JetStream limit (max_file)`,
+      );
+    }
+    // No client can read a server's limit, but the server refuses to reserve more than that.
+    const reservation = bytes + await this.#unreservedBytes() -
+      Math.max(0, old?.config.max_bytes ?? 0);
+    await this.#tryPlacement(reservation, `no stream of ${mebibytes(bytes)}`);
+  }
+
+  /** What the account's other streams store without a reservation; 0 in a cluster, where they may be on
+   * other servers. */
+  async #unreservedBytes(): Promise<number> {
+    if (this.newReplicas > 1) return 0;
+    let bytes = 0;
+    const streams = await optional(() => Array.fromAsync(this.#manager.streams.list())) ?? [];
+    for (const { config: { name, storage, max_bytes }, state } of streams) {
+      const isOther = name !== this.#place.name && storage === StorageType.File;
+      if (isOther && max_bytes <= 0) bytes += state.bytes;
+    }
+    return bytes;
   }
 
   /** Deletes the stream, if it exists, and leaves the bucket. */
@@ -319,23 +358,32 @@ export class StreamAdmin {
   }
 
   /** A majority of the servers can delete a stream, but it takes all of a new one's to create it. Only
-   * an attempt shows whether there are enough. */
-  async #tryPlacement(): Promise<void> {
+   * an attempt shows whether there are enough.
+   *
+   * @param reservedBytes The room that each of them must have, if positive. */
+  async #tryPlacement(reservedBytes = 0, what = "no stream"): Promise<void> {
     const { streams } = this.#manager;
     const name = this.#place.name + TRIAL_SUFFIX;
     const subjects = [`mpcomm.${this.#place.name}.trial`];
     const replicas = this.newReplicas;
     try {
+      // A command that was killed may have left it. This also tests the permission to delete it.
+      await streams.delete(name).catch((error) => {
+        if (codeOf(error) !== JetStreamApiCodes.StreamNotFound) throw error;
+      });
       await streams.add({ name, description: DESCRIPTION, subjects, num_replicas: replicas });
+      try {
+        // Unlike a new stream's, this reservation doesn't count what the old stream stores.
+        if (reservedBytes > 0) await streams.update(name, { max_bytes: reservedBytes });
+      } finally {
+        await this.#delete(name);
+      }
     } catch (error) {
       // Neither says anything about the store's own streams.
       if (permissionErrorOf(error) !== undefined || codeOf(error) === TOO_MANY_STREAMS) return;
-      throw failure(
-        error,
-        `nothing is deleted, since no stream can be made on ${replicas} servers: `,
-      );
+      const where = replicas > 1 ? ` on ${replicas} servers` : "";
+      throw failure(error, `nothing is deleted, since ${what} can be made${where}: `);
     }
-    await this.#delete(name);
   }
 
   async #delete(stream: string): Promise<void> {
@@ -350,9 +398,7 @@ export class StreamAdmin {
   async #refuseAccountLimits(replicas: number, isNew: boolean): Promise<void> {
     const account = await optional(() => this.#manager.getAccountInfo());
     if (account === null) return;
-    const tiers: Readonly<Record<string, Pick<typeof account, "limits" | "streams"> | undefined>> =
-      account.tiers ?? {};
-    const { limits, streams } = tiers[`R${replicas}`] ?? account;
+    const { limits, streams } = tierOf(account, replicas) ?? account;
     if (limits.max_bytes_required) {
       throw new Unusable(
         "the NATS account demands a size limit for every new stream (max_bytes_required), and " +
@@ -373,6 +419,17 @@ export class StreamAdmin {
 function takesSpareEntry({ config, state }: StreamInfo, index: number): boolean {
   const count = state.messages + index - state.last_seq;
   return config.max_msgs > 0 && count > config.max_msgs - spareEntries(config.max_msgs);
+}
+
+/** The usage and limits for streams with this many replicas, if the account has separate ones. */
+function tierOf(account: JetStreamAccountStats, replicas: number) {
+  const tiers: Readonly<Record<string, JetStreamUsageAccountLimits | undefined>> = account.tiers ??
+    {};
+  return tiers[`R${replicas}`];
+}
+
+function mebibytes(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 }
 
 /** Makes a call for which the login may lack the permission; null if it does. */

@@ -205,3 +205,27 @@ withServer("a restore replaces a store that has filled the server", async (jetSt
   await writeReplicatedStore(jetStream, sourceOf(contentsWith(3)), UNWATCHED);
   assert.deepEqual(await served(jetStream), contentsWith(3));
 }, { jetStream: "max_file_store: 1MB" });
+
+const SIZE_LIMITS: Readonly<Record<string, ClusterOptions>> = {
+  "the server": { jetStream: "max_file_store: 2MB" },
+  "the cluster": { size: 3, jetStream: "max_file_store: 2MB" },
+  "the account": {
+    more: `no_auth_user: u
+      accounts { A: { jetstream: { max_file: 2MB }, users: [{ user: u, password: p }] } }`,
+  },
+};
+
+for (const [limit, options] of Object.entries(SIZE_LIMITS)) {
+  withServer(`a backup that is too large for ${limit} changes nothing`, async (jetStream) => {
+    const restore = (count: number) => {
+      const contents = contentsWith(count);
+      const messages = contents.messages.map(({ seq }) => messageOf(seq, 50_000));
+      return writeReplicatedStore(jetStream, sourceOf({ ...contents, messages }), UNWATCHED);
+    };
+    await restore(25);
+    await assert.rejects(restore(50), /nothing is deleted, since .* 2\.4 MiB/);
+    assert.equal((await served(jetStream))?.messages.length, 25);
+    await restore(30); // It fits only without the old store.
+    assert.equal((await served(jetStream))?.messages.length, 30);
+  }, options);
+}
