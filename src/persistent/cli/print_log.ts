@@ -9,8 +9,7 @@ import { printable } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { type LogEntry, readLog, UnreadableLog } from "../host/log_reader.ts";
 import { describeLoss, type LossRemark } from "../host/log_remarks.ts";
-import { describeRange } from "../protocol/messages.ts";
-import type { Message } from "../protocol/messages.ts";
+import { describeRange, type Message } from "../protocol/messages.ts";
 import { lossEvent, messageEvent } from "./participant_output.ts";
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
