@@ -121,6 +121,8 @@ export class Replica {
   /** When it found that the stream doesn't exist, or has lost its end; null while that isn't so. */
   #missingSince: Millis | null = null;
   #damagedSince: Millis | null = null;
+  /** When it last found the latter. */
+  #damageSeenAt: Millis = -Infinity;
   /** The latest term that it has led, and when it may ask for the next. */
   #ledTerm: string | null = null;
   #nextTermAt: Millis = -Infinity;
@@ -221,9 +223,11 @@ export class Replica {
     for (;;) {
       const failure = yield* failureOf(this.#followAndTakeOver());
       yield* this.#stayAloof();
+      // Each deletion gives the operator, and then the previous leader, their full time.
+      if (failure instanceof MissingFailure) this.#damagedSince = null;
+      else this.#missingSince = null;
       if (failure === null && this.#term !== null) return this.#lead();
       this.#term = null;
-      if (!(failure instanceof MissingFailure)) this.#missingSince = null;
       if (failure === null) continue;
       this.#tellLeader(null);
       if (failure instanceof MissingFailure) yield* this.#recreate(failure);
@@ -291,6 +295,7 @@ export class Replica {
         if (pong.term !== term) return;
         this.#clock.heard(pong.time, askedAt, this.#now);
         this.#tellLeader(reader.ledger);
+        this.#missingSince = null;
         this.#damagedSince = null;
         this.#reportFailure(null);
         yield* this.#require(reader.readTo(pong.index));
@@ -331,8 +336,12 @@ export class Replica {
     const isUnknown = state.store === "" && problems.length > 0;
     if (loss === null && !isUnknown) this.#damagedSince = null;
     else if (state.term !== this.#ledTerm) {
-      this.#damagedSince ??= this.#now;
-      if (this.#now - this.#damagedSince < this.#world.limits.silenceMs) return true;
+      const { silenceMs } = this.#world.limits;
+      // A long wait for the servers counts little: the store may have been repaired meanwhile.
+      const unseenMs = Math.max(0, this.#now - this.#damageSeenAt - silenceMs / 5);
+      this.#damagedSince = this.#damagedSince === null ? this.#now : this.#damagedSince + unseenMs;
+      this.#damageSeenAt = this.#now;
+      if (this.#now - this.#damagedSince < silenceMs) return true;
     }
     return this.#now < this.#nextTermAt;
   }

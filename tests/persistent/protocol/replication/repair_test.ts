@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import type { Entry } from "../../../../src/persistent/protocol/replication/entries.ts";
 import type { StoreHistory } from "../../../../src/persistent/protocol/store_history.ts";
 import { entryAt } from "../../../../src/persistent/simulator/replication/stream_states.ts";
-import { type Actor, Stage } from "./stage.ts";
+import { type Actor, NO_ANSWER, Stage } from "./stage.ts";
 
 /** A leader of Ada, who has sent three messages, and of Ben, who has got none. */
 function group(options: ConstructorParameters<typeof Stage>[0] = {}): [Stage, Actor] {
@@ -261,10 +261,40 @@ for (const hasFollower of [false, true]) {
     stage.states.fencedTerms.add(entriesOf(stage).at(-1)!.term);
     deleteStream(stage, now);
     assert.equal(insist(stage, "d"), 4);
-    assert.equal(leaderOf(stage), one);
+    assert.ok(leaderOf(stage) === one, "the leader stays");
     assert.ok(stage.time.nowMs - now < 6500, `${stage.time.nowMs - now} ms`);
   });
 }
+
+Deno.test("each deletion of the stream leaves time for a restore", () => {
+  const [stage, one] = group();
+  for (const request of ["d", "e"]) {
+    const { stream } = stage.states.latest;
+    deleteStream(stage, stage.time.nowMs);
+    for (let i = 0; i < 100 && one.term !== null; i++) stage.pass(100);
+    stage.pass(4000);
+    assert.equal(stage.states.latest.stream, null);
+    stage.states.change({ stream }, stage.time.nowMs);
+    assert.notEqual(insist(stage, request), undefined);
+  }
+});
+
+Deno.test("the leader repairs a second deletion too, if a follower couldn't read in between", () => {
+  // With one of these pauses, the follower gives up reading just when the stream is empty again.
+  for (let pauseMs = 5000; pauseMs <= 8000; pauseMs += 500) {
+    const [stage, one] = group();
+    const two = stage.start("two");
+    one.delayOf = ({ type }) => type === "getCheckpoint" ? 300 : 1;
+    two.outcomeOf = (call) => call.type === "get" ? NO_ANSWER : stage.perform(call);
+    for (const [request, seq] of [["d", 4], ["e", 5]] as const) {
+      stage.states.fencedTerms.add(entriesOf(stage).at(-1)!.term);
+      deleteStream(stage, stage.time.nowMs);
+      assert.equal(insist(stage, request), seq, `after ${pauseMs} ms`);
+      stage.pass(pauseMs);
+    }
+    assert.deepEqual(lossesOf(stage), []);
+  }
+});
 
 Deno.test("terms that keep ending begin less and less often", () => {
   const [stage, one] = group();
