@@ -75,9 +75,9 @@ export function isDamagedRemark(line: string): boolean {
 /** What the store has lost, as a sentence for people. */
 export function describeLoss(loss: LossRemark): string {
   if (loss.type === "deleted") {
-    const verb = loss.first === loss.last ? "was" : "were";
+    const [verb, pronoun] = loss.first === loss.last ? ["was", "it"] : ["were", "them"];
     return `${describeRange(loss.first, loss.last)} ${verb} deleted from the coordinator's store ` +
-      "before this member got them";
+      `before this member got ${pronoun}`;
   }
   const { after, upTo } = loss;
   const end = after === 0 ? "has no messages" : `ends at message ${after}`;
