@@ -114,7 +114,9 @@ mpcomm_open_cache() {
 mpcomm_tune() {
   mpcomm_nice=
   case " $* " in
-  ' coordinator backup '*) ! command -v nice >/dev/null || mpcomm_nice='nice -n 5' ;;
+  ' coordinator backup '*)
+    # Where setpriority is denied, as by systemd's SystemCallFilter, nice may fail or be killed.
+    if { nice -n 5 /bin/sh -c :; } 2>/dev/null; then mpcomm_nice='nice -n 5'; fi ;;
   esac
   case " $* " in
   ' participant'*' --stdin '* | ' coordinator status '* | ' coordinator remove '* | *' --help '*)

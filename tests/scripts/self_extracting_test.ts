@@ -390,6 +390,20 @@ ioTest("a backup runs with a lower priority, and a coordinator doesn't", async (
   assert.equal(await niceness("coordinator", "backup", "b.db"), Math.min(19, usual + 5));
 });
 
+ioTest("a backup runs even if its priority can't be lowered", async () => {
+  await using archive = await Archive.make(ECHO);
+  const env = { PATH: `${archive.folder}:${Deno.env.get("PATH")}` };
+  // BusyBox's nice gives up if setpriority is denied, and a system call filter of systemd kills it.
+  for (const failure of ["echo denied >&2; exit 1", "kill -KILL $$"]) {
+    writeExecutable(`${archive.folder}/nice`, `#!/bin/sh\n${failure}\n`);
+    assert.deepEqual(await archive.run(["coordinator", "backup", "b.db"], { env }), {
+      code: 0,
+      stdout: "[coordinator]\n[backup]\n[b.db]\n",
+      stderr: "",
+    });
+  }
+});
+
 ioTest("only participants, coordinators and copies of a store get a small heap", async () => {
   const start = await readStart();
   for (
