@@ -6,13 +6,18 @@
  */
 
 import { headers, type NatsConnection } from "@nats-io/transport-node";
+import { waitAtMost } from "../../../core/host/pause.ts";
 import { TransientError } from "../../../core/host/transient_error.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { explain, permissionErrorOf, Unusable } from "./nats_errors.ts";
 import { entrySubject, PARTS, streamName } from "./stream_config.ts";
 
-/** How long to wait for a rejection. The connection's own server checks permissions, at once. */
+/** How long to wait for rejections, once the connection's own server has checked the permissions. */
 const REPLY_MS: Millis = 500;
+
+/** A request that has timed out is no longer told of a missing permission. A connection whose server is
+ * silent ends well before this. */
+const REQUEST_MS: Millis = 30_000;
 
 /** @throws {Unusable} if the login may not create and write a group's store. */
 export async function requireWriteAccess(connection: NatsConnection, group: string): Promise<void> {
@@ -52,14 +57,16 @@ async function requirePublishing(
   connection: NatsConnection,
   subjects: readonly string[],
 ): Promise<void> {
-  const options = { headers: headers(), timeout: REPLY_MS };
+  const options = { headers: headers(), timeout: REQUEST_MS };
   options.headers.set("Nats-Expected-Stream", "no such stream");
   const failures: unknown[] = [];
-  await Promise.all(
+  const replies = Promise.all(
     subjects.map((subject) =>
       connection.request(subject, "permission test", options).catch((error) => failures.push(error))
     ),
   );
+  await connection.flush();
+  await waitAtMost(REPLY_MS, replies);
   throwIfForbidden(failures);
 }
 
