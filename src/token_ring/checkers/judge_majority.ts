@@ -7,17 +7,18 @@
 import { formatTime } from "../../core/history/breach_place.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { LastingFault, LockAsked, RingEvent, RingHistory } from "../history/ring_history.ts";
+import { type Finding, findingAt } from "./finding.ts";
 
 /** How the minority has held up the majority, or which node is wrong about its quorum; null if all was
  * well, or if the run had no such fault. */
-export function findDisruption({ events, lasting }: RingHistory): string | null {
+export function findDisruption({ events, lasting }: RingHistory): Finding | null {
   if (lasting === undefined) return null;
   return findBlocked(events, lasting) ?? findLostToken(events, lasting) ??
     findWrongQuorum(lasting);
 }
 
 /** A request at the majority that waits too long while the lock is free. */
-function findBlocked(events: readonly RingEvent[], fault: LastingFault): string | null {
+function findBlocked(events: readonly RingEvent[], fault: LastingFault): Finding | null {
   const { since, until, healthy, waitMs } = fault;
   const waiting = new Map<number, { readonly asked: LockAsked; idleMs: Millis }>();
   const uses = new Set<number>();
@@ -28,17 +29,19 @@ function findBlocked(events: readonly RingEvent[], fault: LastingFault): string 
     for (const wait of waiting.values()) {
       wait.idleMs += idleMs;
       if (wait.idleMs <= waitMs) continue;
-      return `node ${wait.asked.node} asked for the lock at ${formatTime(wait.asked.at)} and was ` +
+      const witness =
+        `node ${wait.asked.node} asked for the lock at ${formatTime(wait.asked.at)} and was ` +
         `still waiting at ${formatTime(at)}, although the lock was free and nodes ` +
         `${healthy.toSorted((one, other) => one - other).join(", ")} reached each other`;
+      return findingAt(wait.asked, witness);
     }
     return null;
   };
   for (const event of events) {
     if (event.at > until) break;
     if (event.event === "arrived") continue;
-    const witness = countTo(event.at);
-    if (witness !== null) return witness;
+    const finding = countTo(event.at);
+    if (finding !== null) return finding;
     if (event.event !== "asked") waiting.delete(event.request);
     else if (healthy.includes(event.node)) waiting.set(event.request, { asked: event, idleMs: 0 });
     if (event.event === "granted") uses.add(event.request);
@@ -51,21 +54,25 @@ function findBlocked(events: readonly RingEvent[], fault: LastingFault): string 
 function findLostToken(
   events: readonly RingEvent[],
   { since, until }: LastingFault,
-): string | null {
+): Finding | null {
   let epoch = 0;
   for (const event of events) {
     if (event.event !== "arrived" || event.epoch <= epoch || event.at > until) continue;
     epoch = event.epoch;
     if (event.at <= since) continue;
-    return `the token was replaced at ${formatTime(event.at)}, although the same links had been ` +
+    const witness =
+      `the token was replaced at ${formatTime(event.at)}, although the same links had been ` +
       "cut long before";
+    return { witness };
   }
   return null;
 }
 
-function findWrongQuorum({ until, hasQuorum, reportsQuorum }: LastingFault): string | null {
+function findWrongQuorum({ until, hasQuorum, reportsQuorum }: LastingFault): Finding | null {
   const node = hasQuorum.findIndex((has, node) => has !== reportsQuorum[node]);
   if (node < 0) return null;
-  return `at ${formatTime(until)} node ${node} reported ${hasQuorum[node] ? "no" : "a"} quorum, ` +
+  const witness =
+    `at ${formatTime(until)} node ${node} reported ${hasQuorum[node] ? "no" : "a"} quorum, ` +
     `although it had long had ${hasQuorum[node] ? "" : "no "}two-way contact with a majority`;
+  return { witness };
 }

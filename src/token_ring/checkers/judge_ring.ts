@@ -6,6 +6,7 @@
 
 import { formatTime } from "../../core/history/breach_place.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
+import { type Finding, findingAt } from "./finding.ts";
 import { findDisruption } from "./judge_majority.ts";
 import { findDelay } from "./judge_pace.ts";
 import type {
@@ -19,10 +20,8 @@ import type {
 } from "../history/ring_history.ts";
 
 /** A breach. */
-export interface RingViolation {
+export interface RingViolation extends Finding {
   readonly property: RingProperty;
-  /** One sentence without a full stop. */
-  readonly witness: string;
 }
 
 const CHECKS = [
@@ -69,7 +68,7 @@ function overlap(first: Use, second: Use): RingViolation {
   const witness =
     `node ${second.grant.node} got the lock at ${formatTime(second.grant.at)} with fencing ` +
     `number ${fence}, while node ${first.grant.node} used it until ${until} with ${other}`;
-  return { property: "exclusion", witness };
+  return { property: "exclusion", ...findingAt(second.grant, witness) };
 }
 
 /** Checks that each grant has a higher number than the last. */
@@ -83,7 +82,7 @@ export function checkFencing({ events }: RingHistory): RingViolation | null {
         `${formatTime(event.at)}, after node ${last.node} had got it with ${
           formatFence(last.fence)
         }`;
-      return { property: "fencing", witness };
+      return { property: "fencing", ...findingAt(event, witness) };
     }
     last = event;
   }
@@ -105,7 +104,7 @@ export function checkOneToken({ events }: RingHistory): RingViolation | null {
           formatTime(event.at)
         }, after token ${before.sequence} had come to node ${before.node}: ` +
         describeSecond(event, first.get(event.epoch)!);
-      return { property: "one-token", witness };
+      return { property: "one-token", ...findingAt(event, witness) };
     }
     if (before === undefined) first.set(event.epoch, event);
     last.set(event.epoch, event);
@@ -120,18 +119,18 @@ function describeSecond({ node }: TokenArrived, made: TokenArrived): string {
 }
 
 function checkMajority(history: RingHistory): RingViolation | null {
-  const witness = findDisruption(history);
-  return witness === null ? null : { property: "majority", witness };
+  const finding = findDisruption(history);
+  return finding === null ? null : { property: "majority", ...finding };
 }
 
 /** Checks arrivals since all was well, and what nodes know at the end. */
 function checkAlive(history: RingHistory): RingViolation | null {
-  const witness = findNeedless(history) ?? findOther(history) ?? findDisagreement(history);
-  return witness === null ? null : { property: "alive", witness };
+  const finding = findNeedless(history) ?? findOther(history) ?? findDisagreement(history);
+  return finding === null ? null : { property: "alive", ...finding };
 }
 
 /** A token that was replaced while all was well. */
-function findNeedless({ events, calm }: RingHistory): string | null {
+function findNeedless({ events, calm }: RingHistory): Finding | null {
   let last: TokenArrived | null = null;
   for (const event of events) {
     if (event.event !== "arrived") continue;
@@ -140,8 +139,10 @@ function findNeedless({ events, calm }: RingHistory): string | null {
       ? undefined
       : calm.find(({ since, until }) => at > since && at <= until);
     if (period !== undefined) {
-      return `at ${formatTime(at)} a new token of epoch ${epoch} came to node ${node}, although ` +
+      const witness =
+        `at ${formatTime(at)} a new token of epoch ${epoch} came to node ${node}, although ` +
         `nothing had gone wrong since ${formatTime(period.since)}`;
+      return { witness };
     }
     if (last === null || epoch > last.epoch) last = event;
   }
@@ -149,7 +150,7 @@ function findNeedless({ events, calm }: RingHistory): string | null {
 }
 
 /** No token when all was well, another one than the first one seen then, or none at all. */
-function findOther({ events, settledAt, quietAt }: RingHistory): string | null {
+function findOther({ events, settledAt, quietAt }: RingHistory): Finding | null {
   let before: TokenArrived | null = null;
   let first: TokenArrived | null = null;
   for (const event of events) {
@@ -160,33 +161,42 @@ function findOther({ events, settledAt, quietAt }: RingHistory): string | null {
     }
     first ??= event;
     if (before !== null && first.epoch > before.epoch) {
-      return `the last token was seen at ${
-        formatTime(before.at)
-      }, and a new one was made only at ` +
+      const witness =
+        `the last token was seen at ${formatTime(before.at)}, and a new one was made only at ` +
         `${formatTime(first.at)}, though there had been no more faults for long`;
+      return { witness };
     }
     if (event.epoch !== first.epoch) {
-      return `although there were no more faults, a token of epoch ${event.epoch} came to node ` +
+      const witness =
+        `although there were no more faults, a token of epoch ${event.epoch} came to node ` +
         `${event.node} at ${formatTime(event.at)}, after one of epoch ${first.epoch} had come ` +
         `to node ${first.node}`;
+      return findingAt(event, witness);
     }
   }
   return first === null && quietAt < Infinity
-    ? "there was no token, although there were no more faults"
+    ? { witness: "there was no token, although there were no more faults" }
     : null;
 }
 
-function findDisagreement({ nodes, knowledge, quietAt }: RingHistory): string | null {
+function findDisagreement({ nodes, knowledge, quietAt }: RingHistory): Finding | null {
   if (quietAt === Infinity) return null;
   const [first] = knowledge;
   for (const [node, known] of knowledge.entries()) {
-    if (known === null) return `node ${node} wasn't up at the end`;
+    if (known === null) return { witness: `node ${node} wasn't up at the end` };
     if (known.members.length < nodes) {
-      return `at the end, node ${node} knew a view of ${known.members.length} of ${nodes} nodes`;
+      const witness =
+        `at the end, node ${node} knew a view of ${known.members.length} of ${nodes} nodes`;
+      return { witness };
     }
-    if (known.isCutOff) return `at the end, node ${node} thought that it can't reach a majority`;
+    if (known.isCutOff) {
+      return { witness: `at the end, node ${node} thought that it can't reach a majority` };
+    }
     if (!isSame(known, first!)) {
-      return `at the end, node 0 knew ${describe(first!)}, and node ${node} ${describe(known)}`;
+      const witness = `at the end, node 0 knew ${describe(first!)}, and node ${node} ${
+        describe(known)
+      }`;
+      return { witness };
     }
   }
   return null;
@@ -215,7 +225,7 @@ function checkServed({ events, settledAt, endAt }: RingHistory): RingViolation |
     const witness =
       `node ${node} asked for the lock at ${formatTime(at)}, and was still waiting at the ` +
       `end, at ${formatTime(endAt)}`;
-    return { property: "served", witness };
+    return { property: "served", ...findingAt({ node, at }, witness) };
   }
   return null;
 }
@@ -233,8 +243,8 @@ interface Waiter {
 function checkRotation(history: RingHistory): RingViolation | null {
   const rotation = new Rotation(history);
   for (const event of history.events) {
-    const witness = rotation.take(event);
-    if (witness !== null) return { property: "rotation", witness };
+    const finding = rotation.take(event);
+    if (finding !== null) return { property: "rotation", ...finding };
   }
   return null;
 }
@@ -251,7 +261,7 @@ class Rotation {
   }
 
   /** Checks the next event. Returns what is wrong with it, or null. */
-  take(event: RingEvent): string | null {
+  take(event: RingEvent): Finding | null {
     switch (event.event) {
       case "asked":
         this.#waiters.set(event.request, { asked: event, arrivals: this.#noArrivals() });
@@ -269,25 +279,28 @@ class Rotation {
     }
   }
 
-  #arrived(node: ProcessId, at: number): string | null {
+  #arrived(node: ProcessId, at: number): Finding | null {
     for (const { asked, arrivals } of this.#waiters.values()) {
       if (++arrivals[node]! < 2) continue;
-      return `the token came to node ${node} a second time at ${formatTime(at)}, while node ` +
+      const witness =
+        `the token came to node ${node} a second time at ${formatTime(at)}, while node ` +
         `${asked.node} had been waiting for it since ${formatTime(asked.at)}`;
+      return findingAt({ node, at }, witness);
     }
     return null;
   }
 
-  #granted({ request, node, at }: LockGranted): string | null {
+  #granted({ request, node, at }: LockGranted): Finding | null {
     const { asked } = this.#waiters.get(request)!;
     this.#waiters.delete(request);
     if (asked.at <= this.#arrivedAt[node]!) return null;
     for (const { asked: other } of this.#waiters.values()) {
       const since = Math.max(other.at, this.#history.settledAt);
       if (other.node === node || since + this.#history.noticeMs >= asked.at) continue;
-      return `node ${node} got the lock at ${formatTime(at)} for a request made at ` +
+      const witness = `node ${node} got the lock at ${formatTime(at)} for a request made at ` +
         `${formatTime(asked.at)}, when the token was there and node ${other.node} had been ` +
         `waiting for it since ${formatTime(other.at)}`;
+      return findingAt({ node, at }, witness);
     }
     return null;
   }
@@ -298,8 +311,8 @@ class Rotation {
 }
 
 function checkPace(history: RingHistory): RingViolation | null {
-  const witness = findDelay(history);
-  return witness === null ? null : { property: "pace", witness };
+  const finding = findDelay(history);
+  return finding === null ? null : { property: "pace", ...finding };
 }
 
 /** A readable fencing number. */

@@ -360,3 +360,9 @@ Deno.test("under a lasting fault, the majority is served, keeps its token, and a
   assert.match(witness(served, [true, true, true]), /node 2 reported a quorum/);
   assert.match(witness(served, [true, false, false]), /node 1 reported no quorum/);
 });
+
+Deno.test("a violation has the node and the time as fields", () => {
+  const history = new Story().arrive(0, 0, 1).ask(500, 1, 1).history({});
+  const violation = judgeRing(history).find(({ property }) => property === "served");
+  assert.deepEqual(violation?.place, { message: null, processes: [1], at: 500 });
+});

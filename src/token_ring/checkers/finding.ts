@@ -1,0 +1,24 @@
+/**
+ * The result type shared by the token ring's checkers.
+ *
+ * @module
+ */
+
+import type { BreachPlace } from "../../core/history/breach_place.ts";
+import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+
+/** Evidence that a property was violated. */
+export interface Finding {
+  /** One sentence without a full stop. */
+  readonly witness: string;
+  /** The node and time for the report to highlight; absent if no single event is to blame. */
+  readonly place?: BreachPlace;
+}
+
+/** Returns a finding that points at the given event. */
+export function findingAt(
+  { node, at }: { readonly node: ProcessId; readonly at: Millis },
+  witness: string,
+): Finding {
+  return { witness, place: { message: null, processes: [node], at } };
+}
