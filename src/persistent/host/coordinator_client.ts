@@ -34,6 +34,7 @@ import type { Door } from "../../core/host/door.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import { foundInstead } from "../../core/host/who_listens.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
+import { isNoLeaderReply } from "../wire/no_leader.ts";
 
 /** How to ask. */
 export interface AskOptions {
@@ -250,8 +251,7 @@ async function exchangeStatus(
     const { type: _type, ...status } = reply;
     return status;
   }
-  const isLeaderless = reply.request === "" && /\blead(?:s|er|ing)?\b/i.test(reply.reason);
-  throw isLeaderless ? new NoLeader(reply.reason) : new WrongAnswer(address, reply.reason);
+  throw isNoLeaderReply(reply) ? new NoLeader(reply.reason) : new WrongAnswer(address, reply.reason);
 }
 
 async function exchange(

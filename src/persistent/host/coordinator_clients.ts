@@ -18,6 +18,7 @@ import type { Door } from "../../core/host/door.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { type ConnectionHandler, TcpServer } from "../../core/host/tcp_server.ts";
 import { HEADER_BYTES, readFrameLength } from "../../core/wire/framing.ts";
+import { noLeaderReply } from "../wire/no_leader.ts";
 
 /** With this many unread answers, a client's requests aren't read until it has read them. */
 const UNREAD_ANSWERS = 2048;
@@ -192,7 +193,7 @@ export class CoordinatorClients {
       const status = await this.#handler.confirmedStatus();
       if (status === null) return false;
       const reply: CoordinatorReply = typeof status === "string"
-        ? { type: "error", request: "", reason: status.slice(0, 1000) }
+        ? noLeaderReply(status)
         : { type: "status", ...status };
       client.taken = connection.send(reply);
       client.unread++;

@@ -134,6 +134,8 @@ export interface ErrorReply {
   readonly request: string;
   /** One sentence. */
   readonly reason: string;
+  /** Identifies the error for programs. Only `no_leader` is defined; clients accept unknown codes. */
+  readonly code?: string | undefined;
   /** Left out if it is unrelated to the reason. */
   readonly standing?: Standing;
   /** If the request lacks the current fencing token: the one to repeat it with. */

@@ -239,6 +239,7 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
   error: {
     request: text(0, MAX_REQUEST),
     reason,
+    code: optional(text(1, 64)),
     standing: optional(oneOf(STANDINGS)),
     token: optional(text(1, MAX_REQUEST)),
   },

@@ -14,6 +14,7 @@ import { bodiesOf, frameOf } from "../../../core/wire/framing.ts";
 import { encodeValue } from "../../../core/wire/msgpack.ts";
 import { MsendReader } from "../../wire/request_frames.ts";
 import { leadingReceive, typed } from "../coordinator_clients.ts";
+import { NO_LEADER_TEXTS } from "../../wire/no_leader.ts";
 
 /** How long the leader has to accept a connection. */
 const CONNECT_MS = 2000;
@@ -39,7 +40,7 @@ export async function relay(
   address: Address,
   { door, signal, ends }: RelayOptions,
 ): Promise<void> {
-  using leader = await connectTcp("leading coordinator", address, {
+  using leader = await connectTcp(NO_LEADER_TEXTS.leaderRole, address, {
     ...{ door, signal, timeoutMs: CONNECT_MS },
   });
   const end = formatAddress(leader.local);

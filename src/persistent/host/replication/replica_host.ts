@@ -31,6 +31,7 @@ import { MachineClock, readBoot } from "../machine_time.ts";
 import type { JetStream } from "./jet_stream.ts";
 import { relay } from "./relay.ts";
 import { findAcknowledgement, findRoom, isUncertain } from "./acknowledgement.ts";
+import { NO_LEADER_TEXTS, noLeaderReply } from "../../wire/no_leader.ts";
 
 /** How long a client is kept waiting for a leader: less than it waits for an answer. */
 const LEADER_MS: Millis = 1500;
@@ -178,7 +179,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
       log: (term) => term.log,
       confirm: (term, onConfirmed) => term.confirm(onConfirmed),
       whyUnconfirmed: () =>
-        `The leading coordinator waits for its store: ${
+        `${NO_LEADER_TEXTS.storeUnavailable}: ${
           this.#storeFailure ?? "the servers don't answer"
         }`,
       describe: () => ({ acknowledgement: this.#acknowledgement, leader, location }),
@@ -232,7 +233,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     const reason = isOwn ? this.#tellMisaddressed() : await this.#passOn(connection, first);
     if (reason === null) return;
     if (typed(connection.decode(bodiesOf(first)[0]!), "").type !== "status") return;
-    await connection.send({ type: "error", request: "", reason: reason.slice(0, 1000) });
+    await connection.send(noLeaderReply(reason));
   }
 
   /** Has a connection served by whoever leads. Returns why that isn't possible, or null. */
@@ -254,12 +255,12 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     }
     return this.#leader !== null && unreachable !== null
       ? unreachable
-      : `No coordinator leads at the moment: ${this.#storeFailure ?? "one is taking over"}`;
+      : `${NO_LEADER_TEXTS.noLeader}: ${this.#storeFailure ?? "one is taking over"}`;
   }
 
   /** What it has passed on has come back to it. */
   #tellMisaddressed(): string {
-    const reason = "The leader's address leads to another coordinator: give each one an address " +
+    const reason = `${NO_LEADER_TEXTS.misaddressed}: give each one an address ` +
       "that the others can reach, with --listen or --advertise";
     if (this.#misaddressed !== this.#leader) this.#options.onEvent({ type: "warning", reason });
     this.#misaddressed = this.#leader;
