@@ -47,12 +47,12 @@ const COORDINATOR = new FileKind({
   fields: {
     port: ["coordinator port", "server port", "listen port", "tcp port"],
     td: [
-      ...["persistence threshold", "persistence time threshold", "persistence", "threshold"],
-      ...["time threshold", "persistence td", "td seconds", "td in seconds"],
+      "persistence threshold", "persistence time threshold", "persistence", "threshold",
+      "time threshold", "persistence td", "td seconds", "td in seconds",
     ],
     listen: [
-      ...["host", "address", "listen address", "bind", "bind address", "coordinator"],
-      ...["coordinator address", ...HOST_WORDS, ...COORDINATOR_WORDS],
+      "host", "address", "listen address", "bind", "bind address", "coordinator",
+      "coordinator address", ...HOST_WORDS, ...COORDINATOR_WORDS,
     ],
   },
   columns: ["port", "td"],
@@ -72,19 +72,18 @@ const PARTICIPANT = new FileKind({
       "name",
     ],
     log: [
-      ...["log file", "log file name", "log name", "log path", "message log", "message log file"],
-      ...["file", "file name", "messages"],
+      "log file", "log file name", "log name", "log path", "message log", "message log file",
+      "file", "file name", "messages",
     ],
     coordinator: [
-      ...[
+      
         "coordinators",
         "coordinator address",
         "coordinator host port",
         "host",
         "address",
         "server address",
-      ],
-      ...[...HOST_WORDS, ...COORDINATOR_WORDS],
+      ...HOST_WORDS, ...COORDINATOR_WORDS,
     ],
     port: ["coordinator port", "server port"],
   },

@@ -124,7 +124,9 @@ function parseLogin(login: string | undefined, variable: Variables): NatsLogin {
   }
   refuseBoth("NATS_PASSWORD", "NATS_PASSWORD_FILE");
   refuseBoth("NATS_TOKEN", "NATS_TOKEN_FILE");
-  const [user, pass, token] = ["NATS_USER", "NATS_PASSWORD", "NATS_TOKEN"].map(variable);
+  const user = variable("NATS_USER");
+const pass = variable("NATS_PASSWORD");
+const token = variable("NATS_TOKEN");
   if (user === undefined && variable("NATS_PASSWORD_FILE")) {
     throw new SyntaxError("NATS_PASSWORD_FILE is set, but NATS_USER isn't");
   }

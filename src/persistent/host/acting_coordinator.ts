@@ -155,7 +155,7 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     const { store, lastSeq, kept } = this.#log;
     const now = this.#options.now();
     return {
-      ...{ store, tdMs, lastSeq, kept, uptimeMs: Math.round(now - this.#startedAt) },
+      store, tdMs, lastSeq, kept, uptimeMs: Math.round(now - this.#startedAt),
       rates: {
         storedPerSecond: this.#stored.perSecond(now, lastSeq),
         deliveredPerSecond: this.#delivered.perSecond(now, this.core.delivered),

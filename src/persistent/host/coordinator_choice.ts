@@ -59,8 +59,8 @@ export class CoordinatorChoice {
   /** How long to wait for each, so that all get their turn within the patience. Infinity if there is
    * no other one to go to. */
   silenceMs(patienceMs: Millis): Millis {
-    const { length } = this.addresses;
-    return length === 1 ? Infinity : Math.ceil(Math.min(SILENCE_MS, patienceMs / length));
+    const count = this.addresses.length;
+    return count === 1 ? Infinity : Math.ceil(Math.min(SILENCE_MS, patienceMs / count));
   }
 
   /** This one has answered. */

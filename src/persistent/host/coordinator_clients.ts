@@ -133,8 +133,8 @@ export class CoordinatorClients {
    * @param first Frames that have been received already. */
   async serve(connection: TcpConnection, first: Uint8Array | undefined): Promise<void> {
     const client: Client = {
-      ...{ number: ++this.#clientsMade, connection, changes: [], onAnswered: null },
-      ...{ waiting: 0, waitingBytes: 0, unread: 0, taken: Promise.resolve(true) },
+      number: ++this.#clientsMade, connection, changes: [], onAnswered: null,
+      waiting: 0, waitingBytes: 0, unread: 0, taken: Promise.resolve(true),
     };
     this.#clients.set(client.number, client);
     try {

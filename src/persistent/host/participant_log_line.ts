@@ -11,10 +11,10 @@
  * @module
  */
 
-import { MAX_EPOCH_ID, MAX_EPOCHS, type MemberId, type Message } from "../protocol/messages.ts";
+import type { MemberId, Message } from "../protocol/messages.ts";
 import { LineBuffer, printableAscii } from "../../core/host/line_buffer.ts";
 import type { LogState } from "../protocol/log_state.ts";
-import type { Epoch } from "../protocol/store_history.ts";
+import { type Epoch, MAX_EPOCH_ID, MAX_EPOCHS } from "../protocol/store_history.ts";
 import { isDamagedRemark, parseRemarkLine } from "./log_remarks.ts";
 
 // Control characters, those of C1 included; the separators that some programs take for line breaks;

@@ -197,7 +197,7 @@ export class RequestStream {
     const { signal } = this.#closing;
     const silenceMs = this.#choice.silenceMs(this.#patienceMs);
     using connection = await connectTcp("coordinator", address, {
-      ...{ signal, isServer: true, door: this.#options.door },
+      signal, isServer: true, door: this.#options.door,
       timeoutMs: Math.min(CONNECT_MS, silenceMs),
     });
     using _stop = addAbortListener(signal, () => connection.close());

@@ -20,17 +20,6 @@ export const MAX_TEXT_BYTES = 1024 * 1024 - 1024;
 /** The most members registered at the same time. */
 export const MAX_MEMBERS = 1000;
 
-/** The longest ID of an epoch: printable ASCII without spaces. */
-export const MAX_EPOCH_ID = 24;
-
-/** How many of the latest epochs, restores and deletions a store remembers. */
-export const MAX_EPOCHS = 128;
-export const MAX_RESTORES = 16;
-export const MAX_DELETIONS = 64;
-
-/** How many members a store lists that have changed since a restore. */
-export const MAX_CHANGED = 256;
-
 /** What an acknowledgement can mean, from the least to the most: the message is in the coordinator's
  * memory; more than half of the servers have it, but maybe not on disk; it is on disk, at more than
  * half of the servers if there are any. */

@@ -8,18 +8,8 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
 import type { MessageLog } from "./message_log.ts";
-import { MAX_CHANGED, type MemberId, type Message } from "./messages.ts";
-import {
-  type Epoch,
-  type LogPosition,
-  type Loss,
-  recordRestore,
-  relate,
-  type Relation,
-  type Restore,
-  type Timeline,
-  withEpoch,
-} from "./store_history.ts";
+import type { MemberId, Message } from "./messages.ts";
+import { type Epoch, type LogPosition, type Loss, MAX_CHANGED, recordRestore, relate, type Relation, type Restore, type Timeline, withEpoch } from "./store_history.ts";
 
 /** How many restores one run records at most, so that a faulty participant can't keep disturbing the
  * others. */

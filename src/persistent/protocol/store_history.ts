@@ -11,7 +11,17 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import { MAX_DELETIONS, MAX_EPOCHS, MAX_RESTORES, type MemberId } from "./messages.ts";
+
+/** The longest ID of an epoch: printable ASCII without spaces. */
+export const MAX_EPOCH_ID = 24;
+
+/** How many of the latest epochs, restores and deletions a store remembers. */
+export const MAX_EPOCHS = 128;
+export const MAX_RESTORES = 16;
+export const MAX_DELETIONS = 64;
+
+/** How many members a store lists that have changed since a restore. */
+export const MAX_CHANGED = 256;
 
 /** How much of a store's first name its later names begin with. A name has at most 64 characters. */
 const ORIGIN_LENGTH = 24;
@@ -55,7 +65,7 @@ export interface History {
 export interface StoreHistory extends History {
   /** Those that have registered or deregistered since the latest restore: for them the store knows
    * better than a log from before it. A full list stands for everybody. */
-  readonly changed: readonly MemberId[];
+  readonly changed: readonly string[];
 }
 
 /** The history of a new store, or of one that an earlier version wrote. */

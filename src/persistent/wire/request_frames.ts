@@ -20,19 +20,16 @@ import {
 } from "../protocol/messages.ts";
 
 const encoder = new TextEncoder();
-const [TYPE, MSEND, REQUEST, ID, SESSION, PAYLOAD, TOKEN, SEQ, STORE, OK] = [
-  "type",
-  "msend",
-  "request",
-  "id",
-  "session",
-  "payload",
-  "token",
-  "seq",
-  "store",
-  "ok",
-]
-  .map((word) => encoder.encode(word)) as [Uint8Array, ...Uint8Array[]];
+const TYPE = encoder.encode("type");
+const MSEND = encoder.encode("msend");
+const REQUEST = encoder.encode("request");
+const ID = encoder.encode("id");
+const SESSION = encoder.encode("session");
+const PAYLOAD = encoder.encode("payload");
+const TOKEN = encoder.encode("token");
+const SEQ = encoder.encode("seq");
+const STORE = encoder.encode("store");
+const OK = encoder.encode("ok");
 
 /** Reads the usual `msend`. */
 export class MsendReader {
@@ -52,12 +49,12 @@ export class MsendReader {
     let token: string | null | undefined;
     let payload: Uint8Array | null = null;
     for (let fields = reader.map(); fields > 0; fields--) {
-      if (reader.skip(TYPE)) isMsend = reader.skip(MSEND!);
-      else if (reader.skip(REQUEST!)) request = reader.ascii();
-      else if (reader.skip(ID!)) id = reader.ascii(this.#id);
-      else if (reader.skip(PAYLOAD!)) payload = reader.binary();
-      else if (reader.skip(SESSION!)) session = reader.ascii();
-      else if (reader.skip(TOKEN!)) token = this.#token = reader.ascii(this.#token);
+      if (reader.skip(TYPE)) isMsend = reader.skip(MSEND);
+      else if (reader.skip(REQUEST)) request = reader.ascii();
+      else if (reader.skip(ID)) id = reader.ascii(this.#id);
+      else if (reader.skip(PAYLOAD)) payload = reader.binary();
+      else if (reader.skip(SESSION)) session = reader.ascii();
+      else if (reader.skip(TOKEN)) token = this.#token = reader.ascii(this.#token);
       else return null;
     }
     if (!isMsend || !reader.isDone || payload === null || payload.length > MAX_TEXT_BYTES) {
@@ -98,12 +95,12 @@ export class ReplyFrames {
     out.length += HEADER_BYTES;
     out.map(4);
     out.string(TYPE);
-    out.string(OK!);
-    out.string(REQUEST!);
+    out.string(OK);
+    out.string(REQUEST);
     out.text(reply.request);
-    out.string(SEQ!);
+    out.string(SEQ);
     out.number(reply.seq);
-    out.string(STORE!);
+    out.string(STORE);
     out.string(this.#storeBytes);
     out.view.setUint32(begin, out.length - begin - HEADER_BYTES);
   }

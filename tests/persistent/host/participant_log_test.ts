@@ -9,12 +9,8 @@ import {
 } from "../../../src/persistent/host/participant_log_line.ts";
 import { formatRemarkLine, parseRemarkLine } from "../../../src/persistent/host/log_remarks.ts";
 import { formatMessageLine } from "./message_line.ts";
-import {
-  MAX_EPOCH_ID,
-  MAX_EPOCHS,
-  MAX_TEXT_BYTES,
-  type Message,
-} from "../../../src/persistent/protocol/messages.ts";
+import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
+import { MAX_EPOCH_ID, MAX_EPOCHS } from "../../../src/persistent/protocol/store_history.ts";
 import { ANY_CHARACTER } from "../../any_character.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";

@@ -3,8 +3,8 @@
  */
 
 import assert from "node:assert/strict";
-import { MAX_EPOCHS } from "../../../src/persistent/protocol/messages.ts";
 import {
+  MAX_EPOCHS,
   recordDeletion,
   recordRestore,
   relate,

@@ -133,7 +133,8 @@ export class FileSource implements Disposable {
 
   #moment(): Moment {
     const { store, history, lastSeq, lastAt, lastAnswer } = this.#reader;
-    const [prunedUpTo, members] = [this.#prunedUpTo(), this.#reader.members()];
+    const prunedUpTo = this.#prunedUpTo();
+const members = this.#reader.members();
     return { state: { store, history, lastSeq, lastAt, prunedUpTo, members }, lastAnswer };
   }
 

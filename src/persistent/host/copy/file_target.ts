@@ -218,7 +218,8 @@ class Draft implements StoreSink, Disposable {
   }
 
   #writeRows(): void {
-    const [messages, answers] = [this.#messages.splice(0), this.#answers.splice(0)];
+    const messages = this.#messages.splice(0);
+const answers = this.#answers.splice(0);
     this.#lastAnswer += answers.length;
     this.#write(() => {
       insertMessages(this.#statements, messages);

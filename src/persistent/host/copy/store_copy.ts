@@ -15,14 +15,8 @@ import { TransientError } from "../../../core/host/transient_error.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { ANSWERS_KEPT } from "../../protocol/answer_index.ts";
 import type { Answer, MemberRecord } from "../../protocol/message_log.ts";
-import { MAX_DELETIONS, type Message } from "../../protocol/messages.ts";
-import {
-  type Deletion,
-  type HistoryLog,
-  recordRestore,
-  relate,
-  type StoreHistory,
-} from "../../protocol/store_history.ts";
+import type { Message } from "../../protocol/messages.ts";
+import { type Deletion, type HistoryLog, MAX_DELETIONS, recordRestore, relate, type StoreHistory } from "../../protocol/store_history.ts";
 
 /** Which store it is, and how far it has come. */
 export interface StoreHead {
@@ -160,7 +154,8 @@ class AuditingSink implements StoreSink {
     if (this.#lastSeq > lastSeq) throw new DamagedSource(`it has messages after its last one`);
     let messages = lastSeq - prunedUpTo;
     for (const gap of [...this.#gaps, { first: this.#lastSeq + 1, last: lastSeq }]) {
-      const [first, last] = [Math.max(gap.first, prunedUpTo + 1), gap.last];
+      const first = Math.max(gap.first, prunedUpTo + 1);
+const last = gap.last;
       if (first > last) continue;
       if (!isRecorded({ first, last }, history)) {
         throw new DamagedSource(`it lacks messages ${first} to ${last}`);

@@ -4,15 +4,8 @@
  * @module
  */
 
-import { MAX_DELETIONS, type MemberId } from "../../protocol/messages.ts";
-import {
-  type Deletion,
-  type HistoryLog,
-  type Loss,
-  recordDeletion,
-  recordRestore,
-  type StoreHistory,
-} from "../../protocol/store_history.ts";
+import type { MemberId } from "../../protocol/messages.ts";
+import { type Deletion, type HistoryLog, type Loss, MAX_DELETIONS, recordDeletion, recordRestore, type StoreHistory } from "../../protocol/store_history.ts";
 import type { StoreState } from "../copy/store_copy.ts";
 
 /** Something that a store has lost, and that its history doesn't record yet. */

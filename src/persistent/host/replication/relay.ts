@@ -41,7 +41,7 @@ export async function relay(
   { door, signal, ends }: RelayOptions,
 ): Promise<void> {
   using leader = await connectTcp(NO_LEADER_TEXTS.leaderRole, address, {
-    ...{ door, signal, timeoutMs: CONNECT_MS },
+    door, signal, timeoutMs: CONNECT_MS,
   });
   const end = formatAddress(leader.local);
   ends.add(end);

@@ -174,7 +174,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     onEvent({ type: "leading" });
     const leader = formatAddress(this.#advertised);
     this.#acting = new ActingCoordinator({
-      ...{ tdMs, door, begin, onEvent, onError: this.#failed.reject },
+      tdMs, door, begin, onEvent, onError: this.#failed.reject,
       now: () => this.#clock.now(),
       log: (term) => term.log,
       confirm: (term, onConfirmed) => term.confirm(onConfirmed),

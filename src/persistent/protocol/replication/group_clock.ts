@@ -24,7 +24,8 @@ export class GroupClock {
   /** The leader's clock showed `time` between two readings of the host's. If both clocks may agree,
    * they are taken to; so the time is wrong by a round trip at most. */
   heard(time: Millis, askedAt: Millis, now: Millis): void {
-    const [least, most] = [time - now, time - askedAt];
+    const least = time - now;
+const most = time - askedAt;
     // A slow answer says little, unless it contradicts what is known.
     const isKnownBetter = this.#roundTripMs + DRIFT * (now - this.#heardAt) < now - askedAt;
     if (isKnownBetter && least <= this.#offsetMs && this.#offsetMs <= most) return;

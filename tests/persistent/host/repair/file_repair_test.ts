@@ -12,7 +12,7 @@ import { repairFile } from "../../../../src/persistent/host/repair/file_repair.t
 import { isWhole, type Lost } from "../../../../src/persistent/host/repair/findings.ts";
 import { PAGE_BYTES } from "../../../../src/persistent/host/repair/sqlite_wal.ts";
 import { SqliteMessageLog } from "../../../../src/persistent/host/sqlite_message_log.ts";
-import { MAX_DELETIONS } from "../../../../src/persistent/protocol/messages.ts";
+import { MAX_DELETIONS } from "../../../../src/persistent/protocol/store_history.ts";
 import { ioTest, optionalEnv } from "../../../permissions.ts";
 import { TemporaryFolder } from "../../../temporary_folder.ts";
 import { UNWATCHED } from "../copy/stores.ts";

@@ -5,7 +5,6 @@
 import assert from "node:assert/strict";
 import type { MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
 import {
-  MAX_CHANGED,
   MAX_ID,
   MAX_MEMBERS,
   MAX_REQUEST,
@@ -19,7 +18,7 @@ import {
   MAX_ENTRY_BYTES,
   REPLICATION_LIMITS,
 } from "../../../../src/persistent/protocol/replication/limits.ts";
-import { EMPTY_HISTORY } from "../../../../src/persistent/protocol/store_history.ts";
+import { EMPTY_HISTORY, MAX_CHANGED } from "../../../../src/persistent/protocol/store_history.ts";
 import {
   OpenBatch,
   withCopies,
