@@ -11,12 +11,25 @@
 import type { Run } from "../../core/history/run.ts";
 import { DELIVER, type JournalColumns, MULTICAST } from "../../core/history/journal.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Sighting } from "../history/message_index.ts";
 import type { Calm, PaceBounds } from "../history/pace_bounds.ts";
 
-/** Finds a delivery that took too long, or never happened, and describes it; null if there is none.
- *
- * @param isReliable Whether everything has to be delivered. */
+/** A start, a delivery or an end that took too long. */
+export interface PaceViolation {
+  readonly sentence: string;
+  /** The late delivery; empty for a late start or end. */
+  readonly sightings: Sighting[];
+}
+
+/** Returns the sentence of {@linkcode checkPace}. */
 export function findLate(run: Run, bounds: PaceBounds, isReliable: boolean): string | null {
+  return checkPace(run, bounds, isReliable)?.sentence ?? null;
+}
+
+/** Returns the first violation of the bounds, or null.
+ *
+ * @param isReliable Whether every message has to be delivered. */
+export function checkPace(run: Run, bounds: PaceBounds, isReliable: boolean): PaceViolation | null {
   if (bounds.calms.every(({ from, to }) => to - from <= bounds.longestMs)) return null;
   const columns = [...run.journals].map(([process, journal]) => ({
     process,
@@ -27,21 +40,26 @@ export function findLate(run: Run, bounds: PaceBounds, isReliable: boolean): str
   const isFirst = (process: ProcessId) => (run.journals.get(process)!.views[0]?.number ?? 1) === 1;
   const first = new Map([...multicasts].filter(([process]) => isFirst(process)));
   const lateStart = findLateStart(first, bounds);
-  if (lateStart !== null) return lateStart;
+  if (lateStart !== null) return { sentence: lateStart, sightings: [] };
   if (isReliable) {
     for (const { process, columns: { kind, sender, seq, at } } of columns) {
+      let position = -1;
       for (let i = 0; i < kind.length; i++) {
         if (kind[i] !== DELIVER) continue;
+        position++;
         const multicastAt = multicasts.get(sender[i]!)?.[seq[i]!];
         if (multicastAt === undefined) continue;
         const dueAt = findDue(multicastAt, bounds.calms, bounds.longestMs);
         // What came with the state has no time.
         if (!(at[i]! > dueAt)) continue;
-        return describe(process, `${sender[i]}:${seq[i]}`, at[i]! - multicastAt, bounds);
+        const message = `${sender[i]}:${seq[i]}`;
+        const sentence = describe(process, message, at[i]! - multicastAt, bounds);
+        return { sentence, sightings: [{ process, position, message }] };
       }
     }
   }
-  return findLateEnd(run, [...multicasts.values()], bounds);
+  const lateEnd = findLateEnd(run, [...multicasts.values()], bounds);
+  return lateEnd === null ? null : { sentence: lateEnd, sightings: [] };
 }
 
 /** When a process multicast its messages, by their numbers. */

@@ -18,6 +18,7 @@
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Frame } from "../frame.ts";
+import { SendQueue } from "../send_queue.ts";
 import { type GroupFigures, NO_FIGURES } from "../views/group_figures.ts";
 import type { GroupNews, LastingGroup } from "../views/lasting_group.ts";
 import type { Member, View } from "../views/view.ts";
@@ -27,7 +28,6 @@ import { Attendance } from "./attendance.ts";
 import { describeLosses, Farewell } from "./farewell.ts";
 import { GroupFinder } from "./group_finder.ts";
 import type { GroupStatus, Removal } from "./group_status.ts";
-import { OutgoingMessages } from "./outgoing_messages.ts";
 import type { Contact, Presence } from "./standing_news.ts";
 import type { StandingGroupOptions, StandingOutbox } from "./standing_options.ts";
 import { StandingTeller } from "./standing_teller.ts";
@@ -44,7 +44,9 @@ export class StandingGroup {
   readonly #application: Application;
   readonly #finder: GroupFinder;
   readonly #teller: StandingTeller;
-  readonly #own: OutgoingMessages;
+  readonly #queue = new SendQueue();
+  /** How many own messages another member is known to have. */
+  #sharedCount = 0;
   readonly #attendance = new Attendance();
   #pulseAt: Millis = -Infinity;
   readonly #startedAt: Millis;
@@ -66,7 +68,6 @@ export class StandingGroup {
     this.#application = application;
     this.#teller = new StandingTeller(application);
     this.#startedAt = now;
-    this.#own = new OutgoingMessages(options.waitingMax);
     this.#finder = new GroupFinder(options, {
       outbox,
       teller: this.#teller,
@@ -77,7 +78,7 @@ export class StandingGroup {
         restore: (state) => this.#restore(state),
         news: (news) => this.#hear(news),
       },
-      forgotten: () => this.#own.startOver(),
+      forgotten: () => this.#queue.rewind(),
       isDone: () => this.#farewell.hasBegun && this.underWay === 0,
       hasHistory: () => application.hasHistory,
       failMerge: () => this.#stop(application.describeUnmerged()),
@@ -129,17 +130,17 @@ export class StandingGroup {
 
   /** How many messages this process has multicast, or wants to. */
   get sent(): number {
-    return this.#own.count;
+    return this.#queue.count;
   }
 
   /** The size of those that the group hasn't taken yet. */
   get unsentBytes(): number {
-    return this.#own.waitingBytes;
+    return this.#queue.waitingBytes;
   }
 
   /** How many of them haven't been delivered yet. */
   get underWay(): number {
-    return this.#own.underWay;
+    return this.#queue.unsettledCount;
   }
 
   /** How many of the application's own messages haven't been delivered. */
@@ -149,7 +150,7 @@ export class StandingGroup {
 
   /** How many of the latest ones nobody else has seen, as far as known. */
   get unseen(): number {
-    return this.#own.unseen;
+    return this.#queue.count - this.#sharedCount;
   }
 
   /** How the group is, in numbers. */
@@ -157,7 +158,7 @@ export class StandingGroup {
     const { figures } = this.#finder;
     const { multicast, delivered, resent } = figures;
     if (this.left) return { ...NO_FIGURES, multicast, delivered, resent };
-    return { ...figures, waiting: figures.waiting + this.#own.waiting };
+    return { ...figures, waiting: figures.waiting + this.#queue.waitingCount };
   }
 
   /** Whether it must look for others. If not, newcomers will find it. */
@@ -168,7 +169,9 @@ export class StandingGroup {
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
   get deadline(): Millis {
     if (this.left) return Infinity;
-    if (this.#own.waiting > 0 && this.#group.writable && this.#conflict === null) return -Infinity;
+    if (this.#queue.waitingCount > 0 && this.#group.writable && this.#conflict === null) {
+      return -Infinity;
+    }
     const isWatchful = this.isSeeking || this.#finder.isFirst || this.#farewell.hasBegun ||
       this.#teller.isWatchful;
     return Math.min(this.#group.deadline, isWatchful ? this.#pulseAt : Infinity);
@@ -223,7 +226,11 @@ export class StandingGroup {
    * @throws {Error} This process is leaving. */
   multicast(payload: Uint8Array): number {
     if (this.#farewell.hasBegun) throw new Error("A member that is leaving can't send anything");
-    return this.#own.add(payload);
+    const { waitingMax } = this.#options;
+    if (this.#queue.waitingCount >= waitingMax) {
+      throw new RangeError(`${waitingMax} messages are already waiting`);
+    }
+    return this.#queue.push(payload);
   }
 
   /** Says goodbye once all its messages have been delivered. `left` tells when the others can go on
@@ -267,14 +274,16 @@ export class StandingGroup {
     this.#tickedAt = now;
     this.#finder.advance(now);
     if (this.left) return; // The application has abandoned the group during a delivery.
-    if (this.#conflict === null) this.#own.multicast(this.#group, now);
+    if (this.#conflict === null) this.#sendWaiting(now);
     this.#finder.tick(now);
     // The reason can change while the same members are missing.
     if (this.#attendance.cutOff.length > 0 && !this.#finder.isOutside) {
       this.#teller.blocked(this.#finder.awaited(now));
     }
     this.#teller.tick(now, this.#finder.isOutside);
-    if (this.members.length > 1) this.#own.share();
+    if (this.members.length > 1) {
+      this.#sharedCount = Math.max(this.#sharedCount, this.#queue.settledCount);
+    }
     if (this.#farewell.hasBegun) this.#takeLeave(now);
     if (this.left && this.#conflict !== null) {
       this.#application.news({ type: "failed", reason: this.#conflict });
@@ -292,6 +301,15 @@ export class StandingGroup {
     if (this.#finder.isOutside) return "joining";
     if (this.view === null) return "receiving-state";
     return this.#attendance.cutOff.length > 0 ? "cut-off" : "member";
+  }
+
+  #sendWaiting(now: Millis): void {
+    const group = this.#group;
+    while (this.#queue.waitingCount > 0 && group.writable) group.multicast(this.#queue.take(), now);
+  }
+
+  #settle(last: number): void {
+    this.#queue.settle(Math.min(last, this.#queue.count));
   }
 
   #takeLeave(now: Millis): void {
@@ -343,7 +361,7 @@ export class StandingGroup {
     const member = this.#attendance.members.find(({ id }) => id === sender);
     if (member === undefined) return; // Not from our code; all ignore it.
     const seq = this.#application.deliver(member, payload);
-    if (sender === this.self.id) this.#own.settle(seq);
+    if (sender === this.self.id) this.#settle(seq);
   }
 
   /** Learns what the others have without this process. */
@@ -352,8 +370,8 @@ export class StandingGroup {
     if (restored === null) return;
     if (restored.conflict !== undefined) return this.#stop(restored.conflict);
     // Two groups may have become one. Everybody says there what the others lack.
-    this.#own.repeat(restored.again);
-    this.#own.settle(restored.own);
+    this.#queue.requeue(restored.again);
+    this.#settle(restored.own);
   }
 
   /** Leaves the group, and then reports that its history conflicts with the group's. */
@@ -382,7 +400,7 @@ export class StandingGroup {
     const lost = left.filter(({ why }) => why !== "left").map(({ member }) => member.name);
     // Only in Lamport's order does a delivery wait for more than half of the members.
     const { isCareful, order } = this.#options;
-    const { length: size } = this.#attendance.members;
+    const size = this.#attendance.members.length;
     const isHalfEnough = order === "lamport" || size === 2;
     if (
       isCareful &&

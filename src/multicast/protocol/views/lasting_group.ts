@@ -21,8 +21,7 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import type { Frame, GroupState as Phase } from "../frame.ts";
 import { Admission } from "./admission.ts";
 import { EndedViews } from "./ended_views.ts";
-import { departuresOf, type LastingOutbox } from "./lasting_outbox.ts";
-import { GroupTeller } from "./group_teller.ts";
+import { type Departed, departuresOf, type LastingOutbox } from "./lasting_outbox.ts";
 import { LastingMessages } from "./lasting_messages.ts";
 import { Newcomers } from "./newcomers.ts";
 import type { GroupState } from "./transfer_parts.ts";
@@ -59,7 +58,10 @@ export class LastingGroup {
   #group = 0;
   #outsideSince: Millis = -Infinity;
 
-  readonly #teller: GroupTeller;
+  /** The members of the last view that was reported to the application. */
+  #reportedMembers: readonly Member[] = [];
+  /** The IDs of the unreachable members that were last reported, joined by commas. */
+  #reportedUnreachable = "";
   #now: Millis = 0;
 
   /** Whether this process has left for good. */
@@ -73,7 +75,6 @@ export class LastingGroup {
     this.#outbox = outbox;
     this.#admission = new Admission(self, options.isAddressForwarded ?? false);
     this.#messages = new LastingMessages(outbox);
-    this.#teller = new GroupTeller(outbox);
     this.#parts = parts;
   }
 
@@ -236,7 +237,8 @@ export class LastingGroup {
     this.#group = group;
     const view: View = { group, number, members, newcomers: [] };
     this.#enter(view, 0, this.#messages.state(false), now);
-    this.#teller.found(view, now);
+    this.#reportedMembers = members; // Founders are not reported as having joined.
+    this.#reportView(view, [], now);
   }
 
   /** Asks these to be let in.
@@ -355,7 +357,7 @@ export class LastingGroup {
       const missing = current.process.waitingFor.map((p) => current.view.members[p]!);
       this.#endedViews.tick(current.view, missing, now);
     } else this.#endedViews.complete();
-    if (this.#teller.tellHalted(current, now)) this.#endedViews.search(current.view, now);
+    if (this.#checkQuorum(current, now)) this.#endedViews.search(current.view, now);
     const decision = current.takeDecision();
     if (decision !== null) this.#endedViews.announce(current.view, decision);
     if (current.successor !== null) this.#follow(current, current.successor, now);
@@ -403,7 +405,7 @@ export class LastingGroup {
     const isProvider = self === 0 && successor.newcomers.length > 0;
     const state = isNew ? null : this.#messages.state(isProvider);
     this.#enter(next, successor.time, state, now);
-    if (!isNew) this.#teller.tellView(next, departures, current.frozenAt);
+    if (!isNew) this.#reportView(next, departures, current.frozenAt);
   }
 
   /** Keeps what this process knows from the current view, and has no more part in it. */
@@ -415,7 +417,7 @@ export class LastingGroup {
   /** This process has the group's state now, and with it all that was delivered before its view. */
   #takeState(current: ViewProcess, state: GroupState): void {
     this.#messages.restore(state, this.#self.id);
-    this.#teller.tellView(current.view, [], this.#outsideSince);
+    this.#reportView(current.view, [], this.#outsideSince);
     current.start(state);
   }
 
@@ -435,6 +437,27 @@ export class LastingGroup {
   #tell(to: Member, view: number, news: ViewNews): void {
     if (isSame(to, this.#self)) return;
     this.#outbox.tell(to, { group: this.#group, view, from: this.#self, news });
+  }
+
+  // --- events for the application
+
+  #reportView({ members, number }: View, left: readonly Departed[], since: Millis): void {
+    const before = this.#reportedMembers;
+    const joined = members.filter((member) => !before.some((other) => isSame(other, member)));
+    this.#reportedMembers = members;
+    this.#outbox.news({ type: "view", number, members, joined, left, since });
+  }
+
+  /** Reports the loss or the return of the quorum. Returns true while there is no quorum. */
+  #checkQuorum(current: ViewProcess, now: Millis): boolean {
+    const lacksQuorum = current.isHalted(now);
+    if (!lacksQuorum && this.#reportedUnreachable === "") return false;
+    const from = lacksQuorum ? current.unheard.map((p) => current.view.members[p]!) : [];
+    const ids = from.map(({ id }) => id).join();
+    if (ids === this.#reportedUnreachable) return lacksQuorum;
+    this.#reportedUnreachable = ids;
+    this.#outbox.news({ type: "halted", from });
+    return lacksQuorum;
   }
 
   // --- outside

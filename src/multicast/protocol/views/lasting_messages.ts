@@ -9,9 +9,9 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
+import { SendQueue } from "../send_queue.ts";
 import type { LastingOutbox } from "./lasting_outbox.ts";
 import { MessageCounts } from "./message_counts.ts";
-import { OwnMessages } from "./own_messages.ts";
 import type { GroupState } from "./transfer_parts.ts";
 import type { View } from "./view.ts";
 import type { ViewOutbox, ViewProcess, ViewStart } from "./view_process.ts";
@@ -21,7 +21,9 @@ const NOTHING = new Uint8Array(0);
 /** One process's messages, in whatever view. */
 export class LastingMessages {
   readonly #application: LastingOutbox;
-  readonly #own = new OwnMessages();
+  readonly #queue = new SendQueue();
+  /** The latest own message that was reported to the application as multicast. */
+  #reportedSeq = 0;
   /** This process's logical clock in earlier views, which may have been ahead of the others'. */
   #time = 0;
   #roundTripMs: Millis = 0;
@@ -38,7 +40,9 @@ export class LastingMessages {
     this.#application = application;
     this.outbox = {
       multicasted: (seq, time, sizeBytes) => {
-        if (this.#own.announce(seq)) application.multicasted(seq, time, sizeBytes);
+        if (seq <= this.#reportedSeq) return;
+        this.#reportedSeq = seq;
+        application.multicasted(seq, time, sizeBytes);
       },
       received: (sender, seq, time) => application.received(sender, seq, time),
       deliver: (sender, seq, time, payload) => {
@@ -49,30 +53,30 @@ export class LastingMessages {
 
   /** How many messages this process has multicast. */
   get multicastCount(): number {
-    return this.#own.count;
+    return this.#queue.count;
   }
 
   /** Whether the others have, or will have, all of them. */
   get areSettled(): boolean {
-    return this.#own.areSettled;
+    return this.#queue.unsettledCount === 0;
   }
 
   /** Whether there is room for a new one in this view. Those of earlier views come first. */
   haveRoom({ isOpen, process }: ViewProcess): boolean {
-    return !this.isStopping && isOpen && !this.#own.areWaiting && process.writable;
+    return !this.isStopping && isOpen && this.#queue.waitingCount === 0 && process.writable;
   }
 
   /** Whether there is something to multicast again in this view, and room for it. */
   areBehind({ isOpen, process }: ViewProcess): boolean {
     if (!isOpen) return false;
-    if (this.#own.areWaiting) return process.writable;
+    if (this.#queue.waitingCount > 0) return process.writable;
     return this.isStopping && process.state === "running" && process.room > 0;
   }
 
   /** Multicasts again what the last view didn't deliver, and then the stop marker. */
   catchUp(current: ViewProcess, now: Millis): void {
     while (this.areBehind(current)) {
-      if (this.#own.areWaiting) current.process.multicast(this.#own.takeWaiting(), now);
+      if (this.#queue.waitingCount > 0) current.process.multicast(this.#queue.take(), now);
       else current.process.stop(now);
     }
   }
@@ -81,11 +85,11 @@ export class LastingMessages {
    *
    * @throws {RangeError} As `GroupProcess.multicast`. */
   multicast(payload: Uint8Array, { process }: ViewProcess, now: Millis): number {
-    const number = this.#own.push(payload);
+    const number = this.#queue.push(payload);
     try {
-      process.multicast(payload, now);
+      process.multicast(this.#queue.take(), now);
     } catch (error) {
-      this.#own.pop();
+      this.#queue.dropRejected();
       throw error;
     }
     return number;
@@ -93,7 +97,7 @@ export class LastingMessages {
 
   /** The first `count` of this process's messages are settled. */
   settle(count: number): void {
-    this.#own.settle(count);
+    this.#queue.settle(count);
   }
 
   /** The group's state after the last view.
@@ -106,7 +110,7 @@ export class LastingMessages {
 
   /** A view begins, without any of the messages that aren't settled. */
   begin(view: View, time: number, state: GroupState | null): ViewStart {
-    this.#own.restart();
+    this.#queue.rewind();
     return {
       time: Math.max(time, this.#time),
       state,
@@ -121,7 +125,7 @@ export class LastingMessages {
   restore(state: GroupState, self: number): void {
     this.counts.take(state);
     if (state.ahead !== undefined) this.counts.skip(state.ahead);
-    this.#own.settle(state.delivered.get(self) ?? 0);
+    this.#queue.settle(state.delivered.get(self) ?? 0);
     this.#application.restore(state.application);
   }
 

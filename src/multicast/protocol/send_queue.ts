@@ -1,0 +1,96 @@
+/**
+ * The queue of a process's own messages. A message is *waiting* until it is handed to the layer below,
+ * then *in flight* until the group is known to have it, and then *settled*. When a view or a group ends,
+ * the messages in flight go back to waiting, so that they are multicast again in the next one.
+ *
+ * @module
+ */
+
+/** Replaces a settled payload, so that its memory is freed before the array is compacted. */
+const SETTLED = new Uint8Array(0);
+
+/** Messages are numbered from 1. Invariant: `#removedCount <= settledCount <= #takenCount <= count`. */
+export class SendQueue {
+  /** The messages from number `#removedCount + 1` on. Settled messages are removed in batches, because a
+   * removal moves all the others. */
+  #payloads: Uint8Array[] = [];
+  #removedCount = 0;
+  #settledCount = 0;
+  #takenCount = 0;
+  #waitingBytes = 0;
+
+  /** The number of the latest message. */
+  get count(): number {
+    return this.#removedCount + this.#payloads.length;
+  }
+
+  get settledCount(): number {
+    return this.#settledCount;
+  }
+
+  /** The number of messages that are waiting or in flight. */
+  get unsettledCount(): number {
+    return this.count - this.#settledCount;
+  }
+
+  get waitingCount(): number {
+    return this.count - this.#takenCount;
+  }
+
+  get waitingBytes(): number {
+    return this.#waitingBytes;
+  }
+
+  /** Appends a waiting message and returns its number. */
+  push(payload: Uint8Array): number {
+    this.#waitingBytes += payload.length;
+    return this.#removedCount + this.#payloads.push(payload);
+  }
+
+  /** Returns the oldest waiting message, which is now in flight. */
+  take(): Uint8Array {
+    const payload = this.#payloads[this.#takenCount++ - this.#removedCount]!;
+    this.#waitingBytes -= payload.length;
+    return payload;
+  }
+
+  /** Removes the latest message, which was taken but rejected by the layer below. */
+  dropRejected(): void {
+    this.#payloads.pop();
+    this.#takenCount--;
+  }
+
+  /** Settles the messages up to number `last`. If that is beyond `count`, the numbering skips ahead. */
+  settle(last: number): void {
+    if (last <= this.#settledCount) return;
+    const lastQueued = Math.min(last, this.count);
+    while (this.#takenCount < lastQueued) this.take();
+    for (let i = this.#settledCount; i < lastQueued; i++) {
+      this.#payloads[i - this.#removedCount] = SETTLED;
+    }
+    this.#settledCount = last;
+    this.#takenCount = Math.max(this.#takenCount, last);
+    const removable = last - this.#removedCount;
+    if (2 * removable < this.#payloads.length) return;
+    this.#payloads.splice(0, removable);
+    this.#removedCount = last;
+  }
+
+  /** Makes the messages in flight wait again. */
+  rewind(): void {
+    while (this.#takenCount > this.#settledCount) {
+      this.#waitingBytes += this.#payloads[--this.#takenCount - this.#removedCount]!.length;
+    }
+  }
+
+  /** Puts the latest settled messages back in the queue, for a group that doesn't have them. */
+  requeue(payloads: readonly Uint8Array[]): void {
+    if (payloads.length === 0) return;
+    this.rewind();
+    const unsettled = this.#payloads.slice(this.#settledCount - this.#removedCount);
+    this.#payloads = [...payloads, ...unsettled];
+    this.#settledCount -= payloads.length;
+    this.#removedCount = this.#takenCount = this.#settledCount;
+    for (const payload of payloads) this.#waitingBytes += payload.length;
+  }
+}
