@@ -4,104 +4,12 @@
  * @module
  */
 
-import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
+import { object } from "@optique/core/constructs";
 import type { Command } from "../../core/cli/command.ts";
-import { checkReaction, K_MAX, mongeringOptions } from "./mongering_options.ts";
-import { defaulted, maybe, outputOptions, required } from "../../core/cli/options.ts";
-import { secretOptions } from "../../core/cli/secret_option.ts";
-import { serviceOptions } from "../../core/cli/service.ts";
+import { checkReaction } from "./mongering_options.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { duration, durationOrOff, formatBounds } from "../../core/cli/values/quantities.ts";
-import { wholeNumber } from "../../core/cli/values/numbers.ts";
-import { name, names } from "../../core/cli/values/words.ts";
-import { linkOption } from "../../core/cli/values/link.ts";
-import { listenAddress } from "../../core/cli/values/address.ts";
 import { file } from "../../core/cli/values/path.ts";
-
-const GENERATE = { minMs: 10, maxMs: 86_400_000 };
-const K = { min: 1, max: K_MAX };
-const FANOUT = { min: 1, max: 100 };
-const INTERVAL = { minMs: 10, maxMs: 60_000 };
-const ANTI_ENTROPY = { minMs: 100, maxMs: 3_600_000 };
-
-const parser = merge(
-  object("Options", {
-    machines: required(
-      "--machines",
-      file(),
-      "A file with the names and addresses of nodes, including this one",
-    ),
-    name: maybe("--name", name(), "The node's name in the file (default: ask in a terminal)"),
-    peers: maybe(
-      "--peers",
-      names(),
-      "Start by adding these nodes (default: ask in a terminal, otherwise none)",
-    ),
-    listen: maybe(
-      "--listen",
-      listenAddress(),
-      "The address to receive at, on UDP and TCP; port 0 means any free port (default: the " +
-        "node's address in the file)",
-    ),
-    advertise: maybe(
-      "--advertise",
-      listenAddress(),
-      "The address where others reach this node, if it is behind NAT or in a cloud; port 0 " +
-        "stands for the port of --listen (default: the address of --listen, or the one in the " +
-        "file if that is 0.0.0.0 or [::])",
-    ),
-    generate: maybe(
-      "--generate",
-      duration(GENERATE),
-      "Say a word at random times, this long apart on average, from " +
-        `${formatBounds(GENERATE)} (default: say nothing)`,
-    ),
-    words: maybe(
-      "--words",
-      file(),
-      "A file with the words to say, one per line (default: a built-in list of English words)",
-    ),
-  }),
-  object("How rumors spread", {
-    ...mongeringOptions,
-    k: defaulted(
-      "--k",
-      wholeNumber("K", K),
-      5,
-      "How long nodes keep spreading a rumor. With a larger K, fewer nodes are missed, but " +
-        `more is sent; from ${K.min} to ${K.max}`,
-    ),
-    fanout: defaulted(
-      "--fanout",
-      wholeNumber("N", FANOUT),
-      3,
-      `How many nodes to tell at a time, from ${FANOUT.min} to ${FANOUT.max}. More is faster, ` +
-        "but more of what is sent is already known",
-    ),
-    interval: defaulted(
-      "--interval",
-      duration(INTERVAL),
-      200,
-      `Time between two rounds of telling others, from ${formatBounds(INTERVAL)}. A new rumor ` +
-        "is passed on at once",
-    ),
-    antiEntropy: defaulted(
-      "--anti-entropy",
-      durationOrOff(ANTI_ENTROPY),
-      10_000,
-      "How often, on average, a node asks another one to compare all that they have heard, " +
-        `from ${formatBounds(ANTI_ENTROPY)}. With off, a node that a rumor missed never gets it`,
-    ),
-    link: linkOption("Emulate a bad network for outgoing datagrams"),
-  }),
-  secretOptions,
-  serviceOptions,
-  outputOptions,
-);
-
-/** The options of `mpcomm gossip`. */
-export type GossipOptions = InferValue<typeof parser>;
+import { parser, type GossipOptions } from "./gossip_command_options.ts";
 
 export const command: Command<GossipOptions> = {
   usage: ["gossip --machines FILE [OPTIONS]"],

@@ -14,7 +14,7 @@ import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { parseWholeNumber } from "../../core/cli/values/numbers.ts";
 import { isIP } from "../../core/host/resolve.ts";
 import { MAX_MEMBERS } from "../host/gossip_host.ts";
-import type { GossipOptions } from "./gossip_command.ts";
+import type { GossipOptions } from "./gossip_command_options.ts";
 
 /** A machines file, and the node's own name in it. */
 export interface GossipMachines {
@@ -63,9 +63,10 @@ export function refuseToAdd(
     throw new UsageError(`there is no ${quote(name)} in ${path}, only ${nameList(names)}`);
   }
   if (added.includes(name)) throw new UsageError(`${name} has already been added`);
-  const [own, its] = [self, name].map((one) =>
-    isIP(machines.find((machine) => machine.name === one)?.address.host ?? "")
-  );
+  const ipVersion = (node: string) =>
+isIP(machines.find((machine) => machine.name === node)?.address.host ?? "");
+const own = ipVersion(self);
+const its = ipVersion(name);
   if (own === its || own === 0 || its === 0) return;
   throw new UsageError(
     `${name} has an IPv${its} address, and ${self} an IPv${own} address: they can't reach ` +

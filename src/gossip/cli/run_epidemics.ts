@@ -6,7 +6,7 @@
 
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { formatNumberRange } from "../../core/cli/values/numbers.ts";
+import { formatNumberRange, type NumberRange } from "../../core/cli/values/numbers.ts";
 import { refuseUnwritableFile } from "../../report/cli/write_report.ts";
 import { formatTable } from "../../report/table.ts";
 import { grouped } from "../../report/model/event_words.ts";
@@ -20,8 +20,26 @@ import {
 } from "../simulator/demers_1987.ts";
 import { Epidemics } from "./epidemics.ts";
 import { reactionOf } from "./mongering_options.ts";
-import type { EpidemicRunOptions, GossipComparisonOptions } from "./simulate_gossip_command.ts";
+import type { EpidemicOptions } from "../simulator/epidemic.ts";
 import type { EpidemicRow, EpidemicTable, PaperFigure } from "../report/gossip_report.ts";
+
+interface CommonOptions {
+  readonly seed: number | undefined;
+  readonly report: string | undefined;
+}
+
+/** The options of `mpcomm simulate gossip` without `--against` and `--swarm`. */
+export interface EpidemicRunOptions extends CommonOptions, Pick<EpidemicOptions, "nodes" | "mode" | "stop" | "fanout"> {
+  readonly blind: boolean;
+  readonly k: NumberRange;
+  readonly trials: number;
+}
+
+/** The options of `mpcomm simulate gossip --against`. */
+export interface GossipComparisonOptions extends CommonOptions {
+  readonly against: string;
+  readonly trials: number | undefined;
+}
 
 /** Runs the trials for each k; returns the exit code. */
 export async function runEpidemics(
@@ -49,9 +67,9 @@ export async function runEpidemics(
     `A rumor among ${grouped(nodes)} nodes (${table.title})`,
     { nodes, tables: [table], summary: null },
     [
-      ...["--nodes", String(nodes), "--mode", mode, `--${reaction}`, "--stop", stop],
-      ...["--k", formatNumberRange(options.k), "--fanout", String(fanout)],
-      ...["--trials", String(trials)],
+      "--nodes", String(nodes), "--mode", mode, `--${reaction}`, "--stop", stop,
+      "--k", formatNumberRange(options.k), "--fanout", String(fanout),
+      "--trials", String(trials),
     ],
     [
       ["Nodes", grouped(nodes)],

@@ -14,7 +14,7 @@ import type { Door } from "../../core/host/door.ts";
 import { SYSTEM_CLOCK } from "../../core/host/links/link_clock.ts";
 import { Random } from "../../core/protocol/random.ts";
 import { GossipHost, type GossipHostOptions } from "../host/gossip_host.ts";
-import type { GossipOptions } from "./gossip_command.ts";
+import type { GossipOptions } from "./gossip_command_options.ts";
 import { type GossipPlace, loadGossipMachines, placeInGossip } from "./gossip_machines.ts";
 import { GOSSIP_METRICS } from "./gossip_metrics.ts";
 import { GossipOutput } from "./gossip_output.ts";

@@ -39,7 +39,8 @@ export class HeardRumors {
     const gaps = numbers.keys().filter((i) => i > 0 && numbers[i]! > numbers[i - 1]! + 1).toArray();
     if (gaps.length < this.#maxPieces) return;
     const oldest = gaps[0]!;
-    const [before, after] = [numbers[oldest - 1]!, numbers[oldest]!];
+    const before = numbers[oldest - 1]!;
+const after = numbers[oldest]!;
     const missed = Array.from({ length: after - before - 1 }, (_, i) => before + 1 + i);
     for (const seq of missed) this.#had.add(rumorKey({ ...rumor, seq }));
     numbers.splice(oldest, 0, ...missed);

@@ -145,8 +145,11 @@ export class MemberTable {
   }
 
   #swap(i: number, j: number): void {
-    const [a, b] = [this.#up[i]!, this.#up[j]!];
-    [this.#up[i], this.#up[j]] = [b, a];
-    [a.place, b.place] = [j, i];
+    const a = this.#up[i]!;
+const b = this.#up[j]!;
+    this.#up[i] = b;
+this.#up[j] = a;
+    a.place = j;
+b.place = i;
   }
 }

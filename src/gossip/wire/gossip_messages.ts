@@ -143,7 +143,9 @@ const pieces: Codec<DigestEntry["pieces"]> = {
     const numbers = array(positive, Infinity)(value, field);
     if (numbers.length === 0 || numbers.length % 2 !== 0) throw wrong(field, "pairs");
     return Array.from({ length: numbers.length / 2 }, (_, i) => {
-      const [before = -1, first, last] = [numbers[2 * i - 1], numbers[2 * i]!, numbers[2 * i + 1]!];
+      const before = numbers[2 * i - 1] ?? -1;
+const first = numbers[2 * i]!;
+const last = numbers[2 * i + 1]!;
       if (first <= before + 1 || last < first) throw wrong(field, "in ascending order");
       return [first, last] as const;
     });

@@ -49,7 +49,8 @@ function findLongRepair({ events, crashes, bounds: { repairMs } }: RingHistory):
 function findHaste({ nodes, events, bounds: { campaigns } }: RingHistory): Finding | null {
   if (campaigns === undefined) return null;
   const { processes, pauseMs } = campaigns;
-  let [epoch, made] = [0, 0];
+  let epoch = 0;
+let made = 0;
   for (const event of events) {
     if (event.event !== "arrived" || event.epoch <= epoch) continue;
     epoch = event.epoch;

@@ -64,7 +64,8 @@ export function checkExclusion({ events }: RingHistory): RingViolation | null {
 
 function overlap(first: Use, second: Use): RingViolation {
   const until = first.endAt === Infinity ? "the end" : formatTime(first.endAt);
-  const [fence, other] = [second, first].map(({ grant }) => formatFence(grant.fence));
+  const fence = formatFence(second.grant.fence);
+const other = formatFence(first.grant.fence);
   const witness =
     `node ${second.grant.node} got the lock at ${formatTime(second.grant.at)} with fencing ` +
     `number ${fence}, while node ${first.grant.node} used it until ${until} with ${other}`;

@@ -17,7 +17,7 @@ import type { RingEvent, RingNode } from "../host/ring_node.ts";
 import { openToStay } from "../host/ring_place.ts";
 import { asUsageError, listenOf, loadMachines, nextOf, placeOf } from "./machines_file.ts";
 import { RING_METRICS } from "./ring_metrics.ts";
-import type { TokenringOptions } from "./tokenring_command.ts";
+import type { TokenringOptions } from "./tokenring_options.ts";
 import { describeStatus, TokenringOutput } from "./tokenring_output.ts";
 import { TokenringSession } from "./tokenring_session.ts";
 import { hintIfAlone, warnIfExposed, warnIfHidden } from "../../core/cli/warnings.ts";

@@ -11,7 +11,7 @@ import { LockedRun, type LockedRunEnd } from "./locked_run.ts";
 import { asUsageError, listenOf, loadMachines, nextOf, placeOf } from "./machines_file.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import type { TokenringOptions } from "./tokenring_command.ts";
+import type { TokenringOptions } from "./tokenring_options.ts";
 import { printable } from "../../core/cli/quote.ts";
 import { enterRing } from "../host/ring_entry.ts";
 import type { TokenRingHostOptions } from "../host/ring_node.ts";

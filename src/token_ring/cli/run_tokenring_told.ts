@@ -16,7 +16,7 @@ import { addressOf, type RingNodeAddress } from "../host/ring_machines.ts";
 import type { RingCommand } from "../host/ring_lock.ts";
 import { listenOf, loadMachines, placeOf } from "./machines_file.ts";
 import { EXIT_BUSY, EXIT_TIMEOUT } from "./run_tokenring_lock.ts";
-import type { TokenringOptions } from "./tokenring_command.ts";
+import type { TokenringOptions } from "./tokenring_options.ts";
 import { describeMinority, TokenringOutput } from "./tokenring_output.ts";
 
 /** Gives the command, waits until it is done, and returns the exit code. */

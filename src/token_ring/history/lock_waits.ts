@@ -28,7 +28,9 @@ export function* lockWaits(events: readonly RingEvent[], since: Millis): Generat
   const waiting = new Map<number, { readonly asked: LockAsked; readonly before: Progress }>();
   const uses = new Set<number>();
   let usedSince = 0;
-  let [inUseMs, hops, grants] = [0, 0, 0];
+  let inUseMs = 0;
+let hops = 0;
+let grants = 0;
   const used = (now: Millis) => inUseMs + (uses.size > 0 ? now - usedSince : 0);
   for (const event of events) {
     switch (event.event) {

@@ -9,7 +9,8 @@ import type { ListWait, StoppedMachine } from "../protocol/list_change.ts";
 import type { MachineId, MachineList } from "../protocol/messages.ts";
 import type { ListHistory } from "../protocol/ring_options.ts";
 import { addressIn, linesOf, machineIdOf, nameIn, type RingMachine } from "./ring_machines.ts";
-import type { StoredLists, SwitchedFile } from "./ring_vote_file.ts";
+import type { SwitchedFile } from "./ring_vote_file.ts";
+import type { StoredLists } from "./vote_file_format.ts";
 
 /** The most machines that are named in a message. */
 const MAX_NAMED = 5;

@@ -26,8 +26,8 @@ import {
   type RingRequest,
   type RingTokensRequest,
 } from "../wire/ring_control_messages.ts";
-import type { Lockable, LockHandle, LockListener } from "./ring_lock.ts";
-import type { RingNode } from "./ring_node.ts";
+import type { Lockable, LockHandle, LockListener, RingUser } from "./ring_lock.ts";
+import type { TokenRingHost } from "./token_ring_host.ts";
 
 /** Messages are small. */
 export const MAX_CONTROL_FRAME_BYTES = 64 * 1024;
@@ -39,9 +39,15 @@ const FIRST_REQUEST_MS: Millis = 10_000;
  * If it hasn't, it opens another one when it needs it. */
 const TOKENS_MS: Millis = 10_000;
 
+/** The node that the control port serves. */
+export interface ControlledNode extends TokenRingHost {
+  readonly user: RingUser | null;
+  giveWay(isWanted: () => boolean): Promise<void>;
+}
+
 /** A node's port for other processes. */
 export class RingControl {
-  readonly #host: RingNode;
+  readonly #host: ControlledNode;
   readonly #leaseMs: Millis;
   readonly #server: TcpServer;
   readonly #sessions = new Set<RingControlSession>();
@@ -55,7 +61,7 @@ export class RingControl {
    * @param leaseMs The lease of a client that is silent for longer isn't extended.
    * @throws {Error} in one line that names it, if that isn't possible.
    */
-  static async listen(host: RingNode, leaseMs: Millis, door?: Door): Promise<RingControl> {
+  static async listen(host: ControlledNode, leaseMs: Millis, door?: Door): Promise<RingControl> {
     let control: RingControl | null = null;
     const server = await TcpServer.listen(
       host.address,
@@ -65,7 +71,7 @@ export class RingControl {
     return control = new RingControl(host, leaseMs, server);
   }
 
-  private constructor(host: RingNode, leaseMs: Millis, server: TcpServer) {
+  private constructor(host: ControlledNode, leaseMs: Millis, server: TcpServer) {
     this.#host = host;
     this.#leaseMs = leaseMs;
     this.#server = server;

@@ -15,28 +15,32 @@ const MAX_NAMED = 3;
 /** Says how a ring differs from ours, as in "its machines file also lists dan at 10.0.0.4:6001";
  * null if they are the same. */
 export function differencesOf(theirs: RingTerms, ours: RingTerms): string | null {
-  const [its, own] = [theirs, ours].map(({ machines }) =>
-    new Map(inCommonForm(machines).map(({ name, address }) => [name, formatAddress(address)]))
-  );
+  const its = addressesByName(theirs);
+const own = addressesByName(ours);
   const differences: string[] = [];
   if (theirs.leaseMs !== ours.leaseMs) {
-    const [its, own] = [theirs, ours].map(({ leaseMs }) => formatDuration(leaseMs));
+    const its = formatDuration(theirs.leaseMs);
+const own = formatDuration(ours.leaseMs);
     differences.push(`its --lease is ${its}, not ${own}`);
   }
-  for (const [name, address] of its!) {
-    const place = own!.get(name);
+  for (const [name, address] of its) {
+    const place = own.get(name);
     if (place === undefined) differences.push(`its machines file also lists ${name} at ${address}`);
     else if (place !== address) {
       differences.push(`its machines file has ${name} at ${address}, not ${place}`);
     }
   }
-  for (const name of own!.keys()) {
-    if (!its!.has(name)) differences.push(`its machines file doesn't list ${name}`);
+  for (const name of own.keys()) {
+    if (!its.has(name)) differences.push(`its machines file doesn't list ${name}`);
   }
-  if (its!.size < theirs.machines.length) {
+  if (its.size < theirs.machines.length) {
     differences.push("its machines file lists a machine twice");
   }
   if (differences.length === 0) return null;
   const more = differences.length - MAX_NAMED;
   return differences.slice(0, MAX_NAMED).join("; ") + (more > 0 ? `; and ${more} more` : "");
+}
+
+function addressesByName({ machines }: RingTerms): Map<string, string> {
+return new Map(inCommonForm(machines).map(({ name, address }) => [name, formatAddress(address)]));
 }

@@ -10,10 +10,7 @@ import { afterListChange } from "../protocol/list_change.ts";
 import { type ListState, MAX_EPOCH, MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/ring_lists.ts";
 import { addressIn, linesOf, nameIn, ringOf } from "./ring_machines.ts";
-import type { Contents, StoredLists, VoteFileOwner } from "./ring_vote_file.ts";
-
-/** How many earlier rings a file names. */
-export const MAX_EARLIER = 32;
+import { type Contents, MAX_EARLIER, type StoredLists, type VoteFileOwner } from "./vote_file_format.ts";
 
 /** How many lists are tried to find that of a file from an earlier version. That covers all additions
  * up to 11 machines, and those of one or two machines up to 45. */

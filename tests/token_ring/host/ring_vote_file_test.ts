@@ -4,9 +4,9 @@ import {
   defaultVotePath,
   RingVoteFile,
   VoteFileError,
-  type VoteFileOwner,
 } from "../../../src/token_ring/host/ring_vote_file.ts";
 import { identifyRing } from "../../../src/token_ring/host/ring_machines.ts";
+import type { VoteFileOwner } from "../../../src/token_ring/host/vote_file_format.ts";
 import { VoteFileLock } from "../../../src/token_ring/host/vote_file_lock.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";

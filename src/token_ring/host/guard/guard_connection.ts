@@ -10,11 +10,11 @@ import { makeSocketFolder } from "../../../core/host/files.ts";
 import {
   type EndedMessage,
   GuardChannel,
-  guardWords,
   type OrderMessage,
   type ReadyMessage,
   type ReportMessage,
-} from "./guard_channel.ts";
+} from "./guard_protocol.ts";
+import { guardWords } from "./guard_channel.ts";
 import { startCopy } from "../../../core/host/self_command.ts";
 
 const SOCKET_NAME = "guard";

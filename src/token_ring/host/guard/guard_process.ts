@@ -41,7 +41,7 @@ import {
   type OrderMessage,
   type ReportMessage,
   type StartMessage,
-} from "./guard_channel.ts";
+} from "./guard_protocol.ts";
 import { startProgram } from "../../../core/host/subprocess.ts";
 
 /** How long a process has to end when asked, unless the lease ends before. */

@@ -145,7 +145,8 @@ export class GuardedCommand {
     if (this.#isStarted) throw new Error("The command was started already");
     this.#isStarted = true;
     this.#setLease(remainingMs, countedFrom);
-    const [ended, begun] = [this.#ended, this.#begun];
+    const ended = this.#ended;
+const begun = this.#begun;
     this.#run(fence).then((end) => {
       if (this.#neverRan) this.#reset();
       begun.resolve(this.#isStarted);

@@ -1,0 +1,103 @@
+/**
+ * The command-line options of `mpcomm tokenring`.
+ *
+ * @module
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import { text } from "@optique/core/message";
+import { multiple } from "@optique/core/modifiers";
+import type { InferValue } from "@optique/core/parser";
+import { argument } from "@optique/core/primitives";
+import { MAX_LEASE_MS } from "../host/vote_file_format.ts";
+import { RING_COMMANDS } from "../host/ring_lock.ts";
+import {
+  defaulted,
+  maybe,
+  maybeArgument,
+  outputOptions,
+  required,
+  toggle,
+} from "../../core/cli/options.ts";
+import { secretOptions } from "../../core/cli/secret_option.ts";
+import { serviceOptions } from "../../core/cli/service.ts";
+import { duration } from "../../core/cli/values/quantities.ts";
+import { anyText } from "../../core/cli/values/value_parser.ts";
+import { listenAddress } from "../../core/cli/values/address.ts";
+import { name, names, word } from "../../core/cli/values/words.ts";
+import { file } from "../../core/cli/values/path.ts";
+
+export const parser = merge(
+  object("Arguments", {
+    action: maybeArgument(
+      word({ metavar: "ACTION", noun: "action", known: [...RING_COMMANDS, "status"] }),
+      "A command for the node that runs on this machine; lock -- COMMAND runs a program under the " +
+        "lock",
+    ),
+    command: multiple(
+      argument(anyText("COMMAND"), {
+        description: [text("With lock: the command and its arguments")],
+      }),
+    ),
+  }),
+  object("Options", {
+    machines: required("--machines", file(), "A file with the names and addresses of all nodes"),
+    name: maybe("--name", name(), "The node's name in the file (default: ask in a terminal)"),
+    next: maybe(
+      "--next",
+      name(),
+      "The node to pass the token to (default: ask in a terminal, otherwise the next one in " +
+        "the file)",
+    ),
+    listen: maybe(
+      "--listen",
+      listenAddress(),
+      "The UDP and TCP address to listen on, such as 0.0.0.0:6001 behind NAT or in a container. " +
+        "Give it to lock, status and the other actions too (default: the node's address in the file)",
+    ),
+    advertise: maybe(
+      "--advertise",
+      listenAddress(),
+      "The address where others reach this node, which must be its address in the file; port 0 " +
+        "stands for the port of --listen (default: the node's address in the file)",
+    ),
+    start: toggle(["--start"], "Start the ring: make the token if there is none yet"),
+    pace: defaulted(
+      "--pace",
+      duration({ minMs: 0, maxMs: 60_000 }),
+      1000,
+      "How long the token rests at each node while nobody is waiting for it",
+    ),
+    lease: defaulted(
+      "--lease",
+      duration({ minMs: 300, maxMs: MAX_LEASE_MS }),
+      1500,
+      "How long a lease lasts unless it is extended. A longer one tolerates longer pauses, " +
+        "but makes the others wait longer after the holder crashes",
+    ),
+    state: maybe(
+      "--state",
+      file(),
+      "The file that stores the node's last vote (default: below $XDG_STATE_HOME or " +
+        "~/.local/state)",
+    ),
+    dead: maybe(
+      "--dead",
+      names(),
+      "After a change of the machines file: don't wait for these machines, which the file no " +
+        "longer lists at the same address. If they still run, two nodes can have the lock",
+    ),
+    try: toggle(["--try"], "With lock: don't wait if somebody else has the lock"),
+    timeout: maybe(
+      "--timeout",
+      duration({ minMs: 1, maxMs: 86_400_000 }),
+      "With lock: how long to wait for the lock (default: forever)",
+    ),
+  }),
+  secretOptions,
+  serviceOptions,
+  outputOptions,
+);
+
+export type TokenringOptions = InferValue<typeof parser>;
+
