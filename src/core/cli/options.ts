@@ -8,34 +8,57 @@
 import { object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
+import type { Parser, ParserContext } from "@optique/core/parser";
 import { argument, option } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import { quote } from "./quote.ts";
 
-/** An option that must be given. */
-export function required<T>(name: OptionName, value: ValueParser<"sync", T>, description: string) {
-  return option(name, value, {
-    description: [text(description)],
-    errors: { missing: [text(`${name} is missing`)] },
-  });
+/** The name of an option that has been renamed. See {@linkcode renamed}. */
+export interface RenamedOption {
+  readonly name: OptionName;
+  readonly aliases: readonly OptionName[];
 }
 
-/** An option whose value is undefined if it isn't given; the description says what happens then. */
-export function maybe<T>(name: OptionName, value: ValueParser<"sync", T>, description: string) {
-  return optional(option(name, value, { description: [text(description)] }));
+/** The name under which an option is declared. */
+export type DeclaredName = OptionName | RenamedOption;
+
+/**
+ * Names an option that earlier releases knew by other names. The aliases stay accepted, but the help,
+ * the man page and completions show only `name`.
+ */
+export function renamed(name: OptionName, ...aliases: OptionName[]): RenamedOption {
+  return { name, aliases };
 }
 
-/** An option with a default, which the help shows, or `shown` in its place. */
+/** Declares a mandatory option. */
+export function required<T>(
+  declared: DeclaredName,
+  value: ValueParser<"sync", T>,
+  description: string,
+) {
+  return withAliases(declared, (name) =>
+    option(name, value, {
+      description: [text(description)],
+      errors: { missing: [text(`${name} is missing`)] },
+    }));
+}
+
+/** Declares an option without a default. The description should explain what happens if it is omitted. */
+export function maybe<T>(name: DeclaredName, value: ValueParser<"sync", T>, description: string) {
+  return optional(valueOption(name, value, description));
+}
+
+/** Declares an option with a default. The help shows the default, or `shown` instead. */
 export function defaulted<T>(
-  name: OptionName,
+  name: DeclaredName,
   value: ValueParser<"sync", T>,
   fallback: NoInfer<T>,
   description: string,
   shown = value.format(fallback),
 ) {
   return withDefault<"sync", T, unknown, T>(
-    option(name, value, { description: [text(description)] }),
+    valueOption(name, value, description),
     () => fallback,
     { message: [text(shown)] },
   );
@@ -67,12 +90,46 @@ export interface OutputOptions {
   readonly noColor: boolean;
 }
 
-/** An option without a value: true if it is given. */
-export function toggle(names: readonly [OptionName, ...OptionName[]], description: string) {
-  return option(...names, {
-    description: [text(description)],
-    errors: {
-      unexpectedValue: (value) => [text(`${names.at(-1)} takes no value, got ${quote(value)}`)],
+/** Declares a Boolean flag. The help shows all names in a list. */
+export function toggle(
+  declared: readonly [OptionName, ...OptionName[]] | RenamedOption,
+  description: string,
+) {
+  const flag = (...names: [OptionName, ...OptionName[]]) =>
+    option(...names, {
+      description: [text(description)],
+      errors: {
+        unexpectedValue: (value) => [text(`${names.at(-1)} takes no value, got ${quote(value)}`)],
+      },
+    });
+  return "aliases" in declared ? withAliases(declared, flag) : flag(...declared);
+}
+
+function valueOption<T>(
+  declared: DeclaredName,
+  value: ValueParser<"sync", T>,
+  description: string,
+) {
+  return withAliases(declared, (name) => option(name, value, { description: [text(description)] }));
+}
+
+/** Creates an option's parser and makes it accept the aliases. Optique's own aliases can't be hidden
+ * from the help, so an alias is replaced with the standard name just before parsing. */
+function withAliases<T, State>(
+  declared: DeclaredName,
+  create: (name: OptionName) => Parser<"sync", T, State>,
+): Parser<"sync", T, State> {
+  if (typeof declared === "string") return create(declared);
+  const { name, aliases } = declared;
+  const parser = create(name);
+  const parse = parser.parse.bind(parser);
+  return Object.assign(parser, {
+    leadingNames: new Set([name, ...aliases]),
+    parse(context: ParserContext<State>) {
+      const [arg = "", ...rest] = context.buffer;
+      const alias = aliases.find((alias) => arg === alias || arg.startsWith(`${alias}=`));
+      if (alias === undefined) return parse(context);
+      return parse({ ...context, buffer: [name + arg.slice(alias.length), ...rest] });
     },
   });
 }

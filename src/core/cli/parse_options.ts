@@ -7,6 +7,7 @@
 import type { Message, MessageTerm } from "@optique/core/message";
 import { parse } from "@optique/core/parser";
 import { findSimilar } from "@optique/core/suggestion";
+import { extractOptionNames } from "@optique/core/usage";
 import type { Command } from "./command.ts";
 import type { OutputOptions } from "./options.ts";
 import { oneLine, quote } from "./quote.ts";
@@ -25,7 +26,7 @@ export function parseOptions<Options extends OutputOptions>(
 ): Options {
   const result = parse(command.parser, args);
   if (!result.success) {
-    const known = [...command.parser.leadingNames, ...subcommands];
+    const known = [...documentedNames(command), ...subcommands];
     throw new UsageError(describe(result.error, known, command.foreignOptions ?? {}));
   }
   command.check?.(result.value, args);
@@ -36,6 +37,12 @@ export function parseOptions<Options extends OutputOptions>(
 export function didYouMean(word: string, known: Iterable<string>): string {
   const [similar] = findSimilar(word, known, { maxDistance: 2 });
   return similar === undefined ? "" : ` (did you mean ${quote(similar)}?)`;
+}
+
+/** Returns the names to suggest for a typo, which excludes the aliases of renamed options. */
+function documentedNames({ parser }: Pick<Command, "parser">): string[] {
+  const options = extractOptionNames(parser.usage, true);
+  return [...parser.leadingNames].filter((name) => !name.startsWith("-") || options.has(name));
 }
 
 type Foreign = NonNullable<Command["foreignOptions"]>;

@@ -4,6 +4,8 @@
  * @module
  */
 
+import { fnv1a } from "../../protocol/fnv.ts";
+
 import { styleText } from "node:util";
 
 /** Colors readable on light and dark backgrounds: all but black, white and gray. */
@@ -11,9 +13,6 @@ const COLORS = [
   ...["red", "green", "yellow", "blue", "magenta", "cyan"] as const,
   ...["redBright", "greenBright", "blueBright", "magentaBright", "cyanBright"] as const,
 ];
-
-const FNV_PRIME = 0x01000193;
-const FNV_OFFSET = 0x811c9dc5;
 
 /** A group's colors: if two names share one, the later name gets the next free color. */
 export class NameColors {
@@ -40,8 +39,7 @@ export class NameColors {
 /** FNV-1a over code points, finished so that names that differ in their last letter only spread
  * over all colors. */
 function hash(name: string): number {
-  let sum = FNV_OFFSET;
-  for (const character of name) sum = Math.imul(sum ^ character.codePointAt(0)!, FNV_PRIME);
+  let sum = fnv1a(Array.from(name, (character) => character.codePointAt(0)!));
   sum = Math.imul(sum ^ (sum >>> 15), 0x2c1b3c6d);
   return (sum ^ (sum >>> 13)) >>> 0;
 }

@@ -1,0 +1,64 @@
+/**
+ * Exponential backoff, without jitter.
+ *
+ * @module
+ */
+
+import type { Millis } from "./process.ts";
+
+/** Delays between retries: they start at `initialMs` and double up to `maxMs`. */
+export class Backoff {
+  readonly #initialMs: Millis;
+  readonly #maxMs: Millis;
+  #delayMs: Millis;
+
+  constructor(initialMs: Millis, maxMs: Millis) {
+    this.#initialMs = initialMs;
+    this.#maxMs = maxMs;
+    this.#delayMs = initialMs;
+  }
+
+  /** The delay that {@linkcode next} will return. */
+  get delayMs(): Millis {
+    return this.#delayMs;
+  }
+
+  /** Returns the current delay and doubles the following one. */
+  next(): Millis {
+    const delayMs = this.#delayMs;
+    this.#delayMs = Math.min(2 * delayMs, this.#maxMs);
+    return delayMs;
+  }
+
+  reset(): void {
+    this.#delayMs = this.#initialMs;
+  }
+}
+
+/** A polled timer that is due immediately, and then after each delay of a {@linkcode Backoff}. */
+export class RetryTimer {
+  readonly #backoff: Backoff;
+  #at: Millis = -Infinity;
+
+  constructor(initialMs: Millis, maxMs: Millis) {
+    this.#backoff = new Backoff(initialMs, maxMs);
+  }
+
+  /** When the timer is due; -Infinity means immediately. */
+  get at(): Millis {
+    return this.#at;
+  }
+
+  /** Returns whether the timer is due, and if so schedules the next retry. */
+  due(now: Millis): boolean {
+    if (now < this.#at) return false;
+    this.#at = now + this.#backoff.next();
+    return true;
+  }
+
+  /** Makes the timer due immediately and resets its delay. */
+  restart(): void {
+    this.#at = -Infinity;
+    this.#backoff.reset();
+  }
+}

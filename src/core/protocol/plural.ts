@@ -1,0 +1,15 @@
+/**
+ * Counts in English messages.
+ *
+ * @module
+ */
+
+/** Formats an integer with thousands separators, such as `12,345`, whatever the locale. */
+export function formatInteger(value: number): string {
+  return String(value).replace(/\B(?=(\d{3})+$)/g, ",");
+}
+
+/** Formats a count with its noun, such as `1 round` or `1,200 rounds`. */
+export function plural(count: number, singular: string, pluralForm = `${singular}s`): string {
+  return `${formatInteger(count)} ${count === 1 ? singular : pluralForm}`;
+}
