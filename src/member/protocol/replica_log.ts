@@ -267,7 +267,7 @@ export class ReplicaLog {
 
   /** Copying a long log needs twice its memory, so that is done rarely. Unused pages cost nothing. */
   #grow(neededBytes: number): void {
-    const { length } = this.#bytes;
+    const length = this.#bytes.length;
     const larger = new Uint8Array(
       Math.max(neededBytes, (length < LONG_BYTES ? 2 : 10) * length, 4096),
     );

@@ -49,7 +49,9 @@ const head: Check<Head> = record<Head>({
 export const stateCodec: StateCodec = {
   encode({ snapshot, from: { position, digest, senders }, log, names }) {
     const encoded = encodeValue({
-      ...{ position, digest, senders },
+      position,
+      digest,
+      senders,
       names: Array.from(names, ([id, name]) => ({ id, name })),
       snapshot: snapshot && { isJson: snapshot.isJson, bytes: snapshot.content.length },
       isKept: log !== null,

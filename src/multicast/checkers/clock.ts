@@ -57,7 +57,8 @@ function findStandstill(log: DeliveryLog): Verdict | null {
 
 function describeStandstill(log: DeliveryLog, before: number, after: number): Verdict {
   const { kind, time } = log.columns;
-  const [first, second] = [nameEvent(log, before), nameEvent(log, after)];
+  const first = nameEvent(log, before);
+  const second = nameEvent(log, after);
   return violated(
     "clock",
     `process ${log.process} ${VERBS[kind[before]!]} ${first} at time ${time[before]}, ` +

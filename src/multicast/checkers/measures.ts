@@ -69,7 +69,8 @@ function countRoundsOutOfOrder(logs: readonly DeliveryLog[], rounds: number): nu
   const [reference, ...others] = logs;
   if (reference === undefined) return 0;
   const differs = new Uint8Array(rounds);
-  let [shortest, longest] = [reference.messages.length, reference.messages.length];
+  let shortest = reference.messages.length;
+  let longest = reference.messages.length;
   for (const { messages } of others) {
     const common = Math.min(messages.length, reference.messages.length);
     for (let i = 0; i < common; i++) {
@@ -90,7 +91,9 @@ function countLost(
   const deliveredByWhole = index.countDeliveries(whole);
   const open = whole.filter(({ complete }) => !complete);
   const deliveredByOpen = index.countDeliveries(open);
-  let [messages, lost, pending] = [0, 0, 0];
+  let messages = 0;
+  let lost = 0;
+  let pending = 0;
   for (let m = 0; m < index.size; m++) {
     // If its sender's journal can't tell, a delivery proves that it was multicast.
     const wasMulticast = index.multicastEvents[m]! >= 0 ||

@@ -20,7 +20,8 @@ export function checkPrefix(index: MessageIndex): Verdict {
   for (const log of index.logs) {
     const position = findDifference(log, longest);
     if (position < 0) continue;
-    const [here, there] = [sight(log, position, index), sight(longest, position, index)];
+    const here = sight(log, position, index);
+    const there = sight(longest, position, index);
     if (!log.damaged && !longest.damaged) {
       return violated(
         "prefix",

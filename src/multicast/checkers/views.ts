@@ -46,7 +46,8 @@ function findStranger({ all }: GroupViews): Verdict | null {
 function findBackwards({ run }: MessageIndex): Verdict | null {
   for (const [process, { views }] of run.journals) {
     for (let i = 1; i < views.length; i++) {
-      const [last, next] = [views[i - 1]!.number, views[i]!.number];
+      const last = views[i - 1]!.number;
+      const next = views[i]!.number;
       if (next > last) continue;
       const sentence = `process ${process} began view ${next} after view ${last}`;
       return violatedBy("views", sentence, [process]);
@@ -76,7 +77,7 @@ function findMinority(views: GroupViews): Verdict | null {
   for (const view of views.all) {
     const before = views.find(view.number - 1);
     if (before === undefined) continue;
-    const { members: { length: size } } = before;
+    const size = before.members.length;
     const members = new Set(view.members);
     const staying = before.members.filter((p) => members.has(p) && !view.left.has(p));
     if (2 * staying.length > size || !isTold(view, staying)) continue;

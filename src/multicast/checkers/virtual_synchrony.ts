@@ -149,7 +149,8 @@ class Synchrony {
     if (!stay.isLeftBehind || teller === undefined || !this.#index.isUniform) return null;
     const place = messages.findIndex((m, i) => m !== teller.messages[i]);
     if (place === -1) return null;
-    const [m, expected] = [messages[place]!, teller.messages[place]];
+    const m = messages[place]!;
+    const expected = teller.messages[place];
     const instead = expected === undefined ? "nothing more" : this.#index.nameOf(expected);
     const sentence = `process ${log.process}, which was left behind in view ${stay.number}, ` +
       `delivered ${this.#index.nameOf(m)} where process ${teller.log.process} delivered ${instead}`;

@@ -65,7 +65,7 @@ export const MAX_POSITIONS = 32;
 /** Whether a segment of this kind may have this payload in a group of `size` processes. */
 export function fitsKind(kind: number, payload: Uint8Array, size: number): boolean {
   if (kind < SegmentKind.stop) return true;
-  const { length } = payload;
+  const length = payload.length;
   if (kind === SegmentKind.stop) return length === 4;
   if (length === 0 || length > MAX_POSITIONS * POSITION_BYTES) return false;
   if (length % POSITION_BYTES !== 0) return false;

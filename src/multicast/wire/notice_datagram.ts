@@ -38,7 +38,9 @@ export function decodeNotice(datagram: Uint8Array): Notice | null {
   const [, about, run, from, value] = FORM.exec(new TextDecoder().decode(datagram)) ?? [];
   if (run === undefined) return null;
   return {
-    ...{ run: parseInt(run, 16), from: Number(from), value: Number(value) },
+    run: parseInt(run, 16),
+    from: Number(from),
+    value: Number(value),
     about: about === "lost" ? about : "pace",
   };
 }

@@ -53,7 +53,9 @@ export class ParityMaker {
   parities(number: number, index: number): readonly Parity[] {
     if (this.#made?.row !== number || this.#made.index !== index) {
       const parities = (this.#rows.get(number) ?? []).map(({ firstSeq, counts, parts }) => ({
-        ...{ firstSeq, counts, index },
+        firstSeq,
+        counts,
+        index,
         bytes: parityOf(parts, index),
       }));
       this.#made = { row: number, index, parities };

@@ -31,8 +31,10 @@ export function findCounterConflict(history: Steps): Conflict | null {
   for (const look of looks) {
     const sum = values.amountOf(sumIn(look));
     // An addition that was answered with its sum counts in that.
-    const [more, less] = [Math.max(look.amount, 0), Math.min(look.amount, 0)];
-    const [sure, maybe] = [ended.before(look.start), begun.until(look.end)];
+    const more = Math.max(look.amount, 0);
+    const less = Math.min(look.amount, 0);
+    const sure = ended.before(look.start);
+    const maybe = begun.until(look.end);
     const least = sure.more + more + maybe.less;
     const most = maybe.more + sure.less + less;
     if (sum >= least && sum <= most) continue;
@@ -107,7 +109,8 @@ function findFall(looks: readonly Step[], { values }: Steps): Conflict | null {
     const same = bySum.get(look.b);
     bySum.set(look.b, look);
     if (same === undefined) continue;
-    const [one, other] = [same.operation, look.operation];
+    const one = same.operation;
+    const other = look.operation;
     return {
       sentence: `${did(one)} ${period(one)}, and ${did(other)} ${
         period(other)
@@ -126,7 +129,8 @@ class Sums {
   constructor(adds: readonly Step[], timeOf: (step: Step) => number) {
     const sorted = [...adds].sort((one, other) => timeOf(one) - timeOf(other));
     this.#times = sorted.map(timeOf);
-    let [more, less] = [0, 0];
+    let more = 0;
+    let less = 0;
     for (const { amount } of sorted) {
       if (amount > 0) more += amount;
       else less += amount;

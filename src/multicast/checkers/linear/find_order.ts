@@ -187,7 +187,10 @@ class Search {
   /** Takes all steps that only find the present value, and collects those that may be next. Returns
    * whether the rest can still be put in order, as far as that is easily seen. */
   #settle(): boolean {
-    const [value, next, starts, ends] = [this.#value, this.#next, this.#starts, this.#ends];
+    const value = this.#value;
+    const next = this.#next;
+    const starts = this.#starts;
+    const ends = this.#ends;
     this.#candidates.length = 0;
     this.#round++;
     /** When the first of those that are left ended. Later ones start after it, so they end after it. */
@@ -195,7 +198,8 @@ class Search {
     let looked = 0;
     for (let at = next[0]!; at !== 0 && starts[at]! <= firstEnd; at = next[at]!) {
       looked++;
-      const [kind, a] = [this.#kinds[at]!, this.#as[at]!];
+      const kind = this.#kinds[at]!;
+      const a = this.#as[at]!;
       if (kind === READ ? a === value : kind === MISS && a !== value) {
         this.#remove(at);
         continue;
@@ -245,7 +249,8 @@ class Search {
     if (options.length < 2) return options;
     this.#effort.left -= SORTED * options.length;
     return options.sort((one, other) => {
-      const [end, otherEnd] = [this.#endOf(one), this.#endOf(other)];
+      const end = this.#endOf(one);
+      const otherEnd = this.#endOf(other);
       return end === otherEnd ? 0 : end - otherEnd; // Infinity less itself is no number.
     });
   }
@@ -303,7 +308,8 @@ class Search {
   }
 
   #remove(at: number): void {
-    const [next, previous] = [this.#next[at]!, this.#previous[at]!];
+    const next = this.#next[at]!;
+    const previous = this.#previous[at]!;
     this.#next[previous] = next;
     this.#previous[next] = previous;
     this.#left--;

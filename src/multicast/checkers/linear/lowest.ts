@@ -7,7 +7,8 @@
 /** The lowest number from 0 for which something is true, if it is so for all above that one; `limit` if
  * there is none below it. */
 export function lowest(limit: number, isTrue: (number: number) => boolean): number {
-  let [low, high] = [0, limit];
+  let low = 0;
+  let high = limit;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (isTrue(middle)) high = middle;

@@ -34,7 +34,8 @@ export function period({ start, end }: Operation): string {
 /** What a client did, without the time: "c2 read x = 1". */
 export function did(operation: Operation): string {
   const { client, op, key, value = null, old = null, result, end } = operation;
-  const [who, where] = [show(client), show(key)];
+  const who = show(client);
+  const where = show(key);
   const isAnswered = end < Infinity;
   switch (op) {
     case "get":

@@ -82,7 +82,8 @@ class Others {
     this.#second = new Array(steps.length + 1).fill(null);
     for (let i = steps.length - 1; i >= 0; i--) {
       const step = steps[i]!;
-      let [first, second] = [this.#first[i + 1]!, this.#second[i + 1]!];
+      let first = this.#first[i + 1]!;
+      let second = this.#second[i + 1]!;
       if (shownBy(step) !== ANY) {
         if (first === null || step.end < first.end) {
           if (first !== null && shownBy(first) !== shownBy(step)) second = first;

@@ -91,7 +91,8 @@ const WHOLE = /^-?(0|[1-9]\d{0,15})$/;
 
 /** The steps of the operations on one key. */
 export function stepsOf(operations: readonly Operation[]): Steps {
-  let [hasAdds, isRegister] = [false, false];
+  let hasAdds = false;
+  let isRegister = false;
   for (const { op } of operations) {
     if (op === "add") hasAdds = true;
     else if (op !== "get") isRegister = true;
@@ -121,11 +122,15 @@ export function stepsOf(operations: readonly Operation[]): Steps {
 function stepOf(operation: Operation, numberOf: (value: unknown) => number): Step | null {
   const { op, start, end } = operation;
   const isAnswered = end < Infinity;
-  let [kind, a, b, amount]: [Step["kind"], number, number, number] = [PUT, ANY, ANY, 0];
+  let kind: Step["kind"] = PUT;
+  let a = ANY;
+  let b = ANY;
+  let amount = 0;
   switch (op) {
     case "get":
       if (!isAnswered) return null;
-      [kind, a] = [READ, numberOf(operation.value)];
+      kind = READ;
+      a = numberOf(operation.value);
       break;
     case "put":
       b = numberOf(operation.value);
@@ -135,7 +140,8 @@ function stepOf(operation: Operation, numberOf: (value: unknown) => number): Ste
       break;
     case "add": {
       const { value, result } = operation;
-      [kind, amount] = [ADD, Number(value)];
+      kind = ADD;
+      amount = Number(value);
       if (isAnswered && result !== undefined && result !== null) b = numberOf(result);
       break;
     }
@@ -145,11 +151,13 @@ function stepOf(operation: Operation, numberOf: (value: unknown) => number): Ste
         kind = MISS;
         break;
       }
-      [kind, b] = [SWAP, numberOf(operation.value)];
+      kind = SWAP;
+      b = numberOf(operation.value);
       if (a !== b) break;
       // To replace a value by itself is to find it.
       if (!isAnswered) return null;
-      [kind, b] = [READ, ANY];
+      kind = READ;
+      b = ANY;
   }
   return { operation, kind, a, b, amount, start, end };
 }

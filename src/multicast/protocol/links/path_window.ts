@@ -473,7 +473,9 @@ export class PathWindow {
   }
 
   #noteLoss(): void {
-    const [windowBytes, cubic, lostBytes] = [this.#windowBytes, this.#cubic, this.#lostBytes];
+    const windowBytes = this.#windowBytes;
+    const cubic = this.#cubic;
+    const lostBytes = this.#lostBytes;
     this.#beforeLoss = { windowBytes, cubic, lostBytes };
   }
 

@@ -76,7 +76,8 @@ export class LossReport {
    *
    * @param roundTripMs The shortest round trip to q. */
   tick(q: ProcessId, roundTripMs: Millis, now: Millis): void {
-    const [lost, came] = [this.#lost[q]! + this.#doubted[q]!, this.#came[q]!];
+    const lost = this.#lost[q]! + this.#doubted[q]!;
+    const came = this.#came[q]!;
     if (!this.#isOpen(q) || this.#isNew[q] === 0 || now < this.#toldAt[q]! + TELL_EVERY_MS) return;
     this.#toldAt[q] = now;
     this.#isNew[q] = 0;

@@ -63,14 +63,18 @@ export class SegmentBuffer {
     if (capacity > this.#maxCapacity) {
       throw new RangeError(`Segment ${seq} is beyond the window of ${this.#maxCapacity}`);
     }
-    const [seqs, times, kinds, payloads] = [this.#seqs, this.#times, this.#kinds, this.#payloads];
+    const seqs = this.#seqs;
+    const times = this.#times;
+    const kinds = this.#kinds;
+    const payloads = this.#payloads;
     this.#mask = capacity - 1;
     this.#seqs = new Float64Array(capacity);
     this.#times = new Float64Array(capacity);
     this.#kinds = new Uint8Array(capacity);
     this.#payloads = new Array(capacity).fill(undefined);
     for (let s = first; s <= first + oldMask; s++) {
-      const [from, to] = [s & oldMask, s & this.#mask];
+      const from = s & oldMask;
+      const to = s & this.#mask;
       this.#seqs[to] = seqs[from]!;
       this.#times[to] = times[from]!;
       this.#kinds[to] = kinds[from]!;

@@ -5,13 +5,9 @@
  */
 
 import type { Knowledge } from "../knowledge.ts";
-import type { Order, ProcessId } from "../../../core/protocol/process.ts";
+import type { ProcessId } from "../../../core/protocol/process.ts";
 import type { SegmentHandler } from "../links/incoming_stream.ts";
 import type { ReliableMulticast } from "../links/reliable_multicast.ts";
-import { CausalOrdering } from "./causal.ts";
-import { FifoOrdering } from "./fifo.ts";
-import { LamportOrdering } from "./lamport.ts";
-import { SequencerOrdering } from "./sequencer.ts";
 
 /** Takes segments in the order in which the application gets them. */
 export interface SegmentSink {
@@ -58,19 +54,4 @@ export interface Ordering extends SegmentHandler {
   conclude(cut: readonly number[]): void;
   /** Adds to `to` the processes that hold up the head of the hold-back queue. */
   collectAwaited(to: ProcessId[]): void;
-}
-
-/** Makes one process's part of an order. */
-export function makeOrdering(order: Order, context: OrderingContext): Ordering {
-  switch (order) {
-    case "none": // Only its stop markers are reliable.
-    case "fifo":
-      return new FifoOrdering(context);
-    case "causal":
-      return new CausalOrdering(context);
-    case "lamport":
-      return new LamportOrdering(context);
-    case "sequencer":
-      return new SequencerOrdering(context);
-  }
 }

@@ -31,8 +31,14 @@ export interface GroupFigures extends GroupCounts {
 
 /** A process that has done nothing, and is in no group. */
 export const NO_FIGURES: GroupFigures = {
-  ...{ multicast: 0, delivered: 0, resent: 0 },
-  ...{ view: 0, members: 0, isCutOff: false, waiting: 0, paths: [] },
+  multicast: 0,
+  delivered: 0,
+  resent: 0,
+  view: 0,
+  members: 0,
+  isCutOff: false,
+  waiting: 0,
+  paths: [],
 };
 
 /** The figures of a group, with what the process had done before, in others. */

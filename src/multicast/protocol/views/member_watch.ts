@@ -83,7 +83,7 @@ export class MemberWatch {
     tell: (to: ProcessId, news: ViewNews) => void,
     now: Millis,
   ) {
-    const { length: size } = firstMs;
+    const size = firstMs.length;
     this.#self = self;
     this.#patienceMs = patienceMs;
     this.#tell = tell;

@@ -4,16 +4,30 @@
  * @module
  */
 
-import type { Millis } from "../../../core/protocol/process.ts";
-import { hasSameAddress, hasTakenPort, isSame, type Member, positionOf } from "./view.ts";
+import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
+import {
+  hasSameAddress,
+  hasTakenPort,
+  isSame,
+  type Member,
+  positionOf,
+  type View,
+} from "./view.ts";
 import { isForwarded, type ViewNews } from "./view_messages.ts";
-import type { ViewProcess } from "./view_process.ts";
 
 /** Whoever hasn't asked for this long has given up, or can't be reached. They ask twice a second. */
 const FRESH_MS: Millis = 1500;
 
 /** The most that may ask at the same time. */
 const MAX_ASKING = 1000;
+
+/** The part of a `ViewProcess` that receives evidence about its members. */
+interface CurrentView {
+  readonly view: View;
+  end(p: ProcessId): void;
+  suspect(p: ProcessId): void;
+  look(): void;
+}
 
 interface Newcomer {
   readonly member: Member;
@@ -34,7 +48,7 @@ export class Newcomers {
   receive(
     from: Member,
     heard: readonly number[],
-    current: ViewProcess | null,
+    current: CurrentView | null,
     now: Millis,
   ): ViewNews | null {
     const members = current?.view.members ?? [];
@@ -75,20 +89,20 @@ export class Newcomers {
   }
 
   /** The process of this member seems to have crashed. */
-  suspect({ id }: Member, current: ViewProcess | null): void {
+  suspect({ id }: Member, current: CurrentView | null): void {
     this.#suspected.add(id);
     const p = current?.view.members.findIndex((member) => member.id === id) ?? -1;
     if (p !== -1) current!.suspect(p);
   }
 
   /** The process of this member is proven dead. */
-  end({ id }: Member, current: ViewProcess | null): void {
+  end({ id }: Member, current: CurrentView | null): void {
     this.#ended.add(id);
     if (current !== null) this.#tellEnded(current);
   }
 
   /** A view begins: its members are inside now. */
-  admit(current: ViewProcess): void {
+  admit(current: CurrentView): void {
     for (const { id } of current.view.members) this.#asking.delete(id);
     // It may have been decided before it was known that some have ended.
     this.#tellEnded(current);
@@ -98,7 +112,7 @@ export class Newcomers {
     this.#suspected.clear(); // A false suspicion must not end every later view.
   }
 
-  #tellEnded(current: ViewProcess): void {
+  #tellEnded(current: CurrentView): void {
     for (const [p, { id }] of current.view.members.entries()) {
       if (this.#ended.has(id)) current.end(p);
     }

@@ -288,7 +288,7 @@ export class Succession {
   protected hasQuorum(present: { has(p: ProcessId): boolean }): boolean {
     const dead = this.#members().filter((p) => this.#absences.isDead(p));
     const living = this.#members().filter((p) => present.has(p) && !this.#absences.hasEnded(p));
-    const { length: size } = this.#view.members;
+    const size = this.#view.members.length;
     return isQuorum(size, living.length, dead.length, () => this.#context.mayGoOn(living));
   }
 

@@ -163,8 +163,15 @@ export class ViewProcess implements GroupOutbox {
     this.#frames = outbox.open(runOf(view), view.members, self);
     this.process = parts.makeProcess(
       {
-        ...{ self, size, order, limits, fragmentBytes: fragmentBytes(size), time },
-        ...{ datagramBytes, largerDatagrams, isLocal },
+        self,
+        size,
+        order,
+        limits,
+        fragmentBytes: fragmentBytes(size),
+        time,
+        datagramBytes,
+        largerDatagrams,
+        isLocal,
         isLasting: patienceMs < Infinity && size > 1,
       },
       this,

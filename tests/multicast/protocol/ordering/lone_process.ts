@@ -8,10 +8,10 @@
 import assert from "node:assert/strict";
 import { MAX_POSITIONS, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
 import { Knowledge } from "../../../../src/multicast/protocol/knowledge.ts";
-import {
-  makeOrdering,
-  type Ordering,
-  type SegmentSink,
+import { makeOrdering } from "../../../../src/multicast/protocol/ordering/make_ordering.ts";
+import type {
+  Ordering,
+  SegmentSink,
 } from "../../../../src/multicast/protocol/ordering/ordering.ts";
 import {
   positionCount,

@@ -1,0 +1,26 @@
+/**
+ * Maps the name of a delivery order to its implementation.
+ *
+ * @module
+ */
+
+import type { Order } from "../../../core/protocol/process.ts";
+import { CausalOrdering } from "./causal.ts";
+import { FifoOrdering } from "./fifo.ts";
+import { LamportOrdering } from "./lamport.ts";
+import type { Ordering, OrderingContext } from "./ordering.ts";
+import { SequencerOrdering } from "./sequencer.ts";
+
+export function makeOrdering(order: Order, context: OrderingContext): Ordering {
+  switch (order) {
+    case "none": // Only its stop markers are reliable.
+    case "fifo":
+      return new FifoOrdering(context);
+    case "causal":
+      return new CausalOrdering(context);
+    case "lamport":
+      return new LamportOrdering(context);
+    case "sequencer":
+      return new SequencerOrdering(context);
+  }
+}
