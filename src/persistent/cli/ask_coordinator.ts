@@ -4,15 +4,24 @@
  * @module
  */
 
-import { openDoor } from "../../core/cli/secret_option.ts";
+import { openDoor, type SecretOptions} from "../../core/cli/secret_option.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { Door } from "../../core/host/door.ts";
 import type { Coordinators } from "../host/coordinator_choice.ts";
 import { CoordinatorClient, newRequestId } from "../host/coordinator_client.ts";
 import type { MemberId } from "../protocol/messages.ts";
-import type { CoordinatorStatusOptions } from "./coordinator_status_command.ts";
 import { reportStatus } from "./coordinator_story.ts";
 import { watchStatus } from "./watch_status.ts";
+import type { OutputOptions } from "../../core/cli/options.ts";
+import type { Address } from "../../core/protocol/address.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+
+/** The options of `mpcomm coordinator status`. */
+export interface CoordinatorStatusOptions extends SecretOptions, OutputOptions {
+  readonly coordinator: readonly Address[];
+  readonly watch: boolean;
+  readonly interval?: Millis | undefined;
+}
 
 /** Removes a member whose process has ended; returns whether it could. */
 export async function removeMember(

@@ -6,7 +6,6 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
-import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
@@ -15,6 +14,7 @@ import { secretOptions } from "../../core/cli/secret_option.ts";
 import { connectAddresses } from "../../core/cli/values/address.ts";
 import { file } from "../../core/cli/values/path.ts";
 import { DEFAULT_STORE, storePlace } from "./store_option.ts";
+import type { CoordinatorBackupOptions } from "./run_copy.ts";
 
 const parser = merge(
   object("Arguments", { file: argument(file(), { description: [text("The backup to write")] }) }),
@@ -35,9 +35,6 @@ const parser = merge(
   secretOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm coordinator backup`. */
-export type CoordinatorBackupOptions = InferValue<typeof parser>;
 
 export const command: Command<CoordinatorBackupOptions> = {
   usage: ["coordinator backup FILE [OPTIONS]"],

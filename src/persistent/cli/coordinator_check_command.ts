@@ -5,13 +5,13 @@
  */
 
 import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { maybe, maybeArgument, outputOptions, toggle } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
 import { connectAddresses } from "../../core/cli/values/address.ts";
 import { DEFAULT_STORE, storePlace } from "./store_option.ts";
+import type { CoordinatorCheckOptions } from "./run_check.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -34,9 +34,6 @@ const parser = merge(
   secretOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm coordinator check`. */
-export type CoordinatorCheckOptions = InferValue<typeof parser>;
 
 export const command: Command<CoordinatorCheckOptions> = {
   usage: ["coordinator check [STORE] [--repair]", "coordinator check --coordinator HOST:PORT"],

@@ -5,7 +5,6 @@
  */
 
 import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { defaulted, maybe, maybeArgument, outputOptions, toggle } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
@@ -16,6 +15,7 @@ import { connectAddresses, listenAddress } from "../../core/cli/values/address.t
 import { seconds } from "../../core/cli/values/numbers.ts";
 import { word } from "../../core/cli/values/words.ts";
 import { DEFAULT_STORE, storePlace } from "./store_option.ts";
+import type { CoordinatorOptions } from "./run_coordinator.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -60,9 +60,6 @@ const parser = merge(
   serviceOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm coordinator`. */
-export type CoordinatorOptions = InferValue<typeof parser>;
 
 export const command: Command<CoordinatorOptions> = {
   usage: [

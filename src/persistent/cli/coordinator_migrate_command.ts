@@ -5,10 +5,10 @@
  */
 
 import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { outputOptions, required, toggle } from "../../core/cli/options.ts";
 import { storePlace } from "./store_option.ts";
+import type { CoordinatorMigrateOptions } from "./run_copy.ts";
 
 const parser = merge(
   object("Options", {
@@ -18,9 +18,6 @@ const parser = merge(
   }),
   outputOptions,
 );
-
-/** The options of `mpcomm coordinator migrate`. */
-export type CoordinatorMigrateOptions = InferValue<typeof parser>;
 
 export const command: Command<CoordinatorMigrateOptions> = {
   usage: ["coordinator migrate --from STORE --to STORE"],

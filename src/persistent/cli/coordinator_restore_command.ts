@@ -6,12 +6,12 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
-import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
 import { defaulted, outputOptions, toggle } from "../../core/cli/options.ts";
 import { file } from "../../core/cli/values/path.ts";
 import { DEFAULT_STORE, storePlace } from "./store_option.ts";
+import type { CoordinatorRestoreOptions } from "./run_copy.ts";
 
 const parser = merge(
   object("Arguments", { file: argument(file(), { description: [text("The backup to read")] }) }),
@@ -26,9 +26,6 @@ const parser = merge(
   }),
   outputOptions,
 );
-
-/** The options of `mpcomm coordinator restore`. */
-export type CoordinatorRestoreOptions = InferValue<typeof parser>;
 
 export const command: Command<CoordinatorRestoreOptions> = {
   usage: ["coordinator restore FILE [--store STORE]"],

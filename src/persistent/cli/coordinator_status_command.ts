@@ -5,13 +5,13 @@
  */
 
 import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { maybe, outputOptions, required, toggle } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
 import { connectAddresses } from "../../core/cli/values/address.ts";
 import { duration } from "../../core/cli/values/quantities.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
+import type { CoordinatorStatusOptions } from "./ask_coordinator.ts";
 
 const parser = merge(
   object("Options", {
@@ -30,9 +30,6 @@ const parser = merge(
   secretOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm coordinator status`. */
-export type CoordinatorStatusOptions = InferValue<typeof parser>;
 
 export const command: Command<CoordinatorStatusOptions> = {
   usage: ["coordinator status --coordinator HOST:PORT"],

@@ -31,7 +31,6 @@ import {
   predictAcknowledgement,
 } from "../host/replication/acknowledgement.ts";
 import { whyStuckWhenFull } from "../host/replication/stream_config.ts";
-import type { CoordinatorOptions } from "./coordinator_command.ts";
 import type { CoordinatorConfig } from "./persistent_config.ts";
 import { formatNatsPlace } from "./store_option.ts";
 
@@ -43,6 +42,14 @@ const RETRY_MS: Millis = 250;
 
 /** How long the servers may count one that has just ended as present. */
 const UNCERTAIN_MS: Millis = 6000;
+
+/** The options of `mpcomm coordinator` that affect how a replicated store is opened. */
+export interface ReplicaOptions {
+  readonly advertise?: Address | undefined;
+  readonly acknowledge?: string | undefined;
+  readonly fresh: boolean;
+  readonly monitor?: readonly Address[] | undefined;
+}
 
 /** What a coordinator needs besides its options. */
 export interface Surroundings {
@@ -58,7 +65,7 @@ export interface Surroundings {
 /** Listens, once the servers are there. Null if it is told to stop before. */
 export async function openReplica(
   place: NatsPlace,
-  options: CoordinatorOptions,
+  options: ReplicaOptions,
   { config, door, terminal, stop, onEvent, check }: Surroundings,
 ): Promise<ReplicaHost | null> {
   let told = "";

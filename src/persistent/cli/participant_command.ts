@@ -6,7 +6,6 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { optional } from "@optique/core/modifiers";
-import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
 import { maybe, maybeArgument, outputOptions, toggle } from "../../core/cli/options.ts";
@@ -19,6 +18,7 @@ import { memberId } from "./persistent_config.ts";
 import { anyText, valueParser } from "../../core/cli/values/value_parser.ts";
 import { completePath, file, parsePath } from "../../core/cli/values/path.ts";
 import { connectAddresses, listenAddress } from "../../core/cli/values/address.ts";
+import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_args.ts";
 
 const CONFIG = valueParser({
   metavar: "CONFIG",
@@ -50,9 +50,6 @@ const ROTATION = valueParser<number | "daily">({
   format: (when) => when === "daily" ? when : formatByteSize(when),
   complete: () => ["daily"],
 });
-
-/** For people who type commands after the options. */
-export const USE_EXEC = "commands go into --exec, as in --exec 'join; msend hello'";
 
 const parser = merge(
   object("Arguments", {
@@ -113,9 +110,6 @@ const parser = merge(
   serviceOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm participant`. */
-export type ParticipantOptions = InferValue<typeof parser>;
 
 export const command: Command<ParticipantOptions> = {
   usage: [
@@ -186,8 +180,3 @@ export const command: Command<ParticipantOptions> = {
   },
 };
 
-/** Whether the lines of stdin are to be multicast. Without a config file, `msend` is read in its
- * place. */
-export function sendsLines({ config, action, stdin }: ParticipantOptions): boolean {
-  return action !== undefined || stdin && config === "msend";
-}

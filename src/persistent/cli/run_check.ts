@@ -24,10 +24,20 @@ import type { NatsPlace } from "../host/replication/nats_connection.ts";
 import { fileError } from "../host/sqlite_errors.ts";
 import { IN_MEMORY } from "../host/sqlite_schema.ts";
 import { reportCheck } from "./check_report.ts";
-import type { CoordinatorCheckOptions } from "./coordinator_check_command.ts";
 import { askForLocation, isDescribedBy, refuseIfInUse } from "./copy_sources.ts";
 import { atServers } from "./open_replica.ts";
 import { DEFAULT_STORE, formatNatsPlace, parseNatsPlace } from "./store_option.ts";
+import type { OutputOptions } from "../../core/cli/options.ts";
+import type { SecretOptions } from "../../core/cli/secret_option.ts";
+import type { Address } from "../../core/protocol/address.ts";
+
+/** The options of `mpcomm coordinator check`. */
+export interface CoordinatorCheckOptions extends SecretOptions, OutputOptions {
+  readonly argument?: string | undefined;
+  readonly store?: string | undefined;
+  readonly coordinator?: readonly Address[] | undefined;
+  readonly repair: boolean;
+}
 
 /** Checks or repairs a store; returns the exit code. */
 export async function runCheck(

@@ -5,8 +5,8 @@
  */
 
 import { resolve } from "node:path";
-import { openDoor } from "../../core/cli/secret_option.ts";
-import { serve } from "../../core/cli/service.ts";
+import { openDoor, type SecretOptions} from "../../core/cli/secret_option.ts";
+import { serve, type ServiceOptions} from "../../core/cli/service.ts";
 import { isInBackground } from "../../core/cli/terminal/standard_input.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { catchSignals, surviveFileSizeLimit } from "../../core/cli/signals.ts";
@@ -26,7 +26,6 @@ import type {
 import { SqliteMessageLog } from "../host/sqlite_message_log.ts";
 import { IN_MEMORY } from "../host/sqlite_schema.ts";
 import { ACKNOWLEDGEMENTS } from "../protocol/messages.ts";
-import type { CoordinatorOptions } from "./coordinator_command.ts";
 import { removeMember } from "./ask_coordinator.ts";
 import {
   describeAcknowledgement,
@@ -34,7 +33,7 @@ import {
   reportStatus,
   tellAcknowledgement,
 } from "./coordinator_story.ts";
-import type { Surroundings } from "./open_replica.ts";
+import type { ReplicaOptions, Surroundings } from "./open_replica.ts";
 import { formatNatsPlace, parseNatsPlace } from "./store_option.ts";
 import { type CoordinatorConfig, loadCoordinatorConfig } from "./persistent_config.ts";
 import { COORDINATOR_METRICS } from "./persistent_metrics.ts";
@@ -44,6 +43,16 @@ import {
   warnIfExposed,
   warnOfMalformed,
 } from "../../core/cli/warnings.ts";
+import type { OutputOptions } from "../../core/cli/options.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+
+/** The options of `mpcomm coordinator`. */
+export interface CoordinatorOptions extends ReplicaOptions, SecretOptions, ServiceOptions, OutputOptions {
+  readonly config?: string | undefined;
+  readonly listen?: Address | undefined;
+  readonly td?: Millis | undefined;
+  readonly store: string;
+}
 
 const COMMANDS = "Commands: status, remove ID (a member that won't come back), help, quit";
 

@@ -9,13 +9,35 @@ import { UsageError } from "../../core/cli/exit_codes.ts";
 import { catchSignals, surviveFileSizeLimit } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { type Copy, restored, SourceError } from "../host/copy/store_copy.ts";
-import type { CoordinatorBackupOptions } from "./coordinator_backup_command.ts";
-import type { CoordinatorMigrateOptions } from "./coordinator_migrate_command.ts";
-import type { CoordinatorRestoreOptions } from "./coordinator_restore_command.ts";
 import { openSource, openSourceOfCoordinator, type Source } from "./copy_sources.ts";
 import { openBackupTarget, openTarget, type Target } from "./copy_targets.ts";
 import { DEFAULT_STORE, parseNatsPlace } from "./store_option.ts";
 import { describeRange } from "../protocol/messages.ts";
+import type { OutputOptions } from "../../core/cli/options.ts";
+import type { SecretOptions } from "../../core/cli/secret_option.ts";
+import type { Address } from "../../core/protocol/address.ts";
+
+/** The options of `mpcomm coordinator backup`. */
+export interface CoordinatorBackupOptions extends SecretOptions, OutputOptions {
+  readonly file: string;
+  readonly store?: string | undefined;
+  readonly coordinator?: readonly Address[] | undefined;
+  readonly fresh: boolean;
+}
+
+/** The options of `mpcomm coordinator restore`. */
+export interface CoordinatorRestoreOptions extends OutputOptions {
+  readonly file: string;
+  readonly store: string;
+  readonly fresh: boolean;
+}
+
+/** The options of `mpcomm coordinator migrate`. */
+export interface CoordinatorMigrateOptions extends OutputOptions {
+  readonly from: string;
+  readonly to: string;
+  readonly fresh: boolean;
+}
 
 /** One command's copy. */
 interface Plan {

@@ -17,7 +17,7 @@ import { type Address, isLoopback } from "../../core/protocol/address.ts";
 import { ParticipantHost, type ParticipantHostOptions } from "../host/participant_host.ts";
 import { PATIENCE_MS } from "../host/coordinator_client.ts";
 import { msendLines } from "./msend_lines.ts";
-import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_command.ts";
+import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_args.ts";
 import { ParticipantOutput } from "./participant_output.ts";
 import { PARTICIPANT_COMMANDS, ParticipantSession, splitCommands } from "./participant_session.ts";
 import { loadParticipantConfig, type ParticipantConfig } from "./persistent_config.ts";

@@ -6,7 +6,7 @@ import { assertRefused, type Program, runToEnd } from "../../core/cli/processes.
 import { runHere, startHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ask } from "../../core/cli/nodes.ts";
-import { USE_EXEC } from "../../../src/persistent/cli/participant_command.ts";
+import { USE_EXEC } from "../../../src/persistent/cli/participant_args.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** The messages in a log: number, sender and text. */
