@@ -9,6 +9,7 @@
  * @module
  */
 
+import { sumBy } from "../../core/protocol/sum.ts";
 import type { DigestLog, DigestRun } from "./digest_run.ts";
 import {
   highestOf,
@@ -16,7 +17,6 @@ import {
   leastDifferent,
   missingProcess,
   mostDifferent,
-  sum,
 } from "./digest_run.ts";
 import { holds, inconclusive, type Verdict, violated, violatedBy } from "./verdict.ts";
 
@@ -96,7 +96,7 @@ function findOther(logs: readonly DigestLog[]): Verdict | null {
 
 /** How many different messages a process delivered. */
 function size({ digest }: DigestLog): number {
-  return sum(digest.senders, leastDifferent);
+  return sumBy(digest.senders, leastDifferent);
 }
 
 /** Did each process deliver all messages up to the highest of each sender? */

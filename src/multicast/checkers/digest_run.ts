@@ -7,6 +7,7 @@
  * @module
  */
 
+import { sumBy } from "../../core/protocol/sum.ts";
 import type { DigestSummary, SenderSummary } from "../../core/history/delivery_digest.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
 
@@ -48,7 +49,7 @@ export function mostDifferent(counts: SenderSummary): number {
 
 /** How many deliveries a process made, including repeated ones. */
 export function deliveries({ senders }: DigestSummary): number {
-  return sum(senders, ({ delivered }) => delivered);
+  return sumBy(senders, ({ delivered }) => delivered);
 }
 
 /** Is it known for each delivery whether it was the first? */
@@ -69,9 +70,4 @@ export function missingProcess({ processes, digests }: DigestRun): ProcessId | u
 /** The numbers of `count` processes. */
 export function range(count: number): ProcessId[] {
   return Array.from({ length: count }, (_, p) => p);
-}
-
-/** Adds up `of` over all items. */
-export function sum<T>(items: readonly T[], of: (item: T) => number): number {
-  return items.reduce((total, item) => total + of(item), 0);
 }

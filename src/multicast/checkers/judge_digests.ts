@@ -21,6 +21,7 @@
  * @module
  */
 
+import { sumBy } from "../../core/protocol/sum.ts";
 import type { DigestSighting, DigestSummary } from "../../core/history/delivery_digest.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
 import {
@@ -34,7 +35,6 @@ import {
   missingProcess,
   mostDifferent,
   range,
-  sum,
 } from "./digest_run.ts";
 import type { Judgement } from "./judge.ts";
 import { judgeDigestAgreement } from "./digest_agreement.ts";
@@ -154,7 +154,7 @@ function findUnknown({ digests, incomplete }: DigestRun, { process, digest }: Di
 }
 
 function describeUnplaced({ process, digest }: DigestLog): string {
-  const count = sum(digest.senders, ({ unplaced }) => unplaced);
+  const count = sumBy(digest.senders, ({ unplaced }) => unplaced);
   return `process ${process} delivered ${count} messages so late that they may be duplicates`;
 }
 
@@ -269,10 +269,10 @@ function findReordered(logs: readonly DigestLog[]): [ProcessId, ProcessId] | nul
 function measureDigests(run: DigestRun, logs: readonly DigestLog[]): DigestMeasures {
   const isKnown = logs.every(({ digest }) => isPlaced(digest));
   const messages = countMessages(run, logs);
-  const total = messages === null ? null : sum(messages, (count) => count);
-  const repeated = sum(logs, ({ digest }) => sum(digest.senders, (counts) => counts.repeated));
+  const total = messages === null ? null : sumBy(messages, (count) => count);
+  const repeated = sumBy(logs, ({ digest }) => sumBy(digest.senders, (counts) => counts.repeated));
   const lostBy = (some: readonly DigestLog[]) => {
-    const different = sum(some, ({ digest }) => sum(digest.senders, leastDifferent));
+    const different = sumBy(some, ({ digest }) => sumBy(digest.senders, leastDifferent));
     return isKnown && total !== null ? some.length * total - different : null;
   };
   return {

@@ -11,6 +11,7 @@
  * @module
  */
 
+import { sum } from "../../core/protocol/sum.ts";
 import { MULTICAST } from "../../core/history/journal.ts";
 import type { Run } from "../../core/history/run.ts";
 import { countInversions, countMoved } from "./displacement.ts";
@@ -135,12 +136,6 @@ function commonPositions({ firsts }: DeliveryLog, positions: Int32Array): Int32A
     if (positions[m]! >= 0) common[count++] = positions[m]!;
   }
   return common.subarray(0, count);
-}
-
-function sum(numbers: Iterable<number>): number {
-  let total = 0;
-  for (const number of numbers) total += number;
-  return total;
 }
 
 /** How many messages the busiest process multicast. */

@@ -9,6 +9,7 @@
  * @module
  */
 
+import { Backoff } from "../../core/protocol/backoff.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { LINK_LANDMARKS } from "./landmarks.ts";
 import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "./frame.ts";
@@ -29,7 +30,7 @@ export class Handshake {
   readonly #ready: boolean[];
   #heardAll = false;
   #done = false;
-  #retryMs = FIRST_RETRY_MS;
+  readonly #backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
   #retryAt = -Infinity;
 
   /** @param isDone Whether all are known to be there. */
@@ -84,7 +85,7 @@ export class Handshake {
   /** Says hello to those that still owe an answer. */
   tick(now: Millis): void {
     if (this.#done || now < this.#retryAt) return;
-    if (this.#retryMs > FIRST_RETRY_MS) LINK_LANDMARKS.helloRepeated.pass();
+    if (this.#backoff.delayMs > FIRST_RETRY_MS) LINK_LANDMARKS.helloRepeated.pass();
     this.#helloToAwaited(now);
   }
 
@@ -107,8 +108,7 @@ export class Handshake {
    * the others are left in peace. */
   #helloToAwaited(now: Millis): void {
     for (const q of this.awaited) this.#hello(q, true, now, -1);
-    this.#retryAt = now + this.#retryMs;
-    this.#retryMs = Math.min(this.#retryMs * 2, MAX_RETRY_MS);
+    this.#retryAt = now + this.#backoff.next();
   }
 
   #unready(): ProcessId[] {

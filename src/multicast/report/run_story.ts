@@ -4,6 +4,7 @@
  * @module
  */
 
+import { formatInteger } from "../../core/protocol/plural.ts";
 import {
   lostForGood,
   type PromisedProperty,
@@ -71,7 +72,7 @@ function tellDisorder(run: RunEvent): string {
   const title = runTitle(run);
   const where = rounds === 1
     ? "the only round"
-    : `${grouped(roundsOutOfOrder!)} of ${grouped(rounds)} rounds`;
+    : `${formatInteger(roundsOutOfOrder!)} of ${formatInteger(rounds)} rounds`;
   const forGood = lostForGood(run) ?? 0;
   const came = [
     ...(forGood > 0 ? [never(forGood)] : []),
@@ -83,12 +84,12 @@ function tellDisorder(run: RunEvent): string {
 }
 
 function never(lost: number): string {
-  return lost === 1 ? "1 delivery is missing" : `${grouped(lost)} deliveries are missing`;
+  return lost === 1 ? "1 delivery is missing" : `${formatInteger(lost)} deliveries are missing`;
 }
 
 function notYet(undelivered: number): string {
   return `${
-    undelivered === 1 ? "1 delivery was" : `${grouped(undelivered)} deliveries were`
+    undelivered === 1 ? "1 delivery was" : `${formatInteger(undelivered)} deliveries were`
   } still ` +
     "due when the run ended";
 }
@@ -137,7 +138,7 @@ function tellOrder(runs: readonly RunEvent[]): string[] {
     return [`With ${orders}, ${everybody} delivered the only message.`];
   }
   const messages = rounds.size === 1
-    ? `the same ${grouped(first.rounds)} messages`
+    ? `the same ${formatInteger(first.rounds)} messages`
     : "the same messages";
   return [`With ${orders}, ${everybody} delivered ${messages} in the same order.`];
 }
@@ -165,8 +166,8 @@ function tellLeftOut(run: RunEvent): string[] {
   if (latencyMessages === undefined || messages === null) return [];
   const whose = latencyOf === "last-delivery" ? "everybody" : "their senders";
   return [
-    `For ${runTitle(run)}, this counts only the ${grouped(latencyMessages)} of ${
-      grouped(messages)
+    `For ${runTitle(run)}, this counts only the ${formatInteger(latencyMessages)} of ${
+      formatInteger(messages)
     } ` +
     `messages that ${whose} delivered.`,
   ];
@@ -203,10 +204,5 @@ function list(words: readonly string[]): string {
 
 /** With tenths if it is short. */
 function milliseconds(ms: number): string {
-  return `${ms < 10 ? ms.toFixed(1) : grouped(Math.round(ms))} ms`;
-}
-
-/** In groups of three digits. */
-function grouped(count: number): string {
-  return count.toLocaleString("en-US");
+  return `${ms < 10 ? ms.toFixed(1) : formatInteger(Math.round(ms))} ms`;
 }

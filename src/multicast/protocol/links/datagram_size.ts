@@ -6,6 +6,7 @@
  * @module
  */
 
+import { Backoff } from "../../../core/protocol/backoff.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { Frame, FrameKind, type FrameOutbox } from "../frame.ts";
 
@@ -29,7 +30,7 @@ export class DatagramSize {
   #heardAt: Millis = -Infinity;
   #isSearching = false;
   #hasBegun = false;
-  #raiseMs = FIRST_RAISE_MS;
+  readonly #raiseBackoff = new Backoff(FIRST_RAISE_MS, RAISE_MS);
 
   /** The largest that passes; 0 for what passes everywhere. */
   bytes = 0;
@@ -62,8 +63,7 @@ export class DatagramSize {
     if (now < this.#probeAt) return [];
     if (this.#probes === MAX_PROBES) {
       if (!this.#isSearching) this.bytes = 0;
-      this.#begin(true, now + this.#raiseMs);
-      this.#raiseMs = Math.min(2 * this.#raiseMs, RAISE_MS);
+      this.#begin(true, now + this.#raiseBackoff.next());
       return [];
     }
     this.#probeAt = now + timeoutMs(this.#probes++);
@@ -75,7 +75,9 @@ export class DatagramSize {
     if (!this.#sizes.includes(bytes) || bytes < this.bytes) return;
     this.bytes = bytes;
     this.#heardAt = now;
-    if (!this.#isSearching || bytes === this.#sizes.at(-1)) this.#begin(true, now + this.#raiseMs);
+    if (!this.#isSearching || bytes === this.#sizes.at(-1)) {
+      this.#begin(true, now + this.#raiseBackoff.delayMs);
+    }
   }
 
   #begin(isSearching: boolean, at: Millis): void {

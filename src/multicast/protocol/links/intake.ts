@@ -6,6 +6,7 @@
  * @module
  */
 
+import { sum } from "../../../core/protocol/sum.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { SEGMENT_OVERHEAD_BYTES } from "./datagram_filling.ts";
 import { Frame, FrameKind, type FrameOutbox } from "../frame.ts";
@@ -110,6 +111,6 @@ export class Intake {
     }
     const fastest = Math.max(...rates);
     const senders = rates.filter((rate) => rate >= SENDER * fastest);
-    return senders.reduce((sum, rate) => sum + rate, 0) / senders.length;
+    return sum(senders) / senders.length;
   }
 }

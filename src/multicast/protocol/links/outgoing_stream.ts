@@ -4,14 +4,43 @@
  * @module
  */
 
+import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { type Frame, MAX_SEQ } from "../frame.ts";
 import type { GroupLimits } from "../limits.ts";
-import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { DatagramFilling, SEGMENT_OVERHEAD_BYTES } from "./datagram_filling.ts";
 import { Pacer } from "./pacer.ts";
 import { PathWindow } from "./path_window.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";
-import { SentBytes } from "./sent_bytes.ts";
+
+const FIRST_CAPACITY = 64;
+
+/** Running totals by segment, in a ring that grows as needed. */
+class SentBytes {
+  #totals = new Float64Array(FIRST_CAPACITY);
+
+  /** How many in all. */
+  total = 0;
+
+  /** Segment `seq` leaves. Totals from `first` on are still needed. */
+  add(first: number, seq: number, bytes: number): void {
+    if (seq - first >= this.#totals.length) this.#grow(first, seq);
+    this.total += bytes;
+    this.#totals[seq & (this.#totals.length - 1)] = this.total;
+  }
+
+  /** The total up to and with this segment. */
+  upTo(seq: number): number {
+    return this.#totals[seq & (this.#totals.length - 1)]!;
+  }
+
+  #grow(first: number, seq: number): void {
+    const before = this.#totals;
+    this.#totals = new Float64Array(2 * before.length);
+    for (let s = first; s < seq; s++) {
+      this.#totals[s & (this.#totals.length - 1)] = before[s & (before.length - 1)]!;
+    }
+  }
+}
 
 /** The most segments waiting for room in the windows, or for acknowledgements. */
 const MAX_QUEUED = 2 ** 20;

@@ -5,8 +5,8 @@
  * @module
  */
 
+import { RetryTimer } from "../../../core/protocol/backoff.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { Repeat } from "../repeat.ts";
 import {
   figuresOf,
   type GroupCounts,
@@ -74,10 +74,10 @@ export class GroupFinder {
   readonly #gathering: Gathering;
   readonly #recovery: Recovery;
   readonly #numbers: GroupNumbers;
-  readonly #lookAround: Repeat;
-  readonly #relays = new Repeat(LOOK_AROUND_MS / 2, LOOK_AROUND_MS / 2);
+  readonly #lookAround: RetryTimer;
+  readonly #relays = new RetryTimer(LOOK_AROUND_MS / 2, LOOK_AROUND_MS / 2);
   /** Limits the requests to groups with another list, whose answers may look like announcements. */
-  readonly #inquiries = new Repeat(ANNOUNCE_MS / 2, ANNOUNCE_MS / 2);
+  readonly #inquiries = new RetryTimer(ANNOUNCE_MS / 2, ANNOUNCE_MS / 2);
   #group: LastingGroup;
   /** What this process has done in earlier groups. */
   #before: GroupCounts = NO_FIGURES;
@@ -124,7 +124,7 @@ export class GroupFinder {
     this.#now = now;
     this.#gathering = new Gathering({ isStatic: kind === "static", isCareful }, now);
     const lookMs = isCareful && kind === "static" ? ANNOUNCE_MS : LOOK_AROUND_MS;
-    this.#lookAround = new Repeat(lookMs, lookMs);
+    this.#lookAround = new RetryTimer(lookMs, lookMs);
     this.#nameConflicts = new NameConflicts(isCareful);
     this.#recovery = new Recovery(this.#gathering);
     this.#numbers = new GroupNumbers(options.list);

@@ -5,8 +5,8 @@
  * @module
  */
 
+import { RetryTimer } from "../../../core/protocol/backoff.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { Repeat } from "../repeat.ts";
 import { isSame, type Member, positionOf } from "./view.ts";
 import type { ViewNews } from "./view_messages.ts";
 
@@ -17,7 +17,7 @@ const MAX_ASK_MS: Millis = 500;
 /** One process's way in. */
 export class Admission {
   readonly #heard = new Set<number>();
-  readonly #asking = new Repeat(FIRST_ASK_MS, MAX_ASK_MS);
+  readonly #asking = new RetryTimer(FIRST_ASK_MS, MAX_ASK_MS);
 
   /** What each request lists besides the members that have answered. */
   readonly #flags: readonly number[];

@@ -7,9 +7,9 @@
  * @module
  */
 
+import { RetryTimer } from "../../../core/protocol/backoff.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { type Frame, MAX_GROUP_SIZE } from "../frame.ts";
-import { Repeat } from "../repeat.ts";
 import type { Remainder } from "./remainder.ts";
 import { type Member, positionOf, type Successor, type View } from "./view.ts";
 import type { ViewNews } from "./view_messages.ts";
@@ -29,8 +29,8 @@ export class EndedViews {
   readonly #successors = new Map<number, Successor>();
   /** What is left of those that somebody may have to complete, by number. */
   readonly #remainders = new Map<number, Remainder>();
-  readonly #reminders = new Repeat(FIRST_REMINDER_MS, MAX_REMINDER_MS);
-  readonly #searches = new Repeat(FIRST_REMINDER_MS, MAX_REMINDER_MS);
+  readonly #reminders = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
+  readonly #searches = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
   /** Who was in them, by `id`, the latest last: no more than one group can have. Others may have the
    * addresses of earlier ones by now. */
   readonly #members = new Map<number, Member>();

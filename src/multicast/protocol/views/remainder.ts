@@ -7,10 +7,10 @@
  * @module
  */
 
+import { RetryTimer } from "../../../core/protocol/backoff.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import type { Frame, FrameOutbox } from "../frame.ts";
 import type { GroupProcess } from "../group_process.ts";
-import { Repeat } from "../repeat.ts";
 import type { Segment } from "../links/retained_segments.ts";
 import { Transfer } from "./transfer.ts";
 import { partsOfSegments, readSegment } from "./transfer_parts.ts";
@@ -38,7 +38,7 @@ interface Request {
   readonly transfer: Transfer;
   /** When something last came. */
   heardAt: Millis;
-  readonly repeat: Repeat;
+  readonly repeat: RetryTimer;
 }
 
 /** One member's part in completing a view. It must be frozen. */
@@ -104,7 +104,7 @@ export class Remainder {
       from,
       transfer: this.#transfer(run, from, this.#self, null),
       heardAt: now,
-      repeat: new Repeat(FIRST_REQUEST_MS, MAX_REQUEST_MS),
+      repeat: new RetryTimer(FIRST_REQUEST_MS, MAX_REQUEST_MS),
     };
     return false;
   }

@@ -18,10 +18,11 @@
  * @module
  */
 
+import { sum } from "../../../core/protocol/sum.ts";
+import { RetryTimer } from "../../../core/protocol/backoff.ts";
 import { assert } from "../../../core/protocol/assert.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { MAX_GROUP_SIZE } from "../frame.ts";
-import { Repeat } from "../repeat.ts";
 import { hasGap } from "./successor_plan.ts";
 import { isQuorum, positionOf, type Successor, type View } from "./view.ts";
 import type { Accepted, Frozen, ViewNews } from "./view_messages.ts";
@@ -83,7 +84,7 @@ export class Succession {
   /** The ballot of its latest proposal of its own, rather than one that it had to repeat. */
   #planned = 0;
   readonly #acceptors = new Set<ProcessId>();
-  readonly #requests = new Repeat(FIRST_REPEAT_MS, MAX_REPEAT_MS);
+  readonly #requests = new RetryTimer(FIRST_REPEAT_MS, MAX_REPEAT_MS);
 
   /** What follows the view; null until this member knows. */
   decided: Successor | null = null;
@@ -295,10 +296,6 @@ export class Succession {
   #members(): ProcessId[] {
     return this.#view.members.map((_, p) => p);
   }
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }
 
 /** Ballots are ordered by round, then by the coordinator's position. */

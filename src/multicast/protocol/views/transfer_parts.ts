@@ -5,6 +5,7 @@
  * @module
  */
 
+import { sumBy } from "../../../core/protocol/sum.ts";
 import { join } from "../fragmentation.ts";
 import { fitsKind, SegmentKind } from "../frame.ts";
 import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
@@ -58,7 +59,7 @@ export function readState([first, ...rest]: readonly Uint8Array[]): GroupState {
     if (delivered.has(id)) ahead.set(id, delivered.get(id)!);
     delivered.set(id, seqAt(first, i));
   }
-  const bytes = rest.reduce((sum, { length }) => sum + length, 0);
+  const bytes = sumBy(rest, (part) => part.length);
   return { delivered, ...(ahead.size > 0 && { ahead }), application: join(rest, bytes) };
 }
 
