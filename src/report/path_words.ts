@@ -48,7 +48,8 @@ function tellSlowest({ paths = [], peers }: RunEvent, slowest: number): string {
 
 function limitOf({ paths = [], busyRates = [] }: RunEvent): string {
   const count = (limit: PathLimit) => paths.filter(({ limitedBy }) => limitedBy === limit).length;
-  const [path, receiver] = [count("path"), count("receiver")];
+const path = count("path");
+const receiver = count("receiver");
   const on = (part: number) =>
     part === paths.length ? "all paths" : `${part} of ${paths.length} paths`;
   const limits = [

@@ -78,7 +78,8 @@ function viewStarts(
   const startAt = order.startAt ?? 0;
   const waits = waitsFor(journal);
   const { kind } = journal.columns();
-  let [counted, delivered] = [0, 0];
+let counted = 0;
+let delivered = 0;
   return views.map((record, i) => {
     for (; counted < Math.min(record.after, kind.length); counted++) {
       if (kind[counted] === DELIVER) delivered++;

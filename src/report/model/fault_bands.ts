@@ -93,7 +93,8 @@ function findSides(
   const here = all.filter((p) => !there.includes(p));
   const between = (from: readonly number[], to: readonly number[]) =>
     from.flatMap((p) => to.filter((q) => isLink.has(p * processes + q))).length;
-  const [ways, back] = [between(here, there), between(there, here)];
+const ways = between(here, there);
+const back = between(there, here);
   const pairs = here.length * there.length;
   if (ways !== pairs || ways + back !== isLink.size || (back !== 0 && back !== pairs)) return null;
   return { here, there, isOneWay: back === 0 };

@@ -38,11 +38,13 @@ function polygon(
 }
 
 function cross(angle: number): OutlinePoint[] {
-  const [long, short] = [1.35, 0.42];
+const long = 1.35;
+const short = 0.42;
   const arm: readonly OutlinePoint[] = [[-short, -long], [short, -long], [short, -short]];
   return [0, 1, 2, 3].flatMap((quarter) => {
     const turn = angle + quarter * Math.PI / 2;
-    const [sin, cos] = [Math.sin(turn), Math.cos(turn)];
+const sin = Math.sin(turn);
+const cos = Math.cos(turn);
     return arm.map(([x, y]): OutlinePoint => [x * cos - y * sin, x * sin + y * cos]);
   });
 }

@@ -92,7 +92,8 @@ export class TimeWindow {
    * (unless it is -1). */
   chooseAxis(kind: AxisKind, event: number): void {
     if (this.#scene.axes[kind] === null || kind === this.#kind) return;
-    const [first, last] = [this.edge("first"), this.edge("last")];
+const first = this.edge("first");
+const last = this.edge("last");
     this.#kind = kind;
     this.#measure();
     this.#viewport = this.#from(first, last);
@@ -179,7 +180,8 @@ export class TimeWindow {
       .map((each) => this.axis.places[each]!);
     const { start, end } = this.#viewport;
     const margin = BESIDE * (end - start);
-    const [first, last] = [Math.min(...places) - margin, Math.max(...places) + margin];
+const first = Math.min(...places) - margin;
+const last = Math.max(...places) + margin;
     if (first >= start && last <= end) return;
     const span = Math.max(end - start, last - first);
     const middle = (first + last) / 2;

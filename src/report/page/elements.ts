@@ -62,7 +62,8 @@ export function context2d(
   height: number,
 ): CanvasRenderingContext2D | null {
   const ratio = Math.min(devicePixelRatio, Math.sqrt(PIXELS_MAX / (width * height)));
-  const [columns, rows] = [Math.ceil(width * ratio), Math.ceil(height * ratio)];
+  const columns = Math.ceil(width * ratio);
+  const rows = Math.ceil(height * ratio);
   if (canvas.width !== columns || canvas.height !== rows) {
     canvas.width = columns;
     canvas.height = rows;

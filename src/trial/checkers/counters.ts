@@ -37,7 +37,9 @@ export function checkCounter(record: TrialRecord, isUniform: boolean): Finding[]
 
 function* findExcess(record: TrialRecord, adds: readonly Request[]): Generator<Breach> {
   const reads = succeeded(record.requests, "read").sort((a, b) => a.answeredAt - b.answeredAt);
-  let [least, most, next] = [0, 0, 0];
+let least = 0;
+let most = 0;
+let next = 0;
   for (const read of reads) {
     for (; next < adds.length && adds[next]!.askedAt <= read.answeredAt; next++) {
       least += Math.min(0, deltaOf(adds[next]!));

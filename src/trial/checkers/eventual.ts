@@ -26,7 +26,8 @@ export interface FinalAnswers {
 
 /** The answers to the final requests of a type. */
 export function finalAnswers(record: TrialRecord, type: string): FinalAnswers {
-  const [asked, answered] = [new Map<number, Request>(), new Map<number, Request>()];
+const asked = new Map<number, Request>();
+const answered = new Map<number, Request>();
   for (const request of record.requests) {
     if (!request.isFinal || request.body.type !== type) continue;
     asked.set(request.node, request);

@@ -164,7 +164,8 @@ function* findDisorder(requests: readonly Request[]): Generator<Breach> {
 function* findGaps(requests: readonly Request[], logs: Logs): Generator<Breach> {
   for (const poll of succeeded(requests, "poll")) {
     for (const [key, entries] of entriesIn(poll)) {
-      const [from, last] = [offsetsOf(poll.body)[key], entries.at(-1)?.[0]];
+const from = offsetsOf(poll.body)[key];
+const last = entries.at(-1)?.[0];
       if (from === undefined || last === undefined) continue;
       const polled = new Set(entries.map(([offset]) => offset));
       const skipped = logs.get(key)?.find(({ offset }) =>

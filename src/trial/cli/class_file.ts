@@ -27,12 +27,11 @@ import { parseWord } from "../../core/cli/values/words.ts";
 import { inContext, readTextFile } from "../../core/host/files.ts";
 import { commandLine, shellWords } from "../../core/host/shell_quote.ts";
 import { type WorkloadName, WORKLOADS } from "../protocol/messages.ts";
-import { command as testCommand } from "./test_command.ts";
 import {
   type Choices,
   choiceWords,
   claimOptions,
-  faultOptions,
+  faultOptions, FOREIGN_OPTIONS,
   isGiven,
   loadOptions,
   runOptions,
@@ -78,9 +77,11 @@ function classKind(columns: readonly Field[]): FileKind<Field> {
 
 /** The options that a line may have. */
 const ROW = {
-  ...testCommand,
+  usage: [],
+  description: [],
+  examples: {},
+  foreignOptions: FOREIGN_OPTIONS,
   parser: merge(loadOptions, claimOptions, faultOptions, runOptions, outputOptions),
-  check: () => {},
   run: () => Promise.resolve(0),
 };
 

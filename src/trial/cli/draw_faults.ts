@@ -29,8 +29,10 @@ export function drawFaults(
   timeMs: Millis,
   random: Random,
 ): FaultPlan {
-  const [crashes, restarts]: [PlannedMoment[], PlannedMoment[]] = [[], []];
-  const [stops, cuts]: [PlannedSpell[], PlannedCut[]] = [[], []];
+  const crashes: PlannedMoment[] = [];
+const restarts: PlannedMoment[] = [];
+  const stops: PlannedSpell[] = [];
+const cuts: PlannedCut[] = [];
   const scaleMs = Math.min(timeMs, SCALE_MAX_MS);
   const stepMs = scaleMs >= 500 ? 10 : 1;
   const share = (least: number, most: number) =>

@@ -22,8 +22,7 @@ import type { Verdict } from "../checkers/judge_trial.ts";
 import { type Assignment, loadClass } from "./class_file.ts";
 import { findInParallel } from "./judged_run.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
-import type { TestOptions } from "./test_command.ts";
-import { testWords } from "./test_options.ts";
+import { type TestOptions, testWords } from "./test_options.ts";
 import { verdictWord } from "./test_output.ts";
 import { topologyOf } from "./test_settings.ts";
 import { startCopy } from "../../core/host/self_command.ts";
@@ -156,7 +155,7 @@ async function gradeOne(
   const isFile = test.topology !== undefined && !BUILT_IN_TOPOLOGIES.has(test.topology);
   const args = testWords(
     { ...test, topology: isFile ? resolve(test.topology!) : test.topology },
-    ...["--jobs", "1", "--no-shrink", "--json", "--quiet", "--no-color"],
+"--jobs", "1", "--no-shrink", "--json", "--quiet", "--no-color",
     ...page === null ? [] : ["--report", resolve(page)],
   );
   const child = startCopy(args, {

@@ -24,8 +24,7 @@ import type { Verdict } from "../checkers/judge_trial.ts";
 import type { Phase, TrialRecord } from "../host/run_trial.ts";
 import { findInParallel, type JudgedRun, type Runner, runnerFor } from "./judged_run.ts";
 import { shrink, type Shrunk } from "./shrink.ts";
-import type { TestOptions } from "./test_command.ts";
-import type { Test } from "./test_options.ts";
+import type { Test, TestOptions } from "./test_options.ts";
 import {
   commandOf,
   describeSize,

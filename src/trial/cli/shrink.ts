@@ -105,7 +105,8 @@ async function* search(
   const over = new AbortController();
   void pause(SEARCH_MS, AbortSignal.any([stop, over.signal])).then(() => over.abort());
   /** The runs that have passed, and their changes: those are tried last from then on. */
-  const [passed, idle] = [new Set<string>(), new Set<string>()];
+const passed = new Set<string>();
+const idle = new Set<string>();
   const keyOf = (test: SeededTest) => testWords(test).join(" ");
   try {
     for (let run: JudgedRun | null = start;;) {

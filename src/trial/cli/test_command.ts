@@ -4,63 +4,15 @@
  * @module
  */
 
-import { merge, object } from "@optique/core/constructs";
-import { text } from "@optique/core/message";
-import { multiple } from "@optique/core/modifiers";
-import type { InferValue } from "@optique/core/parser";
-import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { maybe, maybeArgument, outputOptions, toggle } from "../../core/cli/options.ts";
-import { wholeNumber } from "../../core/cli/values/numbers.ts";
-import { file } from "../../core/cli/values/path.ts";
-import { anyText } from "../../core/cli/values/value_parser.ts";
-import { word } from "../../core/cli/values/words.ts";
 import { WORKLOADS } from "../protocol/messages.ts";
-import { claimOptions, faultOptions, loadOptions, runOptions } from "./test_options.ts";
+import { FOREIGN_OPTIONS, type TestOptions, testParser } from "./test_options.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { refuseLostVariables, wordBeforeSeparator } from "../../core/cli/user_command.ts";
 import { refuseOnWindows } from "../../core/cli/windows.ts";
 
-const parser = merge(
-  object("Arguments", {
-    workload: maybeArgument(
-      word({ metavar: "WORKLOAD", noun: "workload", known: WORKLOADS }),
-      `What clients ask: ${WORKLOADS.join(", ")}`,
-    ),
-    command: multiple(
-      argument(anyText("COMMAND"), { description: [text("The program and its arguments")] }),
-    ),
-  }),
-  ...[loadOptions, claimOptions, faultOptions, runOptions] as const,
-  object("Options", {
-    noShrink: toggle(["--no-shrink"], "With --runs, leave the run that fails as it is"),
-    jobs: maybe(
-      "--jobs",
-      wholeNumber("N", { min: 1, max: 256 }),
-      "How many runs, or programs of a class, go on at once (default: one for each core)",
-    ),
-    trace: toggle(["--trace"], "Print each message, and each line of the nodes' stderr"),
-    report: maybe(
-      "--report",
-      file(),
-      "Write a page with all messages and stderr in a diagram; with --grade, a folder of pages",
-    ),
-    grade: maybe(
-      "--grade",
-      file(),
-      "Test all programs in a file with lines of NAME WORKLOAD COMMAND, or of NAME COMMAND if a " +
-        "workload is given here",
-    ),
-  }),
-  outputOptions,
-);
-
-/** The options of `mpcomm test`. */
-export type TestOptions = InferValue<typeof parser>;
-
 const USAGE = "test WORKLOAD [OPTIONS] -- COMMAND [ARG...]";
-const AS_IN = "as in 'mpcomm test echo -- python3 echo.py'";
 
 export const command: Command<TestOptions> = {
   usage: [USAGE, "test [WORKLOAD] --grade FILE [OPTIONS]"],
@@ -81,29 +33,8 @@ export const command: Command<TestOptions> = {
     "Exit code 3: the program is wrong. Exit code 1: too little happened to tell. With --json, " +
     "stdout has the events trial, verdict, grade, message, stderr and report.",
   ],
-  parser,
-  foreignOptions: {
-    "-w": `the workload comes first, ${AS_IN}`,
-    "--workload": `the workload comes first, ${AS_IN}`,
-    "--bin": `the program comes last, behind --, ${AS_IN}`,
-    "--node-count": "write --nodes",
-    "--time-limit": "write --time",
-    "--concurrency": "write --clients with the number of all clients",
-    "--latency": "write --link delay=100ms",
-    "--latency-dist": "write --link delay=100ms,jitter=100ms",
-    "--nemesis": "write --faults cut",
-    "--nemesis-interval": "state each cut, as in --cut 0,1/2,3,4@2s-4s",
-    "--consistency-models": "write --isolation",
-    "--key-count": "leave it out: transactions use four keys at a time",
-    "--max-txn-length": "leave it out: a transaction has up to four steps",
-    "--max-writes-per-key": "leave it out: a key is written 16 times",
-    "--test-count": "write --runs",
-    "--log-stderr": "write --trace",
-    "--log-net-send": "write --trace",
-    "--log-net-recv": "write --trace",
-    "--neighbors": "write --neighbours",
-    "--shrink": "with --runs, the run that fails is made smaller anyway",
-  },
+  parser: testParser,
+  foreignOptions: FOREIGN_OPTIONS,
   examples: {
     "test echo -- python3 echo.py": "the first step: does it read, answer and flush?",
     "test multicast --order causal --topology aws-2020 --report run.html -- ./node":

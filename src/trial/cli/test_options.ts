@@ -7,25 +7,29 @@
  * @module
  */
 
-import { object } from "@optique/core/constructs";
+import { merge, object } from "@optique/core/constructs";
+import { text } from "@optique/core/message";
+import { multiple } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
+import { argument } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
-import { maybe, toggle } from "../../core/cli/options.ts";
+import { maybe, maybeArgument, outputOptions, toggle } from "../../core/cli/options.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { plannedCuts, plannedMoments, plannedSpells } from "../../core/cli/values/fault_plan.ts";
 import { link, linkOption } from "../../core/cli/values/link.ts";
 import { parseSeconds, wholeNumber } from "../../core/cli/values/numbers.ts";
+import { file } from "../../core/cli/values/path.ts";
 import { byteSize, duration, percentage } from "../../core/cli/values/quantities.ts";
 import { topology } from "../../core/cli/values/topology.ts";
-import { valueParser } from "../../core/cli/values/value_parser.ts";
+import { anyText, valueParser } from "../../core/cli/values/value_parser.ts";
 import { word, wordList } from "../../core/cli/values/words.ts";
 import { formatLinkOverride } from "../../core/host/links/link_spec.ts";
 import { formatDuration } from "../../core/host/parse_quantity.ts";
 import { several } from "../../multicast/cli/fault_options.ts";
 import { ISOLATION_LEVELS } from "../checkers/isolation/transactions.ts";
 import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
-import { CLIENTS_MAX, NEIGHBOURHOODS, NODES_MAX, type WorkloadName } from "../protocol/messages.ts";
+import { CLIENTS_MAX, NEIGHBOURHOODS, NODES_MAX, type WorkloadName, WORKLOADS } from "../protocol/messages.ts";
 import { FAULT_KINDS } from "./draw_faults.ts";
 
 const HOUR_MS = 3_600_000;
@@ -180,6 +184,70 @@ export const runOptions = object("Runs", {
     "Give up on a program after this time, for all of its runs (default: never; with --grade, 10m)",
   ),
 });
+
+/** Parses the whole command line of `mpcomm test`. */
+export const testParser = merge(
+  object("Arguments", {
+    workload: maybeArgument(
+      word({ metavar: "WORKLOAD", noun: "workload", known: WORKLOADS }),
+      `What clients ask: ${WORKLOADS.join(", ")}`,
+    ),
+    command: multiple(
+      argument(anyText("COMMAND"), { description: [text("The program and its arguments")] }),
+    ),
+  }),
+  loadOptions, claimOptions, faultOptions, runOptions,
+  object("Options", {
+    noShrink: toggle(["--no-shrink"], "With --runs, leave the run that fails as it is"),
+    jobs: maybe(
+      "--jobs",
+      wholeNumber("N", { min: 1, max: 256 }),
+      "How many runs, or programs of a class, go on at once (default: one for each core)",
+    ),
+    trace: toggle(["--trace"], "Print each message, and each line of the nodes' stderr"),
+    report: maybe(
+      "--report",
+      file(),
+      "Write a page with all messages and stderr in a diagram; with --grade, a folder of pages",
+    ),
+    grade: maybe(
+      "--grade",
+      file(),
+      "Test all programs in a file with lines of NAME WORKLOAD COMMAND, or of NAME COMMAND if a " +
+        "workload is given here",
+    ),
+  }),
+  outputOptions,
+);
+
+/** The options of `mpcomm test`. */
+export type TestOptions = InferValue<typeof testParser>;
+
+const AS_IN = "as in 'mpcomm test echo -- python3 echo.py'";
+
+/** What to write instead of Maelstrom's options and other likely guesses. */
+export const FOREIGN_OPTIONS: Readonly<Record<string, string>> =  {
+    "-w": `the workload comes first, ${AS_IN}`,
+    "--workload": `the workload comes first, ${AS_IN}`,
+    "--bin": `the program comes last, behind --, ${AS_IN}`,
+    "--node-count": "write --nodes",
+    "--time-limit": "write --time",
+    "--concurrency": "write --clients with the number of all clients",
+    "--latency": "write --link delay=100ms",
+    "--latency-dist": "write --link delay=100ms,jitter=100ms",
+    "--nemesis": "write --faults cut",
+    "--nemesis-interval": "state each cut, as in --cut 0,1/2,3,4@2s-4s",
+    "--consistency-models": "write --isolation",
+    "--key-count": "leave it out: transactions use four keys at a time",
+    "--max-txn-length": "leave it out: a transaction has up to four steps",
+    "--max-writes-per-key": "leave it out: a key is written 16 times",
+    "--test-count": "write --runs",
+    "--log-stderr": "write --trace",
+    "--log-net-send": "write --trace",
+    "--log-net-recv": "write --trace",
+    "--neighbors": "write --neighbours",
+    "--shrink": "with --runs, the run that fails is made smaller anyway",
+  };
 
 /** What the options say. */
 export type Choices =

@@ -41,7 +41,7 @@ const Stream = { links: 10, faults: 11 } as const;
 const AFTER_FAULTS_MS = 500;
 
 const EVENTUAL: readonly WorkloadName[] = [
-  ...["broadcast", "multicast", "g-set", "g-counter", "pn-counter", "kafka"] as const,
+"broadcast", "multicast", "g-set", "g-counter", "pn-counter", "kafka",
 ];
 
 /** The options that only mean something for some workloads. */
@@ -96,7 +96,8 @@ export function checkTest(test: Test): void {
     );
   }
   if (endOf(test) > timeMs) {
-    const [over, needed] = [timeMs, endOf(test)].map(formatDuration);
+const over = formatDuration(timeMs);
+const needed = formatDuration(endOf(test));
     refuse(`--time: after ${over} the run is over, but faults are planned until ${needed}`);
   }
   if (faults !== undefined && firstPlanned(test) !== null) {
@@ -108,7 +109,8 @@ export function checkTest(test: Test): void {
   try {
     checkPlan(test, nodes);
   } catch (error) {
-    refuse((error as Error).message.replace(/; whoever is started again.*/, ""));
+    // The hint after the semicolon is about the numbering of peers, which doesn't apply to nodes.
+    refuse((error as Error).message.split("; ")[0]!);
   }
   if (test.crashes.length - test.restarts.length >= nodes) {
     refuse("--crash: no node would be left");

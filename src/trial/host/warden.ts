@@ -81,7 +81,8 @@ export class Warden implements AsyncDisposable {
     this.#shell.stdout.setEncoding("latin1").on("data", (text: string) => {
       const [list, pageBytes, rest] = (this.#listed += text).split("\0");
       if (rest === undefined) return;
-      [this.#listed, this.#isListing] = ["", false];
+this.#listed = "";
+this.#isListing = false;
       this.#update(parseProcesses(list!, Number(pageBytes)));
       onList();
     });

@@ -67,7 +67,8 @@ export class Clients {
     this.#byNode = Array.from({ length: nodes }, () => []);
     this.#backlogs = Array.from({ length: nodes }, () => []);
     for (let number = 0; number < clients; number++) {
-      const [name, node] = [`c${number}`, number % nodes];
+const name = `c${number}`;
+const node = number % nodes;
       const client = { name, node, open: new Map(), asked: 0, abandoned: 0, task: null };
       this.#byName.set(name, client);
       this.#byNode[node]!.push(client);

@@ -164,10 +164,8 @@ export class Post {
   /** The answer goes back the way that the request came, and on to its `src` if that is a client. */
   #serve({ from, to, message: request }: Parcel, now: Millis): void {
     const { nodes, isClient } = this.#around;
-    const [src, dest] = [
-      this.#names[to]!,
-      isClient(request.src) ? request.src : this.#names[from]!,
-    ];
+    const src = this.#names[to]!;
+const dest = isClient(request.src) ? request.src : this.#names[from]!;
     const answer = this.#services[to - nodes]!(request.body, dest);
     const body = { ...answer, in_reply_to: request.body.msg_id ?? null };
     const line = JSON.stringify({ src, dest, body });

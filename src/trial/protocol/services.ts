@@ -115,7 +115,8 @@ function lastWriteWins(random: Random): Service {
   let time = 0;
   return (request) => {
     const key = sortedText(request.key);
-    const [told, learner] = [any().get(key), any()];
+const told = any().get(key);
+const learner = any();
     if (told !== undefined && told.time > (learner.get(key)?.time ?? 0)) learner.set(key, told);
     const replica = any();
     const { answer, written } = apply(request, replica.get(key)?.value);

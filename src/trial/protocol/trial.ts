@@ -284,7 +284,9 @@ export class Trial {
 
   #beginLoad(): void {
     const { plan: { crashes, restarts, stops, cuts }, timeMs } = this.#settings;
-    const [plans, nodes, { network }] = [this.#plans, this.#nodes, this.#post];
+    const plans = this.#plans;
+const nodes = this.#nodes;
+const { network } = this.#post;
     this.#phase = "load";
     this.#beganAt = this.#now;
     this.#now = 0;
@@ -306,7 +308,8 @@ export class Trial {
 
   #addErrand(): void {
     const { nodes, rate, timeoutMs, delayMs } = this.#settings;
-    const [node, errand] = [this.#moments.below(nodes), this.#workload.draw()];
+const node = this.#moments.below(nodes);
+const errand = this.#workload.draw();
     this.#nextErrandAt += this.#moments.exponential(1000 / rate);
     if (this.#answerCharacters > ANSWERS_MAX || !this.#nodes.isReady(node)) return;
     const patienceMs = this.#workload.isInTurn

@@ -53,7 +53,8 @@ export function textOf(events: readonly TrialEvent[], { text, twin }: TrialEvent
 /** What stands before that: "n0 sends to n1 (lost)". */
 export function headOf(lanes: readonly string[], event: TrialEvent): string {
   const { kind, lane, other, fate = "arrived", isDuplicate } = event;
-  const [here, there] = [lanes[lane], typeof other === "number" ? lanes[other] : other];
+const here = lanes[lane];
+const there = typeof other === "number" ? lanes[other] : other;
   switch (kind) {
     case "request":
       return `${there} asks ${here}`;

@@ -118,7 +118,8 @@ function draftsOf(
   isWitness: boolean,
 ): Draft[] {
   const { from, to, body, sentAt, endedAt, sentRank, endedRank, fate, isDuplicate } = flight;
-  const [source, target] = [laneOf.get(from), laneOf.get(to)];
+const source = laneOf.get(from);
+const target = laneOf.get(to);
   const sent = { at: sentAt, rank: sentRank, flight, ...isWitness && { isWitness } };
   if (source === undefined) return [{ ...sent, kind: "request", lane: target!, other: from }];
   if (target === undefined) {

@@ -96,7 +96,8 @@ function isObject(value: unknown): value is Body {
 }
 
 function isTooDeep(line: string): boolean {
-  let [depth, isText] = [0, false];
+let depth = 0;
+let isText = false;
   for (let i = 0; i < line.length && depth <= DEPTH_MAX; i++) {
     const character = line[i];
     if (character === "\\") i++;

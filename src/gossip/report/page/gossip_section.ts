@@ -51,7 +51,8 @@ function figures({ title, rows }: EpidemicTable): HTMLElement {
   const header = [
     "k",
     ...MEASURES.flatMap(([, name]) => isCompared ? [name, "paper", "deviation"] : [name]),
-    ...["average cycle", "trials"],
+    "average cycle",
+    "trials",
   ];
   return dataTable(
     title,
@@ -59,7 +60,8 @@ function figures({ title, rows }: EpidemicTable): HTMLElement {
     rows.map((row) => [
       String(row.k),
       ...MEASURES.flatMap(([measure, , unit]) => cells(row[measure], measure, unit)),
-      ...[row.tAverage.mean.toFixed(1), formatCount(row.trials)],
+      row.tAverage.mean.toFixed(1),
+      formatCount(row.trials),
     ]),
   );
 }

@@ -5,7 +5,6 @@
  * @module
  */
 
-import { faultRows } from "../../../report/model/lanes/fault_bars.ts";
 import {
   COORDINATOR,
   persistentBreaches,
@@ -22,7 +21,7 @@ import { type Choice, choice } from "../../../report/page/simulated/choice.ts";
 import { delayFigure } from "./simulated/delay_figure.ts";
 import { leftBehind, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
 import { SIGNS } from "../../../report/page/simulated/signs.ts";
-import { timeline } from "../../../report/page/simulated/timeline.ts";
+import { faultTable, timeline } from "../../../report/page/simulated/timeline.ts";
 
 /** This page section. */
 export const persistentSection: Section = ({ report }) => {
@@ -137,15 +136,14 @@ function lanesFigure(report: PersistentReport, chosen: Choice, others: readonly 
           "When participants were members",
           ["participant", "state", "from", "to", "gets messages sent meanwhile"],
           stays.map((stay) => [
-            ...[members[stay.member]!, stay.state, formatAt(stay.from), formatAt(stay.to)],
+            members[stay.member]!,
+            stay.state,
+            formatAt(stay.from),
+            formatAt(stay.to),
             whatItGets(stay),
           ]),
         ),
-        dataTable(
-          "What went wrong",
-          ["what", "who", "from", "to"],
-          faultRows(faults, members, COORDINATOR),
-        ),
+        faultTable(faults, members, COORDINATOR),
       ),
   });
 }

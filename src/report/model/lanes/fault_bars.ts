@@ -5,7 +5,7 @@
  */
 
 import type { FaultSpan } from "../../../core/history/network_trace.ts";
-import { bar, type LaneBar, rowsOf } from "./lane_items.ts";
+import { bar, type LaneBar, type LaneRule, rowsOf } from "./lane_items.ts";
 import { formatAt } from "../formats.ts";
 
 /** The label and look of a kind of fault. */
@@ -124,6 +124,12 @@ export function linkFaults(
   return { lanes: Array.from({ length: lanes }, (_, lane) => lane === 0 ? "links" : ""), bars };
 }
 
+/** Returns the vertical rules that mark when the faults ended and when the system had settled. */
+export function phaseRules(healedAt: number, settledAt: number | null = null): LaneRule[] {
+  const healed = { at: healedAt, label: "faults end" };
+  return settledAt === null ? [healed] : [healed, { at: settledAt, label: "settled" }];
+}
+
 /** The rows of a table of faults. */
 export function faultRows(
   faults: readonly FaultSpan[],
@@ -137,7 +143,7 @@ export function faultRows(
       : process === null
       ? other
       : names[process] ?? "",
-    ...[formatAt(at), end === null ? "the end" : formatAt(end)],
+formatAt(at), end === null ? "the end" : formatAt(end),
   ]);
 }
 

@@ -137,7 +137,8 @@ export function thinOut<T>(items: readonly T[], placeOf: (item: T) => DrawnPlace
 
 /** The domain of the values, at least one power of ten; 1 to 10 without values. */
 export function logDomain(values: readonly number[]): [number, number] {
-  let [least, most] = [Infinity, 0];
+let least = Infinity;
+let most = 0;
   for (const value of values) {
     least = Math.min(least, value);
     most = Math.max(most, value);

@@ -7,8 +7,16 @@
 import { isDemanded } from "../../judged_properties.ts";
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
 import type { CausalCones } from "../../model/causal_cones.ts";
-import { describeCones, describeEvent, grouped, WITHIN } from "../../model/event_words.ts";
+import {
+  describeCones,
+  describeEvent,
+  grouped,
+  milliseconds,
+  WITHIN,
+} from "../../model/event_words.ts";
+import { describeFault } from "../../model/fault_bands.ts";
 import type { Scene } from "../../model/scene.ts";
+import { h } from "../elements.ts";
 import { KEY_HELP } from "./keyboard.ts";
 
 const INVITATION =
@@ -43,4 +51,28 @@ function describeOpening({ opening }: Scene): string[] {
   const { property, isPromised, sentence } = verdict;
   const promise = !isDemanded(verdict) ? "not promised" : isPromised ? "promised" : "checked";
   return [`The diagram opens where ${property} was violated (${promise}): ${sentence ?? ""}.`];
+}
+
+/** Creates the list if there were faults. `goTo` moves the diagram to a time, in milliseconds since
+ * the run's first event. */
+export function faultList({ faults, healedAt }: Scene, goTo: (ms: number) => void): HTMLElement[] {
+  if (faults.length === 0) return [];
+  const items = [
+    ...faults.map((band) => ({ words: describeFault(band), at: band.from })),
+    ...(healedAt === null
+      ? []
+      : [{ words: `The network healed at ${milliseconds(healedAt)}`, at: healedAt }]),
+  ].sort((a, b) => a.at - b.at);
+  const item = ({ words, at }: { words: string; at: number }) =>
+    h("li", {}, h("button", { type: "button", class: "link", onclick: () => goTo(at) }, words));
+  return [h(
+    "details",
+    { class: "diagram-faults" },
+    h(
+      "summary",
+      {},
+      `What went wrong: ${faults.length === 1 ? "1 fault" : `${faults.length} faults`}`,
+    ),
+    h("ol", {}, ...items.map(item)),
+  )];
 }

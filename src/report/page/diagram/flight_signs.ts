@@ -53,7 +53,8 @@ function drawWall(
   y: number,
   angle: number,
 ): void {
-  const [dx, dy] = [-Math.sin(angle) * 6, Math.cos(angle) * 6];
+  const dx = -Math.sin(angle) * 6;
+  const dy = Math.cos(angle) * 6;
   context.moveTo(x - dx, y - dy);
   context.lineTo(x + dx, y + dy);
 }

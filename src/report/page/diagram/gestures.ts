@@ -102,7 +102,8 @@ function listenToWheel(element: HTMLElement, listener: GestureListener): void {
   element.addEventListener("wheel", (event) => {
     const { deltaMode, shiftKey, ctrlKey, timeStamp } = event;
     const unit = deltaMode === WheelEvent.DOM_DELTA_LINE ? LINE_PX : 1;
-    const [dx, dy] = [event.deltaX * unit, event.deltaY * unit];
+    const dx = event.deltaX * unit;
+    const dy = event.deltaY * unit;
     if (shiftKey || Math.abs(dx) > Math.abs(dy)) listener.pan(-(dx === 0 ? dy : dx));
     else if (!ctrlKey && timeStamp - scrolledAt < SCROLLING_MS) return;
     else {

@@ -108,10 +108,12 @@ function flightsInWindow(picture: Picture): MessageLine[] {
   const isAllShown = !isShown.includes(0);
   const lines: MessageLine[] = [];
   for (const flight of flights) {
-    const [x1, due] = [x(startOf(flight, axis)), x(endOf(flight, axis))];
+    const x1 = x(startOf(flight, axis));
+    const due = x(endOf(flight, axis));
     if (!isInside(picture, x1, due)) continue;
     if (flight.message >= 0 ? isShown[flight.message] === 0 : !isAllShown) continue;
-    const [y1, y2] = [yOf[flight.flight.from]!, yOf[flight.flight.to]!];
+    const y1 = yOf[flight.flight.from]!;
+    const y2 = yOf[flight.flight.to]!;
     if (Number.isNaN(y1 + y2)) continue;
     lines.push(lineOf(flight, x1, y1, Math.max(x1, due), y2));
   }
@@ -126,10 +128,8 @@ function linesUnderway(picture: Picture): MessageLine[] {
   for (const { from, to } of underway) {
     const message = index.messageOf[from]!;
     const x1 = x(places[from]!);
-    const [y1, way] = [
-      yOf[index.columns.process[from]!]!,
-      yOf[to]! - yOf[index.columns.process[from]!]!,
-    ];
+    const y1 = yOf[index.columns.process[from]!]!;
+    const way = yOf[to]! - y1;
     if (!isInside(picture, x1, x1) || isShown[message] === 0 || Number.isNaN(way)) continue;
     const share = STUB * gap / Math.abs(way);
     const end = { x2: x1 + UNKNOWN_PX * share, y2: y1 + way * share };

@@ -12,7 +12,7 @@ import { NONE } from "../../model/event_index.ts";
 import { endOfWait, queueLengths } from "../../model/hold_backs.ts";
 import type { HoldBack } from "../../model/hold_backs.ts";
 import type { LaneLayout } from "../../model/lane_layout.ts";
-import { DIM, MARGIN, type Picture, scaleOf } from "./picture.ts";
+import { type BarLayout, DIM, MARGIN, type Picture, scaleOf } from "./picture.ts";
 
 /** The distance of the first bar from the lane, and the maximum height of a row. */
 const BELOW = 7;
@@ -30,14 +30,6 @@ const ROOMS = [4, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1
 /** The maximum number of bars, while the window moves and at rest. */
 const MOVING_MAX = 1500;
 const RESTING_MAX = 6000;
-
-/** The layout of the bars below each lane. */
-export interface BarLayout {
-  /** The number of rows that fit. */
-  readonly rows: number;
-  /** Only one in `oneOf` rows has bars. */
-  readonly oneOf: number;
-}
 
 /** Lays out the bars in a window. */
 export function layOutBars(picture: Omit<Picture, "bars">): BarLayout {
@@ -173,7 +165,9 @@ function paintQueue(context: CanvasRenderingContext2D, picture: Picture, process
   const scale = pitchOf(picture);
   context.beginPath();
   context.moveTo(-MARGIN, top);
-  let [height, peak, lastX] = [0, 0, -MARGIN];
+  let height = 0;
+  let peak = 0;
+  let lastX = -MARGIN;
   for (let rank = 0; rank < lane.length; rank++) {
     const right = Math.min(x(axis.places[lane[rank]!]!), width + MARGIN);
     peak = Math.max(peak, lengths[rank]! * scale);
@@ -181,7 +175,8 @@ function paintQueue(context: CanvasRenderingContext2D, picture: Picture, process
       context.lineTo(lastX, top + height);
       context.lineTo(right, top + height);
       context.lineTo(right, top + peak);
-      [peak, lastX] = [0, right];
+      peak = 0;
+      lastX = right;
     }
     height = lengths[rank]! * scale;
     if (right >= width + MARGIN) break;

@@ -12,8 +12,15 @@ import type { LaneLayout } from "../../model/lane_layout.ts";
 import type { Scene } from "../../model/scene.ts";
 import type { OrderStep } from "../../model/steps/order_steps.ts";
 import type { Viewport } from "../../model/viewport.ts";
-import type { BarLayout } from "./paint_hold_backs.ts";
 import type { Palette } from "./palette.ts";
+
+/** The layout of the bars below each lane. */
+export interface BarLayout {
+  /** The number of rows that fit. */
+  readonly rows: number;
+  /** Only one in `oneOf` rows has bars. */
+  readonly oneOf: number;
+}
 
 /** A frame. */
 export interface Picture {

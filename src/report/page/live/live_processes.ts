@@ -77,7 +77,10 @@ export class LiveProcesses {
 }
 
 function makeRow(name: string, process: number): { row: ProcessRow; element: HTMLElement } {
-  const [region, multicast, received, delivered] = [h("td"), h("td"), h("td"), h("td")];
+  const region = h("td");
+  const multicast = h("td");
+  const received = h("td");
+  const delivered = h("td");
   const swatch = h("span", { class: "swatch", "aria-hidden": "true" });
   swatch.style.background = `var(--s${process % 8})`;
   const title = h("th", { scope: "row", title: name }, swatch, name);

@@ -92,8 +92,15 @@ export class MatrixPainter {
     if (this.#image?.steps !== steps) this.#image = new SenderImage(this.#matrix, steps);
     const { canvas } = this.#image;
     context.drawImage(
-      ...[canvas, from, 0, to - from, canvas.height] as const,
-      ...[x, geometry.top(0), width, geometry.rowsHeight] as const,
+      canvas,
+      from,
+      0,
+      to - from,
+      canvas.height,
+      x,
+      geometry.top(0),
+      width,
+      geometry.rowsHeight,
     );
   }
 
@@ -165,7 +172,8 @@ export class MatrixPainter {
     geometry: MatrixGeometry,
     { cursor, same, selected, together }: Marked,
   ): void {
-    const [ink, halo] = [themeColor("--fg"), themeColor("--bg")];
+    const ink = themeColor("--fg");
+    const halo = themeColor("--bg");
     for (const cell of same) outline(context, geometry, cell, ink, halo, 1.5);
     const bad = themeColor("--bad");
     for (const cell of together) outline(context, geometry, cell, bad, halo, 2.5);

@@ -38,6 +38,13 @@ export interface LegendEntry {
   readonly text: string;
 }
 
+/** The legend entries for the faults of nodes and links. */
+export const FAULT_LEGEND: readonly LegendEntry[] = [
+  { sign: SIGNS.pause, text: "paused, or links blocked" },
+  { sign: SIGNS.crash, text: "crashed, or links cut" },
+  { sign: SIGNS.absent, text: "left, or not started" },
+];
+
 /** A list of signs and their meanings. */
 export function legendOf(entries: readonly LegendEntry[]): HTMLElement {
   return h(

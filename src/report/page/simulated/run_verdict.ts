@@ -146,7 +146,8 @@ export function leftOut(
 ): HTMLElement[] {
   return excerpts.filter(([{ items, total }]) => items.length < total)
     .map(([{ items, total, first }, what]) => {
-      const [from, to] = [first + 1, first + items.length].map(formatCount);
+      const from = formatCount(first + 1);
+      const to = formatCount(first + items.length);
       return h(
         "p",
         { class: "legend muted" },

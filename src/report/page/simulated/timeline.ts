@@ -5,12 +5,14 @@
  * @module
  */
 
+import type { FaultSpan } from "../../../core/history/network_trace.ts";
+import { faultRows } from "../../model/lanes/fault_bars.ts";
 import type { LaneItems } from "../../model/lanes/lane_items.ts";
 import { type TimeSpan, WindowFrame } from "../../model/lanes/window_frame.ts";
 import type { Step } from "../../model/steps/step.ts";
 import { formatAt } from "../../model/formats.ts";
 import { h } from "../elements.ts";
-import { type Figure, figure, type FigureParts } from "../figure.ts";
+import { dataTable, type Figure, figure, type FigureParts } from "../figure.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { faultPatterns } from "./fault_patterns.ts";
 import { lanePlot, marginFor, pixelMs } from "./lane_plot.ts";
@@ -119,6 +121,23 @@ export function timeline(
       stepper.follow((walk) => walk.goToTime(at));
     },
   };
+}
+
+/**
+ * Lists the faults of a timeline in a table.
+ *
+ * @param other The name to show for a fault that concerns neither a process nor links.
+ */
+export function faultTable(
+  faults: readonly FaultSpan[],
+  names: readonly string[],
+  other = "",
+): HTMLElement {
+  return dataTable(
+    "What went wrong",
+    ["what", "who", "from", "to"],
+    faultRows(faults, names, other),
+  );
 }
 
 function describe(window: TimeSpan, frame: WindowFrame): string {

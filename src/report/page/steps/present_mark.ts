@@ -23,7 +23,8 @@ export function markPresent(plot: Element, present: Present | null): void {
   plot.querySelector(".present")?.remove();
   if (present === null || !("scale" in plot)) return;
   const scaleOf = (name: "x" | "y") => (plot as unknown as Plot).scale(name)!;
-  const [x, y] = [scaleOf("x"), scaleOf("y")];
+  const x = scaleOf("x");
+  const y = scaleOf("y");
   const [from, to] = x.domain as [number, number];
   if (present.x < from || present.x > to) return;
   const at = x.apply(present.x);

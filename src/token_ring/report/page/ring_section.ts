@@ -5,20 +5,19 @@
  * @module
  */
 
-import { faultRows } from "../../../report/model/lanes/fault_bars.ts";
 import { ringLanes } from "../model/lanes/ring_lanes.ts";
 import { ringBreaches, ringSteps } from "../model/steps/ring_steps.ts";
 import type { TimeSpan } from "../../../report/model/lanes/window_frame.ts";
 import type { RingReport } from "../ring_report.ts";
 import { sectionElement } from "../../../report/page/elements.ts";
-import { dataTable, type Figure } from "../../../report/page/figure.ts";
+import type { Figure } from "../../../report/page/figure.ts";
 import { counted } from "../../../report/model/formats.ts";
 import type { Section } from "../../../report/page/section.ts";
 import { fencesFigure } from "./simulated/fences_figure.ts";
 import { leftOut, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
-import { breachLinks, legendOf } from "../../../report/page/simulated/legend.ts";
+import { breachLinks, FAULT_LEGEND, legendOf } from "../../../report/page/simulated/legend.ts";
 import { SIGNS } from "../../../report/page/simulated/signs.ts";
-import { timeline } from "../../../report/page/simulated/timeline.ts";
+import { faultTable, timeline } from "../../../report/page/simulated/timeline.ts";
 import { waitsFigure } from "./simulated/waits_figure.ts";
 
 /** How many lock uses and token stays to show at first. */
@@ -65,14 +64,9 @@ function lanesFigure(ring: RingReport, others: readonly Figure[]) {
       { sign: SIGNS.token, text: "has the token, until another node gets it" },
       { sign: SIGNS.made, text: "new token, with a new epoch" },
       { sign: SIGNS.times, text: "token never seen again" },
-      { sign: SIGNS.pause, text: "paused, or links blocked" },
-      { sign: SIGNS.crash, text: "crashed, or links cut" },
-      { sign: SIGNS.absent, text: "left, or not started" },
+      ...FAULT_LEGEND,
     ]),
-    table: () =>
-      dataTable("What went wrong", ["what", "who", "from", "to"], [
-        ...faultRows(ring.faults, ring.nodes, ""),
-      ]),
+    table: () => faultTable(ring.faults, ring.nodes),
   });
 }
 

@@ -38,7 +38,8 @@ export function kafka(random: Random): Workload {
   function send(): Errand {
     const active = keys.draw();
     active.written++;
-    const [key, msg] = [String(active.key), sent++];
+const key = String(active.key);
+const msg = sent++;
     return function* () {
       begun.add(key);
       yield { type: "send", key, msg };

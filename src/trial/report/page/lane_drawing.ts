@@ -110,7 +110,9 @@ export class LaneDrawing {
 
   #message(place: number, yOf: (place: number) => number, selected: number | null): SVGElement[] {
     const { lane, other, twin, fate, isDuplicate } = this.#trial.events[place]!;
-    const [x1, y1, target] = [this.#x(lane), yOf(place), this.#x(other as number)];
+    const x1 = this.#x(lane);
+    const y1 = yOf(place);
+    const target = this.#x(other as number);
     const isChosen = selected === place || selected === twin;
     const color = processColor(lane);
     const look = {
@@ -121,7 +123,8 @@ export class LaneDrawing {
       "stroke-dasharray": isDuplicate ? "5 3" : "none",
     };
     if (twin === undefined) {
-      const [x, y] = [x1 + 0.8 * (target - x1), y1 + ROW_PX / 3];
+      const x = x1 + 0.8 * (target - x1);
+      const y = y1 + ROW_PX / 3;
       const cross = path(`M${x - 4} ${y - 4}l8 8m0 -8l-8 8`, {
         stroke: "var(--bad)",
         "stroke-width": 2,
@@ -153,7 +156,8 @@ function path(d: string, look: Readonly<Record<string, string | number>>): SVGEl
 
 /** The row of an event, among ascending places. */
 function rowOf(rows: readonly number[], place: number): number {
-  let [low, high] = [0, rows.length];
+  let low = 0;
+  let high = rows.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (rows[middle]! < place) low = middle + 1;

@@ -61,7 +61,9 @@ class MessageDiagram {
       h(
         "div",
         { class: "trial-row trial-head" },
-        ...[h("span", {}, "time"), this.#drawing.names(), h("span", {}, "what happened")],
+        h("span", {}, "time"),
+        this.#drawing.names(),
+        h("span", {}, "what happened"),
         hasStderr ? h("span", {}, "stderr") : null,
       ),
       this.#sheet,
@@ -93,7 +95,10 @@ class MessageDiagram {
       "div",
       { class: "controls" },
       events.some(({ isWitness }) => isWitness) ? next : null,
-      ...[this.#lane.element, h("label", {}, "Containing ", this.#search), ...boxes, this.#count],
+      this.#lane.element,
+      h("label", {}, "Containing ", this.#search),
+      ...boxes,
+      this.#count,
     );
   }
 

@@ -75,6 +75,7 @@ export function requestFigure({ requests, faults, summary }: TrialReport): Figur
 
 /** Those from one number to another, which is at least ten times as large. */
 function powersOfTen(least: number, most: number): number[] {
-  const [first, last] = [Math.ceil(Math.log10(least)), Math.floor(Math.log10(most))];
+  const first = Math.ceil(Math.log10(least));
+  const last = Math.floor(Math.log10(most));
   return Array.from({ length: last - first + 1 }, (_, i) => 10 ** (first + i));
 }

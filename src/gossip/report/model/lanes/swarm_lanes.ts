@@ -12,7 +12,7 @@ import {
   type ShownBreach,
   shownBreaches,
 } from "../../../../report/model/lanes/breaches.ts";
-import { linkFaults, processFaults } from "../../../../report/model/lanes/fault_bars.ts";
+import { linkFaults, phaseRules, processFaults } from "../../../../report/model/lanes/fault_bars.ts";
 import { bar, type LaneItems, type LaneMark } from "../../../../report/model/lanes/lane_items.ts";
 import { formatAt, processColor } from "../../../../report/model/formats.ts";
 
@@ -53,8 +53,7 @@ export function swarmLanes(swarm: GossipSwarmReport, chosen: number | null): Lan
       .map((mark) => ({ ...mark, lane: laneOf(mark.lane) })),
     lines: [],
     rules: [
-      { at: healedAt, label: "faults end" },
-      ...(settledAt === null ? [] : [{ at: settledAt, label: "settled" }]),
+      ...phaseRules(healedAt, settledAt),
       ...breachRules(breaches),
     ],
   };

@@ -6,7 +6,6 @@
 
 import * as Plot from "@observablehq/plot";
 import type { GossipSwarmReport, RumorReach } from "../../gossip_swarm_report.ts";
-import { faultRows } from "../../../../report/model/lanes/fault_bars.ts";
 import { LANES_MAX, swarmBreaches, swarmLanes } from "../../model/lanes/swarm_lanes.ts";
 import { swarmSteps } from "../../model/steps/swarm_steps.ts";
 import {
@@ -19,7 +18,12 @@ import {
 import type { Child } from "../../../../report/page/elements.ts";
 import { h } from "../../../../report/page/elements.ts";
 import { dataTable, type Figure, figure, PLOT_STYLE } from "../../../../report/page/figure.ts";
-import { breachLegend, breachLinks, legendOf } from "../../../../report/page/simulated/legend.ts";
+import {
+  breachLegend,
+  breachLinks,
+  FAULT_LEGEND,
+  legendOf,
+} from "../../../../report/page/simulated/legend.ts";
 import { type Choice, choice } from "../../../../report/page/simulated/choice.ts";
 import {
   type Duration,
@@ -28,7 +32,7 @@ import {
 import { leftBehind, runVerdict } from "../../../../report/page/simulated/run_verdict.ts";
 import { processLegend } from "../../../../report/page/simulated/process_shapes.ts";
 import { SIGNS } from "../../../../report/page/simulated/signs.ts";
-import { timeline } from "../../../../report/page/simulated/timeline.ts";
+import { faultTable, timeline } from "../../../../report/page/simulated/timeline.ts";
 
 /** The parts of the page, from top to bottom. */
 export function swarmParts(swarm: GossipSwarmReport, story: readonly string[]): Child[] {
@@ -162,7 +166,8 @@ function reachFigure(swarm: GossipSwarmReport, chosen: Choice): Figure {
         "Rumors",
         ["rumor", "said", "heard by", "half after", "all after"],
         rumors.map((rumor) => [
-          ...[nameOf(rumor, nodes), formatAt(rumor.saidAt)],
+          nameOf(rumor, nodes),
+          formatAt(rumor.saidAt),
           String(new Set(rumor.hearings.map(([node]) => node)).size),
           ...[rumor.halfAt, rumor.allAt].map((at) =>
             at === null ? "–" : formatSpan(at - rumor.saidAt)
@@ -219,16 +224,14 @@ function lanesFigure(swarm: GossipSwarmReport, chosen: Choice, others: readonly 
       { sign: SIGNS.life, text: "up" },
       { sign: SIGNS.tick, text: "says a rumor" },
       { sign: SIGNS.dot, text: "hears the selected rumor" },
-      { sign: SIGNS.pause, text: "paused, or links blocked" },
-      { sign: SIGNS.crash, text: "crashed, or links cut" },
-      { sign: SIGNS.absent, text: "left, or not started" },
+      ...FAULT_LEGEND,
       ...breachLegend(swarmBreaches(swarm)),
     ]),
     table: () =>
       h(
         "div",
         {},
-        dataTable("What went wrong", ["what", "who", "from", "to"], faultRows(faults, nodes, "")),
+        faultTable(faults, nodes),
         dataTable(
           "Processes",
           ["node", "up from", "to"],

@@ -11,7 +11,7 @@ import {
   type ShownBreach,
   shownBreaches,
 } from "../../../../report/model/lanes/breaches.ts";
-import { otherFaults, processFaults } from "../../../../report/model/lanes/fault_bars.ts";
+import { otherFaults, phaseRules, processFaults } from "../../../../report/model/lanes/fault_bars.ts";
 import {
   bar,
   type LaneBar,
@@ -56,7 +56,7 @@ export function persistentLanes(
     ],
     lines: linesOf(messages[chosen ?? -1]),
     rules: [
-      { at: healedAt, label: "faults end" },
+      ...phaseRules(healedAt),
       ...faults.filter(({ kind }) => kind === "restore" || kind === "deletion")
         .map(({ at, kind }) => ({ at, label: kind })),
       ...breachRules(breaches),

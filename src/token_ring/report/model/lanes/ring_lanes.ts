@@ -6,7 +6,7 @@
 
 import type { LockUse, RingReport, TokenStay } from "../../ring_report.ts";
 import { grouped } from "../../../../report/model/event_words.ts";
-import { linkFaults, processFaults } from "../../../../report/model/lanes/fault_bars.ts";
+import { linkFaults, phaseRules, processFaults } from "../../../../report/model/lanes/fault_bars.ts";
 import {
   bar,
   type LaneBar,
@@ -38,8 +38,7 @@ export function ringLanes(ring: RingReport): LaneItems {
     marks: tokenMarks(stays.items, laneOf, nodes),
     lines: [],
     rules: [
-      { at: healedAt, label: "faults end" },
-      ...(settledAt === null ? [] : [{ at: settledAt, label: "settled" }]),
+      ...phaseRules(healedAt, settledAt),
       ...(focusAt === null ? [] : [{ at: focusAt, label: "✗ violation", isAlarm: true }]),
     ],
   };

@@ -168,8 +168,12 @@ function grantTable(grants: readonly Grant[], nodes: readonly string[]): HTMLEle
     "Grants of the lock",
     ["fencing number", "node", "requested", "granted", "waited", "released"],
     grants.map(({ fence, node, askedAt, grantedAt, endedAt }) => [
-      ...[formatCount(fence), nodes[node]!, formatAt(askedAt), formatAt(grantedAt)],
-      ...[formatSpan(grantedAt - askedAt), formatMaybe(endedAt)],
+      formatCount(fence),
+      nodes[node]!,
+      formatAt(askedAt),
+      formatAt(grantedAt),
+      formatSpan(grantedAt - askedAt),
+      formatMaybe(endedAt),
     ]),
   );
 }
