@@ -4,7 +4,9 @@
  * @module
  */
 
-import { escapeHtml, htmlDocument } from "./html_document.ts";
+import { createHash } from "node:crypto";
+import { HTML_BEGINNING } from "./html_beginning.ts";
+import { PAGE_SCRIPT, PAGE_STYLE } from "./page.generated.ts";
 import type { ReportData } from "./report_data.ts";
 import { formatRuns, type TableStyles } from "./run_table.ts";
 import { describeViolations } from "./simulated_run.ts";
@@ -44,4 +46,58 @@ export function htmlLive(): string {
     noscript: "<p>The live view needs JavaScript, which is turned off.</p>",
     mayConnect: true,
   });
+}
+
+/** The parts of a document. */
+interface DocumentParts {
+  readonly title: string;
+  /** Data for the page's script: JSON text by the id of its element. */
+  readonly data: Readonly<Record<string, string>>;
+  /** HTML to show when scripts are disabled. */
+  readonly noscript: string;
+  /** Whether the page may connect to the server that it came from. Only a live page may. */
+  readonly mayConnect: boolean;
+}
+
+/** Makes the document. Nothing in its data can close an element or start a script: the hash allows
+ * only the page's own script to run. */
+function htmlDocument({ title, data, noscript, mayConnect }: DocumentParts): string {
+  // HTML_BEGINNING forbids loading anything. The exceptions:
+  const policy = [
+    `script-src 'sha256-${createHash("sha256").update(PAGE_SCRIPT).digest("base64")}'`,
+    "style-src 'unsafe-inline'",
+    "img-src data:",
+    ...(mayConnect ? ["connect-src 'self'"] : []),
+    "base-uri 'none'",
+    "form-action 'none'",
+  ].join("; ");
+  return [
+    `${HTML_BEGINNING}${policy}">`,
+    '<meta name="viewport" content="width=device-width, initial-scale=1">',
+    '<meta name="color-scheme" content="light dark">',
+    '<link rel="icon" href="data:,">',
+    `<title>${escapeHtml(title)}</title>`,
+    `<style>${PAGE_STYLE}</style>`,
+    "</head>",
+    "<body>",
+    '<div id="page"></div>',
+    `<noscript>${noscript}</noscript>`,
+    ...Object.entries(data).map(([id, json]) =>
+      `<script type="application/json" id="${id}">${escapeJson(json)}</script>`
+    ),
+    `<script>${PAGE_SCRIPT}</script>`,
+    "</body>",
+    "</html>",
+    "",
+  ].join("\n");
+}
+
+/** Escapes text for HTML. */
+function escapeHtml(text: string): string {
+  return text.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
+}
+
+/** Escapes JSON so that it can't contain HTML tags. */
+function escapeJson(json: string): string {
+  return json.replaceAll("<", "\\u003c");
 }

@@ -9,7 +9,6 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import {
   type Excerpt,
   excerpt,
-  type FoundViolation,
   inMicros,
   type SimulatedRunParts,
   type SimulatedWorld,
@@ -73,11 +72,7 @@ export function ringReport(parts: RingReportParts): RingReport {
   const wrong = requests.find(({ isWrong }) => isWrong) ?? null;
   const focusAt = wrong?.grantedAt ?? secondToken(history);
   return {
-    ...simulatedWorld(
-      { ...parts, violations: parts.violations.map(placed) },
-      endAt,
-      RING_MEANINGS,
-    ),
+    ...simulatedWorld(parts, endAt, RING_MEANINGS),
     nodes: Array.from({ length: nodes }, (_, node) => `node ${node}`),
     settledAt: timeOrNull(settledAt),
     stays: excerpt(stays, RING_ITEMS_MAX, ({ to }) => focusAt !== null && to >= focusAt),
@@ -88,14 +83,6 @@ export function ringReport(parts: RingReportParts): RingReport {
     ),
     focusAt: focusAt === null ? null : inMicros(focusAt),
   };
-}
-
-/** Gives a violation the place that its sentence names first: "node 2 got the lock at 1.5 s". */
-function placed(violation: FoundViolation): FoundViolation {
-  const named = /\bnode (\d+)\b.*? at ([\d.]+) s\b/.exec(violation.witness);
-  if (violation.place !== undefined || named === null) return violation;
-  const place = { message: null, processes: [Number(named[1])], at: 1000 * Number(named[2]) };
-  return { ...violation, place };
 }
 
 /** Where the token was, and when. */

@@ -29,7 +29,8 @@ export function whyMissing(record: TrialRecord, from: number, to: number, since:
   );
   const again = "is a message sent again until it is acknowledged?";
   if (cut !== undefined) {
-    const [start, end] = [cut.fromMs, cut.untilMs].map((ms) => seconds(ms));
+    const start = seconds(cut.fromMs);
+const end = seconds(cut.untilMs);
     const besides = traffic.lost === 0
       ? ""
       : `, and the network lost ${counted(traffic.lost, "message")}`;

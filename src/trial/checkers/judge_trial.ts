@@ -5,7 +5,7 @@
  * @module
  */
 
-import { briefText } from "../../core/protocol/json_text.ts";
+import { briefText, sortedText } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
   faultsIn,
@@ -15,16 +15,56 @@ import {
   type TrialRecord,
   type WorkloadName,
 } from "../history/trial_history.ts";
+import { whyForgotten } from "./circumstances.ts";
 import { checkCounter } from "./counters.ts";
 import { isStillMoving } from "./eventual.ts";
-import { at, counted, doubt, finding } from "./finding.ts";
+import { at, type Breach, counted, doubt, finding, succeeded } from "./finding.ts";
 import { checkIsolation } from "./isolation/isolation.ts";
 import type { IsolationLevel } from "./isolation/transactions.ts";
 import { checkLogs } from "./logs.ts";
 import { checkMulticast, type ClaimedOrder } from "./multicast.ts";
 import { checkRegisters } from "./registers.ts";
 import { checkSet, SET_WORDS } from "./sets.ts";
-import { checkEcho, checkUniqueIds } from "./simple.ts";
+
+const ECHO = { property: "echo", meaning: "An answer has what its request had" };
+const UNIQUENESS = { property: "uniqueness", meaning: "No id is given out twice" };
+
+/** Judges `echo`. */
+function checkEcho({ requests }: TrialRecord): Finding[] {
+  const wrong = succeeded(requests, "echo").find(({ body, answer }) => answer!.echo !== body.echo);
+  const breach = wrong && {
+    sentence: `n${wrong.node} was asked to echo ${briefText(wrong.body.echo)}, and answered ${
+      briefText(wrong.answer!.echo)
+    }`,
+    requests: [wrong],
+  };
+  return [finding(ECHO, breach ?? null)];
+}
+
+/** Judges `unique-ids`. */
+function checkUniqueIds(record: TrialRecord): Finding[] {
+  return [finding(UNIQUENESS, findTwins(record))];
+}
+
+function findTwins(record: TrialRecord): Breach | null {
+  const given = new Map<string, Request>();
+  for (const request of succeeded(record.requests, "generate")) {
+    const { id } = request.answer!;
+    const earlier = given.getOrInsert(sortedText(id), request);
+    if (earlier === request) continue;
+    const isSame = earlier.node === request.node;
+    return {
+      sentence:
+        `n${earlier.node} gave out the id ${briefText(id)} ${at(earlier.answeredAt)}, and ` +
+        `n${request.node} gave it out ${isSame ? "again" : "too"} ${at(request.answeredAt)}`,
+      advice: isSame
+        ? whyForgotten(record, [request.node], earlier.answeredAt)
+        : "Nodes count by themselves: is a node's name part of its ids?",
+      requests: [earlier, request],
+    };
+  }
+  return null;
+}
 
 /** What a program is judged by. */
 export interface Claims {

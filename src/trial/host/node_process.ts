@@ -145,9 +145,10 @@ export class NodeProcess {
   inspect(now: Millis): void {
     const { memoryBytes } = this.#program;
     if ((this.#family?.residentBytes ?? 0) > memoryBytes) {
-      const [has, may] = [this.#family!.residentBytes, memoryBytes].map((bytes) => bytes / 2 ** 20);
+      const has = this.#family!.residentBytes / 2 ** 20;
+const may = memoryBytes / 2 ** 20;
       return this.#complain("excess", {
-        sentence: `took ${Math.ceil(has!)} MiB of memory, and may have ${Math.floor(may!)}`,
+        sentence: `took ${Math.ceil(has)} MiB of memory, and may have ${Math.floor(may)}`,
         advice: "Look for something that only grows, or allow more with --max-memory",
       });
     }

@@ -159,7 +159,7 @@ Deno.test("each property that is checked has a meaning, in the order of the verd
   ]);
 });
 
-Deno.test("a ring is told step by step, up to where its violation says that it happened", () => {
+Deno.test("the steps of a ring show a violation at its location", () => {
   const witness = "node 1 got the lock at 0.03 s, while node 0 used it until the end";
   const ring = reportOf(
     [
@@ -172,7 +172,11 @@ Deno.test("a ring is told step by step, up to where its violation says that it h
     ],
     {},
     {
-      violations: [{ property: "exclusion", witness }],
+      violations: [{
+        property: "exclusion",
+        witness,
+        place: { message: null, processes: [1], at: 30 },
+      }],
       spans: [{ kind: "pause", process: 0, links: [], at: 12, end: 35 }],
     },
   );

@@ -7,18 +7,19 @@
 
 import { MULTICAST, RECEIVE } from "../../event_columns.ts";
 import { isDemanded } from "../../judged_properties.ts";
+import type { ReportedVerdict, ReportedView } from "../../report_data.ts";
 import type { Axis } from "../axis.ts";
-import type { ReportedVerdict } from "../../report_data.ts";
+import { describeStart, describeView } from "../change_words.ts";
 import { NONE } from "../event_index.ts";
 import { headOf, milliseconds } from "../event_words.ts";
 import { affected } from "../fault_bands.ts";
 import { type FlightLine, type FlightSign, startOf } from "../flight_lines.ts";
+import type { LinkedView } from "../group_history.ts";
 import type { LaneLayout } from "../lane_layout.ts";
 import type { Scene } from "../scene.ts";
 import { eventOfVerdict } from "../violation_events.ts";
 import { faultSteps, violationWords } from "./fault_steps.ts";
 import { inOrder, type Step } from "./step.ts";
-import { type ViewStep, viewSteps } from "./view_steps.ts";
 
 /** A step, with what the diagram has of it. */
 export interface OrderStep extends Step {
@@ -185,4 +186,41 @@ function flightSteps(line: FlightLine, { index, names }: Scene): OrderStep[] {
       ? step(dueAt, "routine", `${names[to]} received ${name} once more, and ignored it`)
       : []),
   ];
+}
+
+/** A step that comes between two events of a process. */
+interface ViewStep extends Step {
+  /** -1 if no event comes before it. */
+  readonly after: number;
+  /** Infinity if no event follows. */
+  readonly before: number;
+}
+
+/** Each view but the first: who is in it as soon as one member begins it, and what it meant to each
+ * of them. */
+function viewSteps(
+  linked: readonly LinkedView[],
+  names: readonly string[],
+  views: readonly ReportedView[],
+): ViewStep[] {
+  return linked.slice(1).flatMap(({ view, starts }) => {
+    const began = starts.map((start): ViewStep => ({
+      at: start.at,
+      after: start.before,
+      before: start.after === NONE ? Infinity : start.after,
+      processes: [start.process],
+      kind: "routine",
+      words: describeStart(start, view, views, names),
+    })).sort((one, other) => one.at - other.at);
+    const [first] = began;
+    if (first === undefined) return [];
+    const isFault = view.left.some(({ why }) => why !== "left");
+    const whole: ViewStep = {
+      ...first,
+      processes: [],
+      kind: isFault ? "fault" : "usual",
+      words: describeView(view, views, names),
+    };
+    return [whole, ...began];
+  });
 }

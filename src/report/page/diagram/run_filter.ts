@@ -5,16 +5,56 @@
  * @module
  */
 
+import { MULTICAST } from "../../event_columns.ts";
 import { NONE } from "../../model/event_index.ts";
-import { excerptAround } from "../../model/excerpt.ts";
+import { grouped } from "../../model/event_words.ts";
+import { type Excerpt, excerptAround } from "../../model/excerpt.ts";
 import { rowsOf } from "../../model/fault_bands.ts";
 import { laneOrder } from "../../model/formats.ts";
 import { type HoldBackLane, holdBacks } from "../../model/hold_backs.ts";
 import { type LaneLayout, layOutLanes } from "../../model/lane_layout.ts";
 import { MessageFilter } from "../../model/message_filter.ts";
 import { narrowed, type Scene } from "../../model/scene.ts";
-import { ExcerptNote } from "./excerpt_note.ts";
+import { h } from "../elements.ts";
 import { FilterForm, NO_FILTER, type OfferedRun } from "./filter_form.ts";
+
+/** The note, hidden unless there is an excerpt. */
+class ExcerptNote {
+  readonly element: HTMLElement;
+  readonly #words = h("span");
+
+  constructor(showEverything: () => void) {
+    const button = h("button", { type: "button", onclick: showEverything }, "Show everything");
+    this.element = h("p", { class: "diagram-excerpt", hidden: true }, this.#words, " ", button);
+  }
+
+  /** Whether it is on the page. */
+  get isShown(): boolean {
+    return !this.element.hidden;
+  }
+
+  /** Describes an excerpt. */
+  show(scene: Scene, excerpt: Excerpt): void {
+    this.element.hidden = false;
+    this.#words.textContent = describe(scene, excerpt);
+  }
+
+  /** Hides it: the viewer has chosen something else. */
+  hide(): void {
+    this.element.hidden = true;
+  }
+}
+
+function describe({ index, report }: Scene, { hidden, messages, place }: Excerpt): string {
+  const all = index.processes;
+  const sent = report.event.messages ??
+    index.columns.kind.reduce((sum, kind) => sum + (kind === MULTICAST ? 1 : 0), 0);
+  const parts = [
+    ...(hidden.size === 0 ? [] : [`${all - hidden.size} of ${all} processes`]),
+    `${messages.length} of ${grouped(sent)} messages`,
+  ];
+  return `This is an excerpt: ${parts.join(" and ")}, ${place}.`;
+}
 
 /** A run, and what depends on the filter. */
 export interface FilteredRun {
