@@ -6,7 +6,6 @@
 
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { maybe, outputOptions, required, toggle } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
@@ -17,6 +16,7 @@ import { rate } from "../../core/cli/values/quantities.ts";
 import { linkOption } from "../../core/cli/values/link.ts";
 import { connectAddress, listenAddress } from "../../core/cli/values/address.ts";
 import { file } from "../../core/cli/values/path.ts";
+import type { ChatOptions } from "./run_chat.ts";
 
 const withPeers = object("A group from a file", {
   peers: required(
@@ -69,9 +69,6 @@ const parser = merge(
   serviceOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm chat`; `"peers" in options` tells the two uses apart. */
-export type ChatOptions = InferValue<typeof parser>;
 
 export const command: Command<ChatOptions> = {
   usage: [

@@ -4,12 +4,20 @@
  * @module
  */
 
-import type { ChatSession } from "./chat_session.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
+import type { ChatOutput } from "./chat_output.ts";
+
+/** The part of a chat session that commands act on. */
+interface CommandTarget {
+  readonly output: ChatOutput;
+  generate(isOn: boolean): void;
+  who(): void;
+  end(): void;
+}
 
 /** The commands, without their slash. */
-export const CHAT_COMMANDS: SessionCommands<ChatSession> = new SessionCommands({
+export const CHAT_COMMANDS: SessionCommands<CommandTarget> = new SessionCommands({
   start: { does: "send random words at random times", run: (session) => session.generate(true) },
   stop: { does: "stop sending them", run: (session) => session.generate(false) },
   who: { does: "list the members, and how far away they are", run: (session) => session.who() },

@@ -116,7 +116,9 @@ export class ChatOutput extends SessionOutput implements Disposable {
   /** Answers `/who`. */
   who(everybody: readonly Presence[]): void {
     const members = everybody.map(({ name, state, self, path }) => ({
-      ...{ name, state, self },
+      name,
+      state,
+      self,
       ...(path === undefined ? {} : { path: roundPath(path) }),
     }));
     this.event({ event: "who", members });

@@ -4,28 +4,42 @@
  * @module
  */
 
-import { openDoor } from "../../core/cli/secret_option.ts";
-import { serve } from "../../core/cli/service.ts";
+import type { OutputOptions } from "../../core/cli/options.ts";
+import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { serve, type ServiceOptions } from "../../core/cli/service.ts";
 import { ChatGenerator } from "../../core/cli/random_lines.ts";
 import { Prompt } from "../../core/cli/terminal/prompt.ts";
 import type { Signals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { Door } from "../../core/host/door.ts";
+import type { LinkSpec } from "../../core/host/links/link_spec.ts";
+import type { Address } from "../../core/protocol/address.ts";
 import { Random } from "../../core/protocol/random.ts";
-import { listedGroup, registeredGroup } from "../../multicast/cli/group_source.ts";
+import {
+  listedGroup,
+  registeredGroup,
+  warnAboutAddress,
+} from "../../multicast/cli/group_source.ts";
 import type { GroupSource } from "../../multicast/host/standing_host.ts";
 import { type ChatEvent, ChatHost } from "../host/chat_host.ts";
 import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
-import type { ChatOptions } from "./chat_command.ts";
 import { ChatOutput } from "./chat_output.ts";
 import { ChatSession } from "./chat_session.ts";
-import {
-  hintIfAlone,
-  nonsense,
-  warnIfExposed,
-  warnIfHidden,
-  warnIfUnreachable,
-} from "../../core/cli/warnings.ts";
+import { hintIfAlone, nonsense } from "../../core/cli/warnings.ts";
+
+interface CommonOptions extends SecretOptions, ServiceOptions, OutputOptions {
+  readonly name: string;
+  readonly listen: Address | undefined;
+  readonly advertise: Address | undefined;
+  readonly generate: number | undefined;
+  readonly seed: number | undefined;
+  readonly witness: boolean;
+  readonly link: Partial<LinkSpec> | undefined;
+}
+
+export type ChatOptions =
+  & CommonOptions
+  & ({ readonly peers: string } | { readonly manager: Address });
 
 /** If saying goodbye takes longer than this, the user is told, in milliseconds. */
 const PATIENCE_MS = 1500;
@@ -39,8 +53,8 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     ? await listedGroup("--peers", options.peers, options.name, warn, options.advertise)
     : registeredGroup(options);
   const door = await openDoor(options, terminal);
-  const { witness } = options;
-  using output = new ChatOutput(terminal, options.name);
+  const { name, listen, witness } = options;
+  using output = new ChatOutput(terminal, name);
   const random = randomOf(options);
   const session = new ChatSession({
     output,
@@ -51,14 +65,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
   const host = await openHost(options, group, door, (event) => {
     session.follow(event);
     if (event.type !== "listening") return;
-    const { host } = event.address;
-    warnIfExposed(host, door, terminal);
-    if (group.kind !== "static") {
-      if (options.listen === undefined) return;
-      return warnIfUnreachable(group.advertise?.host ?? host, group.manager, terminal);
-    }
-    const self = group.members.find(({ name }) => name === options.name)!;
-    if (group.advertise === undefined) warnIfHidden(host, self, group.members, terminal);
+    warnAboutAddress(event.address.host, { name, group, door, listen }, terminal);
   });
   const isAlone = () => !host.who.some(({ state, self }) => state !== "missing" && !self);
   using _hint = hintIfAlone(group.kind === "static" ? group.members : [], isAlone, terminal);

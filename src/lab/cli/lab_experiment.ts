@@ -26,7 +26,7 @@ import {
 } from "../../multicast/cli/lab_messages.ts";
 import { prepareFolder } from "../../multicast/cli/protect_logs.ts";
 import { refuseUnwritableFile } from "../../report/cli/write_report.ts";
-import { type LabOptions, MESSAGES } from "./lab_command.ts";
+import { type LabOptions, MESSAGES } from "./lab_options.ts";
 
 /** Exit codes from here on mean that a signal ended the process. */
 const EXIT_SIGNAL = 128;
@@ -73,7 +73,10 @@ export function linkOf({ link, loss }: Pick<LabOptions, "link" | "loss">): strin
 export function compareWords(options: DecidedLab, manager: string, terminal: Terminal): string[] {
   const { out, report } = options;
   return [
-    ...["compare", "--manager", manager, ...experimentWords(options)],
+    "compare",
+    "--manager",
+    manager,
+    ...experimentWords(options),
     ...(out === undefined ? [] : ["--out", out]),
     ...(report === undefined ? [] : ["--report", report]),
     ...liveWords(options),
@@ -117,7 +120,9 @@ function provenanceOf(
   const { peers, topology, report } = options;
   const link = linkOf(options);
   const words = [
-    ...["mpcomm", "lab", ...(inventory === null ? [] : ["--inventory", inventory])],
+    "mpcomm",
+    "lab",
+    ...(inventory === null ? [] : ["--inventory", inventory]),
     ...experimentWords({ ...options, peers: inventory === null ? peers : null }),
     ...(topology === undefined ? [] : ["--topology", topology]),
     ...(link === null ? [] : ["--link", link]),

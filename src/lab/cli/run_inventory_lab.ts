@@ -25,7 +25,7 @@ import { type Inventory, readInventory } from "./hosts/inventory_file.ts";
 import { count, introduce, startManager, startPeers } from "./hosts/inventory_group.ts";
 import { KeptHosts } from "./hosts/kept_hosts.ts";
 import { LabHosts } from "./hosts/lab_hosts.ts";
-import type { LabOptions } from "./lab_command.ts";
+import type { LabOptions } from "./lab_options.ts";
 import {
   compareWords,
   crashesOf,

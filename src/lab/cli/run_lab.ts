@@ -13,7 +13,7 @@ import { loadTopology, refuseOneTimeTopology } from "../../core/cli/topology_fil
 import { regionOf, type Topology } from "../../core/host/links/topology.ts";
 import { Doorbell, DOORBELL_VARIABLE } from "../../multicast/cli/lab_messages.ts";
 import { LabProcesses } from "../host/lab_processes.ts";
-import { type LabOptions, PEERS } from "./lab_command.ts";
+import { type LabOptions, PEERS } from "./lab_options.ts";
 import {
   compareWords,
   crashesOf,
@@ -86,7 +86,12 @@ async function startPeers(
     const name = `p${p}`;
     const words = [
       "peer",
-      ...["--manager", manager, "--name", name, "--topology", options.topology],
+      "--manager",
+      manager,
+      "--name",
+      name,
+      "--topology",
+      options.topology,
       // Otherwise it would have another one after a crash.
       ...(crashes === 0 ? [] : ["--region", regionOf(topology, p)]),
       ...(link === null ? [] : ["--link", link]),

@@ -89,12 +89,9 @@ export async function reuseThere(
 ): Promise<boolean> {
   const left = { ...place, file: remotePath(host, executable) };
   if (left.file === place.file || !await isThere(host, executable, left)) return false;
-  const [from, to, folder] = [
-    left.file,
-    place.file,
-    place.file.slice(0, place.file.lastIndexOf("/")),
-  ]
-    .map(shellQuote);
+  const from = shellQuote(left.file);
+  const to = shellQuote(place.file);
+  const folder = shellQuote(place.file.slice(0, place.file.lastIndexOf("/")));
   await host.run(`${refuseInsecure(place.file)}
 umask 077
 mkdir -p ${folder} && cp ${from} ${to}.new && mv -f ${to}.new ${to}`);

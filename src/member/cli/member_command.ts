@@ -6,7 +6,6 @@
 
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { defaulted, maybe, outputOptions, required, toggle } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
@@ -17,6 +16,7 @@ import { file } from "../../core/cli/values/path.ts";
 import { duration } from "../../core/cli/values/quantities.ts";
 import { name, word } from "../../core/cli/values/words.ts";
 import { refuseOnWindows } from "../../core/cli/windows.ts";
+import type { MemberOptions } from "./run_member.ts";
 
 /** How the path of a named pipe begins on Windows: `\\.\pipe\`. */
 const NAMED_PIPE = /^[\\/]{2}[.?][\\/]pipe[\\/]/i;
@@ -112,9 +112,6 @@ const parser = merge(
   serviceOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm member`; `"members" in options` tells the two uses apart. */
-export type MemberOptions = InferValue<typeof parser>;
 
 export const command: Command<MemberOptions> = {
   usage: [

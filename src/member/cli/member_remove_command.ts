@@ -7,7 +7,6 @@
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import { multiple } from "@optique/core/modifiers";
-import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
@@ -15,6 +14,7 @@ import { outputOptions, toggle } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
 import { name } from "../../core/cli/values/words.ts";
 import { groupOptions, timeoutOption } from "./operator_options.ts";
+import type { MemberRemoveOptions } from "./run_member_remove.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -28,9 +28,6 @@ const parser = merge(
   secretOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm member remove`. */
-export type MemberRemoveOptions = InferValue<typeof parser>;
 
 export const command: Command<MemberRemoveOptions> = {
   usage: [

@@ -5,11 +5,11 @@
  */
 
 import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { outputOptions } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
 import { groupOptions, timeoutOption } from "./operator_options.ts";
+import type { MemberStatusOptions } from "./run_member_status.ts";
 
 const parser = merge(
   groupOptions,
@@ -17,9 +17,6 @@ const parser = merge(
   secretOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm member status`. */
-export type MemberStatusOptions = InferValue<typeof parser>;
 
 export const command: Command<MemberStatusOptions> = {
   usage: ["member status --group NAME --manager HOST:PORT", "member status --members FILE"],

@@ -7,26 +7,54 @@
 import { hostname } from "node:os";
 import { DOOR_METRICS } from "../../core/cli/common_metrics.ts";
 import { EXIT_FAILURE, EXIT_USAGE, UsageError } from "../../core/cli/exit_codes.ts";
-import { openDoor } from "../../core/cli/secret_option.ts";
-import { serveMetrics } from "../../core/cli/service.ts";
+import type { OutputOptions } from "../../core/cli/options.ts";
+import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { serveMetrics, type ServiceOptions } from "../../core/cli/service.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import {
-  nonsense,
-  warnIfExposed,
-  warnIfHidden,
-  warnIfUnreachable,
-} from "../../core/cli/warnings.ts";
+import { nonsense } from "../../core/cli/warnings.ts";
+import type { LinkSpec } from "../../core/host/links/link_spec.ts";
 import { waitAtMost } from "../../core/host/pause.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
-import { listedGroup, registeredGroup } from "../../multicast/cli/group_source.ts";
+import type { Millis, Order } from "../../core/protocol/process.ts";
+import {
+  listedGroup,
+  registeredGroup,
+  warnAboutAddress,
+} from "../../multicast/cli/group_source.ts";
 import type { GroupSource } from "../../multicast/host/standing_host.ts";
-import { ProgramMember } from "../host/program_member.ts";
+import { type BootstrapPolicy, ProgramMember } from "../host/program_member.ts";
 import { openStreams } from "../host/program_streams.ts";
 import { RunMarker } from "../host/run_marker.ts";
-import type { MemberOptions } from "./member_command.ts";
 import { MEMBER_METRICS, READINESS_METRICS } from "./member_metrics.ts";
 import { MemberNotices } from "./member_notices.ts";
+
+interface CommonOptions extends SecretOptions, ServiceOptions, OutputOptions {
+  readonly order: Exclude<Order, "none">;
+  readonly patienceMs: Millis;
+  readonly fromNowOn: boolean;
+  readonly bootstrap: BootstrapPolicy;
+  readonly replace: boolean;
+  readonly format: "json" | "msgpack";
+  readonly socket: string | undefined;
+  readonly listen: Address | undefined;
+  readonly advertise: Address | undefined;
+  readonly link: Partial<LinkSpec> | undefined;
+}
+
+interface ManagerGroupOptions extends CommonOptions {
+  readonly manager: Address;
+  readonly group: string;
+  readonly name: string | undefined;
+}
+
+interface StaticGroupOptions extends CommonOptions {
+  readonly members: string;
+  readonly group: string | undefined;
+  readonly name: string;
+}
+
+export type MemberOptions = ManagerGroupOptions | StaticGroupOptions;
 
 /** The longest name in a manager's list, which has the group's before the member's. */
 const LONGEST_NAME = 64;
@@ -52,15 +80,6 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   notices.enter("joining");
   const marker = markerOf(options, group, terminal);
   const { listen } = options;
-  const warnOf = ({ host }: Address) => {
-    warnIfExposed(host, door, terminal);
-    if (group.kind === "static") {
-      const self = group.members.find((member) => member.name === name)!;
-      if (group.advertise === undefined) warnIfHidden(host, self, group.members, terminal);
-    } else if (listen !== undefined) {
-      warnIfUnreachable(group.advertise?.host ?? host, group.manager, terminal);
-    }
-  };
   const member = await ProgramMember.open({
     name,
     group,
@@ -77,7 +96,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     hasRunBefore: marker.existed,
     ...streams,
     stop: signals.stop,
-    onListening: warnOf,
+    onListening: ({ host }) => warnAboutAddress(host, { name, group, door, listen }, terminal),
     onBegin: (member) => serveMetrics(terminal, MEMBER_METRICS, () => member.figures),
     onNews(news) {
       if (news.event === "view") marker.write();

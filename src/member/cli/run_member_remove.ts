@@ -5,14 +5,22 @@
  */
 
 import { EXIT_FAILURE, EXIT_SUCCESS, UsageError } from "../../core/cli/exit_codes.ts";
+import type { OutputOptions } from "../../core/cli/options.ts";
 import { nameList, printable } from "../../core/cli/quote.ts";
+import type { SecretOptions } from "../../core/cli/secret_option.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { GroupSurvey } from "../host/group_survey.ts";
-import type { MemberRemoveOptions } from "./member_remove_command.ts";
 import { OperatedGroup } from "./operated_group.ts";
+import type { GroupOptions } from "./operator_options.ts";
 import { describeHealth } from "./run_member_status.ts";
+
+export type MemberRemoveOptions = GroupOptions & SecretOptions & OutputOptions & {
+  readonly names: readonly string[];
+  readonly yes: boolean;
+  readonly timeoutMs: Millis;
+};
 
 /** How long to watch for the group to go on after a removal, and how often to ask. */
 const WATCH_MS: Millis = 10_000;

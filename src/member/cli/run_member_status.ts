@@ -5,9 +5,12 @@
  */
 
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../core/cli/exit_codes.ts";
+import type { OutputOptions } from "../../core/cli/options.ts";
 import { nameList, printable } from "../../core/cli/quote.ts";
+import type { SecretOptions } from "../../core/cli/secret_option.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
+import type { Millis } from "../../core/protocol/process.ts";
 import { formatTable } from "../../report/table.ts";
 import type {
   Finding,
@@ -16,8 +19,12 @@ import type {
   ReportedView,
   StatusReply,
 } from "../host/group_survey.ts";
-import type { MemberStatusOptions } from "./member_status_command.ts";
 import { OperatedGroup } from "./operated_group.ts";
+import type { GroupOptions } from "./operator_options.ts";
+
+export type MemberStatusOptions = GroupOptions & SecretOptions & OutputOptions & {
+  readonly timeoutMs: Millis;
+};
 
 const EXIT_CODES: Readonly<Record<Health, number>> = {
   running: EXIT_SUCCESS,

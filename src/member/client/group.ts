@@ -47,9 +47,11 @@ interface MemberOptions {
    *
    * @default {"lamport"} */
   readonly order?: "lamport" | "sequencer" | "causal" | "fifo";
-  /** How long a member may be silent before the others go on without it.
+  /** How long a member may be silent before the others remove it from the group.
    *
    * @default {"1s"} */
+  readonly failureTimeout?: string;
+  /** An alias of `failureTimeout`, which takes precedence. */
   readonly patience?: string;
   /** The UDP address where this member receives. */
   readonly listen?: string;
@@ -162,13 +164,16 @@ export interface Group extends AsyncIterable<GroupEvent>, AsyncDisposable {
  * stderr and keeps trying; without `listen`, this waits for it. */
 export async function joinGroup<State>(options: GroupOptions<State>): Promise<Group> {
   const { executable, fromNowOn, replace, ...others } = Object(options) as GroupOptions<State>;
-  const { snapshot, restore, ...named } = others as Partial<StateOptions<State>> & MemberOptions;
+  const { snapshot, restore, patience, ...named } = others as
+    & Partial<StateOptions<State>>
+    & MemberOptions;
   const hasState = snapshot !== undefined && restore !== undefined;
   if (!hasState && !fromNowOn) {
     throw new TypeError("joinGroup needs snapshot and restore, or fromNowOn: true");
   }
   const state = hasState ? { snapshot, restore, first: firstJsonOf(await snapshot()) } : null;
-  const args = Object.entries(named).flatMap(([name, value]) => {
+  const failureTimeout = named.failureTimeout ?? patience;
+  const args = Object.entries({ ...named, failureTimeout }).flatMap(([name, value]) => {
     const option = NAMED[name as keyof typeof NAMED];
     if (option === undefined) throw new TypeError(`joinGroup has no option ${name}`);
     return value === undefined ? [] : [option, String(value)];
@@ -183,13 +188,16 @@ export async function joinGroup<State>(options: GroupOptions<State>): Promise<Gr
 }
 
 /** How `mpcomm member` calls the options that it takes as they are. */
-const NAMED: Readonly<Record<Exclude<keyof MemberOptions, "executable" | "replace">, string>> = {
+const NAMED: Readonly<
+  Record<Exclude<keyof MemberOptions, "executable" | "replace" | "patience">, string>
+> = {
   manager: "--manager",
   group: "--group",
   members: "--members",
   name: "--name",
   order: "--order",
-  patience: "--patience",
+  // Older executables don't accept --failure-timeout.
+  failureTimeout: "--patience",
   listen: "--listen",
   advertise: "--advertise",
   bootstrap: "--bootstrap",
@@ -471,7 +479,10 @@ class Member<State> implements Group {
         if (line.event === "deliver") yield deliveryOf(line);
         else if (line.event !== "restore" && line.event !== "snapshot-wanted") yield eventOf(line);
       }
-      [this.#lines, this.#next, this.#later, this.#laterLength] = [this.#later, 0, [], 0];
+      this.#lines = this.#later;
+      this.#next = 0;
+      this.#later = [];
+      this.#laterLength = 0;
       this.#child.stdout.resume();
       if (this.#lines.length > 0) continue;
       this.#throwFailure();

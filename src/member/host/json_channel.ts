@@ -189,7 +189,7 @@ export class JsonChannel implements Channel {
 /** The text that a line multicasts, if it is written as it is; null for any other line. */
 function contentOf(line: Uint8Array): Uint8Array | null {
   for (const beginning of BEGINNINGS) {
-    const { length: start } = beginning;
+    const start = beginning.length;
     if (line.length < start + END.length || !startsWith(line, beginning)) continue;
     const end = line.length - END.length;
     const isPlain = line.indexOf(QUOTE, start) === end && line[end + 1] === END[1] &&

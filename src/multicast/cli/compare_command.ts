@@ -4,91 +4,13 @@
  * @module
  */
 
-import { merge, object, or } from "@optique/core/constructs";
-import { text } from "@optique/core/message";
-import type { InferValue } from "@optique/core/parser";
-import { MAX_LOGGED_PROCESSES, ORDERS } from "../../core/protocol/process.ts";
+import { formatOrderList } from "../../core/cli/values/order.ts";
+import { MAX_LOGGED_PROCESSES } from "../../core/protocol/process.ts";
 import type { Command } from "../../core/cli/command.ts";
-import { defaulted, maybe, outputOptions, required } from "../../core/cli/options.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { secretOption } from "../../core/cli/secret_option.ts";
-import { serviceOption } from "../../core/cli/service.ts";
-import { wholeNumber } from "../../core/cli/values/numbers.ts";
-import { names, wordList } from "../../core/cli/values/words.ts";
-import { connectAddress } from "../../core/cli/values/address.ts";
-import { directory, file } from "../../core/cli/values/path.ts";
-import { formatOrderList, orderList } from "../../core/cli/values/order.ts";
-import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
-import { checkFaults, faultOptions } from "./fault_options.ts";
-import {
-  checkLive,
-  checkLog,
-  checkSenders,
-  experimentOptions,
-  liveOptions,
-  messageCount,
-} from "./experiment_options.ts";
-
-const withManager = object("Start a run", {
-  manager: required(
-    "--manager",
-    connectAddress(),
-    "The group manager where the processes are registered",
-  ),
-  peers: maybe(
-    "--peers",
-    wholeNumber("N", { min: 1, max: 200 }),
-    "Wait for N processes to register (default: run those that are registered; if there are " +
-      "none, begin 5 s after the last one has come)",
-  ),
-  names: maybe(
-    "--names",
-    names(),
-    "Wait for these processes, number them in this order, and leave out all others",
-  ),
-  messages: maybe("--messages", messageCount(), "Messages from each process (default: ask)"),
-  order: defaulted(
-    "--order",
-    orderList(),
-    ["lamport"],
-    `Orders to run one after the other: ${ORDERS.join(", ")}`,
-  ),
-  ...experimentOptions(),
-  ...faultOptions(),
-  ...liveOptions(),
-  ...secretOption(),
-  ...serviceOption(),
-});
-
-const withLogs = object("Judge logs", {
-  logs: required("--logs", directory(), "The folder with the logs"),
-  order: maybe(
-    "--order",
-    orderList(),
-    "The order whose promises count, if no subfolder is named after one (default: the one that " +
-      "the logs name, or else lamport)",
-  ),
-  check: maybe(
-    "--check",
-    wordList({ metavar: "PROPERTY", noun: "property", known: PROMISED_PROPERTIES }),
-    "The properties to check, in place of those that the order promises",
-  ),
-  report: maybe("--report", file(), "Write a page with pictures of what happened"),
-});
-
-const parser = merge(
-  or(withManager, withLogs, { errors: { noMatch: [text("--manager or --logs is missing")] } }),
-  outputOptions,
-);
-
-/** The options of `mpcomm compare`; `"logs" in options` tells the two forms apart. */
-export type CompareOptions = InferValue<typeof parser>;
-
-/** The options of `mpcomm compare --logs`. */
-export type CompareLogsOptions = Extract<CompareOptions, { readonly logs: string }>;
-
-/** The options of `mpcomm compare --manager`. */
-export type CompareRunOptions = Exclude<CompareOptions, CompareLogsOptions>;
+import { type CompareOptions, compareOptions } from "./compare_options.ts";
+import { checkFaults } from "./fault_options.ts";
+import { checkLive, checkLog, checkSenders } from "./experiment_options.ts";
 
 export const command: Command<CompareOptions> = {
   usage: ["compare --manager HOST:PORT [OPTIONS]", "compare --logs DIR [OPTIONS]"],
@@ -103,7 +25,7 @@ export const command: Command<CompareOptions> = {
     "Exit code 3: a promised property was violated. Exit code 1: processes didn't finish, or " +
     "the logs aren't enough to judge everything that was promised.",
   ],
-  parser,
+  parser: compareOptions,
   examples: {
     "compare --manager 127.0.0.1:5678": "ask for the number of messages",
     "compare --manager 127.0.0.1:5678 --peers 6 --messages 50 --order none,lamport":

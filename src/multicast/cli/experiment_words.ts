@@ -5,7 +5,7 @@
  */
 
 import { formatDuration } from "../../core/host/parse_quantity.ts";
-import type { CompareRunOptions } from "./compare_command.ts";
+import type { CompareRunOptions } from "./compare_options.ts";
 import { formatInterval } from "../../core/cli/values/quantities.ts";
 import { formatOrderList } from "../../core/cli/values/order.ts";
 import { optionWords } from "../../core/host/shell_quote.ts";

@@ -107,7 +107,8 @@ export function checkFaults(run: PlannedRun, peers: number | undefined): void {
   }
   const neededMs = plannedMs(run, run.patienceMs);
   if (neededMs >= timeoutMs) {
-    const [over, needed] = [timeoutMs, neededMs].map(formatDuration);
+    const over = formatDuration(timeoutMs);
+    const needed = formatDuration(neededMs);
     throw new UsageError(
       `--timeout: after ${over} the run is over, before all has happened that is planned: allow ` +
         `more than ${needed}`,

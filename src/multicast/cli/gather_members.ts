@@ -11,7 +11,7 @@ import { pause } from "../../core/host/pause.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { listMembers, type Member } from "../host/manager_client.ts";
-import type { CompareRunOptions } from "./compare_command.ts";
+import type { CompareRunOptions } from "./compare_options.ts";
 
 /** How often to ask the manager while processes are missing. */
 const POLL_MS: Millis = 150;

@@ -7,7 +7,7 @@
 import { TRAFFIC_METRICS } from "../../core/cli/common_metrics.ts";
 import { counter, each, gauge, type Metrics } from "../../core/host/metrics.ts";
 import type { GroupTraffic } from "../host/group_network.ts";
-import type { GroupFigures, PeerFigures } from "../host/peer_host.ts";
+import type { GroupFigures } from "../protocol/views/group_figures.ts";
 
 /** What a process knows of its group, and has done in it. */
 export const GROUP_METRICS: Metrics<GroupFigures & GroupTraffic> = {
@@ -51,19 +51,5 @@ export const GROUP_METRICS: Metrics<GroupFigures & GroupTraffic> = {
     "gauge",
     "The share of what is sent to each other member that is lost, from 0 to 1",
     ({ paths }) => paths.map(({ to, path }) => [to.name, Math.min(1, path.lostRate)] as const),
-  ),
-};
-
-/** The metrics of `mpcomm peer`. */
-export const PEER_METRICS: Metrics<PeerFigures> = {
-  ...GROUP_METRICS,
-  mpcomm_peer_runs_total: each(
-    "end",
-    "counter",
-    "Runs by how they ended: complete, or incomplete because they were cut short",
-    ({ completeRuns, incompleteRuns }) => [
-      ["complete", completeRuns],
-      ["incomplete", incompleteRuns],
-    ],
   ),
 };

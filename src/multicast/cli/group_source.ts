@@ -6,8 +6,11 @@
 
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { loadMembers, MEMBERS_MAX } from "../../core/cli/members_file.ts";
+import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
 import { nameList } from "../../core/cli/quote.ts";
+import { warnIfExposed, warnIfHidden, warnIfUnreachable } from "../../core/cli/warnings.ts";
+import type { Door } from "../../core/host/door.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { GroupSource } from "../host/standing_host.ts";
 
@@ -39,4 +42,28 @@ export async function listedGroup(
     throw new UsageError(`--name: there is no ${name} in ${path}, only ${nameList(names)}`);
   }
   return { kind: "static", members, ...(advertise === undefined ? {} : { advertise }) };
+}
+
+/** A member that has just bound its socket. */
+interface ListeningMember {
+  readonly name: string;
+  readonly group: GroupSource;
+  readonly door: Door;
+  /** The value of `--listen`. */
+  readonly listen: Address | undefined;
+}
+
+/** Warns if outsiders can reach a member that listens on `host`, or if the other members can't. */
+export function warnAboutAddress(
+  host: string,
+  { name, group, door, listen }: ListeningMember,
+  terminal: Terminal,
+): void {
+  warnIfExposed(host, door, terminal);
+  if (group.kind === "static") {
+    const self = group.members.find((member) => member.name === name)!;
+    if (group.advertise === undefined) warnIfHidden(host, self, group.members, terminal);
+  } else if (listen !== undefined) {
+    warnIfUnreachable(group.advertise?.host ?? host, group.manager, terminal);
+  }
 }

@@ -7,11 +7,11 @@
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import { multiple } from "@optique/core/modifiers";
-import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
 import { outputOptions } from "../../core/cli/options.ts";
 import { file } from "../../core/cli/values/path.ts";
+import type { JudgeOptions } from "./run_judge.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -25,9 +25,6 @@ const parser = merge(
   }),
   outputOptions,
 );
-
-/** The options of `mpcomm judge`. */
-export type JudgeOptions = InferValue<typeof parser>;
 
 export const command: Command<JudgeOptions> = {
   usage: ["judge FILE... [OPTIONS]"],

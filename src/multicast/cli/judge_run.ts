@@ -215,7 +215,10 @@ export function judgeLogged(
   const { run, damaged, latencyOf, notes, unseen, logNames } = logged;
   const judged = withCorruption(
     judge(run, {
-      ...{ order: logged.order, latencyOf, damaged, unseen },
+      order: logged.order,
+      latencyOf,
+      damaged,
+      unseen,
       ended: new Set(notes.ended),
     }),
     new Map(notes.corrupted),
@@ -278,7 +281,8 @@ export function ofKnownOrders(
   terminal: Terminal,
 ): readonly LoggedRun[] {
   const isKnown = ({ order }: LoggedRun) => (ORDERS as readonly string[]).includes(order);
-  const [others, known] = [runs.filter((run) => !isKnown(run)), runs.filter(isKnown)];
+  const others = runs.filter((run) => !isKnown(run));
+  const known = runs.filter(isKnown);
   if (known.length === 0) {
     throw new UsageError(
       `No folder in ${dir} is named after an order. To judge one of them alone, give its path, ` +
@@ -293,8 +297,8 @@ export function ofKnownOrders(
   return known;
 }
 
-/** So many faults are shown of one file, and of all together. */
-const [SHOWN_OF_FILE, SHOWN] = [3, 10];
+const SHOWN_OF_FILE = 3;
+const SHOWN = 10;
 
 /** Reports what could not be read. */
 export function tellUnreadable(

@@ -9,7 +9,7 @@ import { nameList } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { BUILD } from "../../core/cli/version.ts";
 import { leastDelayMs } from "../../core/host/links/link_spec.ts";
-import { regionOf } from "../../core/host/links/topology.ts";
+import { regionOf, type Topology } from "../../core/host/links/topology.ts";
 import { assert } from "../../core/protocol/assert.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
 import { isDemanded } from "../../report/judged_properties.ts";
@@ -17,6 +17,8 @@ import type { OrderReport, ReportData, ReportedVerdict } from "../../report/repo
 import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import type { CampaignOptions } from "../../simulation/cli/campaign.ts";
 import { grouped } from "../../report/model/event_words.ts";
+import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
+import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { runInSlices, Turns } from "../../simulation/cli/turns.ts";
 import {
   countRuns,
@@ -26,20 +28,33 @@ import {
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
 import { fewestWords } from "../../simulation/cli/spelling.ts";
 import { judge } from "../checkers/judge.ts";
+import type { Property } from "../checkers/verdict.ts";
 import type { RunNotes } from "../host/log_directory.ts";
 import { writeRun } from "../host/run_folder.ts";
 import { deliveriesNamed } from "../report/deliveries_named.ts";
 import { NetworkRecorder } from "../simulator/network_recorder.ts";
-import type { OrderCounts, SimulationOptions } from "../simulator/order_simulation_options.ts";
+import type {
+  OrderCounts,
+  SimulationOptions,
+  SimulationResult,
+} from "../simulator/order_simulation_options.ts";
 import { OrderSimulation } from "../simulator/order_simulation.ts";
 import { runEvent } from "./judge_run.ts";
 import { multicastReport, type ReportableRun, reportRun } from "./multicast_report.ts";
-import type { OrderPlan, OrderRun } from "./order_campaign.ts";
+
+type OrderRun = FinishedRun<SimulationOptions, SimulationResult>;
+
+/** The part of a campaign's plan that a saved run describes. */
+interface SavedPlan extends CampaignPlan<OrderRun> {
+  readonly demanded: readonly Property[];
+  readonly isChecked: boolean;
+  topologyOf(options: SimulationOptions): Topology | null;
+}
 
 /** A run to save, and its campaign. */
 export interface ShownSimulation {
   readonly run: OrderRun;
-  readonly plan: OrderPlan;
+  readonly plan: SavedPlan;
   readonly tally: SimulationTally;
   /** Whether the run was made smaller than those of the campaign. */
   readonly isShrunk: boolean;

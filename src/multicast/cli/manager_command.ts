@@ -5,13 +5,13 @@
  */
 
 import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { maybe, outputOptions, toggle } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
 import { serviceOptions } from "../../core/cli/service.ts";
 import { listenAddress } from "../../core/cli/values/address.ts";
 import { file } from "../../core/cli/values/path.ts";
+import type { ManagerOptions } from "./run_manager.ts";
 
 const parser = merge(
   object("Options", {
@@ -44,9 +44,6 @@ const parser = merge(
   serviceOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm manager`. */
-export type ManagerOptions = InferValue<typeof parser>;
 
 export const command: Command<ManagerOptions> = {
   usage: ["manager [OPTIONS]"],

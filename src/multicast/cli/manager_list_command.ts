@@ -5,11 +5,11 @@
  */
 
 import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { defaulted, outputOptions } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
 import { connectAddress } from "../../core/cli/values/address.ts";
+import type { ManagerListOptions } from "./run_manager.ts";
 
 const parser = merge(
   object("Options", {
@@ -23,9 +23,6 @@ const parser = merge(
   secretOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm manager list`. */
-export type ManagerListOptions = InferValue<typeof parser>;
 
 export const command: Command<ManagerListOptions> = {
   usage: ["manager list [OPTIONS]"],

@@ -5,7 +5,6 @@
  */
 
 import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { maybe, outputOptions, required } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
@@ -16,6 +15,7 @@ import { linkOption } from "../../core/cli/values/link.ts";
 import { region, topology } from "../../core/cli/values/topology.ts";
 import { connectAddress, listenAddress } from "../../core/cli/values/address.ts";
 import { file } from "../../core/cli/values/path.ts";
+import type { PeerOptions } from "./run_peer.ts";
 
 const parser = merge(
   object("Options", {
@@ -64,9 +64,6 @@ const parser = merge(
   serviceOptions,
   outputOptions,
 );
-
-/** The options of `mpcomm peer`. */
-export type PeerOptions = InferValue<typeof parser>;
 
 export const command: Command<PeerOptions> = {
   usage: ["peer --manager HOST:PORT [OPTIONS]"],

@@ -32,7 +32,7 @@ import { type ComparedRun, Comparison, type RunProgress } from "../host/comparis
 import { outdatedOf } from "../host/group_run.ts";
 import { listMembers } from "../host/manager_client.ts";
 import { tellRuns } from "../report/run_story.ts";
-import type { CompareRunOptions } from "./compare_command.ts";
+import type { CompareRunOptions } from "./compare_options.ts";
 import { COMPARE_METRICS, type CompareFigures } from "./compare_metrics.ts";
 import { MESSAGES } from "./experiment_options.ts";
 import { firstPlanned, planOf, refuseImpossible } from "./fault_options.ts";

@@ -10,7 +10,7 @@ import { type LoggedRun, readRuns } from "../host/log_directory.ts";
 import { runTitle } from "../../report/run_event.ts";
 import { formatRuns } from "../../report/run_table.ts";
 import type { Property } from "../checkers/verdict.ts";
-import type { CompareLogsOptions } from "./compare_command.ts";
+import type { CompareLogsOptions } from "./compare_options.ts";
 import { protectLogs } from "./protect_logs.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { refuseUnwritableFile, writeReport } from "../../report/cli/write_report.ts";

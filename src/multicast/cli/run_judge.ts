@@ -10,12 +10,16 @@ import {
   EXIT_VIOLATED,
   inputError,
 } from "../../core/cli/exit_codes.ts";
+import type { OutputOptions } from "../../core/cli/options.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { judgeLinearizability, type LinearizabilityVerdict } from "../checkers/linearizability.ts";
 import type { Outcome } from "../checkers/verdict.ts";
 import { type Operation, type OperationReader, readOperations } from "../host/operation_files.ts";
-import type { JudgeOptions } from "./judge_command.ts";
 import { tellUnreadable } from "./judge_run.ts";
+
+export interface JudgeOptions extends OutputOptions {
+  readonly files: readonly string[];
+}
 
 const EXIT_CODES: Readonly<Record<Outcome, number>> = {
   holds: EXIT_SUCCESS,

@@ -5,8 +5,9 @@
  */
 
 import { inputError } from "../../core/cli/exit_codes.ts";
-import { openDoor } from "../../core/cli/secret_option.ts";
-import { serve } from "../../core/cli/service.ts";
+import type { OutputOptions } from "../../core/cli/options.ts";
+import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { serve, type ServiceOptions } from "../../core/cli/service.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import { stopAtEndOfInput } from "../../core/cli/terminal/standard_input.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -19,15 +20,24 @@ import {
   ManagerServer,
 } from "../host/manager_server.ts";
 import { defaultStatePath, ManagerStateFile, StateFileError } from "../host/manager_state_file.ts";
-import type { ManagerOptions } from "./manager_command.ts";
 import { MANAGER_METRICS } from "./manager_metrics.ts";
-import type { ManagerListOptions } from "./manager_list_command.ts";
 import {
   advertisedField,
   tellReach,
   warnIfExposed,
   warnOfMalformed,
 } from "../../core/cli/warnings.ts";
+
+export interface ManagerOptions extends SecretOptions, ServiceOptions, OutputOptions {
+  readonly listen: Address | undefined;
+  readonly advertise: Address | undefined;
+  readonly state: string | undefined;
+  readonly fresh: boolean;
+}
+
+export interface ManagerListOptions extends SecretOptions, OutputOptions {
+  readonly manager: Address;
+}
 
 /** Where a manager listens unless told otherwise. */
 const PORT = 5678;

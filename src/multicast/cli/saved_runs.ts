@@ -4,6 +4,9 @@
  * @module
  */
 
+import type { Journal } from "../../core/history/journal.ts";
+import type { NetworkTrace } from "../../core/history/network_trace.ts";
+import type { RunFacts } from "../../core/history/run.ts";
 import { makeTemporaryFolder } from "../../core/host/files.ts";
 import { handOverFolder, isRelayed } from "../../core/cli/lab_relay.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -167,7 +170,10 @@ export class SavedRuns {
   #command(): string {
     const { experiment, manager, report } = this.#options;
     return readLabProvenance()?.command ?? commandLine([
-      ...["mpcomm", "compare", "--manager", formatAddress(manager)],
+      "mpcomm",
+      "compare",
+      "--manager",
+      formatAddress(manager),
       ...experimentWords(experiment),
       ...optionWords({ "--report": report }),
     ]);
@@ -183,11 +189,17 @@ export class SavedRuns {
 }
 
 /** Writes the logs of a run: here, or on the lab's machine. */
-async function writeLogs(...[out, order, ...run]: Parameters<typeof writeRun>): Promise<void> {
-  if (!isRelayed()) return void await writeRun(out, order, ...run);
+async function writeLogs(
+  out: string,
+  order: Order,
+  journals: Iterable<Journal>,
+  facts: RunFacts,
+  trace: NetworkTrace | null = null,
+): Promise<void> {
+  if (!isRelayed()) return void await writeRun(out, order, journals, facts, trace);
   const folder = makeTemporaryFolder();
   try {
-    await handOverFolder(await writeRun(folder, order, ...run), order, FACTS_FILE);
+    await handOverFolder(await writeRun(folder, order, journals, facts, trace), order, FACTS_FILE);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

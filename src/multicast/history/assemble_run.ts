@@ -19,7 +19,7 @@ import { parseRunFacts, type RunFacts } from "../../core/history/run.ts";
 import { renumberView } from "../../core/history/view_lines.ts";
 import { MAX_LOGGED_PROCESSES, ORDERS, type ProcessId } from "../../core/protocol/process.ts";
 import { countOthers, hidesMessages, listKinds, UNDERSTOOD } from "./event_kinds.ts";
-import type { LogFolder, LoggedRun, OwnLog, RunLogs } from "./logged_run.ts";
+import type { LogFolder, LoggedRun, OwnLog, RunLogs } from "./log_folder.ts";
 import { type GroupNumbers, numberProcesses } from "./process_numbers.ts";
 import { readRunNotes } from "./run_notes.ts";
 

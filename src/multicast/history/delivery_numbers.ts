@@ -18,7 +18,8 @@ export function countsDeliveries(journals: readonly Journal[]): boolean {
   let isShared = true;
   for (const journal of journals) {
     const { kind, sender, seq } = journal.columns();
-    let [delivered, first] = [0, 0];
+    let delivered = 0;
+    let first = 0;
     for (let i = 0; i < kind.length; i++) {
       if (kind[i] === MULTICAST) return false;
       if (kind[i] !== DELIVER) continue;

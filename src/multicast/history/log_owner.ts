@@ -5,7 +5,7 @@
  */
 
 import { type ProcessKey, toKey } from "../../core/history/process_keys.ts";
-import type { LogFile } from "./logged_run.ts";
+import type { LogFile } from "./log_folder.ts";
 
 /**
  * Returns a function that finds the process that a file is named after: `alice.jsonl`,

@@ -164,7 +164,8 @@ function tryOperation(fields: JsonObject): Operation | null {
 function toOperation(fields: JsonObject): Operation {
   const { op, value, old, result, start, end = null, failed = false } = fields;
   if (!isKind(op)) refuse("op", fields, `not one of ${OPERATION_KINDS.join(", ")}`);
-  const [client, key] = [toName("client", fields), toName("key", fields)];
+  const client = toName("client", fields);
+  const key = toName("key", fields);
   if (!isNumber(start)) refuse("start", fields, "not a number");
   if (end !== null && !isNumber(end)) refuse("end", fields, "not a number");
   if (end !== null && end < start) refuse("end", fields, `before "start": ${start}`);

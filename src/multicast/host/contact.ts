@@ -24,7 +24,8 @@ export async function contact(
 ): Promise<Contact> {
   try {
     const connection = await connectTcp(`process ${member.name}`, member.control, {
-      ...{ signal, door },
+      signal,
+      door,
     });
     return { member, connection, failure: null };
   } catch (error) {

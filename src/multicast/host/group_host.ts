@@ -141,14 +141,19 @@ export class GroupHost {
     this.#stays = this.#isLasting && options.stays === true;
     this.#links = new MemberLinks(
       {
-        ...{ run, seed, self, members, links },
+        run,
+        seed,
+        self,
+        members,
+        links,
         // Older members know no side ports, and on one machine they are of no use.
         roundTripMs: (id) => knowProbes ? this.#roundTripMs(id) : null,
       },
       socket,
     );
     this.#network = new GroupNetwork({
-      ...{ order, maxDatagramBytes },
+      order,
+      maxDatagramBytes,
       send: (...datagram) => this.#links.send(...datagram),
       hears: (from, message) => this.#hears(from, message),
     });
@@ -164,7 +169,11 @@ export class GroupHost {
     this.#group = new LastingGroup(
       members[self]!,
       {
-        ...{ order, fragmentBytes, patienceMs, datagramBytes: maxDatagramBytes, largerDatagrams },
+        order,
+        fragmentBytes,
+        patienceMs,
+        datagramBytes: maxDatagramBytes,
+        largerDatagrams,
         ...(isOneMachine ? { isLocal: true, limits: LOCAL_LIMITS } : {}),
       },
       this.#outbox(),

@@ -109,7 +109,7 @@ export class GroupRun {
 
   constructor(contacts: readonly Contact[], spec: RunSpec, follow: RunFollower) {
     const { timeoutMs: _, senders, messages, plan, patienceMs, ...load } = spec;
-    const { length: processes } = contacts;
+    const processes = contacts.length;
     this.#spec = spec;
     this.#follow = follow;
     const members = contacts.map(({ member }) => member);
@@ -287,7 +287,7 @@ export class GroupRun {
    * on lets others in. */
   get #isLost(): boolean {
     const { members } = this.#views;
-    const { length: ended } = members.filter((process) => this.links[process]!.hasVanished);
+    const ended = members.filter((process) => this.links[process]!.hasVanished).length;
     return !isQuorum(members.length, members.length - ended, ended);
   }
 

@@ -140,7 +140,9 @@ export class JournalFile {
     const run = open.run.toString(16).padStart(12, "0");
     try {
       await this.#write(line({ event: "start", run, order, process, peers: size, name }));
-      for (let [written, told] = [0, 0];;) {
+      let written = 0;
+      let told = 0;
+      while (true) {
         const isOver = ended.signal.aborted;
         const { length } = journal;
         const views = journal.views.slice(told);

@@ -14,7 +14,8 @@ import { fileReason } from "../../core/host/files.ts";
 import { asUtf8, decodeText } from "../../core/host/text_source.ts";
 import { isTransient, unlessTransient } from "../../core/host/transient_error.ts";
 import { ORDERS, type ProcessId } from "../../core/protocol/process.ts";
-import { findRuns, type LogFile, type LogFolder, type LoggedRun } from "../history/logged_run.ts";
+import type { LogFile, LogFolder, LoggedRun } from "../history/log_folder.ts";
+import { findRuns } from "../history/logged_run.ts";
 import { readNetworkTrace } from "../history/network_trace_file.ts";
 import type { RunNotes } from "../history/run_notes.ts";
 import { looksLikeLog } from "./log_detection.ts";
@@ -150,7 +151,8 @@ async function readFolder(
   const keys = new ProcessKeys();
   const logs: LogFile[] = [];
   for (const fileName of names) {
-    const [file, name] = [`${directory}/${fileName}`, stemOf(fileName)];
+    const file = `${directory}/${fileName}`;
+    const name = stemOf(fileName);
     logs.push({ file, name, ...await readLog(file, name, keys) });
   }
   const runs = findRuns({ directory, order, logs, keys, facts: await readFacts(directory) });

@@ -53,7 +53,10 @@ export class MemberLinks {
     );
     for (const member of members) this.#add(member);
     this.#emulator = links === null ? null : new LinkEmulator({
-      ...{ seed, process: self, transmit: this.#transmit, areConstant: true },
+      seed,
+      process: self,
+      transmit: this.#transmit,
+      areConstant: true,
       links: (to) => links(this.#places.get(to)!),
     });
   }

@@ -36,8 +36,6 @@ import { type GroupFigures, NO_FIGURES } from "../protocol/views/group_figures.t
 import type { GroupNews } from "../protocol/views/lasting_group.ts";
 import type { Member } from "../protocol/views/view.ts";
 
-export type { GroupFigures };
-
 /** How often a comparison server is sent the progress. */
 const PROGRESS_INTERVAL_MS: Millis = 250;
 
@@ -348,7 +346,12 @@ export class PeerHost implements DatagramHandler {
     };
     this.#run = run;
     this.#options.onEvent?.({
-      ...{ type: "started", run: start.run, order, process, name: self!.name, size },
+      type: "started",
+      run: start.run,
+      order,
+      process,
+      name: self!.name,
+      size,
       joins: start.joins === true,
       journal: host.journal,
     });
@@ -376,7 +379,11 @@ export class PeerHost implements DatagramHandler {
         host.group;
       const { haltedBy } = host;
       owner.send({
-        ...{ type: "progress", state, multicast, delivered, waitingFor },
+        type: "progress",
+        state,
+        multicast,
+        delivered,
+        waitingFor,
         ...(haltedBy.length === 0 ? {} : { haltedBy }),
         ...(++reports % PATHS_EVERY === 0 ? pathsOf(run) : {}),
       });
@@ -396,7 +403,8 @@ export class PeerHost implements DatagramHandler {
     else this.#incompleteRuns++;
     const waitingFor = complete ? [] : host.group.waitingFor;
     const ports = [this.udp.port, ...this.#socket.sidePorts];
-    const [paths, load] = [pathsOf(run), run.load.read(ports)];
+    const paths = pathsOf(run);
+    const load = run.load.read(ports);
     // If cut short, it leaves the group at once: the journal must not grow in transfer.
     if (!complete) host.close();
     this.#options.onEvent?.({ type: "ended", order: run.order, complete, journal: host.journal });
@@ -484,7 +492,9 @@ function eventOf(news: GroupNews): GroupEvent {
   if (news.type === "halted") return { type: "halted", without: namesOf(news.from) };
   const { type, number, members, left } = news;
   return {
-    ...{ type, number, members: namesOf(members) },
+    type,
+    number,
+    members: namesOf(members),
     left: left.map(({ member: { name }, why }) => ({ name, why })),
   };
 }

@@ -357,7 +357,8 @@ async function isInGroup(control: Address, door: Door | undefined): Promise<bool
   const timeoutMs = ANSWERED_WITHIN_MS;
   try {
     const connection = await connectTcp("process", control, {
-      ...{ timeoutMs, door },
+      timeoutMs,
+      door,
       deadlineMs: timeoutMs,
     });
     try {

@@ -8,11 +8,8 @@ import { formatJournal } from "../../../src/core/history/json_lines.ts";
 import { parseLog } from "../../../src/core/history/parse_log.ts";
 import { ProcessKeys } from "../../../src/core/history/process_keys.ts";
 import type { Run } from "../../../src/core/history/run.ts";
-import {
-  findRuns,
-  type LogFile,
-  type LoggedRun,
-} from "../../../src/multicast/history/logged_run.ts";
+import type { LogFile, LoggedRun } from "../../../src/multicast/history/log_folder.ts";
+import { findRuns } from "../../../src/multicast/history/logged_run.ts";
 
 /** The texts of files, by name. */
 export type LogTexts = ReadonlyMap<string, string>;

@@ -8,7 +8,7 @@ import { nameList } from "../../../core/cli/quote.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { freeBytes, ownerOf, trySessions } from "../../host/check/host_survey.ts";
 import type { FoundThere } from "../../host/check/network_probes.ts";
-import type { ProbePort } from "../../host/check/probe_channel.ts";
+import type { ProbePort } from "../../host/check/probe_messages.ts";
 import type { Deployed } from "../../host/deploy/deployed_state.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import type { InventoryHost } from "../hosts/inventory_file.ts";

@@ -7,7 +7,7 @@
 import { nameList } from "../../../core/cli/quote.ts";
 import { PATH_DATAGRAM_BYTES } from "../../../core/host/datagram_sizes.ts";
 import { type Address, anyHostLike } from "../../../core/protocol/address.ts";
-import type { ProbePort } from "../../host/check/probe_channel.ts";
+import type { ProbePort } from "../../host/check/probe_messages.ts";
 import type { Outcome, Path, Transport } from "../../protocol/messages.ts";
 import { type Inventory, type InventoryHost, withoutUser } from "../hosts/inventory_file.ts";
 
@@ -44,7 +44,8 @@ export function pathsOf(
   const numbers = new Map(hosts.map((host, i) => [host, i]));
   const paths: Path[] = [];
   const add = (from: InventoryHost, to: InventoryHost, transport: Transport, address: Address) => {
-    const [source, target] = [numbers.get(from), numbers.get(to)];
+    const source = numbers.get(from);
+    const target = numbers.get(to);
     if (source === undefined || target === undefined || source === target) return;
     paths.push({ from: source, to: target, transport, address });
   };

@@ -12,7 +12,7 @@ import { tellFailures } from "../hosts/host_failures.ts";
 import { resolveAliases } from "../hosts/host_names.ts";
 import { readInventory } from "../hosts/inventory_file.ts";
 import { LabHosts } from "../hosts/lab_hosts.ts";
-import type { LabOptions } from "../lab_command.ts";
+import type { LabOptions } from "../lab_options.ts";
 import { checkHosts } from "./check_hosts.ts";
 
 /** Checks whether an experiment can run on the hosts of an inventory; returns the exit code. */

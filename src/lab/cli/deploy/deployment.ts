@@ -11,7 +11,7 @@ import type { DeployedHost } from "../../host/deploy/deployed_host.ts";
 import { LabProcesses } from "../../host/lab_processes.ts";
 import { isThere } from "../../host/remote_executable.ts";
 import { checkHosts, type Found } from "../check/check_hosts.ts";
-import type { DeployOptions } from "../deploy_command.ts";
+import type { DeployOptions } from "../deploy_options.ts";
 import type { Executables } from "../hosts/executables.ts";
 import type { InventoryHost } from "../hosts/inventory_file.ts";
 import { introduce, startManager, startPeers } from "../hosts/inventory_group.ts";

@@ -12,7 +12,7 @@ import { formatAddress } from "../../../core/protocol/address.ts";
 import { experimentWords } from "../../../multicast/cli/experiment_words.ts";
 import type { DeployedRun } from "../../host/deploy/deployed_state.ts";
 import type { Found } from "../check/check_hosts.ts";
-import type { DeployOptions } from "../deploy_command.ts";
+import type { DeployOptions } from "../deploy_options.ts";
 import { atEach, failure, tellFailures } from "../hosts/host_failures.ts";
 import { type DeploymentHosts, missingServer, refuseOthers } from "./deployment_hosts.ts";
 import { keepResults, unpack } from "./run_results.ts";
@@ -130,7 +130,11 @@ export class DeploymentRuns {
       names: peers.map(({ name }) => name),
     };
     return [
-      ...["compare", "--manager", formatAddress(manager.manager), "--report", "report.html"],
+      "compare",
+      "--manager",
+      formatAddress(manager.manager),
+      "--report",
+      "report.html",
       ...(this.#options.log === "none" ? [] : ["--out", "logs"]),
       ...experimentWords(experiment),
       ...(this.#options.json ? ["--json"] : []),

@@ -11,7 +11,7 @@ import { formatAddress } from "../../../core/protocol/address.ts";
 import { checkSenders } from "../../../multicast/cli/experiment_options.ts";
 import { makeOutputFolder } from "../../../report/cli/write_report.ts";
 import { claimOf } from "../../host/deploy/claims.ts";
-import type { DeployOptions } from "../deploy_command.ts";
+import type { DeployOptions } from "../deploy_options.ts";
 import { Executables } from "../hosts/executables.ts";
 import { tellFailures } from "../hosts/host_failures.ts";
 import { readInventory } from "../hosts/inventory_file.ts";

@@ -153,7 +153,9 @@ export async function parseInventory(text: string, file: string, warn?: Warn): P
 }
 
 function readHost(entry: Entry<Field>, earlier: readonly InventoryHost[]): InventoryHost {
-  const [host, region, rolesText] = [entry.get("host"), entry.get("region"), entry.get("roles")];
+  const host = entry.get("host");
+  const region = entry.get("region");
+  const rolesText = entry.get("roles");
   if (!HOST.test(host)) throw new SyntaxError(`${quote(host)} is not a host name for ssh`);
   // With two or more colons, it is an IPv6 address.
   if (/^[^:]*:[^:]*$/.test(host)) {

@@ -13,7 +13,7 @@ import type { ProcessId } from "../../../core/protocol/process.ts";
 import type { LabProcesses } from "../../host/lab_processes.ts";
 import { type RemotePlace, tooOldFor } from "../../host/remote_place.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
-import type { LabOptions } from "../lab_command.ts";
+import type { LabOptions } from "../lab_options.ts";
 import { linkOf } from "../lab_experiment.ts";
 import { atEach } from "./host_failures.ts";
 import type { Inventory } from "./inventory_file.ts";
@@ -60,8 +60,17 @@ export async function startPeers(
     const { ssh, place } = labHosts.at(host);
     const topology = await topologyWords(options, ssh, place);
     const words = [
-      ...["peer", "--manager", formatAddress(manager.manager), "--listen", listenAt(host.peer)],
-      ...["--advertise", formatAddress(host.peer), "--name", host.name, "--region", host.region],
+      "peer",
+      "--manager",
+      formatAddress(manager.manager),
+      "--listen",
+      listenAt(host.peer),
+      "--advertise",
+      formatAddress(host.peer),
+      "--name",
+      host.name,
+      "--region",
+      host.region,
       ...topology,
       ...(link === null ? [] : ["--link", link]),
     ];

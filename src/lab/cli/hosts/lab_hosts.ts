@@ -19,7 +19,7 @@ import { lookForSsh, lookUpAlias } from "../../host/ssh/ssh_words.ts";
 import { SshHost } from "../../host/ssh/ssh_host.ts";
 import type { Executables } from "./executables.ts";
 import { atEach, failuresOf, HostFailures } from "./host_failures.ts";
-import type { LabOptions } from "../lab_command.ts";
+import type { LabOptions } from "../lab_options.ts";
 import type { InventoryHost } from "./inventory_file.ts";
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import { makeSocketFolder } from "../../../core/host/files.ts";

@@ -87,7 +87,9 @@ export class ReceivedFiles implements Disposable {
 
   /** Completes the current file. */
   async end(): Promise<void> {
-    const [report, file, place] = [this.#report, this.#file, this.#place];
+    const report = this.#report;
+    const file = this.#file;
+    const place = this.#place;
     this.#abandon();
     if (report !== null) await this.#writeReport(this.#wanted.report!, report);
     if (file === null || place?.[1] !== FACTS_FILE) return;

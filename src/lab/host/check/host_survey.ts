@@ -9,7 +9,7 @@ import { closeInput } from "../lab_place.ts";
 import { collect, findLine } from "../child_output.ts";
 import { FOLDER } from "../deploy/deployed_scripts.ts";
 import { KEEPER_FOLDER } from "../keeper/keeper.ts";
-import type { ProbePort } from "./probe_channel.ts";
+import type { ProbePort } from "./probe_messages.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
 
 const BYTES_OF_KB = 1024;

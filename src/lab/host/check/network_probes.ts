@@ -12,15 +12,15 @@ import type { Path, PathNews } from "../../protocol/messages.ts";
 import { PathResults } from "../../protocol/path_results.ts";
 import { collect, lastLine, readLines } from "../child_output.ts";
 import { endsWithin, type LabChild, type LabPlace, signalChild, typeInto } from "../lab_place.ts";
+import { PROBE_WORDS } from "./probe_channel.ts";
 import {
-  PROBE_WORDS,
   type ProbeOrder,
   type ProbePlan,
   type ProbePort,
   type ProbeReady,
   type ProbeStarted,
   type ProbeTarget,
-} from "./probe_channel.ts";
+} from "./probe_messages.ts";
 
 /** If there is still no news after each probe has sent to everybody this many times, there won't
  * be any. That takes three and a half seconds, or as long as busy hosts need: TCP repeats its first

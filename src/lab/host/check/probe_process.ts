@@ -22,7 +22,7 @@ import type {
   ProbeReady,
   ProbeStarted,
   ProbeTarget,
-} from "./probe_channel.ts";
+} from "./probe_messages.ts";
 
 /** Datagrams are sent again at this interval: some are always lost. */
 const ROUND_MS: Millis = 500;

@@ -112,9 +112,18 @@ export class SshHost {
     this.#socket = `${options.folder}/${index}`;
     this.ports = new SshPorts(name, this.#socket);
     this.#anchor = this.#start([
-      ...["-o", "ControlMaster=yes", "-o", "ControlPersist=no"],
-      ...["-o", "ConnectTimeout=10", "-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=3"],
-      ...["-o", "ClearAllForwardings=yes"],
+      "-o",
+      "ControlMaster=yes",
+      "-o",
+      "ControlPersist=no",
+      "-o",
+      "ConnectTimeout=10",
+      "-o",
+      "ServerAliveInterval=5",
+      "-o",
+      "ServerAliveCountMax=3",
+      "-o",
+      "ClearAllForwardings=yes",
       ...(options.acceptNewHostKeys ? ["-o", "StrictHostKeyChecking=accept-new"] : []),
     ], ANCHOR);
     this.#complaints = collect(this.#anchor.stderr);
@@ -149,7 +158,12 @@ export class SshHost {
   spawn(script: string): Deno.ChildProcess {
     return this.#start([
       // If the connection has ended, ssh must not open a new one.
-      ...["-o", "ControlMaster=no", "-o", "ProxyCommand=false", "-o", "ClearAllForwardings=yes"],
+      "-o",
+      "ControlMaster=no",
+      "-o",
+      "ProxyCommand=false",
+      "-o",
+      "ClearAllForwardings=yes",
     ], script);
   }
 
@@ -255,10 +269,21 @@ export class SshHost {
     const { config, words = [] } = this.#options;
     return [
       ...words,
-      ...["-a", "-x", "-T", "-S", this.#socket, ...(config === null ? [] : ["-F", config])],
-      ...["-o", "BatchMode=yes", "-o", "LogLevel=ERROR", "-o", "RemoteCommand=none"],
+      "-a",
+      "-x",
+      "-T",
+      "-S",
+      this.#socket,
+      ...(config === null ? [] : ["-F", config]),
+      "-o",
+      "BatchMode=yes",
+      "-o",
+      "LogLevel=ERROR",
+      "-o",
+      "RemoteCommand=none",
       ...more,
-      ...["--", this.name],
+      "--",
+      this.name,
     ];
   }
 }

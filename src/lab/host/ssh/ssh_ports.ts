@@ -53,8 +53,21 @@ export class SshPorts {
       ...(command === null ? [] : ["-O", command]),
       // Without the user's configuration: otherwise -O forward would also request the ports that it
       // forwards.
-      ...["-F", "none", "-S", this.#socket, "-o", "BatchMode=yes", "-o", "LogLevel=ERROR"],
-      ...["-o", "ControlMaster=no", "-o", "ProxyCommand=false", ...words, "--", this.#name],
+      "-F",
+      "none",
+      "-S",
+      this.#socket,
+      "-o",
+      "BatchMode=yes",
+      "-o",
+      "LogLevel=ERROR",
+      "-o",
+      "ControlMaster=no",
+      "-o",
+      "ProxyCommand=false",
+      ...words,
+      "--",
+      this.#name,
     ];
     const output = { stdin: "null", stdout: "null", stderr: "piped" } as const;
     const child = startProgram("ssh", { args, ...output, detached: true });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../../free_ports.ts";
-import { type ProbePlan, type ProbeTarget } from "../../../../src/lab/host/check/probe_channel.ts";
+import { type ProbePlan, type ProbeTarget } from "../../../../src/lab/host/check/probe_messages.ts";
 import { runProbe } from "../../../../src/lab/host/check/probe_process.ts";
 import { PeerHost } from "../../../../src/multicast/host/peer_host.ts";
 import { Door } from "../../../../src/core/host/door.ts";

@@ -1,0 +1,120 @@
+/**
+ * The options of `mpcomm lab`.
+ *
+ * @module
+ */
+
+import { merge, object } from "@optique/core/constructs";
+import type { InferValue } from "@optique/core/parser";
+import { maybe, outputOptions, toggle } from "../../core/cli/options.ts";
+import { secretOption } from "../../core/cli/secret_option.ts";
+import { linkOption } from "../../core/cli/values/link.ts";
+import { seconds, wholeNumber } from "../../core/cli/values/numbers.ts";
+import { orderList } from "../../core/cli/values/order.ts";
+import { directory, file } from "../../core/cli/values/path.ts";
+import { percentage } from "../../core/cli/values/quantities.ts";
+import { topology } from "../../core/cli/values/topology.ts";
+import { ORDERS } from "../../core/protocol/process.ts";
+import {
+  experimentOptions,
+  liveOptions,
+  messageCount,
+} from "../../multicast/cli/experiment_options.ts";
+import { faultOptions } from "../../multicast/cli/fault_options.ts";
+
+/** How many processes run on this machine by default. */
+export const PEERS = 6;
+/** How many messages each multicasts by default. */
+export const MESSAGES = 50;
+
+/** The options of the emulated network; new ones at each call, because each parser owns its
+ * options. */
+export function networkOptions(topologyDefault: string) {
+  return {
+    topology: maybe(
+      "--topology",
+      topology(),
+      "Delays between regions: aws-2020, lan or a file. Regions are assigned in turn, or come " +
+        `from the inventory (default: ${topologyDefault})`,
+    ),
+    loss: maybe(
+      "--loss",
+      percentage(),
+      "Share of datagrams to lose, such as 1%; the same as --link loss=1% (default: that of " +
+        "the topology)",
+    ),
+    link: linkOption("What every link does to datagrams, replacing values of the topology", ""),
+  };
+}
+
+/** The options for reaching other machines. */
+export function hostOptions() {
+  return {
+    executables: maybe(
+      "--executables",
+      directory(),
+      "The folder of a release, with an executable for each platform (default: the folder of " +
+        "this executable)",
+    ),
+    sshConfig: maybe("--ssh-config", file(), "The ssh configuration to use (default: yours)"),
+    acceptNewHostKeys: toggle(
+      ["--accept-new-host-keys"],
+      "Trust the keys of hosts that ssh doesn't know yet; changed keys are still refused",
+    ),
+    waitMs: maybe(
+      "--wait",
+      seconds(),
+      "Keep trying to reach hosts for this long, for example while they are starting",
+    ),
+  };
+}
+
+export const labOptions = merge(
+  object("Options", {
+    peers: maybe(
+      "--peers",
+      wholeNumber("N", { min: 1, max: 100 }),
+      `Processes (default: ${PEERS})`,
+    ),
+    messages: maybe(
+      "--messages",
+      messageCount(),
+      `Messages from each process (default: ${MESSAGES}, or enough to last until all planned ` +
+        "faults are over)",
+    ),
+    order: maybe(
+      "--order",
+      orderList(),
+      `Orders to run one after the other: ${ORDERS.join(", ")} (default: all, or lamport if ` +
+        "faults are planned)",
+    ),
+    ...experimentOptions(),
+  }),
+  object("Crashes and partitions", faultOptions()),
+  object("Watching live", liveOptions()),
+  object("Emulated network", networkOptions("aws-2020, or none with --inventory")),
+  object("On other machines", {
+    inventory: maybe(
+      "--inventory",
+      file(),
+      "Run the experiment on the hosts in this file, through ssh. Each line is HOST REGION " +
+        "ROLES, such as 'ubuntu@203.0.113.10 us-east-1 manager,compare,peer'. Between the " +
+        "hosts, UDP and TCP port 5680 and TCP port 5678 must be open. mpcomm is copied to hosts " +
+        "that don't have it yet. If the connection breaks, the run continues, and the lab shows " +
+        "the rest once it has connected again",
+    ),
+    ...hostOptions(),
+    check: toggle(
+      ["--check"],
+      "Only see whether the hosts are ready and reach each other, and which ports to open",
+    ),
+  }),
+  object(
+    "Closed group",
+    secretOption("anybody on this machine can, or with --inventory only the lab's processes"),
+  ),
+  outputOptions,
+);
+
+/** The options of `mpcomm lab`. */
+export type LabOptions = InferValue<typeof labOptions>;
