@@ -12,6 +12,7 @@ import { catchSignals, type Signals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { newSecret } from "../../core/host/secret_file.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
+import { plural } from "../../core/protocol/plural.ts";
 import { checkSenders } from "../../multicast/cli/experiment_options.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
 import { tellOfReport } from "../../report/cli/write_report.ts";
@@ -22,7 +23,7 @@ import { Executables } from "./hosts/executables.ts";
 import { atEach, tellFailures } from "./hosts/host_failures.ts";
 import { resolveAliases } from "./hosts/host_names.ts";
 import { type Inventory, readInventory } from "./hosts/inventory_file.ts";
-import { count, introduce, startManager, startPeers } from "./hosts/inventory_group.ts";
+import { introduce, startManager, startPeers } from "./hosts/inventory_group.ts";
 import { KeptHosts } from "./hosts/kept_hosts.ts";
 import { LabHosts } from "./hosts/lab_hosts.ts";
 import type { LabOptions } from "./lab_options.ts";
@@ -54,7 +55,9 @@ export async function runInventoryLab(
   const executables = await Executables.find(options.executables);
   const secret = await secretLineOf(options, terminal) ?? newSecret(null);
   const isTyped = await takesEnter(options, terminal);
-  const where = `on the ${count(inventory.hosts, "host")} of an inventory, started through ssh`;
+  const where = `on the ${
+    plural(inventory.hosts.length, "host")
+  } of an inventory, started through ssh`;
   const processes = new LabProcesses(labEnvironment(options, isTyped, where, inventory.file));
   const killAll = () => {
     processes.kill();

@@ -7,7 +7,14 @@
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
 import type { Command } from "../../core/cli/command.ts";
-import { defaulted, maybe, outputOptions, required, toggle } from "../../core/cli/options.ts";
+import {
+  defaulted,
+  maybe,
+  outputOptions,
+  renamed,
+  required,
+  toggle,
+} from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
 import { serviceOptions } from "../../core/cli/service.ts";
 import { connectAddress, listenAddress } from "../../core/cli/values/address.ts";
@@ -61,7 +68,7 @@ const parser = merge(
       "The order of messages, the same for all members; see mpcomm help order",
     ),
     patienceMs: defaulted(
-      "--patience",
+      renamed("--failure-timeout", "--patience"),
       duration({ minMs: 50, maxMs: 3_600_000 }),
       1000,
       "How long a member may be silent before the others go on without it",

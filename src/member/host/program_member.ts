@@ -19,7 +19,6 @@ import { type Program, ProgramGroup } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import { stateCodec } from "../wire/replica_state.ts";
 import type { Channel, Requests } from "./channel.ts";
-import { EarlyMessages, type MessageQueue } from "./early_messages.ts";
 import { JsonChannel } from "./json_channel.ts";
 import { PersistentFault } from "./persistent_fault.ts";
 import { LogLimit } from "./log_limit.ts";
@@ -555,4 +554,40 @@ function unsent(count: number): string {
   return count === 1
     ? "1 message of the program wasn't sent"
     : `${count} messages of the program weren't sent`;
+}
+
+/** Takes a program's messages. */
+type MessageQueue = Pick<
+  ProgramGroup,
+  "say" | "skip" | "expectNoSnapshot" | "said" | "queued" | "queuedBytes"
+>;
+
+/** Records calls until there is a group to make them on. */
+class EarlyMessages implements MessageQueue {
+  #calls: ((group: MessageQueue) => void)[] = [];
+  said = 0;
+  queued = 0;
+  queuedBytes = 0;
+
+  say(isText: boolean, content: Uint8Array): void {
+    this.said++;
+    this.queued++;
+    this.queuedBytes += content.length;
+    this.#calls.push((group) => group.say(isText, content));
+  }
+
+  skip(): void {
+    this.said++;
+    this.#calls.push((group) => group.skip());
+  }
+
+  expectNoSnapshot(): void {
+    this.#calls.push((group) => group.expectNoSnapshot());
+  }
+
+  /** Hands everything to the group. */
+  moveTo(group: MessageQueue): void {
+    for (const call of this.#calls) call(group);
+    this.#calls = [];
+  }
 }

@@ -58,7 +58,7 @@ const FAULT_NAMES: Readonly<Record<string, string>> = {
   "--restart": "Started again",
   "--stop": "Stopped",
   "--cut": "Cut off",
-  "--patience": "Patience",
+  "--failure-timeout": "Failure timeout",
 };
 
 /** The same for people. */

@@ -10,7 +10,7 @@ import { option } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import { defaulted } from "../../core/cli/options.ts";
+import { defaulted, renamed } from "../../core/cli/options.ts";
 import {
   checkPlan,
   PLAN_OPTIONS,
@@ -55,7 +55,7 @@ export function faultOptions() {
       "Cut processes off from each other: with 0,1/2,3,4@2s-8s, 0 and 1 reach none of the others",
     ),
     patienceMs: defaulted(
-      "--patience",
+      renamed("--failure-timeout", "--patience"),
       duration({ minMs: 50, maxMs: 3_600_000 }),
       PATIENCE_MS,
       "How long a process may be silent before the others go on without it. Less, and one on a busy " +
@@ -169,6 +169,6 @@ export function faultWords(
     [PLAN_OPTIONS.restarts]: words(plannedMoments(), restarts),
     [PLAN_OPTIONS.stops]: words(plannedSpells(), stops),
     [PLAN_OPTIONS.cuts]: words(plannedCuts(), cuts),
-    "--patience": patienceMs === PATIENCE_MS ? undefined : formatDuration(patienceMs),
+    "--failure-timeout": patienceMs === PATIENCE_MS ? undefined : formatDuration(patienceMs),
   };
 }

@@ -8,6 +8,7 @@ import { nameList, printable } from "../../core/cli/quote.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { type RunPath, slowestOf } from "../../core/protocol/path_state.ts";
+import { plural } from "../../core/protocol/plural.ts";
 import { ORDERS } from "../../core/protocol/process.ts";
 import {
   PROMISED_PROPERTIES,
@@ -68,7 +69,7 @@ export function withCorruption(
   if (corrupted.size === 0) return judgement;
   const sentence = [...corrupted].map(([process, count]) =>
     `process ${process} delivered ${
-      count === 1 ? "1 message" : `${count.toLocaleString("en-US")} messages`
+      plural(count, "message")
     } with a different payload from the one multicast`
   ).join(", ");
   const integrity: Verdict = {

@@ -9,7 +9,7 @@ import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { SimulationVerdict } from "../../simulation/cli/finished_run.ts";
 import { judge, promised } from "../checkers/judge.ts";
-import { findLate } from "../checkers/pace.ts";
+import { checkPace } from "../checkers/pace.ts";
 import { findPaxosViolation } from "../checkers/paxos.ts";
 import type { Property } from "../checkers/verdict.ts";
 import type { SimulationResult, Unfinished } from "../simulator/order_simulation_options.ts";
@@ -37,8 +37,8 @@ export function judgeSimulation(
     const witness = describe(unfinished) + alsoStuck(others);
     violations.push({ property: "liveness", witness });
   }
-  const late = findLate(result.run, result.pace, demanded.includes("agreement"));
-  if (late !== null) violations.push({ property: "pace", witness: late });
+  const late = checkPace(result.run, result.pace, demanded.includes("agreement"));
+  if (late !== null) violations.push({ property: "pace", witness: late.sentence });
   if (result.defects.length > 0) {
     violations.push({ property: "defect", witness: result.defects.join("; ") });
   }

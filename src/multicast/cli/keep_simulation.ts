@@ -28,10 +28,10 @@ import {
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
 import { fewestWords } from "../../simulation/cli/spelling.ts";
 import { judge } from "../checkers/judge.ts";
+import { checkPace } from "../checkers/pace.ts";
 import type { Property } from "../checkers/verdict.ts";
 import type { RunNotes } from "../host/log_directory.ts";
 import { writeRun } from "../host/run_folder.ts";
-import { deliveriesNamed } from "../report/deliveries_named.ts";
 import { NetworkRecorder } from "../simulator/network_recorder.ts";
 import type {
   OrderCounts,
@@ -161,7 +161,7 @@ async function orderDocument(
   const notes = simulationNotes(shown);
   const order = withSimulatedVerdicts(
     await reportRun(reportableRun(shown, notes, trace)),
-    shown.run,
+    shown,
   );
   const report = multicastReport([order], {
     version: BUILD,
@@ -194,7 +194,10 @@ function reportableRun(
 }
 
 /** Adds the verdicts that only simulations have, and demands Lamport's clock condition as they do. */
-function withSimulatedVerdicts(order: OrderReport, { verdict, result }: OrderRun): OrderReport {
+function withSimulatedVerdicts(
+  order: OrderReport,
+  { run: { verdict, result }, plan }: ShownSimulation,
+): OrderReport {
   const found = (property: string): ReportedVerdict => {
     const violation = verdict.violations.find((each) => each.property === property);
     const outcome = violation === undefined ? "holds" : "violated";
@@ -202,8 +205,9 @@ function withSimulatedVerdicts(order: OrderReport, { verdict, result }: OrderRun
     return { property, outcome, isPromised: true, sentence, reason: null, sightings: [] };
   };
   const pace = found("pace");
+  const late = checkPace(result.run, result.pace, plan.demanded.includes("agreement"));
   const defects = [
-    { ...pace, sightings: deliveriesNamed(pace.sentence ?? "", result.run) },
+    { ...pace, sightings: late?.sightings ?? [] },
     found("paxos"),
     found("defect"),
   ]

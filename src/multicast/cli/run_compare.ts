@@ -14,6 +14,7 @@ import {
   UsageError,
 } from "../../core/cli/exit_codes.ts";
 import { isRelayed } from "../../core/cli/lab_relay.ts";
+import { each, gauge, type Metrics } from "../../core/host/metrics.ts";
 import { refuseUnwritableFile } from "../../report/cli/write_report.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import { stopAtEndOfInput } from "../../core/cli/terminal/standard_input.ts";
@@ -33,7 +34,6 @@ import { outdatedOf } from "../host/group_run.ts";
 import { listMembers } from "../host/manager_client.ts";
 import { tellRuns } from "../report/run_story.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
-import { COMPARE_METRICS, type CompareFigures } from "./compare_metrics.ts";
 import { MESSAGES } from "./experiment_options.ts";
 import { firstPlanned, planOf, refuseImpossible } from "./fault_options.ts";
 import { Gathering } from "./gather_members.ts";
@@ -48,6 +48,31 @@ import { placesOf, type RoundPlaces, SavedRuns, tellProblem } from "./saved_runs
 
 /** The reason for an experiment without results that a person stopped. */
 const INTERRUPTED = "it was interrupted";
+
+/** How far a comparison server is. */
+interface CompareFigures {
+  /** Processes that can take part, as far as is known. */
+  readonly registered: number;
+  readonly isRunning: boolean;
+  /** How many runs there were: those that kept all promises, those that broke one, and those that
+   * can't be judged in full. */
+  readonly runs: Readonly<Record<"kept" | "violated" | "failed", number>>;
+}
+
+/** What a comparison server has seen. */
+const COMPARE_METRICS: Metrics<CompareFigures> = {
+  mpcomm_compare_processes: gauge(
+    "Registered processes that can take part in the next run, or do in this one",
+    ({ registered }) => registered,
+  ),
+  mpcomm_compare_running: gauge("1 during a run", ({ isRunning }) => Number(isRunning)),
+  mpcomm_compare_runs_total: each(
+    "outcome",
+    "counter",
+    "Runs: all promises were kept, one was violated, or it failed and can't be judged in full",
+    ({ runs }) => Object.entries(runs),
+  ),
+};
 
 /** Runs the processes of the group and judges what they did; returns the exit code. */
 export async function runCompare(options: CompareRunOptions, terminal: Terminal): Promise<number> {

@@ -12,6 +12,7 @@ import {
 } from "../../core/cli/exit_codes.ts";
 import type { OutputOptions } from "../../core/cli/options.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
+import { plural } from "../../core/protocol/plural.ts";
 import { judgeLinearizability, type LinearizabilityVerdict } from "../checkers/linearizability.ts";
 import type { Outcome } from "../checkers/verdict.ts";
 import { type Operation, type OperationReader, readOperations } from "../host/operation_files.ts";
@@ -31,7 +32,7 @@ const EXIT_CODES: Readonly<Record<Outcome, number>> = {
 export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Promise<number> {
   const history = await read(files, terminal);
   const { operations, cutLines } = history;
-  terminal.progress(`Judging ${count(operations.length, "operation")}`);
+  terminal.progress(`Judging ${plural(operations.length, "operation")}`);
   const verdict = judgeLinearizability(operations);
   terminal.progress("");
   tellUnreadable(history, terminal);
@@ -58,8 +59,8 @@ export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Pro
     })),
   });
   terminal.say(
-    `${count(facts.operations, "operation")} by ${count(facts.clients, "client")} on ` +
-      `${count(facts.keys, "key")}: ${
+    `${plural(facts.operations, "operation")} by ${plural(facts.clients, "client")} on ` +
+      `${plural(facts.keys, "key")}: ${
         facts.unanswered.toLocaleString("en-US")
       } without an answer, ` +
       `${facts.failed.toLocaleString("en-US")} failed.`,
@@ -87,7 +88,7 @@ function doubtOf(
   { outcome, undecidedKeys }: LinearizabilityVerdict,
 ): string | null {
   if (unreadable > 0) {
-    return `${count(unreadable, "line")} can't be read, and may be the missing piece`;
+    return `${plural(unreadable, "line")} can't be read, and may be the missing piece`;
   }
   if (operations.length === 0) return "there are no operations";
   if (operations.every(({ end, failed }) => end === Infinity || failed)) {
@@ -100,12 +101,12 @@ function doubtOf(
   const cut = cutLines.filter(({ mayExplain }) => mayExplain).length;
   if (cut > 0 && outcome === "violated") {
     return `${
-      count(cut, "file")
+      plural(cut, "file")
     } broke off in the middle of a line, which may be the missing piece`;
   }
   if (outcome !== "inconclusive") return null;
   return `the operations on ${undecidedKeys[0]} ${
-    undecidedKeys.length === 1 ? "" : `and ${count(undecidedKeys.length - 1, "other key")} `
+    undecidedKeys.length === 1 ? "" : `and ${plural(undecidedKeys.length - 1, "other key")} `
   }allow too many orders to try them all`;
 }
 
@@ -128,7 +129,7 @@ function describe(
 ): string {
   const sentences = violations.map(({ sentence }) => `${sentence}.`);
   const others = violatedKeys.length - violations.length;
-  if (others > 0) sentences.push(`${count(others, "other key")} had wrong answers, too.`);
+  if (others > 0) sentences.push(`${plural(others, "other key")} had wrong answers, too.`);
   if (outcome === "holds") {
     return `${terminal.green("Linearizable")}: all answers fit one order of the operations.`;
   }
@@ -141,8 +142,4 @@ function describe(
 /** An operation as its client noted it. */
 function asNoted({ end, failed, ...asked }: Operation): Readonly<Record<string, unknown>> {
   return { ...asked, ...end < Infinity ? { end } : {}, ...failed ? { failed } : {} };
-}
-
-function count(number: number, noun: string): string {
-  return `${number.toLocaleString("en-US")} ${noun}${number === 1 ? "" : "s"}`;
 }

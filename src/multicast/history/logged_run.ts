@@ -4,12 +4,12 @@
  * @module
  */
 
-import { DELIVER, Journal } from "../../core/history/journal.ts";
+import { DELIVER, Journal, MULTICAST } from "../../core/history/journal.ts";
 import type { RunMark } from "../../core/history/parse_log.ts";
 import { type ProcessKey, toKey, tooManyProcesses } from "../../core/history/process_keys.ts";
 import { MAX_LOGGED_PROCESSES } from "../../core/protocol/process.ts";
+import { sumBy } from "../../core/protocol/sum.ts";
 import { assembleRun, othersIn } from "./assemble_run.ts";
-import { countsDeliveries } from "./delivery_numbers.ts";
 import { countOthers, EXPECTED } from "./event_kinds.ts";
 import { ownerFinder } from "./log_owner.ts";
 import type { LogFile, LogFolder, LoggedRun, OwnLog, RunLogs } from "./log_folder.ts";
@@ -40,7 +40,7 @@ export function findRuns(folder: LogFolder): LoggedRun[] {
   const runs = all.map((own) => assembleRun(folder, own, isOnly ? folder.facts : null));
   // Unreadable lines are reported once per file, with the first run.
   const problems = logs.flatMap((log) => log.problems);
-  const unreadable = logs.reduce((sum, log) => sum + log.unreadable, 0);
+  const unreadable = sumBy(logs, (log) => log.unreadable);
   return runs.map((run, i) => ({
     ...run,
     problems: i === 0 ? [...problems, ...run.problems] : run.problems,
@@ -118,7 +118,7 @@ function separateMarked({ logs, keys, directory }: LogFolder): RunLogs[] {
       }
     }
   }
-  if (runs.values().reduce((sum, { mark }) => sum + mark.peers, 0) > MAX_PROCESSES_OF_RUNS) {
+  if (sumBy(runs.values(), ({ mark }) => mark.peers) > MAX_PROCESSES_OF_RUNS) {
     throw new Error(
       `The runs in ${directory} have more than ${MAX_PROCESSES_OF_RUNS.toLocaleString("en-US")} ` +
         "processes together, which is the limit: put them in several folders",
@@ -195,4 +195,31 @@ function refuseAlike(known: ReadonlySet<ProcessKey>): void {
     }
     names.set(`${name}`.toLowerCase(), name);
   }
+}
+
+/**
+ * Whether the numbers in these journals count deliveries.
+ *
+ * If the n-th message has the same sender everywhere, they may be numbers that the group agreed on.
+ */
+function countsDeliveries(journals: readonly Journal[]): boolean {
+  const senders: number[] = [];
+  let isMixed = false;
+  let isShared = true;
+  for (const journal of journals) {
+    const { kind, sender, seq } = journal.columns();
+    let delivered = 0;
+    let first = 0;
+    for (let i = 0; i < kind.length; i++) {
+      if (kind[i] === MULTICAST) return false;
+      if (kind[i] !== DELIVER) continue;
+      if (delivered === 0) first = i;
+      if (seq[first]! > 1 || seq[i] !== seq[first]! + delivered) return false;
+      isMixed ||= sender[i] !== sender[first];
+      senders[delivered] ??= sender[i]!;
+      isShared &&= sender[i] === senders[delivered];
+      delivered++;
+    }
+  }
+  return isMixed && !isShared;
 }

@@ -12,6 +12,7 @@ import {
   type RunPath,
 } from "../../core/protocol/path_state.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
+import { sumBy } from "../../core/protocol/sum.ts";
 
 /** What a process says of its part in the run. */
 export interface PathEnd {
@@ -79,9 +80,9 @@ function receiverOf(
   ends: readonly PathEnd[],
 ): Receiver {
   const others = ends.filter((end) => end.process !== process);
-  const sent = others.reduce((sum, { datagrams }) => sum + datagrams, 0);
+  const sent = sumBy(others, ({ datagrams }) => datagrams);
   const came = Math.max(1, dropped, sent / Math.max(1, others.length));
   const paths = others.flatMap((end) => end.paths?.filter(({ to }) => to === process) ?? []);
-  const lost = paths.reduce((sum, { lostRate }) => sum + lostRate, 0);
+  const lost = sumBy(paths, ({ lostRate }) => lostRate);
   return { busyRate, droppedRate: dropped / came, lostRate: lost / Math.max(1, paths.length) };
 }

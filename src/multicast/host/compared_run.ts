@@ -9,6 +9,7 @@ import type { NetworkTrace } from "../../core/history/network_trace.ts";
 import type { LatencyOf, Run } from "../../core/history/run.ts";
 import type { RunPath } from "../../core/protocol/path_state.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import { sumBy } from "../../core/protocol/sum.ts";
 import { crashedIn, faultTrace } from "../history/fault_trace.ts";
 import type { LinkDelays } from "../history/run_notes.ts";
 import { pathsOf } from "../history/run_paths.ts";
@@ -55,7 +56,7 @@ export function collectRun(group: GroupRun, log: boolean): ComparedRun {
   const { links, returns, faults } = group;
   const members = links.map(({ contact }) => contact.member);
   const ends = links.flatMap(({ process, end }) => end === null ? [] : [{ process, ...end }]);
-  const sum = (of: (end: End) => number) => ends.reduce((total, end) => total + of(end), 0);
+  const sum = (of: (end: End) => number) => sumBy(ends, of);
   // One that never took part has no clock to compare.
   const machines = new Set(links.flatMap(({ machine }) => machine === "" ? [] : [machine]));
   // Whoever crashes as planned has handed over all that it had done.

@@ -7,6 +7,7 @@
 import { DeliveryDigest } from "../../core/history/delivery_digest.ts";
 import { isLoopback } from "../../core/protocol/address.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import { sum } from "../../core/protocol/sum.ts";
 import type { Load } from "../wire/control_messages.ts";
 import { largerDatagramBytes, PATH_DATAGRAM_BYTES } from "../../core/host/datagram_sizes.ts";
 import type { DatagramSocket } from "../../core/host/datagram_socket.ts";
@@ -348,7 +349,7 @@ export class GroupHost {
   /** Takes in what the others have delivered without this process. */
   #restore(state: Uint8Array): void {
     const missed = restoreDeliveries(this.journal!, state);
-    this.#restored = missed.reduce((sum, count) => sum + count, 0);
+    this.#restored = sum(missed);
     const missedOwn = missed[this.#options.self]!;
     this.#ownDelivered += missedOwn;
     for (let i = missedOwn; i > 0; i--) this.#workload.delivered(this.#now, 0);

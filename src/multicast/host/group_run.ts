@@ -9,16 +9,18 @@
  * @module
  */
 
+import type { TracedFault } from "../../core/history/network_trace.ts";
 import { pause } from "../../core/host/pause.ts";
+import { WallClock } from "../../core/host/wall_clock.ts";
 import { slowestOf } from "../../core/protocol/path_state.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { ViewRecord } from "../../core/protocol/view_record.ts";
+import { crashedIn, linksBetween } from "../history/fault_trace.ts";
 import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
 import { MAX_LIVE_EVENTS, MAX_SILENCE_MS, type Start } from "../wire/control_messages.ts";
 import { isQuorum } from "../protocol/views/view.ts";
 import type { Member } from "../wire/manager_messages.ts";
 import { type Contact, contact } from "./contact.ts";
-import { FaultNotes } from "./fault_notes.ts";
 import { FaultPlayer, isPlanned, plannedMs } from "./fault_player.ts";
 import { PeerLink } from "./peer_link.ts";
 import { type RunNews, ViewNews } from "./run_news.ts";
@@ -447,4 +449,43 @@ export class GroupRun {
 function newRun(): number {
   const [high, low] = crypto.getRandomValues(new Uint32Array(2));
   return (high! & 0xffff) * 2 ** 32 + low! || 1;
+}
+
+/** The notes on one run. */
+class FaultNotes {
+  readonly #clock = new WallClock();
+  readonly #all: TracedFault[] = [];
+  readonly #killedAt = new Map<ProcessId, Millis>();
+
+  /** All so far. */
+  get all(): readonly TracedFault[] {
+    return this.#all;
+  }
+
+  /** A process is told to crash, which takes a moment. */
+  killed(process: ProcessId): void {
+    this.#killedAt.set(process, this.#clock.now());
+  }
+
+  /** A process has ended, some time after its last event. Further calls change nothing. */
+  crashed(process: ProcessId, lastEventAt: Millis): void {
+    if (crashedIn(this.#all).has(process)) return;
+    const at = Math.max(lastEventAt, this.#killedAt.get(process) ?? this.#clock.now());
+    this.#all.push({ kind: "crash", process, links: [], at, end: null });
+  }
+
+  /** A process stands still for this long. */
+  stopped(process: ProcessId, ms: Millis): void {
+    this.#note({ kind: "pause", process }, ms);
+  }
+
+  /** These parts are cut off from each other for this long. */
+  cut(parts: readonly (readonly ProcessId[])[], ms: Millis): void {
+    this.#note({ kind: "partition", links: linksBetween(parts) }, ms);
+  }
+
+  #note(fault: Pick<TracedFault, "kind"> & Partial<TracedFault>, ms: Millis): void {
+    const at = this.#clock.now();
+    this.#all.push({ process: null, links: [], ...fault, at, end: at + ms });
+  }
 }

@@ -144,7 +144,7 @@ export class JournalFile {
       let told = 0;
       while (true) {
         const isOver = ended.signal.aborted;
-        const { length } = journal;
+        const length = journal.length;
         const views = journal.views.slice(told);
         for (const text of formatJournal(journal, written, length, views)) await this.#write(text);
         written = length;

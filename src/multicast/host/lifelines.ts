@@ -17,6 +17,7 @@
  */
 
 import type { Address } from "../../core/protocol/address.ts";
+import { Backoff } from "../../core/protocol/backoff.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { type DatagramHandler, DatagramSocket } from "../../core/host/datagram_socket.ts";
 import type { Door } from "../../core/host/door.ts";
@@ -213,7 +214,7 @@ class Lifeline {
     const { signal } = this.#closing;
     /** Whether the member had said that it was there, and then closed the connection. */
     let hasClosed = false;
-    let pauseMs = FIRST_RETRY_MS;
+    const backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
     while (!signal.aborted) {
       const since = performance.now();
       const end = await this.#connect();
@@ -224,22 +225,22 @@ class Lifeline {
       }
       if (end === "closed" || end === "broken") {
         hasClosed = end === "closed";
-        pauseMs = FIRST_RETRY_MS;
+        backoff.reset();
         const identity = this.#localIdentity;
         if (identity !== null) await waitAtMost(PROOF_WAIT_MS, this.#pollForExit(identity));
         if (performance.now() - since > MAX_RETRY_MS) continue;
       }
-      await pause(pauseMs, signal);
-      pauseMs = Math.min(2 * pauseMs, MAX_RETRY_MS);
+      await pause(backoff.next(), signal);
     }
   }
 
   /** Asks the kernel until the process has exited, or answers on a new connection. */
   async #pollForExit(identity: ProcessIdentity): Promise<void> {
     const { signal } = this.#polling = new AbortController();
-    for (let ms = FIRST_RETRY_MS; !signal.aborted; ms = Math.min(2 * ms, MAX_RETRY_MS)) {
+    const backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
+    while (!signal.aborted) {
       if (hasExited(identity)) return this.#reportExit();
-      await pause(ms, signal);
+      await pause(backoff.next(), signal);
     }
   }
 

@@ -116,7 +116,7 @@ export class MemberLinks {
   readonly #transmit = (to: number, datagram: Uint8Array): void => {
     const address = this.#addresses.get(to)!;
     if (!this.#forAll.has(datagram)) return this.#socket.send(datagram, address);
-    const { length } = datagram;
+    const length = datagram.length;
     const port = this.#sidePorts.choose(to, address, length, performance.now());
     this.#socket.send(datagram, port, true);
   };

@@ -124,7 +124,7 @@ export class PeerLink {
 
   /** When the last event happened that it has handed over, by its clock; 0 if that is unknown. */
   get lastEventAt(): Millis {
-    const { length } = this.journal;
+    const length = this.journal.length;
     return length === 0 ? 0 : this.journal.atAt(length - 1) || 0;
   }
 

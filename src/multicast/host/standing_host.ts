@@ -5,6 +5,7 @@
  */
 
 import { type Address, formatAddress, isLoopback, unmapHost } from "../../core/protocol/address.ts";
+import { fnv1a } from "../../core/protocol/fnv.ts";
 import type { Millis, Order } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
 import {
@@ -517,11 +518,7 @@ function listNumber(names: readonly string[]): number {
 
 /** FNV-1a. */
 export function hashOf(names: readonly string[]): number {
-  let hash = 0x811c9dc5;
-  for (const byte of new TextEncoder().encode(names.toSorted().join("\0"))) {
-    hash = Math.imul(hash ^ byte, 0x01000193);
-  }
-  return (hash >>> 0) || 1;
+  return fnv1a(new TextEncoder().encode(names.toSorted().join("\0"))) || 1;
 }
 
 /** 1 to 2^32 - 1. */

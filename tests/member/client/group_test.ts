@@ -272,3 +272,21 @@ ioTest("the program's variables for Deno don't reach the Deno of its member", as
   const [stdout, stderr] = [output.stdout, output.stderr].map((it) => new TextDecoder().decode(it));
   assert.equal(stdout, "ada\n", stderr);
 });
+
+ioTest(
+  "failureTimeout and patience are passed in a form that older executables accept",
+  async () => {
+    using folder = new TemporaryFolder();
+    const executable = `${folder}/mpcomm`;
+    writeExecutable(executable, '#!/bin/sh\necho "$*" >&2\nexit 1\n');
+    const message = "member --quiet --patience 3s --from-now-on";
+    for (
+      const timeout of [{ failureTimeout: "3s" }, { patience: "3s" }, {
+        failureTimeout: "3s",
+        patience: "9s",
+      }]
+    ) {
+      await assert.rejects(joinGroup({ executable, fromNowOn: true, ...timeout }), { message });
+    }
+  },
+);

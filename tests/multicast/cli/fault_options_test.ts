@@ -28,7 +28,7 @@ Deno.test("a plan can be written as options again", () => {
     "--restart": "2@6s",
     "--stop": "1@3s-5s",
     "--cut": "0,1/2@500ms-8s",
-    "--patience": "300ms",
+    "--failure-timeout": "300ms",
   });
   const defaults = Object.values(faultWords({ ...NO_PLAN, patienceMs: 1000 }));
   assert.ok(defaults.every((value) => value === undefined));
@@ -43,9 +43,16 @@ ioTest("a plan that can't be played is refused before anything starts", async ()
     "--stop 2@3s-5s --log none": /--stop: with --log none, nothing would be known/,
     "--cut 0/1@3s-5s --interval 0ms": /--cut: with --interval 0ms, say how many --messages/,
     "--crash 2@3m": /--timeout: after 2m the run is over, .*: allow more than 182s/,
-    "--patience 1ms": /--patience/,
+    "--failure-timeout 1ms": /--failure-timeout: .*50ms/,
   };
   for (const [words, message] of Object.entries(refusals)) {
     assertRefused(await runHere(["lab", ...words.split(" ")]), 2, message);
+  }
+});
+
+ioTest("--patience is accepted as the old name of --failure-timeout", async () => {
+  const manager = ["--manager", "127.0.0.1:1"];
+  for (const command of [["lab"], ["compare", ...manager], ["member", ...manager, "--group=g"]]) {
+    assertRefused(await runHere([...command, "--patience", "1ms"]), 2, /--failure-timeout: .*50ms/);
   }
 });

@@ -9,6 +9,7 @@ import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../../core/host/links/topologies.ts";
 import { shellQuote } from "../../../core/host/shell_quote.ts";
 import { type Address, anyHostLike, formatAddress } from "../../../core/protocol/address.ts";
+import { plural } from "../../../core/protocol/plural.ts";
 import type { ProcessId } from "../../../core/protocol/process.ts";
 import type { LabProcesses } from "../../host/lab_processes.ts";
 import { type RemotePlace, tooOldFor } from "../../host/remote_place.ts";
@@ -106,7 +107,9 @@ export function introduce(options: NetworkOptions, { hosts, peers }: Inventory):
   const { topology } = options;
   const link = linkOf(options);
   const regions = nameList([...new Set(peers.map(({ region }) => region))]);
-  return `Starting ${count(peers, "process")} on ${count(hosts, "host")}, in ${regions}` +
+  return `Starting ${plural(peers.length, "process", "processes")} on ${
+    plural(hosts.length, "host")
+  }, in ${regions}` +
     (topology === undefined ? "" : `, with the network of ${topology} between them`) +
     `${link === null ? "" : ` (every link: ${link})`}.`;
 }
@@ -114,10 +117,4 @@ export function introduce(options: NetworkOptions, { hosts, peers }: Inventory):
 /** Where a process listens that others reach at this address. */
 function listenAt({ host, port }: Address): string {
   return formatAddress({ host: anyHostLike(host), port });
-}
-
-/** A count with its noun. */
-export function count({ length }: readonly unknown[], noun: "process" | "host"): string {
-  if (length === 1) return `1 ${noun}`;
-  return `${length} ${noun === "process" ? "processes" : "hosts"}`;
 }
