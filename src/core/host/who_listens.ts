@@ -17,7 +17,11 @@ import { openTcp } from "./tcp_client.ts";
 /** How long it may take to connect, and again to answer. */
 const ANSWER_MS = 1000;
 
-/** How the refusals of mpcomm's own servers begin, after "Field type must be one of". */
+/**
+ * Substrings of the errors with which mpcomm's servers reject an unknown message type. These are wire
+ * format, because released clients and servers rely on them. All but the last come from `messages` in
+ * validation.ts, which lists a decoder's types in the order of their declaration.
+ */
 const OWN: Readonly<Record<string, string>> = {
   "register, renew": "a group manager",
   "register, reconnect": "a coordinator",

@@ -13,7 +13,7 @@ const FLOAT = new DataView(new ArrayBuffer(8));
 export class MsgpackReader {
   #bytes: Uint8Array = new Uint8Array();
   /** Of `#bytes`: to ask for them each time would cost more than all else. */
-  #buffer: ArrayBufferLike = this.#bytes.buffer;
+  #buffer: ArrayBufferLike | null = null;
   #offset = 0;
   /** Beyond the end once the reading is spoilt. Bytes there may be read, but never count. */
   #at = 0;
@@ -25,8 +25,7 @@ export class MsgpackReader {
   begin(bytes: Uint8Array, begin: number, end: number): this {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;
-      this.#buffer = bytes.buffer;
-      this.#offset = bytes.byteOffset;
+      this.#buffer = null;
     }
     this.#at = begin;
     this.#end = end;
@@ -38,17 +37,39 @@ export class MsgpackReader {
     return this.#at === this.#end;
   }
 
+  /** Whether every read so far has succeeded. */
+  get isOk(): boolean {
+    return this.#at <= this.#end;
+  }
+
+  /** The index of the next byte to read. */
+  get position(): number {
+    return this.#at;
+  }
+
+  /** Marks the message as invalid. Returns 0, like every read of a number that fails. */
+  fail(): 0 {
+    this.#at = this.#end + 1;
+    return 0;
+  }
+
+  /** Ignores the rest of the message, unless a read has failed. */
+  skipRest(): void {
+    if (this.isOk) this.#at = this.#end;
+  }
+
   /** How many entries a map of fewer than 16 has. */
   map(): number {
     const token = this.#bytes[this.#at++]!;
-    return token >> 4 === 0x8 ? token & 0x0f : this.#spoil();
+    return token >> 4 === 0x8 ? token & 0x0f : this.fail();
   }
 
-  /** How many elements an array of fewer than 2^16 has. */
+  /** Reads an array header and returns the number of elements. */
   array(): number {
     const token = this.#bytes[this.#at++]!;
     if (token >> 4 === 0x9) return token & 0x0f;
-    return token === 0xdc ? this.#unsigned(2) : this.#spoil();
+    if (token === 0xdc) return this.#unsigned(2);
+    return token === 0xdd ? this.#unsigned(4) : this.fail();
   }
 
   /** Goes past this string of fewer than 32 bytes if it comes next. Returns whether it does. */
@@ -85,11 +106,15 @@ export class MsgpackReader {
   /** A binary, as a view; null for anything else. */
   binary(): Uint8Array | null {
     const token = this.#bytes[this.#at++]!;
-    if (token < 0xc4 || token > 0xc6) return this.#nothing();
+    if (!(token >= 0xc4 && token <= 0xc6)) return this.#nothing();
     const length = this.#unsigned(1 << token - 0xc4);
     const at = this.#at;
     if (at + length > this.#end) return this.#nothing();
     this.#at += length;
+    if (this.#buffer === null) {
+      this.#buffer = this.#bytes.buffer;
+      this.#offset = this.#bytes.byteOffset;
+    }
     return new Uint8Array(this.#buffer, this.#offset + at, length);
   }
 
@@ -98,27 +123,50 @@ export class MsgpackReader {
     const token = this.#bytes[this.#at++]!;
     if (token < 0x80) return token;
     if (token >= 0xcc && token <= 0xce) return this.#unsigned(1 << token - 0xcc);
-    if (token !== 0xcb || this.#at + 8 > this.#end) return this.#spoil();
+    const value = token === 0xcb ? this.#float64() : this.fail();
+    return Number.isSafeInteger(value) && value >= 0 ? value : this.fail();
+  }
+
+  /** Reads an unsigned integer of any width, up to `max`. */
+  uint(max: number): number {
+    const token = this.#bytes[this.#at++]!;
+    if (token < 0x80) return token <= max ? token : this.fail();
+    const value = token >= 0xcc && token <= 0xcf ? this.#unsigned(1 << token - 0xcc) : this.fail();
+    return value <= max ? value : this.fail();
+  }
+
+  /** Reads a finite 64-bit float. */
+  float(): number {
+    const value = this.#bytes[this.#at++] === 0xcb ? this.#float64() : this.fail();
+    return Number.isFinite(value) ? value : this.fail();
+  }
+
+  #float64(): number {
     FLOAT.setUint32(0, this.#unsigned(4));
     FLOAT.setUint32(4, this.#unsigned(4));
-    const value = FLOAT.getFloat64(0);
-    return Number.isSafeInteger(value) && value >= 0 ? value : this.#spoil();
+    return FLOAT.getFloat64(0);
   }
 
-  #unsigned(size: number): number {
-    if (this.#at + size > this.#end) return this.#spoil();
-    let value = 0;
-    for (let i = 0; i < size; i++) value = 256 * value + this.#bytes[this.#at++]!;
-    return value;
-  }
-
-  #spoil(): 0 {
-    this.#at = this.#end + 1;
-    return 0;
+  /** Reads a big-endian integer of 1, 2, 4 or 8 bytes. A DataView per message would cost more than
+   * reading all its numbers. */
+  #unsigned(width: number): number {
+    const bytes = this.#bytes;
+    const at = this.#at;
+    if (at + width > this.#end) return this.fail();
+    this.#at = at + width;
+    if (width === 1) return bytes[at]!;
+    if (width === 2) return (bytes[at]! << 8) | bytes[at + 1]!;
+    if (width === 4) return uint32(bytes, at);
+    return uint32(bytes, at) * 2 ** 32 + uint32(bytes, at + 4);
   }
 
   #nothing(): null {
-    this.#spoil();
+    this.fail();
     return null;
   }
+}
+
+function uint32(bytes: Uint8Array, at: number): number {
+  return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>>
+    0;
 }

@@ -141,6 +141,8 @@ export function messages<M extends { readonly type: string }>(
     if (!isMap(value)) throw new TypeError("A message must be a map");
     const type = own(value, "type");
     const shape = byType.get(type);
+    // Wire format: servers send this text, and released clients identify a server by it, including the
+    // order of the types (see `whoListens`). Add new message types at the end.
     if (shape === undefined) throw new TypeError(`Field type must be one of ${types}`);
     try {
       return pick<object>(value, shape, "", { type }) as unknown as M;

@@ -18,6 +18,7 @@ import {
   SegmentKind,
 } from "../protocol/frame.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
+import { MsgpackReader } from "../../core/wire/msgpack_reader.ts";
 import { DATAGRAM_VERSION } from "../../core/wire/tuples.ts";
 import { decodeNotice } from "./notice_datagram.ts";
 import { ParityUser } from "./parity.ts";
@@ -37,9 +38,7 @@ export class DatagramReader {
   readonly #self: ProcessId;
   readonly #size: number;
   readonly #highestKind: number;
-  #bytes: Uint8Array = new Uint8Array(0);
-  #at = 0;
-  #ok = true;
+  readonly #reader = new MsgpackReader();
   /** By sender. */
   readonly #parity: readonly ParityUser[];
 
@@ -56,26 +55,24 @@ export class DatagramReader {
   /** Fills in `frame` from a datagram. Its payloads are views of `bytes`, which must not be
    * reused. Unless the answer is "frame", the contents of `frame` are meaningless. */
   read(bytes: Uint8Array, frame: Frame): Reading {
-    this.#bytes = bytes;
-    this.#at = 0;
-    this.#ok = true;
     frame.clear();
     if (bytes[0] === PROBE_BEGINS) return this.#readText(bytes, frame);
-    const elements = this.#array();
-    if (this.#uint(255) !== DATAGRAM_VERSION) return "malformed";
-    frame.kind = this.#uint(255);
-    const run = this.#uint(Number.MAX_SAFE_INTEGER);
-    if (!this.#ok) return "malformed";
+    const reader = this.#reader.begin(bytes, 0, bytes.length);
+    const elements = reader.array();
+    if (reader.uint(255) !== DATAGRAM_VERSION) return "malformed";
+    frame.kind = reader.uint(255);
+    const run = reader.uint(Number.MAX_SAFE_INTEGER);
+    if (!reader.isOk) return "malformed";
     if (run !== this.#run) return "other run";
-    frame.from = this.#uint(this.#size - 1);
-    frame.flags = this.#uint(ALL_FLAGS);
+    frame.from = reader.uint(this.#size - 1);
+    frame.flags = reader.uint(ALL_FLAGS);
     if (frame.from === this.#self) return "malformed";
-    if (frame.kind === FrameKind.data && elements === 11) this.#readData(frame);
+    if (frame.kind === FrameKind.data && elements === 11) this.#readData(frame, bytes);
     else if (frame.kind === FrameKind.hello && elements === 7) this.#readHello(frame);
     else if (frame.kind === FrameKind.loose && elements === 9) this.#readLoose(frame);
     else if (frame.kind === FrameKind.parity && elements === 10) this.#readParity(frame);
     else return "malformed";
-    return this.#ok && this.#at === this.#bytes.length ? "frame" : "malformed";
+    return reader.isDone ? "frame" : "malformed";
   }
 
   /** Reads text: whatever it doesn't know is for somebody else. */
@@ -93,165 +90,96 @@ export class DatagramReader {
   }
 
   #readHello(frame: Frame): void {
-    frame.at = this.#float();
-    frame.echo = this.#float();
+    const reader = this.#reader;
+    frame.at = reader.float();
+    frame.echo = reader.float();
   }
 
   #readLoose(frame: Frame): void {
-    frame.looseSeq = this.#uint(MAX_SEQ);
-    frame.fragment = this.#uint(MAX_FRAGMENTS);
-    frame.fragments = this.#uint(MAX_FRAGMENTS);
-    frame.payloads.push(this.#binary());
-    if (frame.looseSeq === 0 || frame.fragment >= frame.fragments) this.#ok = false;
+    const reader = this.#reader;
+    frame.looseSeq = reader.uint(MAX_SEQ);
+    frame.fragment = reader.uint(MAX_FRAGMENTS);
+    frame.fragments = reader.uint(MAX_FRAGMENTS);
+    const payload = reader.binary();
+    if (payload !== null) frame.payloads.push(payload);
+    if (frame.looseSeq === 0 || frame.fragment >= frame.fragments) reader.fail();
   }
 
-  #readData(frame: Frame): void {
-    frame.clock = this.#uint(MAX_TIME);
-    frame.sent = this.#uint(MAX_SEQ);
-    if (this.#array() !== this.#size) this.#ok = false;
-    for (let p = 0; p < this.#size && this.#ok; p++) frame.acks[p] = this.#uint(MAX_SEQ);
+  #readData(frame: Frame, bytes: Uint8Array): void {
+    const reader = this.#reader;
+    frame.clock = reader.uint(MAX_TIME);
+    frame.sent = reader.uint(MAX_SEQ);
+    if (reader.array() !== this.#size) reader.fail();
+    for (let p = 0; p < this.#size && reader.isOk; p++) frame.acks[p] = reader.uint(MAX_SEQ);
     this.#readGaps(frame);
-    frame.firstSeq = this.#uint(MAX_SEQ);
-    const at = this.#at;
+    frame.firstSeq = reader.uint(MAX_SEQ);
+    const at = reader.position;
     this.#readSegments(frame);
     const count = frame.times.length;
     const last = frame.firstSeq + count - 1;
-    if (count > 0 && (frame.firstSeq === 0 || last > frame.sent)) this.#ok = false;
+    if (count > 0 && (frame.firstSeq === 0 || last > frame.sent)) reader.fail();
     const parity = this.#parity[frame.from]!;
-    if (parity.isUsed && this.#ok && count > 0) {
-      parity.add(frame.firstSeq, count, this.#bytes.subarray(at));
+    if (parity.isUsed && reader.isOk && count > 0) {
+      parity.add(frame.firstSeq, count, bytes.subarray(at));
     }
   }
 
   /** Reads a parity, and the segments that it restores. */
   #readParity(frame: Frame): void {
-    frame.clock = this.#uint(MAX_TIME);
-    frame.firstSeq = frame.sent = this.#uint(MAX_SEQ);
-    const count = this.#array();
-    if (frame.firstSeq === 0 || count === 0 || count > MAX_ROW) this.#ok = false;
+    const reader = this.#reader;
+    frame.clock = reader.uint(MAX_TIME);
+    frame.firstSeq = frame.sent = reader.uint(MAX_SEQ);
+    const count = reader.array();
+    if (frame.firstSeq === 0 || count === 0 || count > MAX_ROW) reader.fail();
     frame.counts.length = frame.datagrams = 0;
-    for (let i = 0; i < count && this.#ok; i++) {
-      frame.counts.push(this.#uint(MAX_COUNT));
-      if (frame.counts[i] === 0) this.#ok = false;
+    for (let i = 0; i < count && reader.isOk; i++) {
+      frame.counts.push(reader.uint(MAX_COUNT));
+      if (frame.counts[i] === 0) reader.fail();
       frame.sent += frame.counts[i]!;
     }
     frame.sent--;
-    frame.parity = this.#uint(MAX_ROW - 1);
-    const bytes = this.#binary();
-    if (!this.#ok || this.#at < this.#bytes.length || frame.sent > MAX_SEQ) {
-      return void this.#fail();
-    }
+    frame.parity = reader.uint(MAX_ROW - 1);
+    const bytes = reader.binary();
+    if (!reader.isDone || bytes === null || frame.sent > MAX_SEQ) return void reader.fail();
     const { firstSeq, counts, parity: index } = frame;
     const restored = this.#parity[frame.from]!.use({ firstSeq, counts: [...counts], index, bytes });
     if (restored === null) return;
     frame.firstSeq = restored.firstSeq;
     frame.datagrams = restored.parts.length;
     for (const [i, part] of restored.parts.entries()) {
-      this.#bytes = part;
-      this.#at = 0;
+      reader.begin(part, 0, part.length);
       const end = frame.times.length + restored.counts[i]!;
       this.#readSegments(frame);
-      if (frame.times.length !== end) this.#ok = false; // The next ones would get wrong numbers.
+      // Otherwise the following segments would get wrong sequence numbers.
+      if (!reader.isOk || frame.times.length !== end) return void reader.fail();
     }
-    this.#at = this.#bytes.length; // Zeros follow.
+    reader.skipRest(); // Only padding follows.
   }
 
   /** Appends segments to the frame. */
   #readSegments(frame: Frame): void {
-    const count = this.#array() / 3;
-    if (!Number.isInteger(count)) this.#ok = false;
-    for (let i = 0; i < count && this.#ok; i++) {
-      const time = this.#uint(frame.clock);
-      if (frame.times.length > 0 && time < frame.times.at(-1)!) this.#ok = false;
-      const kind = this.#uint(this.#highestKind);
-      const payload = this.#binary();
-      if (!fitsKind(kind, payload, this.#size)) this.#ok = false;
+    const reader = this.#reader;
+    const count = reader.array() / 3;
+    if (!Number.isInteger(count)) reader.fail();
+    for (let i = 0; i < count && reader.isOk; i++) {
+      const time = reader.uint(frame.clock);
+      if (frame.times.length > 0 && time < frame.times.at(-1)!) reader.fail();
+      const kind = reader.uint(this.#highestKind);
+      const payload = reader.binary();
+      if (payload === null || !fitsKind(kind, payload, this.#size)) return void reader.fail();
       frame.push(time, kind, payload);
     }
   }
 
   #readGaps(frame: Frame): void {
-    const length = this.#array();
-    if (length > 2 * MAX_GAPS || length % 2 !== 0) this.#ok = false;
-    for (let i = 0; i < length && this.#ok; i += 2) {
-      const first = this.#uint(MAX_SEQ);
-      const last = this.#uint(MAX_SEQ);
-      if (first === 0 || first > last) this.#ok = false;
+    const reader = this.#reader;
+    const length = reader.array();
+    if (length > 2 * MAX_GAPS || length % 2 !== 0) reader.fail();
+    for (let i = 0; i < length && reader.isOk; i += 2) {
+      const first = reader.uint(MAX_SEQ);
+      const last = reader.uint(MAX_SEQ);
+      if (first === 0 || first > last) reader.fail();
       frame.gaps.push(first, last);
     }
-  }
-
-  // --- msgpack, as far as the format uses it; after a violation everything reads as 0
-
-  #fail(): 0 {
-    this.#ok = false;
-    return 0;
-  }
-
-  #array(): number {
-    const type = this.#byte();
-    if ((type & 0xf0) === 0x90) return type & 0x0f;
-    if (type === 0xdc) return this.#unsigned(2);
-    if (type === 0xdd) return this.#unsigned(4);
-    return this.#fail();
-  }
-
-  #uint(max: number): number {
-    const type = this.#byte();
-    const value = type < 0x80
-      ? type
-      : type >= 0xcc && type <= 0xcf
-      ? this.#unsigned(1 << (type - 0xcc))
-      : this.#fail();
-    return value <= max ? value : this.#fail();
-  }
-
-  #float(): number {
-    if (this.#byte() !== 0xcb || this.#at + 8 > this.#bytes.length) return this.#fail();
-    const { buffer, byteOffset } = this.#bytes;
-    const value = new DataView(buffer, byteOffset + this.#at, 8).getFloat64(0);
-    this.#at += 8;
-    return Number.isFinite(value) ? value : this.#fail();
-  }
-
-  #binary(): Uint8Array {
-    const type = this.#byte();
-    const length = type >= 0xc4 && type <= 0xc6 ? this.#unsigned(1 << (type - 0xc4)) : this.#fail();
-    const end = this.#at + length;
-    if (!this.#ok || end > this.#bytes.length) {
-      this.#fail();
-      return this.#bytes.subarray(0, 0);
-    }
-    const bytes = this.#bytes.subarray(this.#at, end);
-    this.#at = end;
-    return bytes;
-  }
-
-  #byte(): number {
-    return this.#at < this.#bytes.length ? this.#bytes[this.#at++]! : this.#fail();
-  }
-
-  #unsigned(width: number): number {
-    const at = this.#at;
-    if (at + width > this.#bytes.length) return this.#fail();
-    this.#at = at + width;
-    switch (width) {
-      case 1:
-        return this.#bytes[at]!;
-      case 2:
-        return (this.#bytes[at]! << 8) | this.#bytes[at + 1]!;
-      case 4:
-        return this.#unsigned32(at);
-      default:
-        return this.#unsigned32(at) * 2 ** 32 + this.#unsigned32(at + 4);
-    }
-  }
-
-  /** By hand: a DataView per datagram would cost more than reading all its numbers. */
-  #unsigned32(at: number): number {
-    const bytes = this.#bytes;
-    const word = (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) |
-      bytes[at + 3]!;
-    return word >>> 0;
   }
 }

@@ -9,6 +9,7 @@
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
+import { MsgpackReader } from "../../core/wire/msgpack_reader.ts";
 import {
   GRANTS_PER_EPOCH,
   MAX_EPOCH,
@@ -48,6 +49,7 @@ interface TokenTemplate {
 /** Templates of the tokens that a node sends and gets. */
 export class RingTemplates {
   readonly #write: (message: TokenMessage) => Uint8Array;
+  readonly #reader = new MsgpackReader();
   #written: TokenTemplate | null = null;
   #read: TokenTemplate | null = null;
 
@@ -94,15 +96,13 @@ export class RingTemplates {
     if (template === null || !startsWith(bytes, template.head, 0)) return null;
     const { head, tail, from, to, view } = template;
     const end = bytes.length - tail.length;
-    if (end - head.length > TOKEN_NUMBERS * MAX_NUMBER_BYTES) return null;
-    const epochAt = head.length;
-    const sequenceAt = numberEnd(bytes, epochAt, end);
-    const grantsAt = numberEnd(bytes, sequenceAt, end);
-    if (numberEnd(bytes, grantsAt, end) !== end || !startsWith(bytes, tail, end)) return null;
-    const epoch = readNumber(bytes, epochAt);
-    const grants = readNumber(bytes, grantsAt);
+    if (end < head.length || !startsWith(bytes, tail, end)) return null;
+    const reader = this.#reader.begin(bytes, head.length, end);
+    const epoch = reader.count();
+    const sequence = reader.count();
+    const grants = reader.count();
+    if (!reader.isDone || sequence > MAX_NUMBER) return null;
     if (epoch < 1 || epoch > MAX_EPOCH || grants > GRANTS_PER_EPOCH) return null;
-    const sequence = readNumber(bytes, sequenceAt);
     const token: Token = { epoch, sequence, grants, view, waiting: [] };
     return { from, message: { type: "token", to, token } };
   }
@@ -113,55 +113,18 @@ function tokenTemplate(
   from: ProcessId,
   { to, token }: TokenMessage,
 ): TokenTemplate | null {
-  const headEnd = skipNumbers(bytes, 1, HEADER_ELEMENTS + 1);
-  const tailStart = headEnd < 0 ? -1 : skipNumbers(bytes, headEnd, TOKEN_NUMBERS);
-  if (tailStart < 0) return null;
-  const head = bytes.slice(0, headEnd);
-  return { from, to, view: token.view, head, tail: bytes.slice(tailStart) };
+  const reader = new MsgpackReader().begin(bytes, 1, bytes.length);
+  for (let i = 0; i <= HEADER_ELEMENTS; i++) reader.count();
+  const head = bytes.slice(0, reader.position);
+  for (let i = 0; i < TOKEN_NUMBERS; i++) reader.count();
+  if (!reader.isOk) return null;
+  return { from, to, view: token.view, head, tail: bytes.slice(reader.position) };
 }
 
 function startsWith(bytes: Uint8Array, part: Uint8Array, at: number): boolean {
   if (at < 0 || at + part.length > bytes.length) return false;
   for (let i = 0; i < part.length; i++) if (bytes[at + i] !== part[i]) return false;
   return true;
-}
-
-// --- unsigned integers of msgpack
-
-/** The offset after this many numbers of any length; -1 if they aren't there. */
-function skipNumbers(bytes: Uint8Array, at: number, count: number): number {
-  for (let i = 0; i < count && at >= 0; i++) {
-    const type = bytes[at] ?? 0xc1;
-    if (type < 0x80) at += 1;
-    else if (type >= 0xcc && type <= 0xcf) at += 1 + (1 << (type - 0xcc));
-    else if (type === 0xcb) at += 9; // The library writes numbers beyond 2^32 as floats.
-    else return -1;
-  }
-  return at <= bytes.length ? at : -1;
-}
-
-/** Where the number at `at` ends, up to `end`; Infinity if there is no complete number of at most
- * 32 bits. */
-function numberEnd(bytes: Uint8Array, at: number, end: number): number {
-  if (at >= end) return Infinity;
-  const type = bytes[at]!;
-  const length = type < 0x80
-    ? 1
-    : type >= 0xcc && type <= 0xce
-    ? 1 + (1 << (type - 0xcc))
-    : Infinity;
-  return at + length <= end ? at + length : Infinity;
-}
-
-/** Call only where {@linkcode numberEnd} found one. */
-function readNumber(bytes: Uint8Array, at: number): number {
-  const type = bytes[at]!;
-  if (type < 0x80) return type;
-  if (type === 0xcc) return bytes[at + 1]!;
-  if (type === 0xcd) return (bytes[at + 1]! << 8) | bytes[at + 2]!;
-  const word = (bytes[at + 1]! << 24) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 8) |
-    bytes[at + 4]!;
-  return word >>> 0;
 }
 
 function numberBytes(value: number): number {

@@ -1,5 +1,14 @@
 import assert from "node:assert/strict";
 import { describeAnswer } from "../../../src/core/host/who_listens.ts";
+import { encodeFrame } from "../../../src/core/wire/framing.ts";
+import { decodeControlRequest } from "../../../src/multicast/wire/control_messages.ts";
+import { decodeWatch } from "../../../src/multicast/wire/lifeline_messages.ts";
+import { decodeManagerRequest } from "../../../src/multicast/wire/manager_messages.ts";
+import {
+  decodeCoordinatorRequest,
+  decodeDeliveryMessage,
+} from "../../../src/persistent/wire/persistent_messages.ts";
+import { decodeRingRequest } from "../../../src/token_ring/wire/ring_control_messages.ts";
 import { freePort } from "../../free_ports.ts";
 import { Programs } from "../../core/cli/nodes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
@@ -70,5 +79,25 @@ Deno.test("other servers are known by how they refuse a question", () => {
   assert.equal(describeAnswer(bytes("-ERR what\r\n")), 'a server that says "-ERR what"');
   for (const nothing of ["", "\0", "\xff\xfe\x01", "\0\0\0\x01\x07"]) {
     assert.equal(describeAnswer(bytes(nothing)), null);
+  }
+});
+
+// Released clients match these texts, so they are wire format. The gossip node has no such decoder;
+// the first test covers it.
+Deno.test("each server's decoder rejects an unknown type with the text that identifies it", () => {
+  const servers = [
+    [decodeManagerRequest, "register, renew", "a group manager"],
+    [decodeCoordinatorRequest, "register, reconnect", "a coordinator"],
+    [decodeRingRequest, "lock, alive", "a node of a token ring"],
+    [decodeControlRequest, "start, alive", "a process of a group"],
+    [decodeWatch, "watch", "a process of a group"],
+    [decodeDeliveryMessage, "open, alive", "a participant"],
+  ] as const;
+  for (const [decode, types, server] of servers) {
+    assert.throws(() => decode({ type: "who" }), ({ message: reason }: Error) => {
+      assert.ok(reason.startsWith(`Field type must be one of ${types}`), reason);
+      assert.equal(describeAnswer(encodeFrame({ type: "error", reason })), server);
+      return true;
+    });
   }
 });
