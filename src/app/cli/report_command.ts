@@ -6,12 +6,12 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
-import type { InferValue } from "@optique/core/parser";
 import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
 import { maybe, outputOptions } from "../../core/cli/options.ts";
 import { directory, file } from "../../core/cli/values/path.ts";
 import { order } from "../../core/cli/values/order.ts";
+import type { ReportOptions } from "./run_report.ts";
 
 const parser = merge(
   object("Arguments", {
@@ -32,9 +32,6 @@ const parser = merge(
   }),
   outputOptions,
 );
-
-/** The options of `mpcomm report`. */
-export type ReportOptions = InferValue<typeof parser>;
 
 export const command: Command<ReportOptions> = {
   usage: ["report DIR [OPTIONS]"],

@@ -21,9 +21,19 @@ import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts"
 import { exportShiviz, SHIVIZ_BEGINNING } from "../../multicast/report/shiviz.ts";
 import { runTitle } from "../../report/run_event.ts";
 import { refuseUnwritableFile, writeReport } from "../../report/cli/write_report.ts";
-import type { ReportOptions } from "./report_command.ts";
+import type { OutputOptions } from "../../core/cli/options.ts";
+import { formatInteger } from "../../core/protocol/plural.ts";
+import type { Order } from "../../core/protocol/process.ts";
 
 const SHIVIZ_FILE = { beginning: SHIVIZ_BEGINNING, name: "a file for ShiViz" };
+
+/** The options of `mpcomm report`. */
+export interface ReportOptions extends OutputOptions {
+  readonly dir: string;
+  readonly out: string | undefined;
+  readonly shiviz: string | undefined;
+  readonly order: Order | undefined;
+}
 
 /** Makes the files; returns the exit code. */
 export async function runReport(options: ReportOptions, terminal: Terminal): Promise<number> {
@@ -115,7 +125,8 @@ async function writeShiviz(
   terminal.say(`For ShiViz: ${file}`);
   const shortened = parts.filter(({ events, total }) => events < total);
   for (const { title, events, total } of shortened) {
-    const [shown, all] = [events, total].map((count) => count.toLocaleString("en-US"));
+    const shown = formatInteger(events);
+const all = formatInteger(total);
     terminal.say(`${title}: only the first ${shown} of ${all} events are included.`);
   }
   if (shortened.length > 0 && parts.length > 1) {

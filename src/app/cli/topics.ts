@@ -42,8 +42,7 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
   "faults": {
     brief: "How to make things go wrong, on real sockets and in simulations",
     commands: [
-      ...[
-        "lab",
+      "lab",
         "peer",
         "test",
         "chat",
@@ -51,8 +50,7 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
         "simulate",
         "simulate order",
         "simulate persistent",
-      ],
-      ...["simulate tokenring", "simulate gossip", "simulate path"],
+      "simulate tokenring", "simulate gossip", "simulate path",
       "simulate member",
     ],
     load: () => import("./topics/faults.ts"),
@@ -65,8 +63,8 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
   "security": {
     brief: "How to close a group, which ports are open, and what isn't protected",
     commands: [
-      ...["lab", "manager", "peer", "compare", "chat", "coordinator", "participant", "tokenring"],
-      ...["gossip", "secret"],
+      "lab", "manager", "peer", "compare", "chat", "coordinator", "participant", "tokenring",
+      "gossip", "secret",
     ],
     load: () => import("./topics/security.ts"),
   },

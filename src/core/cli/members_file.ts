@@ -42,7 +42,14 @@ const MEMBERS = new FileKind({
     name: ["node", "machine", "peer", "member", "process", "id"]
       .flatMap((word) => [word, `${word} name`, `${word} id`]),
     address: [
-      ...["addr", "HOST:PORT", "endpoint", "url", "ip", "IP address", "ipv4", "ipv6"],
+      "addr",
+      "HOST:PORT",
+      "endpoint",
+      "url",
+      "ip",
+      "IP address",
+      "ipv4",
+      "ipv6",
     ],
     host: ["host name", "server"],
     port: ["port number", "udp port"],
@@ -122,7 +129,9 @@ interface TypedMember {
 /** Tells the name from the address, which may stand before it, as in `/etc/hosts`. If nothing but the
  * host has a name, this is the member's. */
 function typedMember(entry: MemberEntry): TypedMember {
-  const [address, host, port] = [entry.find("address"), entry.find("host"), entry.find("port")];
+  const address = entry.find("address");
+  const host = entry.find("host");
+  const port = entry.find("port");
   const place = address ?? host ?? entry.get("address");
   const name = entry.find("name") ?? (address && host) ?? entry.get("name");
   const { line } = entry;

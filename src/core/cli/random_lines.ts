@@ -8,14 +8,15 @@ import { type LinkClock, type LinkTimer, SYSTEM_CLOCK } from "../host/links/link
 import type { Millis } from "../protocol/process.ts";
 import type { Random } from "../protocol/random.ts";
 
+// deno-fmt-ignore
 const WORDS = [
-  ...["amber", "anchor", "apple", "barrel", "basket", "beacon", "birch", "bridge", "candle"],
-  ...["canyon", "cedar", "clock", "cloud", "copper", "coral", "desert", "drum", "ember"],
-  ...["falcon", "feather", "fern", "forest", "garden", "glacier", "harbor", "hazel", "island"],
-  ...["ivory", "jacket", "kettle", "lantern", "lemon", "marble", "meadow", "mirror", "moss"],
-  ...["nickel", "north", "oak", "orchard", "paper", "pebble", "pepper", "quartz", "rain"],
-  ...["raven", "river", "saddle", "salt", "silver", "stone", "thunder", "tiger", "timber"],
-  ...["umber", "valley", "velvet", "violet", "walnut", "water", "willow", "window", "winter"],
+  "amber", "anchor", "apple", "barrel", "basket", "beacon", "birch", "bridge", "candle",
+  "canyon", "cedar", "clock", "cloud", "copper", "coral", "desert", "drum", "ember",
+  "falcon", "feather", "fern", "forest", "garden", "glacier", "harbor", "hazel", "island",
+  "ivory", "jacket", "kettle", "lantern", "lemon", "marble", "meadow", "mirror", "moss",
+  "nickel", "north", "oak", "orchard", "paper", "pebble", "pepper", "quartz", "rain",
+  "raven", "river", "saddle", "salt", "silver", "stone", "thunder", "tiger", "timber",
+  "umber", "valley", "velvet", "violet", "walnut", "water", "willow", "window", "winter",
 ] as const;
 
 const WORDS_MIN = 1;

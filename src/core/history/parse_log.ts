@@ -102,7 +102,8 @@ export async function parseLog(
 ): Promise<ParsedLog> {
   const reader = new LogParser(keys, owner);
   const problems: Problem[] = [];
-  let [line, unreadable] = [0, 0];
+  let line = 0;
+  let unreadable = 0;
   for await (const { lines } of readLines(bytes)) {
     for (const text of lines) {
       line++;
@@ -215,7 +216,8 @@ class LogParser {
     if (!isWhole(seq, 0, MAX_SEQ)) {
       return `"seq" is ${show(fields.seq)}, not a whole number from 0 to ${MAX_SEQ}`;
     }
-    const [time, size] = [toNumber(fields.time), toNumber(fields.size)];
+    const time = toNumber(fields.time);
+    const size = toNumber(fields.size);
     this.#journalOf(process).append(
       kind,
       sender,
@@ -301,8 +303,19 @@ const KIND_NUMBERS = new Map<unknown, number>(EVENT_KINDS.map((kind, number) => 
 
 /** Fields of a delivery without a kind. Any other field may mean that it is something else. */
 const OF_DELIVERY = new Set([
-  ...["process", "sender", "seq", "time", "at", "size"],
-  ...["clock", "timestamp", "text", "message", "payload", "content", "data"],
+  "process",
+  "sender",
+  "seq",
+  "time",
+  "at",
+  "size",
+  "clock",
+  "timestamp",
+  "text",
+  "message",
+  "payload",
+  "content",
+  "data",
 ]);
 
 function isDelivery(fields: JsonObject): boolean {

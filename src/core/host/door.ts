@@ -7,7 +7,6 @@
 
 import type { Refusal, Refusals } from "../wire/refusals.ts";
 import type { DatagramSeal } from "../wire/sealing/datagram_seal.ts";
-import type { ByteStream } from "./tcp_connection.ts";
 
 export type { Refusal, Refusals };
 
@@ -30,6 +29,14 @@ const TOLD = {
     mirrored: "open",
   },
 } as const satisfies Partial<Record<Refusal, unknown>>;
+
+/** The part of `Deno.TcpConn` that both plain and encrypted connections provide. */
+export type ByteStream =
+  & Disposable
+  & Pick<
+    Deno.TcpConn,
+    "localAddr" | "remoteAddr" | "read" | "write" | "close" | "setKeepAlive" | "setNoDelay"
+  >;
 
 /** Why a server doesn't let this process in. */
 export class NotLetIn extends Error {}

@@ -35,7 +35,8 @@ export function sealWith(secret: Uint8Array): Seal {
   return {
     datagrams: (send) =>
       new DatagramSeal({
-        ...{ secret, send },
+        secret,
+        send,
         session: crypto.getRandomValues(new Uint8Array(SESSION_BYTES)),
         keyOf: ({ hostname, port }) => `${hostname} ${port}`,
       }),

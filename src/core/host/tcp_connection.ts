@@ -27,16 +27,11 @@ import {
   readFrameLength,
 } from "../wire/framing.ts";
 import { decodeValue } from "../wire/msgpack.ts";
+import type { ByteStream } from "./door.ts";
 import { PacedDeadline } from "./pause.ts";
 import { briefly } from "./tcp_errors.ts";
 
-/** What a connection needs of the one that it runs over. */
-export type ByteStream =
-  & Disposable
-  & Pick<
-    Deno.TcpConn,
-    "localAddr" | "remoteAddr" | "read" | "write" | "close" | "setKeepAlive" | "setNoDelay"
-  >;
+export type { ByteStream };
 
 /** Limits of a connection. */
 export interface ConnectionOptions {

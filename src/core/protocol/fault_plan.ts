@@ -58,6 +58,7 @@ export function restartAfter(
 
 /** Whether a cut lies between two processes. */
 export function separates({ parts }: PlannedCut, one: ProcessId, other: ProcessId): boolean {
-  const [own, theirs] = [one, other].map((process) => parts.find((part) => part.includes(process)));
+  const own = parts.find((part) => part.includes(one));
+  const theirs = parts.find((part) => part.includes(other));
   return own !== undefined && theirs !== undefined && own !== theirs;
 }

@@ -83,7 +83,6 @@ function roundTrips(): string {
   const trips = regions.flatMap((a, index) =>
     regions.slice(index + 1).map((b) => ({ a, b, ms: AWS_2020.roundTripMs(a, b) }))
   ).sort((x, y) => x.ms - y.ms);
-  const [shortest, longest] = [trips.at(0)!, trips.at(-1)!]
-    .map(({ a, b, ms }) => `${ms.toFixed(1)} ms (${a} and ${b})`);
-  return `${shortest} to ${longest}`;
+  const format = ({ a, b, ms }: (typeof trips)[number]) => `${ms.toFixed(1)} ms (${a} and ${b})`;
+  return `${format(trips.at(0)!)} to ${format(trips.at(-1)!)}`;
 }

@@ -4,15 +4,23 @@
  * @module
  */
 
-import { fnv1a } from "../../protocol/fnv.ts";
-
 import { styleText } from "node:util";
+import { fnv1a } from "../../protocol/fnv.ts";
 
 /** Colors readable on light and dark backgrounds: all but black, white and gray. */
 const COLORS = [
-  ...["red", "green", "yellow", "blue", "magenta", "cyan"] as const,
-  ...["redBright", "greenBright", "blueBright", "magentaBright", "cyanBright"] as const,
-];
+  "red",
+  "green",
+  "yellow",
+  "blue",
+  "magenta",
+  "cyan",
+  "redBright",
+  "greenBright",
+  "blueBright",
+  "magentaBright",
+  "cyanBright",
+] as const;
 
 /** A group's colors: if two names share one, the later name gets the next free color. */
 export class NameColors {

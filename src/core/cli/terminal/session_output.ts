@@ -7,7 +7,6 @@
 import { LineBuffer } from "../../host/line_buffer.ts";
 import { NameColors } from "./name_colors.ts";
 import { printable } from "../quote.ts";
-import type { SessionCommands } from "./session_commands.ts";
 import type { Terminal } from "./terminal.ts";
 import { wrapWords } from "./text_layout.ts";
 
@@ -49,7 +48,7 @@ export class SessionOutput {
   }
 
   /** Answers `help`. */
-  help(commands: SessionCommands<never>): void {
+  help(commands: { readonly help: readonly string[] }): void {
     this.ok("help", "");
     for (const line of commands.help) this.terminal.result(line);
   }

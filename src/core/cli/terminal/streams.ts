@@ -46,8 +46,9 @@ export const OWN_STREAMS: Streams = {
   },
   isMerged() {
     try {
-      const [out, err] = ["/dev/fd/1", "/dev/fd/2"].map((path) => Deno.statSync(path));
-      return out!.dev === err!.dev && out!.ino === err!.ino;
+      const out = Deno.statSync("/dev/fd/1");
+      const err = Deno.statSync("/dev/fd/2");
+      return out.dev === err.dev && out.ino === err.ino;
     } catch {
       return undefined; // Windows has no /dev/fd.
     }

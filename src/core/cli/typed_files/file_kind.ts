@@ -78,7 +78,16 @@ export interface Entry<Field extends string> {
 
 /** What may stand beside the fields of any file, for people only. */
 const REMARKS = new Set([
-  ...["", "note", "notes", "comment", "comments", "remark", "remarks", "description", "nr", "no"],
+  "",
+  "note",
+  "notes",
+  "comment",
+  "comments",
+  "remark",
+  "remarks",
+  "description",
+  "nr",
+  "no",
 ]);
 
 /** A kind of file. */

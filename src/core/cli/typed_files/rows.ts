@@ -118,7 +118,8 @@ const UNSEEN = /[\s\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069]/;
 /** Without what can't be seen at both ends. A regular expression for the end would look at each blank
  * of a long gap again and again. */
 export function trim(text: string): string {
-  let [start, end] = [0, text.length];
+  let start = 0;
+  let end = text.length;
   while (start < end && UNSEEN.test(text[start]!)) start++;
   while (end > start && UNSEEN.test(text[end - 1]!)) end--;
   return text.slice(start, end);

@@ -217,8 +217,9 @@ function isAboveRowNumbers(lines: readonly string[], i: number): boolean {
   const [, separator] = /^[ |]*# *([,;|\t])/.exec(lines[i]!) ?? [];
   if (separator === undefined) return false;
   const next = lines.slice(i + 1, i + 1 + LINES_ABOVE).find((raw) => HAS_CONTENT.test(raw)) ?? "";
-  const [title, cells] = [lines[i]!, next].map((raw) => cellsOf(trim(raw), separator as Separator));
-  return /^\d+$/.test(cells![0]!) && cells!.length >= title!.length;
+  const title = cellsOf(trim(lines[i]!), separator as Separator);
+  const cells = cellsOf(trim(next), separator as Separator);
+  return /^\d+$/.test(cells[0]!) && cells.length >= title.length;
 }
 
 function readTitle<Field extends string>(
@@ -251,12 +252,13 @@ function fieldsBelow<Field extends string>(
   kind: FileKind<Field>,
 ): readonly FoundField[] {
   const cells = cellsIn(row, separator);
-  const [titles, values] = [names, cells].map((each) => each.filter((cell) => cell !== ""));
-  if ((kind.isRestVerbatim ? cells : values!).length < 2) return fieldsOf(row, kind);
+  const titles = names.filter((name) => name !== "");
+  const values = cells.filter((cell) => cell !== "");
+  if ((kind.isRestVerbatim ? cells : values).length < 2) return fieldsOf(row, kind);
   // Several tabs may be there to align the columns.
   const isAligned = separator === "\t" && cells.length !== names.length &&
-    values!.length === titles!.length;
-  const [columns, found] = isAligned ? [titles!, values!] : [names, cells];
+    values.length === titles.length;
+  const [columns, found] = isAligned ? [titles, values] : [names, cells];
   if (kind.isRestVerbatim && !isAligned) {
     const text = separator === "\t" ? row.untrimmed : row.text;
     return verbatimFields(names, cellsUpTo(text, separator, names.length), row.line);
@@ -283,9 +285,9 @@ export function fieldsOf<Field extends string>(
     return verbatimFields(columns, cellsUpTo(text, between, columns.length), line);
   }
   const cells = valuesOf(text, separator);
-  const [named, plain] = [true, false].map((isNamed) =>
-    cells.filter((cell) => (fieldIn(cell, line, kind, NAMED_CELL) !== null) === isNamed)
-  ) as [string[], string[]];
+  const isNamed = (cell: string) => fieldIn(cell, line, kind, NAMED_CELL) !== null;
+  const named = cells.filter(isNamed);
+  const plain = cells.filter((cell) => !isNamed(cell));
   const pair = columns.length === 2 && named.length < 2 ? pairOf(text) : null;
   if (pair !== null) return columns.map((name, i) => ({ name, value: pair[i]!, line }));
   const fields = columns.map((name, i) => ({ name, value: plain[i] ?? "", line }));
