@@ -64,7 +64,7 @@ export class BallotFaults {
   /** A process sends a message to the address `to`. Returns whether the network gets it. */
   pass(sender: Body, to: number, { view, news }: BallotMessage, bytes: Uint8Array): boolean {
     const { changes: { interruptRate, staleRate }, counts, watch } = this.#world;
-    const now = this.#world.now();
+    const now = this.#world.time.now;
     if (now >= this.#healsAt || interruptRate + staleRate === 0) return true;
     if (news.type === "decided") return true; // It has no ballot; `--aim decisions` covers it.
     const { type, ballot } = news;
@@ -89,13 +89,13 @@ export class BallotFaults {
 
   /** Delivers some of the stale messages for a process that has begun a phase of `ballot`. */
   #release(place: number, view: number, ballot: number): void {
-    const { counts, enter } = this.#world;
+    const { counts, time, traffic } = this.#world;
     this.#stale = this.#stale.filter((stale) => {
       const isEarlier = stale.view < view || (stale.view === view && stale.ballot < ballot);
       if (stale.to !== place || !isEarlier || !this.#random.chance(RELEASE_SHARE)) return true;
       counts.stale++;
       const { from, bytes } = stale;
-      enter(this.#world.now() + 1, { kind: "arrive", process: place, from, bytes });
+      traffic.arriveAt(time.now + 1, { from, to: place, sequence: 0, isDuplicate: false, bytes });
       return false;
     });
   }
@@ -118,7 +118,7 @@ export class BallotFaults {
 
   #drawFault(process: number, living: readonly number[], crashShare: number): Fault {
     const random = this.#random;
-    const at = this.#world.now();
+    const at = this.#world.time.now;
     // The survivor of two might have to wait for good, which ends the contest.
     if (living.length > 2 && random.chance(crashShare)) {
       return { kind: "crash", process, at, end: Infinity };
@@ -139,7 +139,7 @@ export class BallotFaults {
 
   #drawEnd(): Micros {
     const longestMs: Millis = LONGEST_TIMEOUTS * this.#world.changes.patienceMs!;
-    const end = this.#world.now() + 1 + Math.floor(this.#random.between(0, longestMs * 1000));
+    const end = this.#world.time.now + 1 + Math.floor(this.#random.between(0, longestMs * 1000));
     return Math.min(this.#healsAt, end);
   }
 }

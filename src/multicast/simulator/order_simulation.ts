@@ -8,13 +8,12 @@
  * @module
  */
 
-import { DueQueue } from "../../core/protocol/due_queue.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { chooseSome, scheduleFaults } from "../../simulation/simulator/fault_schedule.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
+import { Simulation } from "../../simulation/simulator/simulation.ts";
 import { streamOf } from "../../simulation/simulator/streams.ts";
-import { TraceHash } from "../../simulation/simulator/trace_hash.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import type { BallotEvent } from "../history/ballot_log.ts";
 import type { GroupNews } from "../protocol/views/lasting_group.ts";
@@ -42,12 +41,10 @@ import {
   type Body,
   defectsOf,
   defectsOfGoodbyes,
-  type Happening,
-  happening,
-  HAPPENINGS,
   isLost,
   isReachable,
   type Occasion,
+  traceEvent,
   withoutBereaved,
 } from "./simulated_body.ts";
 import { memberAt, SharedDatagrams } from "./simulated_channels.ts";
@@ -71,18 +68,16 @@ export function simulateOrder(
 }
 
 /** A simulation that can be interrupted between two events. */
-export class OrderSimulation {
+export class OrderSimulation extends Simulation {
   readonly #options: SimulationOptions;
   readonly #changes: Changes & Plans;
   readonly #observer: GroupObserver | null;
-  readonly #queue = new DueQueue<Happening>();
   readonly #network: SimulatedNetwork;
   /** All processes, by number. */
   readonly #bodies: Body[] = [];
   /** Who runs on each machine, or did last. */
   readonly #places: (Body | undefined)[] = [];
   readonly #counts = noOrderCounts();
-  readonly #hash = new TraceHash();
   readonly #traffic: OrderTraffic;
   readonly #datagrams = new SharedDatagrams();
   readonly #watch = new CalmWatch();
@@ -94,23 +89,19 @@ export class OrderSimulation {
   readonly #slow: ReadonlySet<number>;
   /** Addresses behind a fault that never heals. */
   readonly #stranded = new Set<number>();
-  /** Processes that take a turn once everything else due now has happened; most turns are of this
-   * kind, and this spares them the queue. */
-  readonly #turnsNow: ProcessId[] = [];
   /** What happened on the network that never should. */
   readonly #defects: string[] = [];
-  #now: Micros = 0;
   /** How many bodies have ended. */
   #ended = 0;
   /** How much is still to come for which the run waits. */
   #awaited = 0;
-  #events = 0;
   #end: Micros;
   /** The run goes on until then, even if nothing is left to deliver. */
   readonly #settledAt: Micros;
 
   /** A world in which nothing has happened yet. An observer changes nothing. */
   constructor(options: SimulationOptions, observer: GroupObserver | null = null) {
+    super();
     const { processes: size, faults, links, faultPeriodMs, livenessMs } = options;
     const changes = this.#changes = changesOf(options);
     const places = countPlaces(size, changes);
@@ -160,35 +151,6 @@ export class OrderSimulation {
     for (let p = 0; p < size; p++) this.#scheduleTurn(p, 0);
   }
 
-  /** Processes up to `events` events. Returns whether the simulation is over. How it is split into
-   * calls doesn't affect the outcome. */
-  advance(events: number): boolean {
-    for (let i = 0; i < events; i++) {
-      if (this.#isOver()) return true;
-      this.#events++;
-      if (this.#turnsNow.length > 0 && this.#queue.nextDue > this.#now) {
-        const p = this.#turnsNow.shift()!;
-        this.#bodies[p]!.isDue = false;
-        this.#trace("turn", p);
-        this.#turn(p);
-      } else {
-        this.#now = this.#queue.nextDue;
-        this.#happen(this.#queue.pop()!);
-      }
-    }
-    return this.#isOver();
-  }
-
-  /** How long the simulated world has existed. */
-  get virtualMs(): Millis {
-    return this.#now / 1000;
-  }
-
-  /** Covers everything that has happened so far. */
-  get traceHash(): string {
-    return this.#hash.hex;
-  }
-
   /** The run's results so far. */
   result(): SimulationResult {
     const crashed = new Set(this.#select((body) => body.crashed));
@@ -209,18 +171,18 @@ export class OrderSimulation {
       stuck: this.#stuck(crashed, unfinished),
       unfinished,
       faults: { ...this.#counts, excluded: this.#views.excluded, views: this.#views.changes },
-      events: this.#events,
+      events: this.time.events,
       datagrams: this.#traffic.datagrams,
       bytes: this.#traffic.bytes,
       virtualMs: this.virtualMs,
-      traceHash: this.#hash.hex,
+      traceHash: this.traceHash,
       defects: [
         ...this.#defects,
         ...this.#bodies.flatMap(defectsOf),
         ...defectsOfGoodbyes(this.#bodies),
       ],
       costs: this.#costs(),
-      pace: this.#watch.bounds(this.#options, this.#now),
+      pace: this.#watch.bounds(this.#options, this.time.now),
       ballots: this.#ballots,
     };
   }
@@ -249,9 +211,9 @@ export class OrderSimulation {
       limits: limitsOf(this.#options),
       datagrams: this.#datagrams,
       random: streamOf(this.#options, STREAM.workload, number),
-      hash: this.#hash,
+      time: this.time,
       aims: this.#options.aims ?? [],
-      transmit: (to, bytes, isTarget) => this.#traffic.send(body, to, bytes, isTarget, this.#now),
+      transmit: (to, bytes, isTarget) => this.#traffic.send(body, to, bytes, isTarget),
       watcher: {
         connected: (...connection) => this.#troubles.connected(...connection),
         moved: (...move) => this.#move(...move),
@@ -304,13 +266,13 @@ export class OrderSimulation {
     this.#counts.started++;
     const { number, process } = this.#add(place);
     process.join(contacts, this.virtualMs);
-    this.#scheduleTurn(number, this.#now);
+    this.#scheduleTurn(number, this.time.now);
   }
 
   #leave(body: Body): void {
     if (body.gone) return;
     body.process.leave(this.virtualMs);
-    this.#scheduleTurn(body.number, this.#now);
+    this.#scheduleTurn(body.number, this.time.now);
   }
 
   #strand(place: number): void {
@@ -322,12 +284,12 @@ export class OrderSimulation {
 
   /** Has everyone who can finish done so, or is time up? Checked at each event, so it only
    * compares. */
-  #isOver(): boolean {
+  protected get isOver(): boolean {
     const haveEnded = this.#ended === this.#bodies.length && this.#awaited === 0 &&
-      this.#now >= this.#settledAt;
+      this.time.now >= this.#settledAt;
     const isFixed = this.#changes.patienceMs === null;
     if (haveEnded && (isFixed || this.#views.areTogether(this.#living))) return true;
-    return this.#queue.nextDue > this.#end && this.#turnsNow.length === 0;
+    return this.time.nextDue > this.#end;
   }
 
   get #living(): ProcessId[] {
@@ -381,23 +343,17 @@ export class OrderSimulation {
     if (isFixed) body.gone ||= this.#bodies.some(({ process }) => !process.group.finished);
   }
 
-  #happen(event: Happening): void {
-    this.#trace(event.kind, event.process);
+  #happen(event: Occasion): void {
+    traceEvent(this.time, event.kind, "process" in event ? event.process : undefined);
     switch (event.kind) {
-      case "arrive":
-        return this.#traffic.arrive(event, this.#now);
-      case "served":
-        return this.#traffic.serve(event, this.#now);
-      case "turn":
-        return this.#wake(event.process);
       case "fault":
-        return this.#troubles.begin(event.fault!);
+        return this.#troubles.begin(event.fault);
       case "recover":
-        return this.#troubles.recover(event.fault!);
+        return this.#troubles.recover(event.fault);
       case "reject":
-        return this.#troubles.reject(event.fault!);
+        return this.#troubles.reject(event.fault);
       case "unreject":
-        return this.#troubles.unreject(event.fault!);
+        return this.#troubles.unreject(event.fault);
       case "strand":
         return this.#strand(event.process);
       case "death":
@@ -411,41 +367,41 @@ export class OrderSimulation {
       case "heal":
         return this.#heal();
       case "review":
-        if (this.#awaited === 0 && !this.#canGoOn) this.#end = this.#now;
+        if (this.#awaited === 0 && !this.#canGoOn) this.#end = this.time.now;
         return;
     }
   }
 
   #heal(): void {
     this.#observer?.healed(this.virtualMs);
-    if (this.#slow.size > 0) this.#watch.end(this.#now);
+    if (this.#slow.size > 0) this.#watch.end(this.time.now);
     this.#network.heal();
     this.#troubles.tellDeaths();
-  }
-
-  #trace(kind: Happening["kind"], process: ProcessId): void {
-    this.#hash.add(this.#now);
-    this.#hash.add(HAPPENINGS[kind] * 4096 + process + 1);
   }
 
   // --- turns
 
   #scheduleTurn(p: ProcessId, at: Micros): void {
     const body = this.#bodies[p]!;
-    if (at > this.#now) {
+    if (at > this.time.now) {
       if (at >= body.wakesAt) return; // It looks again when it wakes up.
       body.wakesAt = at;
-      this.#queue.push(at, happening({ kind: "turn", process: p }));
+      this.time.atMicros(at, () => this.#wake(p));
     } else if (!body.isDue) {
       body.isDue = true;
-      this.#turnsNow.push(p);
+      this.time.defer(() => {
+        traceEvent(this.time, "turn", p);
+        body.isDue = false;
+        this.#turn(p);
+      });
     }
   }
 
   /** A process's timer fires. */
   #wake(p: ProcessId): void {
+    traceEvent(this.time, "turn", p);
     const body = this.#bodies[p]!;
-    if (body.wakesAt !== this.#now) return; // It has been set to an earlier time since.
+    if (body.wakesAt !== this.time.now) return; // It has been set to an earlier time since.
     body.wakesAt = Infinity;
     this.#turn(p);
   }
@@ -458,21 +414,21 @@ export class OrderSimulation {
 
   /** A process has got a datagram. Most are signs of life, after which nothing is due. */
   #received(p: ProcessId): void {
-    if (this.#bodies[p]!.process.group.left) this.#scheduleTurn(p, this.#now);
-    else this.#planTurn(p, this.#now);
+    if (this.#bodies[p]!.process.group.left) this.#scheduleTurn(p, this.time.now);
+    else this.#planTurn(p, this.time.now);
   }
 
   /** What a host does at the end of a turn: ticks, multicasts what is due, ticks again. */
   #turn(p: ProcessId): void {
     const body = this.#bodies[p]!;
     if (body.gone || body.pauses > 0) return;
-    const nowMs = this.#now / 1000;
+    const { nowMs } = this.time;
     const { process } = body;
     const isDue = process.group.deadline <= nowMs;
     if (isDue) process.advance(nowMs);
     if (process.multicastDue(nowMs) || isDue) process.tick(nowMs);
     this.#noteEnd(body);
-    this.#planTurn(p, this.#now + 1);
+    this.#planTurn(p, this.time.now + 1);
   }
 
   // --- datagrams and faults
@@ -484,8 +440,7 @@ export class OrderSimulation {
       network: this.#network,
       counts: this.#counts,
       watch: this.#watch,
-      hash: this.#hash,
-      queue: this.#queue,
+      time: this.time,
       places: this.#places,
       received: (p: ProcessId) => this.#received(p),
     };
@@ -502,11 +457,9 @@ export class OrderSimulation {
       watch: this.#watch,
       bodies: this.#bodies,
       places: this.#places,
-      // No getter: V8 would keep it, and so the whole world, until the next large collection.
-      now: () => this.#now,
-      enter: (...happening: Parameters<TroubledWorld["enter"]>) => this.#enter(...happening),
-      take: (event: Happening) => this.#traffic.take(event, this.#now),
-      drop: (event: Happening) => this.#traffic.drop(event, this.#now),
+      time: this.time,
+      traffic: this.#traffic,
+      enter: (at, event) => this.#enter(at, event),
       scheduleTurn: (p: ProcessId, at: Micros) => this.#scheduleTurn(p, at),
       noteEnd: (body: Body) => this.#noteEnd(body),
     };
@@ -520,6 +473,6 @@ export class OrderSimulation {
 
   #enter(at: Micros, event: Occasion): void {
     if (event.kind === "start") this.#awaited++;
-    this.#queue.push(at, happening(event));
+    this.time.atMicros(at, () => this.#happen(event));
   }
 }

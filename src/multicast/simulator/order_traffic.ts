@@ -5,7 +5,6 @@
  * @module
  */
 
-import type { DueQueue } from "../../core/protocol/due_queue.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import {
@@ -13,14 +12,13 @@ import {
   type CopyFate,
   type SimulatedNetwork,
 } from "../../simulation/simulator/simulated_network.ts";
-import type { TraceHash } from "../../simulation/simulator/trace_hash.ts";
-import type { Micros } from "../../simulation/simulator/virtual_time.ts";
+import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { answerProbe, PROBE_BEGINS } from "../wire/probe_datagram.ts";
 import { AIMED_LOSS } from "./aims.ts";
 import type { GroupObserver } from "./network_recorder.ts";
 import type { CalmWatch } from "./order_bounds.ts";
 import type { OrderCounts, SimulationOptions } from "./order_simulation_options.ts";
-import type { Body, Happening } from "./simulated_body.ts";
+import { type Body, type Packet, traceEvent } from "./simulated_body.ts";
 
 /** What datagrams need of their world. */
 export interface TrafficWorld {
@@ -29,8 +27,7 @@ export interface TrafficWorld {
   readonly network: SimulatedNetwork;
   readonly counts: OrderCounts;
   readonly watch: CalmWatch;
-  readonly hash: TraceHash;
-  readonly queue: DueQueue<Happening>;
+  readonly time: VirtualTime;
   /** Who runs on each machine, or did last. */
   readonly places: readonly (Body | undefined)[];
   /** A process has got a datagram. */
@@ -56,8 +53,8 @@ export class OrderTraffic {
   }
 
   /** Sends a datagram to a machine. Targets are lost more often. */
-  send(sender: Body, to: number, bytes: Uint8Array, isTarget: boolean, now: Micros): void {
-    const { network, watch, queue, observer, places } = this.#world;
+  send(sender: Body, to: number, bytes: Uint8Array, isTarget: boolean): void {
+    const { network, watch, observer, places, time: { now } } = this.#world;
     const from = sender.place;
     const sequence = this.#arrivals.sent();
     this.bytes += bytes.length;
@@ -67,15 +64,7 @@ export class OrderTraffic {
       now,
       (at, isDuplicate) => {
         watch.pass(at - now);
-        queue.push(at, {
-          kind: "arrive",
-          process: to,
-          from,
-          sequence,
-          isDuplicate,
-          bytes,
-          fault: null,
-        });
+        this.arriveAt(at, { from, to, sequence, isDuplicate, bytes });
       },
       isTarget ? AIMED_LOSS : 0,
       bytes.length + HEADER_BYTES,
@@ -87,75 +76,81 @@ export class OrderTraffic {
     observer.sent(datagram, now / 1000);
   }
 
-  /** A datagram has come to a machine. */
-  arrive(event: Happening, now: Micros): void {
-    const { process: place, from, sequence, bytes } = event;
-    const { places, counts, hash, options } = this.#world;
-    const body = places[place]!;
-    if (body.gone) return this.drop(event, now);
-    if (this.#arrivals.isOvertaken(sequence, from, place)) counts.reordered++;
-    hash.add(bytes!.length);
-    if (body.isSlow && now < options.faultPeriodMs * 1000) this.#queueUp(body, event, now);
-    else if (body.pauses > 0) this.#keep(body, event, now);
-    else this.take(event, now);
+  /** Schedules the arrival of a packet. */
+  arriveAt(at: Micros, packet: Packet): void {
+    this.#world.time.atMicros(at, () => this.#arrive(packet));
+  }
+
+  #arrive(packet: Packet): void {
+    const { to, from, sequence, bytes } = packet;
+    const { places, counts, time, options } = this.#world;
+    traceEvent(time, "arrive", to);
+    const body = places[to]!;
+    if (body.gone) return this.drop(packet);
+    if (this.#arrivals.isOvertaken(sequence, from, to)) counts.reordered++;
+    time.note(bytes.length);
+    if (body.isSlow && time.now < options.faultPeriodMs * 1000) this.#queueUp(body, packet);
+    else if (body.pauses > 0) this.#keep(body, packet);
+    else this.take(packet);
   }
 
   /** It is a datagram's turn at a slow receiver. */
-  serve(event: Happening, now: Micros): void {
-    const body = this.#world.places[event.process]!;
+  #serve(packet: Packet): void {
+    traceEvent(this.#world.time, "served", packet.to);
+    const body = this.#world.places[packet.to]!;
     // It may have been for an earlier process.
-    body.waitingBytes = Math.max(0, body.waitingBytes - event.bytes!.length);
-    if (body.gone) return this.drop(event, now);
-    if (body.pauses > 0) this.#keep(body, event, now);
-    else this.take(event, now);
+    body.waitingBytes = Math.max(0, body.waitingBytes - packet.bytes.length);
+    if (body.gone) return this.drop(packet);
+    if (body.pauses > 0) this.#keep(body, packet);
+    else this.take(packet);
   }
 
   /** A process gets a datagram. */
-  take(event: Happening, now: Micros): void {
-    const { places, received } = this.#world;
-    const { process, number } = places[event.process]!;
-    this.#settle(event, "arrived", now);
-    const bytes = event.bytes!;
+  take(packet: Packet): void {
+    const { places, received, time } = this.#world;
+    const { process, number } = places[packet.to]!;
+    this.#settle(packet, "arrived");
+    const bytes = packet.bytes;
     const answer = bytes[0] === PROBE_BEGINS ? answerProbe(bytes) : null;
-    if (answer !== null) return this.send(places[event.process]!, event.from, answer, false, now);
-    process.receive(bytes, now / 1000);
+    if (answer !== null) return this.send(places[packet.to]!, packet.from, answer, false);
+    process.receive(bytes, time.nowMs);
     received(number);
   }
 
   /** Nobody is there who could take a datagram. */
-  drop(event: Happening, now: Micros): void {
-    this.#settle(event, "unheard", now);
+  drop(packet: Packet): void {
+    this.#settle(packet, "unheard");
   }
 
   /** A slow receiver's datagram waits in its buffer until earlier ones have been handled. */
-  #queueUp(body: Body, event: Happening, now: Micros): void {
-    if (!this.#store(body, event, now)) return;
-    const { queue, options: { faults: { slowMs } } } = this.#world;
-    body.busyUntil = Math.max(now, body.busyUntil) + Math.max(1, Math.round(slowMs * 1000));
-    queue.push(body.busyUntil, { ...event, kind: "served" });
+  #queueUp(body: Body, packet: Packet): void {
+    if (!this.#store(body, packet)) return;
+    const { time, options: { faults: { slowMs } } } = this.#world;
+    body.busyUntil = Math.max(time.now, body.busyUntil) + Math.max(1, Math.round(slowMs * 1000));
+    time.atMicros(body.busyUntil, () => this.#serve(packet));
   }
 
   /** Datagrams for a paused process wait in the kernel. */
-  #keep(body: Body, event: Happening, now: Micros): void {
-    if (this.#store(body, event, now)) body.waiting.push(event);
+  #keep(body: Body, packet: Packet): void {
+    if (this.#store(body, packet)) body.waiting.push(packet);
   }
 
   /** Whether there is room for a datagram; otherwise it is lost. */
-  #store(body: Body, event: Happening, now: Micros): boolean {
-    const { options, counts, watch } = this.#world;
-    const { length } = event.bytes!;
+  #store(body: Body, packet: Packet): boolean {
+    const { options, counts, watch, time } = this.#world;
+    const { length } = packet.bytes;
     if (body.waitingBytes + length <= options.faults.bufferBytes) {
       body.waitingBytes += length;
       return true;
     }
     counts.overflowed++;
-    watch.disturb(now);
-    this.#settle(event, "overflowed", now);
+    watch.disturb(time.now);
+    this.#settle(packet, "overflowed");
     return false;
   }
 
   /** A copy of a datagram has ended. */
-  #settle({ sequence, isDuplicate }: Happening, fate: CopyFate, now: Micros): void {
-    this.#world.observer?.settled(sequence, isDuplicate, fate, now / 1000);
+  #settle({ sequence, isDuplicate }: Packet, fate: CopyFate): void {
+    this.#world.observer?.settled(sequence, isDuplicate, fate, this.#world.time.nowMs);
   }
 }

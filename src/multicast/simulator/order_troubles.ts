@@ -12,11 +12,12 @@ import type {
   NetworkObserver,
   SimulatedNetwork,
 } from "../../simulation/simulator/simulated_network.ts";
-import type { Micros } from "../../simulation/simulator/virtual_time.ts";
+import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { CalmWatch } from "./order_bounds.ts";
 import type { Changes, OrderCounts, SimulationOptions } from "./order_simulation_options.ts";
-import type { Body, Happening, Occasion } from "./simulated_body.ts";
+import type { OrderTraffic } from "./order_traffic.ts";
+import type { Body, Occasion, Refusal } from "./simulated_body.ts";
 
 /** What recovers may be struck again within this time. */
 const RELAPSE_WITHIN: Micros = 200_000;
@@ -39,13 +40,10 @@ export interface TroubledWorld {
   readonly bodies: readonly Body[];
   /** Who runs on each machine, or did last. */
   readonly places: readonly (Body | undefined)[];
-  now(): Micros;
+  readonly time: VirtualTime;
+  readonly traffic: OrderTraffic;
   /** Something will happen. */
   enter(at: Micros, event: Occasion): void;
-  /** Hands a datagram to its receiver. */
-  take(event: Happening): void;
-  /** A datagram's receiver has died. */
-  drop(event: Happening): void;
   scheduleTurn(process: ProcessId, at: Micros): void;
   noteEnd(body: Body): void;
 }
@@ -85,8 +83,8 @@ export class OrderTroubles {
     this.#struck.set(planned, { fault, body });
     world.observer?.struck(this.#inNumbers(fault));
     if (fault.kind === "crash" && world.changes.patienceMs !== null) {
-      world.watch.disturb(world.now());
-    } else world.watch.begin(world.now());
+      world.watch.disturb(world.time.now);
+    } else world.watch.begin(world.time.now);
     switch (fault.kind) {
       case "pause":
         world.counts.paused++;
@@ -110,7 +108,7 @@ export class OrderTroubles {
   recover(planned: Fault): void {
     const world = this.#world;
     const { fault, body } = this.#struck.get(planned)!;
-    world.watch.end(world.now());
+    world.watch.end(world.time.now);
     if (world.options.aims?.includes("relapses")) this.#relapse(fault);
     if (fault.kind === "partition") {
       for (const { from, to } of fault.links) world.network.join(from, to);
@@ -120,31 +118,31 @@ export class OrderTroubles {
     if (--body.pauses > 0 || body.gone) return;
     const { waiting } = body;
     body.waiting = [];
-    for (const event of waiting) {
-      body.waitingBytes -= event.bytes!.length;
-      world.take(event);
+    for (const packet of waiting) {
+      body.waitingBytes -= packet.bytes.length;
+      world.traffic.take(packet);
     }
-    world.scheduleTurn(body.number, world.now());
+    world.scheduleTurn(body.number, world.time.now);
   }
 
   /** From now on, connections over the links of a fault are reset and refused. */
   reject(fault: Fault): void {
     const { bodies, watch } = this.#world;
     this.#firewalls.add(fault);
-    watch.begin(this.#world.now());
+    watch.begin(this.#world.time.now);
     for (const body of bodies) this.#refuse(body, body.process.group.view?.members ?? []);
   }
 
   /** They are accepted again. */
   unreject(fault: Fault): void {
     this.#firewalls.delete(fault);
-    this.#world.watch.end(this.#world.now());
+    this.#world.watch.end(this.#world.time.now);
   }
 
   /** Cuts a process off from all others for a while, unless the faults are over. */
   isolate(process: ProcessId): void {
     const { bodies, places, options: { faults, faultPeriodMs }, enter } = this.#world;
-    const now = this.#world.now();
+    const now = this.#world.time.now;
     const end = Math.min(
       Math.round(faultPeriodMs * 1000),
       now + 1 + Math.floor(this.#changeRandom.between(0, faults.partitionMaxMs * 1000)),
@@ -185,9 +183,9 @@ export class OrderTroubles {
   }
 
   /** A process's connection to another is refused, because of a death or a firewall. */
-  learn({ kind, process, from }: Happening): void {
+  learn({ kind, process, from }: Refusal): void {
     const { bodies, places, enter, scheduleTurn } = this.#world;
-    const now = this.#world.now();
+    const now = this.#world.time.now;
     const [body, other] = [bodies[process]!, bodies[from]!];
     // Who was started again answers on the same port, so nothing is certain.
     if (body.gone || places[other.place] !== other) return;
@@ -203,7 +201,7 @@ export class OrderTroubles {
     const { restartMaxMs, silentRate, moveRate, patienceMs } = world.changes;
     world.counts.crashed++;
     body.crashed = body.gone = true;
-    for (const event of body.waiting) world.drop(event);
+    for (const packet of body.waiting) world.traffic.drop(packet);
     world.noteEnd(body);
     if (patienceMs === null) return;
     body.vanished = silentRate > 0 && this.#changeRandom.chance(silentRate);
@@ -214,7 +212,7 @@ export class OrderTroubles {
     const isMoved = moveRate > 0 && this.#changeRandom.chance(moveRate);
     if (isMoved) world.counts.moved++;
     const place = isMoved ? this.#freePlace++ : body.place;
-    world.enter(world.now() + pause, { kind: "start", process: place });
+    world.enter(world.time.now + pause, { kind: "start", process: place });
   }
 
   #tell(body: Body, dead: Body): void {
@@ -239,7 +237,7 @@ export class OrderTroubles {
   #notify(kind: "death" | "refusal", body: Body, other: Body): void {
     const { options: { faults, links }, enter } = this.#world;
     const wayMs: Millis = faults.delayMeanMs + (links?.(other.place, body.place).delayMs ?? 0);
-    const at = this.#world.now() + Math.round(WAYS_TO_KNOW * wayMs * 1000) + 1;
+    const at = this.#world.time.now + Math.round(WAYS_TO_KNOW * wayMs * 1000) + 1;
     enter(at, { kind, process: body.number, from: other.number });
   }
 
@@ -256,7 +254,7 @@ export class OrderTroubles {
   /** Strikes again what has just recovered, perhaps in the middle of its repair. */
   #relapse(fault: Fault): void {
     const { options, enter } = this.#world;
-    const now = this.#world.now();
+    const now = this.#world.time.now;
     const end = Math.round(options.faultPeriodMs * 1000);
     const at = now + 1 + this.#random.below(RELAPSE_WITHIN);
     if (at >= end || this.#random.chance(0.5)) return;

@@ -7,7 +7,7 @@
 
 import type { PathState } from "../../core/protocol/path_state.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import { DeadlineTimer, type VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { type Frame, FrameKind, type GroupOutbox } from "../protocol/frame.ts";
 import { GroupProcess } from "../protocol/group_process.ts";
 import { headerBytes } from "../wire/datagram_writer.ts";
@@ -49,7 +49,7 @@ export class PathMember {
   readonly #channel: SimulatedChannel;
   readonly #payload: Uint8Array;
   #isDue = false;
-  #wakesAt: Millis = Infinity;
+  readonly #timer: DeadlineTimer;
   /** For each process, which of its segments are here. */
   readonly #here: Uint8Array[];
 
@@ -57,6 +57,7 @@ export class PathMember {
     const { processes: size, order, payloadBytes, maxDatagramBytes } = world.options;
     const { makeProcess = realProcess } = world.options;
     this.#world = world;
+    this.#timer = new DeadlineTimer(world.time, () => this.#takeTurn(0));
     this.#payload = new Uint8Array(payloadBytes);
     this.#here = Array.from({ length: size }, () => new Uint8Array(2 ** 16));
     const channel = this.#channel = new SimulatedChannel({
@@ -145,17 +146,11 @@ export class PathMember {
   }
 
   #wakeAt(deadline: Millis): void {
-    const { time, phaseMs } = this.#world;
+    const { phaseMs } = this.#world;
     if (deadline === Infinity) return;
     const at = Math.ceil((deadline - phaseMs) / TIMER_MS) * TIMER_MS + phaseMs;
-    if (at >= this.#wakesAt) return; // It looks again when it wakes up.
-    this.#wakesAt = at;
     // Virtual time is in whole microseconds, and timers don't fire early.
-    time.at(at + 0.001, () => {
-      if (this.#wakesAt !== at) return; // It has been set to an earlier time since.
-      this.#wakesAt = Infinity;
-      this.#takeTurn(0);
-    });
+    this.#timer.fireBy(at + 0.001);
   }
 }
 

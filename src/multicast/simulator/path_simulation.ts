@@ -10,9 +10,9 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { noFaultCounts } from "../../simulation/simulator/faults.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
+import { Simulation } from "../../simulation/simulator/simulation.ts";
 import { streamOf } from "../../simulation/simulator/streams.ts";
 import { SEGMENT_BYTES, TcpFlow } from "../../simulation/simulator/tcp_flow.ts";
-import { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { PathMember } from "./path_member.ts";
 import { costsOfPath, countPath, LOOK_EVERY_MS, measurePath, secondsOf } from "./path_measures.ts";
 import { FlowMeter } from "./path_meter.ts";
@@ -34,9 +34,8 @@ export function simulatePath(options: PathOptions): PathResult {
 }
 
 /** A simulation that can be interrupted between two events. */
-export class PathSimulation {
+export class PathSimulation extends Simulation {
   readonly #options: PathOptions;
-  readonly #time = new VirtualTime();
   readonly #network: SimulatedNetwork;
   readonly #counts = noFaultCounts();
   readonly #datagrams = new SharedDatagrams();
@@ -53,6 +52,7 @@ export class PathSimulation {
   #told: PathState | null = null;
 
   constructor(options: PathOptions) {
+    super();
     const { processes, faults, delayMs, jitterMs, lastsMs, cutMs, beside, busyMs } = options;
     this.#options = options;
     this.#endMs = lastsMs + (cutMs === 0 ? 0 : cutMs + RECOVERY_MS);
@@ -65,9 +65,9 @@ export class PathSimulation {
       random: streamOf(options, STREAM.links),
       counts: this.#counts,
     });
-    this.#buffer = busyMs === 0 ? null : new ReceiveBuffer(this.#time, busyMs);
+    this.#buffer = busyMs === 0 ? null : new ReceiveBuffer(this.time, busyMs);
     const [first] = this.#group(1, this.#own);
-    this.#time.at(lastsMs - 1, () => {
+    this.time.at(lastsMs - 1, () => {
       this.#told = first!.pathTo(1);
       this.#busyMs = this.#buffer?.busyMs ?? 0;
     });
@@ -75,30 +75,18 @@ export class PathSimulation {
     if (beside === "tcp") this.#connect();
     this.#look();
     if (cutMs > 0) {
-      this.#time.at(lastsMs, () => this.#cut((from, to) => this.#network.cut(from, to)));
-      this.#time.at(lastsMs + cutMs, () => this.#cut((from, to) => this.#network.join(from, to)));
+      this.time.at(lastsMs, () => this.#cut((from, to) => this.#network.cut(from, to)));
+      this.time.at(lastsMs + cutMs, () => this.#cut((from, to) => this.#network.join(from, to)));
     }
   }
 
-  /** Processes up to so many events; returns whether the simulation is over. */
-  advance(events: number): boolean {
-    for (let i = 0; i < events && this.#time.nowMs < this.#endMs; i++) this.#time.step();
-    return this.#time.nowMs >= this.#endMs;
-  }
-
-  /** How long the simulated world has existed. */
-  get virtualMs(): Millis {
-    return this.#time.nowMs;
-  }
-
-  /** Covers everything that has happened so far. */
-  get traceHash(): string {
-    return this.#time.traceHash;
+  protected get isOver(): boolean {
+    return this.time.nowMs >= this.#endMs;
   }
 
   /** What has been measured so far. */
   result(): PathResult {
-    const { nowMs: virtualMs, events, traceHash } = this.#time;
+    const { nowMs: virtualMs, events, traceHash } = this.time;
     const notes = {
       own: this.#own,
       other: this.#other,
@@ -128,7 +116,7 @@ export class PathSimulation {
       members.push(
         new PathMember(self, {
           options: this.#options,
-          time: this.#time,
+          time: this.time,
           datagrams: this.#datagrams,
           run,
           phaseMs: random.below(1000) / 1000,
@@ -136,11 +124,11 @@ export class PathSimulation {
             const size = bytes.length + HEADER_BYTES;
             const read = () => {
               const use = members[to]!.receive(bytes, self);
-              if (self === 0 && to === 1) meter.add(this.#time.nowMs, size, use);
+              if (self === 0 && to === 1) meter.add(this.time.nowMs, size, use);
             };
             const buffer = run === 1 && to === 1 ? this.#buffer : null;
             const arrive = buffer === null ? read : () => buffer.take(bytes.length, read);
-            if (to === self) this.#time.after(0, arrive);
+            if (to === self) this.time.after(0, arrive);
             else this.#send(self, to, size, arrive);
           },
         }),
@@ -152,16 +140,16 @@ export class PathSimulation {
   /** Opens a TCP connection from the first machine to the second. */
   #connect(): void {
     new TcpFlow({
-      time: this.#time,
+      time: this.time,
       send: (bytes, arrive) => this.#send(0, 1, bytes, arrive),
       answer: (bytes, arrive) => this.#send(1, 0, bytes, arrive),
-      onSegment: () => this.#other.add(this.#time.nowMs, SEGMENT_BYTES),
+      onSegment: () => this.#other.add(this.time.nowMs, SEGMENT_BYTES),
     });
   }
 
   #send(from: ProcessId, to: ProcessId, bytes: number, arrive: () => void): void {
-    const now = Math.round(this.#time.nowMs * 1000);
-    const enter = (at: number) => this.#time.at(at / 1000, arrive);
+    const now = Math.round(this.time.nowMs * 1000);
+    const enter = (at: number) => this.time.at(at / 1000, arrive);
     this.#network.transmit(from, to, now, enter, 0, bytes);
   }
 
@@ -174,8 +162,8 @@ export class PathSimulation {
 
   /** Looks at the queue, now and then. */
   #look(): void {
-    const now = this.#time.nowMs;
+    const now = this.time.nowMs;
     this.#waitsMs.push(this.#network.waitMs(0, 1, Math.round(now * 1000)));
-    this.#time.after(LOOK_EVERY_MS, () => this.#look());
+    this.time.after(LOOK_EVERY_MS, () => this.#look());
   }
 }

@@ -7,13 +7,13 @@
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
-import type { Micros } from "../../simulation/simulator/virtual_time.ts";
+import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { countDelivered, countMulticast } from "./delivery_log.ts";
 import type { Unfinished } from "./order_simulation_options.ts";
 import type { SimulatedProcess } from "./simulated_process.ts";
 
 /** What can happen, each with its number in trace hashes. */
-export const HAPPENINGS = {
+const EVENT_CODES = {
   arrive: 1,
   served: 2,
   turn: 3,
@@ -30,42 +30,33 @@ export const HAPPENINGS = {
   strand: 14,
 } as const;
 
-/** A kind of event. */
-export type HappeningKind = keyof typeof HAPPENINGS;
+/** Adds the event that is running to the trace hash. */
+export function traceEvent(time: VirtualTime, kind: keyof typeof EVENT_CODES, process = -1): void {
+  time.note(EVENT_CODES[kind] * 4096 + process + 1);
+}
 
-/** An event of the world. One shape for all kinds keeps the loop fast. */
-export interface Happening {
-  readonly kind: HappeningKind;
-  /** Who takes a turn, leaves, or learns of a death or a refusal; otherwise a place. */
+/** A scheduled fault, membership change or phase of the run. */
+export type Occasion =
+  | { readonly kind: "fault" | "recover" | "reject" | "unreject"; readonly fault: Fault }
+  /** `process` is a process number for "leave", and a slot otherwise. */
+  | { readonly kind: "start" | "leave" | "strand"; readonly process: number }
+  | Refusal
+  | { readonly kind: "heal" | "review" };
+
+/** The connection of `process` to `from` is refused, because `from` has died or by a firewall. */
+export interface Refusal {
+  readonly kind: "death" | "refusal";
   readonly process: ProcessId;
-  /** Where a datagram comes from; or who has died, or seems to have. */
   readonly from: ProcessId;
+}
+
+/** One copy of a datagram, between two slots. */
+export interface Packet {
+  readonly from: number;
+  readonly to: number;
   readonly sequence: number;
   readonly isDuplicate: boolean;
-  readonly bytes: Uint8Array | null;
-  readonly fault: Fault | null;
-}
-
-/** What distinguishes an event, unless the network makes it. */
-export interface Occasion {
-  readonly kind: HappeningKind;
-  readonly process?: ProcessId;
-  readonly from?: ProcessId;
-  readonly bytes?: Uint8Array;
-  readonly fault?: Fault;
-}
-
-/** Makes such an event. */
-export function happening({ kind, process = -1, from = -1, bytes, fault }: Occasion): Happening {
-  return {
-    kind,
-    process,
-    from,
-    sequence: 0,
-    isDuplicate: false,
-    bytes: bytes ?? null,
-    fault: fault ?? null,
-  };
+  readonly bytes: Uint8Array;
 }
 
 /** A process and what happens to it. */
@@ -87,7 +78,7 @@ export interface Body {
   /** Pauses now in effect. */
   pauses: number;
   /** What came while it was paused or busy. */
-  waiting: Happening[];
+  waiting: Packet[];
   waitingBytes: number;
   busyUntil: Micros;
   /** Whether it takes a turn before time goes on. */

@@ -9,7 +9,7 @@ import { Journal } from "../../core/history/journal.ts";
 import { assert } from "../../core/protocol/assert.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
-import type { TraceHash } from "../../simulation/simulator/trace_hash.ts";
+import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { type BallotEvent, type BallotMessage, isBallotMessage } from "../history/ballot_log.ts";
 import { type Frame, FrameKind, type FrameOutbox } from "../protocol/frame.ts";
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
@@ -69,8 +69,8 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly limits: Partial<GroupLimits>;
   /** Draws the pauses between multicasts. */
   readonly random: Random;
-  /** Takes in each delivery. */
-  readonly hash: TraceHash;
+  /** Each delivery goes into its trace hash. */
+  readonly time: VirtualTime;
   readonly aims: readonly Aim[];
   /** What all processes of a world can share. */
   readonly datagrams: SharedDatagrams;
@@ -311,9 +311,9 @@ export class SimulatedProcess implements LastingOutbox {
   /** @ignore */
   deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void {
     this.journal.deliver(sender, seq, time, this.#now);
-    this.#options.hash.add(sender * this.#options.size + this.#self);
-    this.#options.hash.add(seq);
-    this.#options.hash.add(time);
+    this.#options.time.note(sender * this.#options.size + this.#self);
+    this.#options.time.note(seq);
+    this.#options.time.note(time);
     if (this.#options.order === "none") this.#delivered.add(`${sender}:${seq}`);
     if (!isPayload(sender, seq, this.#options.payloadBytes, payload)) {
       this.corrupted ??= `${sender}:${seq}`;

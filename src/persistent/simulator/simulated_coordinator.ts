@@ -12,6 +12,8 @@ import type { Address } from "../../core/protocol/address.ts";
 import type { LinkEnd, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
+import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
+import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import { grantedEvent, reconciledEvent } from "./granted_event.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import { limitsOf, type PersistentMakers } from "./persistent_simulation_options.ts";
@@ -52,7 +54,7 @@ interface Incarnation {
   /** When the store last failed. */
   failedAtMs: Millis;
   turnIsDue: boolean;
-  wakeAt: Millis;
+  readonly timer: DeadlineTimer;
 }
 
 /** The coordinator's machine. */
@@ -75,8 +77,8 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   /** The request that it is handling, if any. */
   #request: Request | null = null;
   #isDead = false;
-  /** What waits for the process while the machine sleeps; null if it is awake. */
-  #asleep: (() => void)[] | null = null;
+  /** Paused while the machine sleeps. */
+  #gate = new PauseGate();
   #asleepSince: Millis = 0;
   #numbers = 0;
   /** What happens when it crashes. */
@@ -109,7 +111,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   /** Whether its machine is awake. */
   get isAwake(): boolean {
-    return this.#asleep === null;
+    return !this.#gate.isPaused;
   }
 
   /** What its clock should show. */
@@ -162,7 +164,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       signs: [],
       failedAtMs: -Infinity,
       turnIsDue: false,
-      wakeAt: Infinity,
+      timer: new DeadlineTimer(time, () => this.#onDeadline(incarnation)),
     };
     this.#process = incarnation;
     this.#numbers++;
@@ -223,7 +225,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#world.counts.coordinatorCrashes++;
     this.#process = null;
     this.#isDead = true;
-    this.#asleep = null;
+    this.#gate = new PauseGate();
     this.#fuse = null;
     this.#leave();
     this.store.rollBack();
@@ -246,9 +248,8 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   /** The machine falls asleep, unless the process is down. Returns whether it does. */
   sleep(): boolean {
-    if (this.#process === null || this.#asleep !== null) return false;
+    if (this.#process === null || !this.#gate.pause()) return false;
     this.#world.counts.coordinatorSleeps++;
-    this.#asleep = [];
     this.#asleepSince = this.#world.time.nowMs;
     this.#leave();
     return true;
@@ -256,18 +257,11 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   /** It wakes up. For members that is as if the process had been started again. */
   wake(): void {
-    const waiting = this.#asleep;
-    if (waiting === null) return;
-    this.#asleep = null;
+    if (this.isAwake) return;
     this.#isBack();
     const sleptMs = this.#world.time.nowMs - this.#asleepSince;
     this.#world.observe({ event: "restart", at: this.clockMs, sleptMs });
-    for (const action of waiting) this.#awake(action);
-  }
-
-  #awake(action: () => void): void {
-    if (this.#asleep === null) action();
-    else this.#asleep.push(action);
+    this.#gate.resume();
   }
 
   // --- turns
@@ -284,7 +278,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     if (incarnation.turnIsDue) return;
     incarnation.turnIsDue = true;
     const delayMs = this.#random.chance(0.5) ? 0 : this.#random.between(0, TURN_MAX_MS);
-    this.#world.time.after(delayMs, () => this.#awake(() => this.#endTurn(incarnation)));
+    this.#world.time.after(delayMs, () => this.#gate.run(() => this.#endTurn(incarnation)));
   }
 
   #endTurn(incarnation: Incarnation): void {
@@ -299,7 +293,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     }
     core.endTurn(now);
     if (incarnation.signs.length > 0) this.#saveSigns(incarnation);
-    this.#wakeAfter(incarnation, core.deadline - now);
+    incarnation.timer.fireBy(this.#world.time.nowMs + Math.max(core.deadline - now, 0.001));
   }
 
   /** Heartbeats are on disk, unless the store fails or has failed just now. */
@@ -310,18 +304,9 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     incarnation.signs = [];
   }
 
-  /** Ends a turn after a while, unless it ends before. */
-  #wakeAfter(incarnation: Incarnation, delayMs: Millis): void {
-    const { time } = this.#world;
-    const at = time.nowMs + Math.max(delayMs, 0.001);
-    if (at >= incarnation.wakeAt) return;
-    incarnation.wakeAt = at;
-    time.at(at, () => {
-      if (incarnation.wakeAt !== at) return; // Replaced by an earlier one.
-      incarnation.wakeAt = Infinity;
-      this.#awake(() => {
-        if (!incarnation.turnIsDue) this.#endTurn(incarnation);
-      });
+  #onDeadline(incarnation: Incarnation): void {
+    this.#gate.run(() => {
+      if (!incarnation.turnIsDue) this.#endTurn(incarnation);
     });
   }
 
@@ -365,7 +350,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
         // An idle connection is reset when it is used after a crash.
         if (this.#process !== incarnation) return connection.end();
         incarnation.connections.set(number, connection);
-        this.#awake(() =>
+        this.#gate.run(() =>
           this.#input(incarnation, (core, now) => this.#handle(core, number, request, now))
         );
       },
@@ -422,7 +407,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   #makeLinks(owner: () => Incarnation): SimulatedLinks {
     return new SimulatedLinks(this.#world, {
       coordinator: 0,
-      awake: (action) => this.#awake(action),
+      awake: (action) => this.#gate.run(action),
       heard: (served, answer) =>
         this.#input(owner(), (core, now) => {
           if (answer.type === "opened") return this.#opened(served, answer, now);

@@ -12,6 +12,8 @@ import type { Command, Participant } from "../protocol/participant.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
+import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
+import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import type { Block } from "./firewalls.ts";
 import { ParticipantDisk } from "./participant_disk.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
@@ -35,9 +37,8 @@ interface Incarnation {
   address: Address;
   readonly links: Map<number, DeliveryConnection>;
   readonly requests: SimulatedRequests;
-  wakeAt: Millis;
-  /** While paused: the actions that wait. */
-  waiting: (() => void)[] | null;
+  readonly timer: DeadlineTimer;
+  readonly gate: PauseGate;
 }
 
 /** A process and its place in the world. */
@@ -128,7 +129,7 @@ export class SimulatedParticipant implements Machine {
 
   /** Whether its process is paused. */
   get isPaused(): boolean {
-    return this.#process !== null && this.#process.waiting !== null;
+    return this.#process?.gate.isPaused ?? false;
   }
 
   /** Whether its log has lines that aren't durable yet. */
@@ -169,14 +170,15 @@ export class SimulatedParticipant implements Machine {
   start(): void {
     const makers = this.#world.options.makers!;
     const { signOfLifeMs } = this.#world.options;
-    const asProcess = (action: () => void) => this.#as(incarnation, action);
+    const gate = new PauseGate();
+    const asProcess = (action: () => void) => gate.run(action);
     const incarnation: Incarnation = {
       core: makers.makeParticipant(this.id, this.#disk.durable, signOfLifeMs),
       address: { host: this.hostName, port: 0 },
       links: new Map(),
       requests: new SimulatedRequests(this.#world, this.#random, this, asProcess),
-      wakeAt: Infinity,
-      waiting: null,
+      timer: new DeadlineTimer(this.#world.time, () => gate.run(() => this.#wake(incarnation))),
+      gate,
     };
     this.#process = incarnation;
     this.#lookAfter(incarnation);
@@ -187,7 +189,8 @@ export class SimulatedParticipant implements Machine {
     const incarnation = this.#process;
     if (incarnation === null) return;
     this.#world.counts.participantCrashes++;
-    if (incarnation.waiting !== null) this.#world.watch.release(this.number);
+    if (incarnation.gate.isPaused) this.#world.watch.release(this.number);
+    incarnation.gate.crash();
     this.#process = null;
     this.#stepsLeft = null;
     this.#ordeal = null;
@@ -202,26 +205,16 @@ export class SimulatedParticipant implements Machine {
 
   /** Pauses the process. */
   pause(): void {
-    if (this.#process === null || this.#process.waiting !== null) return;
+    if (!this.#process?.gate.pause()) return;
     this.#world.counts.paused++;
     this.#world.watch.hold(this.number);
-    this.#process.waiting = [];
   }
 
   /** Resumes it. */
   resume(): void {
-    const waiting = this.#process?.waiting;
-    if (!waiting) return;
-    this.#process!.waiting = null;
+    if (!this.#process?.gate.isPaused) return;
     this.#world.watch.release(this.number);
-    for (const action of waiting) action();
-  }
-
-  /** Does something as the process, once it isn't paused; never if it has crashed. */
-  #as(incarnation: Incarnation, action: () => void): void {
-    if (this.#process !== incarnation) return;
-    if (incarnation.waiting === null) action();
-    else incarnation.waiting.push(() => this.#as(incarnation, action));
+    this.#process.gate.resume();
   }
 
   // --- commands
@@ -234,7 +227,7 @@ export class SimulatedParticipant implements Machine {
   /** Gives a command that isn't refused, and reports its outcome. A crash ends it without one. */
   command(name: CommandName, payload: Uint8Array, onOutcome: (outcome: Outcome) => void): void {
     const incarnation = this.#process!;
-    this.#as(incarnation, () => {
+    incarnation.gate.run(() => {
       if (incarnation.core.refusal(name) !== null) return onOutcome("refused");
       const request = incarnation.core.command(
         this.#makeCommand(incarnation, name, payload),
@@ -284,7 +277,7 @@ export class SimulatedParticipant implements Machine {
   #lookAfter(incarnation: Incarnation): void {
     this.#world.time.after(INQUIRY_SIGNS * this.#signMs, () => {
       if (this.#process !== incarnation) return;
-      this.#as(incarnation, () => this.#inquire(incarnation));
+      incarnation.gate.run(() => this.#inquire(incarnation));
       this.#lookAfter(incarnation);
     });
   }
@@ -296,7 +289,7 @@ export class SimulatedParticipant implements Machine {
     for (const link of links.keys()) this.#drop(incarnation, link);
     const { changes } = core;
     this.#world.inquire(this, (member) =>
-      this.#as(incarnation, () => {
+      incarnation.gate.run(() => {
         core.told(core.standingOf(member), changes);
         if (core.state !== "online") this.onFallen();
         else if (core.changes === changes) this.#tellAddress(incarnation, member!.address);
@@ -334,9 +327,9 @@ export class SimulatedParticipant implements Machine {
     const link = ++this.#links;
     incarnation.links.set(link, connection);
     return {
-      receive: (message) => this.#as(incarnation, () => this.#receive(incarnation, link, message)),
+      receive: (message) => incarnation.gate.run(() => this.#receive(incarnation, link, message)),
       closed: () =>
-        this.#as(incarnation, () => {
+        incarnation.gate.run(() => {
           incarnation.links.delete(link);
           incarnation.core.linkClosed(link, null);
         }),
@@ -363,7 +356,7 @@ export class SimulatedParticipant implements Machine {
         const at = written.logged === logged ? written.at : undefined;
         links.get(link)?.answer({ type: "opened", logged, at });
         this.#endOrdeal(incarnation);
-        return this.#wakeAtDeadline(incarnation);
+        return incarnation.timer.fireBy(incarnation.core.deadline);
       }
       case "deliver": {
         const fresh = core.deliver(link, message.messages);
@@ -413,7 +406,7 @@ export class SimulatedParticipant implements Machine {
   #synced(): void {
     const incarnation = this.#process!;
     this.#step();
-    this.#as(incarnation, () => {
+    incarnation.gate.run(() => {
       const { durable, written } = this.#disk;
       if (durable.store === written.store) incarnation.core.logged(durable.logged);
       this.#wake(incarnation);
@@ -424,7 +417,7 @@ export class SimulatedParticipant implements Machine {
   /** Acknowledges, if due, a little later: it may crash in the meantime. */
   #wake(incarnation: Incarnation): void {
     if (this.#random.chance(0.5)) return this.#acknowledge(incarnation);
-    this.#world.time.after(1, () => this.#as(incarnation, () => this.#acknowledge(incarnation)));
+    this.#world.time.after(1, () => incarnation.gate.run(() => this.#acknowledge(incarnation)));
   }
 
   #acknowledge(incarnation: Incarnation): void {
@@ -434,18 +427,6 @@ export class SimulatedParticipant implements Machine {
       incarnation.links.get(link)?.answer({ type: "logged", seq });
       this.#step();
     }
-    this.#wakeAtDeadline(incarnation);
-  }
-
-  #wakeAtDeadline(incarnation: Incarnation): void {
-    const { time } = this.#world;
-    const { deadline } = incarnation.core;
-    if (deadline === Infinity || incarnation.wakeAt <= deadline) return;
-    incarnation.wakeAt = deadline;
-    time.at(deadline, () => {
-      if (incarnation.wakeAt !== deadline) return; // Replaced by an earlier one.
-      incarnation.wakeAt = Infinity;
-      this.#as(incarnation, () => this.#wake(incarnation));
-    });
+    incarnation.timer.fireBy(incarnation.core.deadline);
   }
 }

@@ -14,6 +14,8 @@ export type Micros = number;
 /** A clock with scheduled actions. */
 export class VirtualTime {
   readonly #queue = new DueQueue<() => void>();
+  /** Actions that run once nothing else is due at the current time. */
+  readonly #deferred: (() => void)[] = [];
   readonly #hash = new TraceHash();
   #now: Micros = 0;
   #events = 0;
@@ -21,6 +23,15 @@ export class VirtualTime {
   /** The time since the start. */
   get nowMs(): Millis {
     return this.#now / 1000;
+  }
+
+  get now(): Micros {
+    return this.#now;
+  }
+
+  /** When the next action runs; Infinity if none is scheduled. */
+  get nextDue(): Micros {
+    return this.#deferred.length > 0 ? this.#now : this.#queue.nextDue;
   }
 
   /** Actions run. */
@@ -43,6 +54,17 @@ export class VirtualTime {
     this.after(timeMs - this.nowMs, action);
   }
 
+  /** Runs an action at an exact time, which must not be in the past. */
+  atMicros(at: Micros, action: () => void): void {
+    this.#queue.push(at, action);
+  }
+
+  /** Runs an action after everything else that is due now, like `setImmediate`. This is cheaper than
+   * a timer. */
+  defer(action: () => void): void {
+    this.#deferred.push(action);
+  }
+
   /** Adds a number to the trace. */
   note(value: number): void {
     this.#hash.add(value);
@@ -51,11 +73,36 @@ export class VirtualTime {
   /** Runs the next action. Returns false if there is none. */
   step(): boolean {
     const { nextDue } = this.#queue;
-    if (nextDue === Infinity) return false;
-    this.#now = nextDue;
+    const isDeferred = this.#deferred.length > 0 && nextDue > this.#now;
+    const action = isDeferred ? this.#deferred.shift() : this.#queue.pop();
+    if (action === undefined) return false;
+    if (!isDeferred) this.#now = nextDue;
     this.#events++;
-    this.#hash.add(nextDue);
-    this.#queue.pop()!();
+    this.#hash.add(this.#now);
+    action();
     return true;
+  }
+}
+
+/** A timer that can only be moved to an earlier time. Its owner sets it again when it fires. */
+export class DeadlineTimer {
+  readonly #time: VirtualTime;
+  readonly #onFire: () => void;
+  #atMs: Millis = Infinity;
+
+  constructor(time: VirtualTime, onFire: () => void) {
+    this.#time = time;
+    this.#onFire = onFire;
+  }
+
+  /** Makes sure that the timer fires at `atMs` or earlier. */
+  fireBy(atMs: Millis): void {
+    if (atMs >= this.#atMs) return;
+    this.#atMs = atMs;
+    this.#time.at(atMs, () => {
+      if (this.#atMs !== atMs) return; // An earlier deadline replaced this one.
+      this.#atMs = Infinity;
+      this.#onFire();
+    });
   }
 }

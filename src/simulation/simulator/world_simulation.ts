@@ -9,7 +9,7 @@ import type { FaultSpan } from "../../core/history/network_trace.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { FaultSpans } from "./fault_spans.ts";
-import { VirtualTime } from "./virtual_time.ts";
+import { Simulation } from "./simulation.ts";
 import { streamOf } from "./streams.ts";
 
 /** The random stream from which faults are drawn. Each simulation has further streams under other
@@ -40,10 +40,9 @@ export interface WorldResult {
   readonly defect: string | null;
 }
 
-/** A simulation that can be interrupted between two events. */
-export class WorldSimulation<Options extends WorldOptions> {
+/** A simulation with a fault period, which ends on a defect or when a subclass calls `end`. */
+export class WorldSimulation<Options extends WorldOptions> extends Simulation {
   readonly options: Options;
-  readonly time = new VirtualTime();
   readonly spans = new FaultSpans(this.time);
   protected readonly random: Random;
   /** Whether the faults are over. */
@@ -55,17 +54,9 @@ export class WorldSimulation<Options extends WorldOptions> {
   #eventsBefore = 0;
 
   constructor(options: Options) {
+    super();
     this.options = options;
     this.random = streamOf(options, FAULTS);
-  }
-
-  get virtualMs(): Millis {
-    return this.time.nowMs;
-  }
-
-  /** Covers everything that has happened so far. */
-  get traceHash(): string {
-    return this.time.traceHash;
   }
 
   /** Ends the run because of an error that the history doesn't show. */
@@ -74,13 +65,9 @@ export class WorldSimulation<Options extends WorldOptions> {
     this.end();
   }
 
-  /** Processes at most `maxEvents` events; returns whether the run is over. */
-  advance(maxEvents: number): boolean {
-    for (let i = 0; i < maxEvents && !this.isOver; i++) {
-      if (!this.time.step()) this.end();
-      this.#watchTime();
-    }
-    return this.isOver;
+  protected override runNextEvent(): void {
+    if (!this.time.step()) this.end();
+    this.#watchTime();
   }
 
   /** Ends the run. */

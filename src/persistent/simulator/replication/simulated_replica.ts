@@ -9,6 +9,7 @@
 
 import type { Address } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
+import { PauseGate } from "../../../simulation/simulator/pause_gate.ts";
 import type { Leader, Pong } from "../../protocol/replication/entries.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
 import { REPLICATION_LIMITS, type ReplicationLimits } from "../../protocol/replication/limits.ts";
@@ -72,11 +73,9 @@ export class SimulatedReplica implements TermProcess {
   /** Those whose requests it has passed on, and those who wait for a leader. */
   readonly #passedOn = new Set<Asker>();
   readonly #waiting = new Set<Asker>();
-  /** What waits while it is stopped; null while it runs. */
-  #asleep: (() => void)[] | null = null;
+  readonly #gate = new PauseGate();
   /** How many more steps it takes. */
   #stepsLeft = Infinity;
-  #isDead = false;
 
   constructor(cluster: Cluster, watch: TermWatch, machine: ReplicaMachine) {
     const { options } = cluster.world;
@@ -140,13 +139,11 @@ export class SimulatedReplica implements TermProcess {
   }
 
   awake(action: () => void): void {
-    if (this.#isDead) return;
-    if (this.#asleep === null) action();
-    else this.#asleep.push(action);
+    this.#gate.run(action);
   }
 
   step(): boolean {
-    if (this.#isDead || this.#stepsLeft-- > 0) return !this.#isDead;
+    if (this.#gate.isCrashed || this.#stepsLeft-- > 0) return !this.#gate.isCrashed;
     this.#crash();
     return false;
   }
@@ -155,7 +152,7 @@ export class SimulatedReplica implements TermProcess {
   crashAfter(steps: number): void {
     this.#stepsLeft = steps;
     this.#cluster.world.time.after(steps === 0 ? 0 : FUSE_MS, () => {
-      if (!this.#isDead && this.#stepsLeft !== Infinity) this.#crash();
+      if (!this.#gate.isCrashed && this.#stepsLeft !== Infinity) this.#crash();
     });
   }
 
@@ -168,16 +165,12 @@ export class SimulatedReplica implements TermProcess {
 
   /** Stops it. Returns false if it is stopped already. */
   sleep(): boolean {
-    if (this.#asleep !== null) return false;
-    this.#asleep = [];
-    return true;
+    return this.#gate.pause();
   }
 
   /** It goes on. */
   wake(): void {
-    const waiting = this.#asleep ?? [];
-    this.#asleep = null;
-    for (const action of waiting) this.awake(action);
+    this.#gate.resume();
   }
 
   /** From now on it runs, and doesn't crash. */
@@ -188,7 +181,7 @@ export class SimulatedReplica implements TermProcess {
 
   /** Nothing that it does from now on has any effect; its parts are removed after the step. */
   #crash(): void {
-    this.#isDead = true;
+    this.#gate.crash();
     const { world, random } = this.#cluster;
     world.time.after(0, () => {
       const isClean = random.chance(0.5);
@@ -216,7 +209,7 @@ export class SimulatedReplica implements TermProcess {
     }
     const askedAt = this.now();
     this.#send(call, (outcome) => {
-      if (this.#isDead) return;
+      if (this.#gate.isCrashed) return;
       const { leader } = this;
       this.#replica.answered(number, outcome, this.now());
       if (call.type === "ping") this.#ponged(outcome, leader, this.now() - askedAt);
@@ -266,7 +259,7 @@ export class SimulatedReplica implements TermProcess {
   }
 
   #follow(leader: Leader | null): void {
-    if (this.#isDead) return;
+    if (this.#gate.isCrashed) return;
     this.term?.end(true);
     this.term = null;
     this.leader = leader;

@@ -1,0 +1,31 @@
+/** The event loop that all simulators share. */
+
+import type { Millis } from "../../core/protocol/process.ts";
+import { VirtualTime } from "./virtual_time.ts";
+
+/** A discrete-event simulation that can be interrupted between two events. */
+export abstract class Simulation {
+  readonly time = new VirtualTime();
+  /** Read before every event, so it must be cheap. */
+  protected abstract readonly isOver: boolean;
+
+  get virtualMs(): Millis {
+    return this.time.nowMs;
+  }
+
+  /** The hash of all events so far. */
+  get traceHash(): string {
+    return this.time.traceHash;
+  }
+
+  /** Runs at most `maxEvents` events, and returns whether the run is over. The outcome doesn't
+   * depend on how the run is split into calls. */
+  advance(maxEvents: number): boolean {
+    for (let i = 0; i < maxEvents && !this.isOver; i++) this.runNextEvent();
+    return this.isOver;
+  }
+
+  protected runNextEvent(): void {
+    this.time.step();
+  }
+}
