@@ -122,7 +122,8 @@ export class CopyingGroup extends RepeatingGroup {
   /** At the others: whatever is renumbered is redelivered. */
   #follow(payload: Uint8Array): void {
     for (let i = 0; i < positionCount(payload); i++) {
-      const [p, seq] = [processAt(payload, i), seqAt(payload, i)];
+      const p = processAt(payload, i);
+      const seq = seqAt(payload, i);
       if (seq <= this.#numbered[p]!) this.deliverAgain(p, seq);
       this.#numbered[p] = Math.max(this.#numbered[p]!, seq);
     }

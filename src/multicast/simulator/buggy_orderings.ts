@@ -95,10 +95,12 @@ export class ImpatientOrdering extends CausalOrdering {
 /** A context in which a vector clock that takes several segments loses all but the first. */
 export function withShortClocks(context: OrderingContext): OrderingContext {
   const { link } = context;
-  let [last, lastKind] = [0, -1];
+  let last = 0;
+  let lastKind = -1;
   const multicast = (time: number, kind: number, payload: Uint8Array) => {
     if (kind === SegmentKind.order && lastKind === kind) return last;
-    [last, lastKind] = [link.multicast(time, kind, payload), kind];
+    last = link.multicast(time, kind, payload);
+    lastKind = kind;
     return last;
   };
   return { ...context, link: withOverrides(link, { multicast }) };

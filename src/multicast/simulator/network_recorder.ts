@@ -335,7 +335,7 @@ class ViewPieces {
   readonly #from: number;
 
   constructor({ run, members }: ObservedView, order: Order, earlierViews: number) {
-    const { length: size } = members;
+    const size = members.length;
     this.#members = members;
     this.#reader = new DatagramReader(run, NOBODY, size, highestSegmentKind(order));
     this.#frame = new Frame(size);

@@ -5,8 +5,7 @@
  * @module
  */
 
-import type { Order } from "../../core/protocol/process.ts";
-import { type MakeSeal, SEAL_BUGS } from "../../simulation/simulator/stranger.ts";
+import { SEAL_BUGS } from "../../simulation/simulator/stranger.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { GROUP_PARTS, type GroupParts, GroupProcess } from "../protocol/group_process.ts";
 import { LastingGroup } from "../protocol/views/lasting_group.ts";
@@ -29,25 +28,12 @@ import {
   SortingOrdering,
   withShortClocks,
 } from "./buggy_orderings.ts";
+import type { Bug } from "./planted_bug.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 import { VIEW_BUGS, withViewParts } from "./view_bugs.ts";
 import type { Frame, GroupOutbox } from "../protocol/frame.ts";
 
-/** A slightly wrong variation of a real protocol. */
-export interface Bug {
-  /** Its name on the command line. */
-  readonly name: string;
-  /** The order that it varies. */
-  readonly order: Order;
-  /** One sentence without a full stop: the mistake, and what goes wrong. */
-  readonly explanation: string;
-  /** What it violates: a property of the checkers, or `liveness`. */
-  readonly caughtBy: string;
-  /** Makes a process with the mistake. */
-  readonly makeGroup: MakeGroup;
-  /** The same for what keeps strangers out. */
-  readonly makeSeal?: MakeSeal;
-}
+export type { Bug };
 
 /** The mistakes, each with what the real protocol does there and what happens here instead. */
 const BUGS: readonly Bug[] = [

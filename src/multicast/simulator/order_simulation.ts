@@ -115,7 +115,9 @@ export class OrderSimulation extends Simulation {
     this.#end = Math.round((troubleMs + loadMs + livenessMs) * 1000);
     this.#network = new SimulatedNetwork({
       size: places,
-      ...{ faults, links, capacity: capacityOf(options) },
+      faults,
+      links,
+      capacity: capacityOf(options),
       random: streamOf(options, STREAM.links),
       counts: this.#counts,
       stranger: {

@@ -82,11 +82,29 @@ function settingsOf(run: Track): unknown[] {
   const { processes, messages, intervalMinMs, intervalMaxMs, payloadBytes, faults } = run;
   const { sharedBufferBytes, faultPeriodMs, aims } = run;
   return [
-    ...[processes, messages, intervalMinMs, intervalMaxMs, payloadBytes, sharedBufferBytes],
-    ...[faultPeriodMs, aims, faults.lossRate, faults.delayMinMs, faults.delayMeanMs],
-    ...[faults.duplicateRate, faults.reorderRate, faults.clogs, faults.clogMaxMs],
-    ...[faults.pauses, faults.pauseMaxMs, faults.partitions, faults.crashes, faults.slow],
-    ...[run.patienceMs ?? null, run.bytesPerSecond, run.mtuBytes],
+    processes,
+    messages,
+    intervalMinMs,
+    intervalMaxMs,
+    payloadBytes,
+    sharedBufferBytes,
+    faultPeriodMs,
+    aims,
+    faults.lossRate,
+    faults.delayMinMs,
+    faults.delayMeanMs,
+    faults.duplicateRate,
+    faults.reorderRate,
+    faults.clogs,
+    faults.clogMaxMs,
+    faults.pauses,
+    faults.pauseMaxMs,
+    faults.partitions,
+    faults.crashes,
+    faults.slow,
+    run.patienceMs ?? null,
+    run.bytesPerSecond,
+    run.mtuBytes,
   ];
 }
 

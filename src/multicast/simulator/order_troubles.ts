@@ -186,7 +186,8 @@ export class OrderTroubles {
   learn({ kind, process, from }: Refusal): void {
     const { bodies, places, enter, scheduleTurn } = this.#world;
     const now = this.#world.time.now;
-    const [body, other] = [bodies[process]!, bodies[from]!];
+    const body = bodies[process]!;
+    const other = bodies[from]!;
     // Who was started again answers on the same port, so nothing is certain.
     if (body.gone || places[other.place] !== other) return;
     if (body.pauses > 0) return enter(now + LATER, { kind, process, from });

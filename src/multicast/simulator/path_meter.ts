@@ -35,7 +35,8 @@ export class FlowMeter {
 /** How much of some flows arrived in a second, without what had come before. */
 export function rateOf(flows: readonly FlowMeter[], from: Millis, to: Millis): number {
   let bytes = 0;
-  const [first, end] = [Math.round(from / SPAN_MS), Math.round(to / SPAN_MS)];
+  const first = Math.round(from / SPAN_MS);
+  const end = Math.round(to / SPAN_MS);
   for (const { spans } of flows) {
     for (let span = first; span < end; span++) bytes += spans[span] ?? 0;
   }

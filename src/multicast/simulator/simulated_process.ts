@@ -118,7 +118,10 @@ export class SimulatedProcess implements LastingOutbox {
     const fragmentBytes = (size: number) =>
       Math.max(FRAGMENT_BYTES_MIN, maxDatagramBytes - headerBytes(size));
     this.#group = makeGroup(member, {
-      ...{ order, fragmentBytes, limits, patienceMs },
+      order,
+      fragmentBytes,
+      limits,
+      patienceMs,
       // Where links carry anything, there is nothing to find out.
       largerDatagrams: mtuBytes === undefined
         ? []

@@ -23,7 +23,7 @@ import {
   StubbornSuccession,
   TimelessGroup,
 } from "./buggy_views.ts";
-import type { Bug } from "./order_bugs.ts";
+import type { Bug } from "./planted_bug.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
 /** The mistakes, each with what the real protocol does there and what happens here instead. */

@@ -71,7 +71,9 @@ export class ViewWatch {
     return [latest, this.#newest!].every(({ members }) => {
       const fates = members.map((member) => fateOf(member, members));
       const count = (fate: Fate) => fates.filter((each) => each === fate).length;
-      const [lives, leaves, ended] = [count("lives"), count("leaves"), count("ended")];
+      const lives = count("lives");
+      const leaves = count("leaves");
+      const ended = count("ended");
       return mustGoOn(members.length, lives + leaves, ended) &&
         (lives === 0 || mustGoOn(members.length - leaves, lives, ended));
     });

@@ -56,12 +56,15 @@ function checkSequence(
     const { seq, at, handledAt, sender, request } = event;
     const key = `${sender} ${request}`;
     const name = `message ${seq} of ${members[sender]}`;
-    if (seqOf.has(key)) {
-      return violationAt("once", `${name} is also stored as message ${seqOf.get(key)}`, seq);
+    const otherSeq = seqOf.get(key);
+    if (otherSeq !== undefined) {
+      const witness = `${name} is also stored as message ${otherSeq}`;
+      return { ...violationAt("once", witness, seq), otherSeq };
     }
     seqOf.set(key, seq);
     if (seq !== last.seq + 1) {
-      return violationAt("order", `${name} follows message ${last.seq}`, seq);
+      const witness = `${name} follows message ${last.seq}`;
+      return { ...violationAt("order", witness, seq), otherSeq: last.seq };
     }
     if (at < last.at) {
       return violationAt("order", `${name} has time ${at}, and the one before it ${last.at}`, seq);

@@ -32,6 +32,7 @@ interface Flaw {
   readonly seq: number;
   /** Left out if it is the latest message that got this number. */
   readonly message?: Stored;
+  readonly otherSeq?: number;
 }
 
 /** One log, line by line. Indexes are those of the history's events. */
@@ -123,7 +124,8 @@ class Log {
       const { seq } = last;
       if (!this.#timelines.wasLost(last, index)) {
         if (next === Infinity) return null; // Its number is stored twice, which is reported there.
-        return { property: "order", what: `has message ${next} after message ${seq}`, seq: next };
+        const what = `has message ${next} after message ${seq}`;
+        return { property: "order", what, seq: next, otherSeq: seq };
       }
       if (this.#isMarked.get(last)) continue;
       return {
@@ -168,7 +170,12 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
     const message = flaw.message ?? timelines.find(index, flaw.seq);
     const key = message === undefined ? flaw.seq : timelines.keyOf(message);
     const witness = `the log of ${members[member]} ${flaw.what}`;
-    found.getOrInsert(flaw.property, violationAt(flaw.property, witness, key, member));
+    const violation = violationAt(flaw.property, witness, key, member);
+    const { otherSeq } = flaw;
+    found.getOrInsert(
+      flaw.property,
+      otherSeq === undefined ? violation : { ...violation, otherSeq },
+    );
   };
   for (let index = 0; index < events.length; index++) {
     const event = events[index]!;

@@ -46,6 +46,8 @@ export interface PersistentViolation {
   readonly witness: string;
   /** Where it can be seen. */
   readonly place: BreachPlace;
+  /** The second message that the witness names, if any. */
+  readonly otherSeq?: number;
 }
 
 /** A violation that shows at a message: in a member's log, or where it is stored.

@@ -5,7 +5,8 @@
  */
 
 import type { Address } from "../../core/protocol/address.ts";
-import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { Refusal } from "./firewalls.ts";
+import type { PersistentWorld } from "./persistent_world.ts";
 import {
   type ConnectionEnd,
   type Delivery,
@@ -14,15 +15,11 @@ import {
   SimulatedConnection,
 } from "./simulated_connection.ts";
 
-/** Why a connection is refused. The coordinator's machine sees the same in both cases.
- *
- * - `absent`: the process with that session is gone.
- * - `blocked`: a firewall rejects the connection, or another machine has the address now. */
-export type Refusal = "absent" | "blocked";
+export type { Refusal };
 
 /** Makes a delivery connection. Whether anybody listens shows when the first words arrive. */
 export function callParticipant(
-  world: PersistentSimulation,
+  world: PersistentWorld,
   coordinator: number,
   address: Address,
   end: ConnectionEnd<DeliveryAnswer>,

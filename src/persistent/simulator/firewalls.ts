@@ -7,10 +7,33 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
-import type { Ends, MachineNumber, Way } from "./simulated_connection.ts";
+
+/** A participant's machine, as its number. The other end of each connection is a coordinator's. */
+export type MachineNumber = number;
+
+/** A participant's machine, and a coordinator's. */
+export interface Ends {
+  readonly machine: MachineNumber;
+  readonly coordinator: number;
+}
+
+/** Who calls whom. */
+export interface Way extends Ends {
+  readonly isFromCoordinator: boolean;
+  /** It breaks; `isSilent` if neither side is told. */
+  readonly onBreak?: (isSilent: boolean) => void;
+  /** A firewall rejects it. */
+  readonly onRejected?: () => void;
+}
 
 /** What happens to packets that don't get through: a TCP reset comes back, or nothing. */
 export type Block = "reject" | "drop";
+
+/** Why a connection is refused. The coordinator's machine sees the same in both cases.
+ *
+ * - `absent`: the process with that session is gone.
+ * - `blocked`: a firewall rejects the connection, or another machine has the address now. */
+export type Refusal = "absent" | "blocked";
 
 /** A participant's machine, or a coordinator's. */
 export type Site = { readonly machine: MachineNumber } | { readonly coordinator: number };

@@ -13,7 +13,7 @@ import type {
 import type { MemberRecord } from "../protocol/message_log.ts";
 import { isStart, type MemberId, type Message, type Request } from "../protocol/messages.ts";
 import { textOf } from "./payload_text.ts";
-import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { PersistentWorld } from "./persistent_world.ts";
 
 /** How it was granted. */
 interface Grant {
@@ -27,7 +27,7 @@ interface Grant {
 
 /** The event of a granted request. Null for a move, which changes nothing that a member is owed. */
 export function grantedEvent(
-  world: PersistentSimulation,
+  world: PersistentWorld,
   request: Request,
   { message, lastSeq, at }: Grant,
 ): PersistentEvent | null {
@@ -57,7 +57,7 @@ interface Save {
 
 /** The event of a change that the request in hand didn't ask for; null if it did. */
 export function reconciledEvent(
-  world: PersistentSimulation,
+  world: PersistentWorld,
   request: Request,
   { id, record, lastSeq }: Save,
 ): Reconciled | null {

@@ -8,7 +8,7 @@ import type { Random } from "../../core/protocol/random.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
 import type { Request } from "../protocol/messages.ts";
 import type { Coordination } from "./coordination.ts";
-import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { PersistentWorld } from "./persistent_world.ts";
 import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
 import { COORDINATOR_STEPS, SimulatedCoordinator } from "./simulated_coordinator.ts";
 
@@ -18,13 +18,13 @@ export const CRASH_STEPS = 12;
 /** The coordinator. */
 export class LoneCoordination implements Coordination {
   readonly unsettled = null;
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #coordinator: SimulatedCoordinator;
 
   /** @param faults Decides on faults.
    * @param own Decides on what the coordinator's machine does. */
-  constructor(world: PersistentSimulation, faults: Random, own: Random) {
+  constructor(world: PersistentWorld, faults: Random, own: Random) {
     this.#world = world;
     this.#random = faults;
     this.#coordinator = new SimulatedCoordinator(world, own, world.options.makers!);

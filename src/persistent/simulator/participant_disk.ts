@@ -11,7 +11,7 @@ import type { MemberNumber } from "../history/persistent_history.ts";
 import type { Message } from "../protocol/messages.ts";
 import { applyRemark, type LogState, type Remark } from "../protocol/log_state.ts";
 import { textOf } from "./payload_text.ts";
-import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { PersistentWorld } from "./persistent_world.ts";
 
 /** A line of a log. */
 type Line = Message | Remark;
@@ -22,7 +22,7 @@ export class ParticipantDisk {
   durable: LogState = { store: null, logged: 0, isMember: false };
   /** The log with all that was written, durable or not. */
   written: LogState = this.durable;
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #number: MemberNumber;
   readonly #onSynced: () => void;
@@ -37,7 +37,7 @@ export class ParticipantDisk {
 
   /** @param onSynced More lines are durable. The next ones wait for `proceed`. */
   constructor(
-    world: PersistentSimulation,
+    world: PersistentWorld,
     random: Random,
     number: MemberNumber,
     onSynced: () => void,

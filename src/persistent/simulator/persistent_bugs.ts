@@ -19,22 +19,11 @@ import {
   REAL_PROTOCOLS,
   withParts,
 } from "./persistent_simulation_options.ts";
+import type { PersistentBug } from "./planted_bug.ts";
 import { RECOVERY_BUGS } from "./recovery_bugs.ts";
 import { REPLICATION_BUGS } from "./replication/replication_bugs.ts";
 
-/** A small, wrong variation of the real protocol. */
-export interface PersistentBug {
-  /** Its name on the command line. */
-  readonly name: string;
-  /** One sentence without a full stop: what the mistake is, and what goes wrong. */
-  readonly explanation: string;
-  /** The property it violates, or `liveness`. */
-  readonly caughtBy: string;
-  /** Makes processes with the mistake. */
-  readonly makers: PersistentMakers;
-  /** Whether it can only be made with a store on servers. */
-  readonly needsServers?: true;
-}
+export type { PersistentBug };
 
 /** The mistakes, each with what the real protocol does at that point and what happens here. */
 const BUGS: readonly PersistentBug[] = [
@@ -286,7 +275,8 @@ class EagerLink extends DeliveryLink {
 
 function cursorInSeconds(back: Return, log: Pick<MessageLog, "firstSince">): number {
   const inSeconds = (ms: Millis) => Math.floor(ms / 1000);
-  const [arrival, td] = [inSeconds(back.arrival), inSeconds(back.tdMs)];
+  const arrival = inSeconds(back.arrival);
+  const td = inSeconds(back.tdMs);
   const oldest = arrival - inSeconds(back.since) <= td ? 0 : (arrival - td) * 1000;
   return Math.max(back.cursor, log.firstSince(oldest) - 1);
 }

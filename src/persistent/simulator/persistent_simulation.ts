@@ -28,6 +28,7 @@ import type { Coordination } from "./coordination.ts";
 import type { Block, Site } from "./firewalls.ts";
 import { LoneCoordination } from "./lone_coordination.ts";
 import { ReplicatedCoordination } from "./replication/replicated_coordination.ts";
+import type { ParticipantMachine, PersistentWorld } from "./persistent_world.ts";
 import { SimulatedParticipant } from "./simulated_participant.ts";
 import { SimulatedUser } from "./simulated_user.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
@@ -92,7 +93,8 @@ export interface PersistentSimulationResult extends WorldResult {
 }
 
 /** The world shared by its processes. */
-export class PersistentSimulation extends WorldSimulation<PersistentSimulationOptions> {
+export class PersistentSimulation extends WorldSimulation<PersistentSimulationOptions>
+  implements PersistentWorld {
   readonly counts = noPersistentFaultCounts();
   readonly net: SimulatedInternet;
   readonly watch: MemberWatch;
@@ -143,7 +145,6 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     }
   }
 
-  /** Records an observation. */
   observe(event: PersistentEvent): void {
     this.#events.push(event);
     this.#seenAt.push(this.time.nowMs);
@@ -151,29 +152,24 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.time.note((seq * MEMBERS + member) * EVENTS + EVENT_NUMBER[event.event]);
   }
 
-  /** Takes back what was observed. */
   undo(events: readonly PersistentEvent[]): void {
     for (const event of events) this.#undone.add(event);
   }
 
-  /** What was taken back has taken effect after all. */
   redo(event: PersistentEvent): void {
     this.#undone.delete(event);
   }
 
-  /** A member's number. */
   numberOf(id: MemberId): number {
     return this.#numbers.get(id)!;
   }
 
-  /** The participant's machine at an address. */
   machineAt({ host }: Address): SimulatedParticipant {
     return this.#byHost.get(host)!;
   }
 
-  /** A participant asks the coordinator for its entry in the status. */
   inquire(
-    { number, coordinator, id }: SimulatedParticipant,
+    { number, coordinator, id }: ParticipantMachine,
     onAnswer: (member: MemberView | undefined) => void,
   ): void {
     const ends = { machine: number, coordinator, isFromCoordinator: false };
@@ -192,7 +188,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const isDone = (_: unknown, i: number) => !this.#undone.has(this.#events[i]!);
     const events = this.#undone.size === 0 ? this.#events : this.#events.filter(isDone);
     const seenAt = this.#undone.size === 0 ? this.#seenAt : this.#seenAt.filter(isDone);
-    let [stored, logged] = [0, 0];
+    let stored = 0;
+    let logged = 0;
     for (const { event } of events) {
       if (event === "stored") stored++;
       else if (event === "logged") logged++;
@@ -262,7 +259,6 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.schedule(faults.addressChanges, () => this.#changeAddress());
   }
 
-  /** When something ends that can last so long: no later than everything heals. */
   endOf(maxMs: Millis): Millis {
     return Math.min(this.options.faultPeriodMs, this.time.nowMs + this.random.between(0, maxMs));
   }
@@ -291,7 +287,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   #cutSome(): void {
     const { number } = this.#some();
-    const [isBothWays, isOutward] = [this.random.chance(0.5), this.random.chance(0.5)];
+    const isBothWays = this.random.chance(0.5);
+    const isOutward = this.random.chance(0.5);
     const end = this.endOf(this.options.faults.cutMaxMs);
     this.counts.cuts++;
     this.net.cut(number, {
@@ -375,7 +372,6 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.#addParticipant(host, member).start();
   }
 
-  /** Starts a coordinator that has crashed, after a while: its machine's clock may have been set. */
   restartCoordinator(start: (clockStepMs: Millis) => void): void {
     const { downMaxMs, clockStepMaxMs } = this.options.faults;
     const isStep = clockStepMaxMs > 0 && this.random.chance(0.5);

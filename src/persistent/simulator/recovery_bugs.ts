@@ -12,7 +12,7 @@ import type { MemberId, Reply, Request } from "../protocol/messages.ts";
 import { type OpenAnswer, type OpenWords, Participant } from "../protocol/participant.ts";
 import { Recovery } from "../protocol/recovery.ts";
 import type { History, LogPosition, Timeline } from "../protocol/store_history.ts";
-import type { PersistentBug } from "./persistent_bugs.ts";
+import type { PersistentBug } from "./planted_bug.ts";
 import {
   type PersistentMakers,
   REAL_PROTOCOLS,

@@ -12,7 +12,7 @@ import type { OpenWords } from "../protocol/participant.ts";
 import type { LogPosition } from "../protocol/store_history.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
-import { Firewalls } from "./firewalls.ts";
+import { type Ends, Firewalls, type MachineNumber, type Way } from "./firewalls.ts";
 import type { PersistentFaultCounts, PersistentFaults } from "./persistent_simulation_options.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 
@@ -51,9 +51,6 @@ export type DeliveryConnection = SimulatedConnection<DeliveryAnswer, Delivery>;
 
 /** A connection from a participant to the coordinator. */
 export type RequestConnection = SimulatedConnection<Reply, Request>;
-
-/** A participant's machine, as its number. The other end of each connection is a coordinator's. */
-export type MachineNumber = number;
 
 /** In which directions nothing gets through between the coordinator and a participant. */
 export interface Cut {
@@ -146,21 +143,6 @@ interface Side<In> {
   /** Its next message won't arrive before this. */
   nextMs: Millis;
   isOver: boolean;
-}
-
-/** A participant's machine, and a coordinator's. */
-export interface Ends {
-  readonly machine: MachineNumber;
-  readonly coordinator: number;
-}
-
-/** Who calls whom. */
-export interface Way extends Ends {
-  readonly isFromCoordinator: boolean;
-  /** It breaks; `isSilent` if neither side is told. */
-  readonly onBreak?: (isSilent: boolean) => void;
-  /** A firewall rejects it. */
-  readonly onRejected?: () => void;
 }
 
 /** A connection between a caller and a callee. */

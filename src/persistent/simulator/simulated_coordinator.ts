@@ -17,7 +17,7 @@ import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import { grantedEvent, reconciledEvent } from "./granted_event.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import { limitsOf, type PersistentMakers } from "./persistent_simulation_options.ts";
-import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { PersistentWorld } from "./persistent_world.ts";
 import type { Timeline } from "../protocol/store_history.ts";
 import type { ConnectionEnd, DeliveryAnswer, RequestConnection } from "./simulated_connection.ts";
 import { type ServedLink, SimulatedLinks } from "./simulated_links.ts";
@@ -61,7 +61,7 @@ interface Incarnation {
 export class SimulatedCoordinator implements CoordinatorOutbox {
   readonly store = new SimulatedStore("store");
   readonly operator: StoreOperator;
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #makers: PersistentMakers;
   /** How far the machine's clock is ahead. */
@@ -84,7 +84,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   /** What happens when it crashes. */
   onCrash: () => void = () => {};
 
-  constructor(world: PersistentSimulation, random: Random, makers: PersistentMakers) {
+  constructor(world: PersistentWorld, random: Random, makers: PersistentMakers) {
     this.#world = world;
     this.#random = random;
     this.#makers = makers;

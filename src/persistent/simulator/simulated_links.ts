@@ -9,7 +9,7 @@ import type { LinkEnd, MemberId, Message } from "../protocol/messages.ts";
 import type { OpenWords } from "../protocol/participant.ts";
 import { callParticipant, type Refusal } from "./call_participant.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
-import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { PersistentWorld } from "./persistent_world.ts";
 import type { ConnectionEnd, DeliveryAnswer, DeliveryConnection } from "./simulated_connection.ts";
 
 /** When to give up an attempt to connect, in the usual times between two heartbeats. */
@@ -44,11 +44,11 @@ interface KeptLink extends ServedLink {
 
 /** The connections. */
 export class SimulatedLinks {
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #host: LinksHost;
   readonly #links = new Map<number, KeptLink>();
 
-  constructor(world: PersistentSimulation, host: LinksHost) {
+  constructor(world: PersistentWorld, host: LinksHost) {
     this.#world = world;
     this.#host = host;
   }

@@ -17,7 +17,7 @@ import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import type { Block } from "./firewalls.ts";
 import { ParticipantDisk } from "./participant_disk.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
-import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { PersistentWorld } from "./persistent_world.ts";
 import type { ConnectionEnd, Delivery, DeliveryConnection } from "./simulated_connection.ts";
 import { SimulatedRequests } from "./simulated_requests.ts";
 
@@ -63,7 +63,7 @@ export class SimulatedParticipant implements Machine {
   readonly member: MemberNumber;
   /** The coordinator that it asks; each machine begins with another one. */
   coordinator: number;
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #disk: ParticipantDisk;
   #process: Incarnation | null = null;
@@ -87,7 +87,7 @@ export class SimulatedParticipant implements Machine {
   onFallen: () => void = () => {};
 
   constructor(
-    world: PersistentSimulation,
+    world: PersistentWorld,
     random: Random,
     { host, number, id, member }: Machine,
   ) {

@@ -14,7 +14,7 @@ import type { MemberNumber } from "../history/persistent_history.ts";
 import { ConnectionFence } from "../protocol/fencing.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
-import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { PersistentWorld } from "./persistent_world.ts";
 import {
   type ConnectionEnd,
   type RequestConnection,
@@ -71,7 +71,7 @@ interface Exchange {
 
 /** Sends the requests of one process. */
 export class SimulatedRequests {
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #machine: Requester;
   readonly #asProcess: (action: () => void) => void;
@@ -85,7 +85,7 @@ export class SimulatedRequests {
 
   /** @param asProcess Does something once the process isn't paused; never if it has crashed. */
   constructor(
-    world: PersistentSimulation,
+    world: PersistentWorld,
     random: Random,
     machine: Requester,
     asProcess: (action: () => void) => void,

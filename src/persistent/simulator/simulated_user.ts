@@ -8,7 +8,7 @@ import type { CommandName } from "../protocol/participant_states.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { payloadOf } from "./payload_text.ts";
-import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { PersistentWorld } from "./persistent_world.ts";
 import type { Outcome, SimulatedParticipant } from "./simulated_participant.ts";
 
 /** The longest pause after a refusal or no answer. */
@@ -16,7 +16,7 @@ const PATIENCE_MS: Millis = 500;
 
 /** Gives commands to one participant. */
 export class SimulatedUser {
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #participant: SimulatedParticipant;
   /** Messages still to be sent. */
@@ -34,7 +34,7 @@ export class SimulatedUser {
   /** Whether another process has had its ID, and may have left it a member. */
   #hasTwin = false;
 
-  constructor(world: PersistentSimulation, random: Random, participant: SimulatedParticipant) {
+  constructor(world: PersistentWorld, random: Random, participant: SimulatedParticipant) {
     this.#world = world;
     this.#random = random;
     this.#participant = participant;

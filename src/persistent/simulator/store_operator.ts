@@ -9,7 +9,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { PersistentEvent } from "../history/persistent_history.ts";
 import { recordRestore } from "../protocol/store_history.ts";
-import type { PersistentSimulation } from "./persistent_simulation.ts";
+import type { PersistentWorld } from "./persistent_world.ts";
 import { SimulatedStore } from "./simulated_store.ts";
 
 /** The share of restores that use the backup of an earlier restore again. */
@@ -23,7 +23,7 @@ interface Backup {
 
 /** The operator. */
 export class StoreOperator {
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #store: SimulatedStore;
   /** The latest change that the store has made durable. */
@@ -34,7 +34,7 @@ export class StoreOperator {
   #jobs: ((now: Millis) => void)[] = [];
   #restores = 0;
 
-  constructor(world: PersistentSimulation, random: Random, store: SimulatedStore) {
+  constructor(world: PersistentWorld, random: Random, store: SimulatedStore) {
     this.#world = world;
     this.#random = random;
     this.#store = store;

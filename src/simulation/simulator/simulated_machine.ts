@@ -236,7 +236,10 @@ export class SimulatedMachine<
     if (process === null || this.isPaused) return;
     process.tickAt = Infinity;
     const { nowMs } = this.world.time;
-    if (nowMs - this.#ticksSince >= 1) [this.#ticks, this.#ticksSince] = [0, nowMs];
+    if (nowMs - this.#ticksSince >= 1) {
+      this.#ticks = 0;
+      this.#ticksSince = nowMs;
+    }
     if (++this.#ticks > TICKS_PER_MS_MAX) return this.world.defect(`node ${this.self} spins`);
     const { now } = this.clock;
     if (process.node.deadline <= now) this.#turn(() => process.node.tick(now));

@@ -12,7 +12,7 @@ import type { MemberView } from "../../protocol/coordinator.ts";
 import type { Reply, Request } from "../../protocol/messages.ts";
 import type { Coordination } from "../coordination.ts";
 import { CRASH_STEPS } from "../lone_coordination.ts";
-import type { PersistentSimulation } from "../persistent_simulation.ts";
+import type { PersistentWorld } from "../persistent_world.ts";
 import type { ConnectionEnd, RequestConnection } from "../simulated_connection.ts";
 import type { Cluster } from "./server_connection.ts";
 import { SimulatedReplica } from "./simulated_replica.ts";
@@ -28,7 +28,7 @@ const LEADER_SHARE = 0.6;
 
 /** The coordinators and the servers. */
 export class ReplicatedCoordination implements Coordination {
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #cluster: Cluster;
   readonly #watch: TermWatch;
@@ -41,7 +41,7 @@ export class ReplicatedCoordination implements Coordination {
 
   /** @param faults Decides on faults.
    * @param own Decides on what machines and servers do. */
-  constructor(world: PersistentSimulation, faults: Random, own: Random) {
+  constructor(world: PersistentWorld, faults: Random, own: Random) {
     const { coordinators = 1, faults: { clockSkewMaxMs } } = world.options;
     this.#world = world;
     this.#random = faults;
@@ -149,7 +149,9 @@ export class ReplicatedCoordination implements Coordination {
   #start(coordinator: number): void {
     const name = `c${coordinator + 1}.${++this.#starts}`;
     const process = new SimulatedReplica(this.#cluster, this.#watch, {
-      ...{ coordinator, name, aheadMs: this.#aheadMs[coordinator]! },
+      coordinator,
+      name,
+      aheadMs: this.#aheadMs[coordinator]!,
       address: () => this.#addressOf(coordinator),
       processAt: (address) => this.#processAt(address),
       onCrash: (isClean) => this.#crashed(coordinator, name, isClean),

@@ -14,7 +14,7 @@ import { GroupClock } from "../../protocol/replication/group_clock.ts";
 import { StoreSpace } from "../../protocol/replication/store_space.ts";
 import { StoreUpkeep } from "../../protocol/replication/store_upkeep.ts";
 import { StreamFailure, type Task } from "../../protocol/replication/tasks.ts";
-import type { PersistentBug } from "../persistent_bugs.ts";
+import type { PersistentBug } from "../planted_bug.ts";
 import { type PersistentMakers, REAL_PROTOCOLS } from "../persistent_simulation_options.ts";
 import type { SendCall, ServerCall } from "./replication_options.ts";
 

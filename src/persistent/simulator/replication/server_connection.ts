@@ -10,7 +10,7 @@ import type { Random } from "../../../core/protocol/random.ts";
 import type { Pong } from "../../protocol/replication/entries.ts";
 import { StreamFailure } from "../../protocol/replication/tasks.ts";
 import { decodePong, encodePlain } from "../../wire/stored_data.ts";
-import type { PersistentSimulation } from "../persistent_simulation.ts";
+import type { PersistentWorld } from "../persistent_world.ts";
 import type { ServerCall } from "./replication_options.ts";
 import type { Server, SimulatedServers } from "./simulated_servers.ts";
 
@@ -25,7 +25,7 @@ const NO_ANSWER = new StreamFailure("the servers don't answer");
 
 /** What all connections share. */
 export interface Cluster {
-  readonly world: PersistentSimulation;
+  readonly world: PersistentWorld;
   readonly random: Random;
   readonly servers: SimulatedServers;
   /** By the names of their processes, as long as the servers take those for alive. */
@@ -118,7 +118,8 @@ export class ServerConnection {
   #pass(onArrival: (server: Server) => void): void {
     const { world: { time }, servers } = this.#cluster;
     if (!this.#isUp) return this.#reconnect();
-    const [server, crashes] = [this.#server, this.#crashes];
+    const server = this.#server;
+    const crashes = this.#crashes;
     time.at(Math.max(time.nowMs, this.cutUntil) + servers.delayMs(), () => {
       if (server.crashes === crashes) onArrival(server);
     });

@@ -95,8 +95,12 @@ export class SimulatedReplica implements TermProcess {
       {
         name,
         address: machine.address(),
-        ...{ tdMs, windowMessages, pushPauseMs, seed: cluster.random.uint32() },
-        ...{ limits: limitsOf(options), replication: replicationLimitsOf(options) },
+        tdMs,
+        windowMessages,
+        pushPauseMs,
+        seed: cluster.random.uint32(),
+        limits: limitsOf(options),
+        replication: replicationLimitsOf(options),
       },
       {
         call: (number, call) => this.#call(number, call),

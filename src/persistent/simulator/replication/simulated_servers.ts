@@ -12,7 +12,7 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import type { Random } from "../../../core/protocol/random.ts";
 import type { Entry } from "../../protocol/replication/entries.ts";
 import { StreamFailure } from "../../protocol/replication/tasks.ts";
-import type { PersistentSimulation } from "../persistent_simulation.ts";
+import type { PersistentWorld } from "../persistent_world.ts";
 import { type Read, read, type StoreState, StreamStates, type Write } from "./stream_states.ts";
 
 /** What isn't on disk gets there within this time, on servers that don't sync each write. */
@@ -50,7 +50,7 @@ export interface StreamObserver {
 export class SimulatedServers {
   readonly all: readonly Server[];
   readonly states = new StreamStates();
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #observer: StreamObserver;
   /** Null during an election, and without a majority. */
@@ -62,7 +62,7 @@ export class SimulatedServers {
   #fullUntil: Millis = 0;
   #isHealed = false;
 
-  constructor(world: PersistentSimulation, random: Random, observer: StreamObserver) {
+  constructor(world: PersistentWorld, random: Random, observer: StreamObserver) {
     this.#world = world;
     this.#random = random;
     this.#observer = observer;

@@ -12,7 +12,7 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import type { Random } from "../../../core/protocol/random.ts";
 import { type Entry, isLater, type Mark, markOf } from "../../protocol/replication/entries.ts";
 import type { StoredCheckpoint } from "../../protocol/replication/tasks.ts";
-import type { PersistentSimulation } from "../persistent_simulation.ts";
+import type { PersistentWorld } from "../persistent_world.ts";
 import {
   entryAt,
   read,
@@ -45,7 +45,7 @@ export interface OperatedCoordinators {
 
 /** The operator. */
 export class StreamOperator implements OperatorWatch {
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #states: StreamStates;
   readonly #coordinators: OperatedCoordinators;
@@ -65,7 +65,7 @@ export class StreamOperator implements OperatorWatch {
   #followUp: (() => void) | null = null;
 
   constructor(
-    world: PersistentSimulation,
+    world: PersistentWorld,
     random: Random,
     states: StreamStates,
     coordinators: OperatedCoordinators,

@@ -9,7 +9,7 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import type { PersistentEvent, TermRecord } from "../../history/persistent_history.ts";
 import { type Entry, type Mark, markOf } from "../../protocol/replication/entries.ts";
 import type { Salvage } from "../../protocol/replication/store_reader.ts";
-import type { PersistentSimulation } from "../persistent_simulation.ts";
+import type { PersistentWorld } from "../persistent_world.ts";
 import type { StreamObserver } from "./simulated_servers.ts";
 
 /** A term, from when a coordinator asks for it. */
@@ -59,7 +59,7 @@ export interface OperatorWatch {
 
 /** Watches all terms of a run. */
 export class TermWatch implements StreamObserver {
-  readonly #world: PersistentSimulation;
+  readonly #world: PersistentWorld;
   readonly #asked = new Map<string, WatchedTerm>();
   /** Those whose first entry is stored, and when that was. */
   readonly #stored: { readonly term: WatchedTerm; readonly storedAt: Millis }[] = [];
@@ -71,7 +71,7 @@ export class TermWatch implements StreamObserver {
   /** Is told of each entry. */
   operator: OperatorWatch | null = null;
 
-  constructor(world: PersistentSimulation) {
+  constructor(world: PersistentWorld) {
     this.#world = world;
   }
 

@@ -12,7 +12,7 @@ import type { CoordinatorOutbox, MemberRecord, MessageLog } from "../../protocol
 import type { MemberId, Message, Request } from "../../protocol/messages.ts";
 import { grantedEvent, reconciledEvent } from "../granted_event.ts";
 import { USUAL_SIGN_MS } from "../persistent_bounds.ts";
-import type { PersistentSimulation } from "../persistent_simulation.ts";
+import type { PersistentWorld } from "../persistent_world.ts";
 import type { TermWatch, WatchedTerm } from "./term_watch.ts";
 
 /** A coordinator that looks after its members so late may take itself for having slept; in the usual
@@ -24,7 +24,7 @@ const ROUNDING_MS: Millis = 0.001;
 
 /** Where a coordinator is watched. */
 export interface WatchedPlace {
-  readonly world: PersistentSimulation;
+  readonly world: PersistentWorld;
   readonly watch: TermWatch;
   readonly term: WatchedTerm;
   /** When the request on a connection arrived, on the observer's clock. */
@@ -203,7 +203,8 @@ export class WatchedCoordinator {
     const served = this.#links.get(link);
     if (served === undefined || !this.#isCurrent) return;
     const { world } = this.#place;
-    const [member, at] = [world.numberOf(served.id), this.#clock(time)];
+    const member = world.numberOf(served.id);
+    const at = this.#clock(time);
     const sign = { event: "alive" as const, member, session: served.session, at, isUnsaved: true };
     world.observe(sign);
     this.#signs.push(sign);

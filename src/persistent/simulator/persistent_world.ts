@@ -1,0 +1,63 @@
+/** The simulation as its machines, disks and servers see it. */
+
+import type { Address } from "../../core/protocol/address.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
+import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import type { MemberNumber, PersistentEvent } from "../history/persistent_history.ts";
+import type { MemberView } from "../protocol/coordinator.ts";
+import type { MemberId } from "../protocol/messages.ts";
+import type { Coordination } from "./coordination.ts";
+import type { Block } from "./firewalls.ts";
+import type { MemberWatch } from "./member_watch.ts";
+import type {
+  PersistentFaultCounts,
+  PersistentSimulationOptions,
+} from "./persistent_simulation_options.ts";
+import type {
+  ConnectionEnd,
+  Delivery,
+  DeliveryConnection,
+  SimulatedInternet,
+} from "./simulated_connection.ts";
+
+/** A participant's machine, as the network sees it. */
+export interface ParticipantMachine {
+  readonly number: MemberNumber;
+  readonly id: MemberId;
+  /** The coordinator that the participant sends its requests to. */
+  readonly coordinator: number;
+  /** Returns how a connection to `host` fails; null if that is the machine's current address. */
+  blockAt(host: string): Block | null;
+  /** Accepts a delivery connection. Returns null if no process listens at `address`. */
+  accept(address: Address, connection: DeliveryConnection): ConnectionEnd<Delivery> | null;
+}
+
+export interface PersistentWorld {
+  readonly options: PersistentSimulationOptions;
+  readonly time: VirtualTime;
+  readonly spans: FaultSpans;
+  readonly counts: PersistentFaultCounts;
+  readonly net: SimulatedInternet;
+  readonly watch: MemberWatch;
+  readonly coordination: Coordination;
+
+  /** Appends an event to the history. */
+  observe(event: PersistentEvent): void;
+  /** Removes events from the history, because their batch wasn't committed. */
+  undo(events: readonly PersistentEvent[]): void;
+  /** Puts back an undone event that took effect after all. */
+  redo(event: PersistentEvent): void;
+
+  numberOf(id: MemberId): MemberNumber;
+  machineAt(address: Address): ParticipantMachine;
+  /** Asks the machine's coordinator for its member's status. There may be no answer. */
+  inquire(machine: ParticipantMachine, onAnswer: (member: MemberView | undefined) => void): void;
+
+  /** Schedules `count` faults at random times in the fault period. */
+  schedule(count: number, fault: () => void): void;
+  /** Draws the end of a fault that starts now: within `maxMs`, and within the fault period. */
+  endOf(maxMs: Millis): Millis;
+  /** Calls `start` after a random downtime, with the step that the machine's clock has made. */
+  restartCoordinator(start: (clockStepMs: Millis) => void): void;
+}
