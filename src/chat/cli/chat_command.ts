@@ -18,7 +18,7 @@ import { connectAddress, listenAddress } from "../../core/cli/values/address.ts"
 import { file } from "../../core/cli/values/path.ts";
 import type { ChatOptions } from "./run_chat.ts";
 
-const withPeers = object("A group from a file", {
+const fileGroupOptions = object("A group from a file", {
   peers: required(
     "--peers",
     file(),
@@ -26,12 +26,14 @@ const withPeers = object("A group from a file", {
   ),
 });
 
-const withManager = object("A group at a manager", {
+const managerGroupOptions = object("A group at a manager", {
   manager: required("--manager", connectAddress(), "The group manager to register with"),
 });
 
 const parser = merge(
-  or(withPeers, withManager, { errors: { noMatch: [text("--peers or --manager is missing")] } }),
+  or(fileGroupOptions, managerGroupOptions, {
+    errors: { noMatch: [text("--peers or --manager is missing")] },
+  }),
   object("Options", {
     name: required("--name", name(), "Your name, unique in the group"),
     listen: maybe(
@@ -43,15 +45,15 @@ const parser = merge(
     advertise: maybe(
       "--advertise",
       listenAddress(),
-      "The UDP address where others reach you, if you are behind NAT or in a cloud; port 0 " +
-        "stands for the port of --listen (default: the address of --listen). Those who have " +
-        "you in their file use the address there",
+      "The UDP address where others reach you, if you are behind NAT or in a cloud; port 0 means " +
+        "the port of --listen (default: the address of --listen). Members that have you in their " +
+        "file use the address in that file",
     ),
     generate: maybe(
       "--generate",
       rate(),
-      "Send lines of random words at random times, at this average rate: 2/s, 0.5/s, 30/min " +
-        "or off (default: off; /start begins later)",
+      "Send lines of random words at random times, at this average rate: 2/s, 0.5/s, 30/min or " +
+        "off (default: off; /start turns it on later)",
     ),
     seed: maybe(
       "--seed",
@@ -60,8 +62,8 @@ const parser = merge(
     ),
     witness: toggle(
       ["--witness"],
-      "Say nothing and show no lines, but help to decide who is in the chat: with a third member, " +
-        "a chat of two people goes on when one of them can't be reached",
+      "Send and show no lines, but vote on membership: with a third member, a chat of two people " +
+        "continues when one of them is unreachable",
     ),
     link: linkOption("Emulate a bad network for outgoing datagrams"),
   }),
@@ -79,22 +81,23 @@ export const command: Command<ChatOptions> = {
     "A chat in which everyone sees every line in the same order, using the lamport protocol. " +
     "Your own lines appear when they are delivered, in their place among the others.",
     "With --peers, the members come from a file that is the same for everyone: lines of NAME " +
-    'HOST:PORT (# begins a comment), or a JSON object {"NAME": "HOST:PORT"}. They can start ' +
-    "in any order; the chat begins when everyone has arrived, and until then it says who is " +
-    "missing. With --manager, the members register with a group manager: the first one begins " +
-    "alone, and others can join and leave while the chat goes on.",
+    'HOST:PORT (# starts a comment), or a JSON object {"NAME": "HOST:PORT"}. They can start in ' +
+    "any order; the chat starts when everyone has arrived, and until then it lists who is " +
+    "missing. With --manager, the members register with a group manager: the first one starts " +
+    "alone, and others can join and leave at any time.",
     "Each line that you type is sent to everyone, except for commands: /start and /stop " +
     "generating lines, /who, /help and /quit. To begin a line with /, type //.",
-    "The chat goes on while a majority can reach each other. Who has crashed or can't be reached is " +
-    "left out, and can come back at any time; a newcomer sees the last lines.",
-    "/quit, Ctrl-C, and Ctrl-D in a terminal say goodbye. " +
-    "When a script's input ends, the process stays in the chat and prints what the others " +
-    "say, until it is stopped by a signal. A script can also end with /quit; if it has sent " +
-    "anything, /quit waits for the chat to begin.",
+    "The chat continues while a majority of members can reach each other. A member that has " +
+    "crashed or is unreachable is removed, and can rejoin at any time. New members see the most " +
+    "recent lines.",
+    "/quit, Ctrl-C, and Ctrl-D in a terminal leave the chat. When a script's input ends, the " +
+    "process stays in the chat and prints the others' lines until a signal stops it. A script " +
+    "can also end with /quit; if it has sent anything, /quit waits for the chat to start.",
     "Without a terminal, stdout has lines of NAME: TEXT, with control characters escaped, and " +
     "stderr has the notices. With --json, stdout has the events listening, waiting, unanswered, " +
     "view, deliver, earlier, silent, heard, blocked, outside, who, generating, warning and " +
-    "undelivered: then nobody else has seen the last lines, and the exit code is 1.",
+    "undelivered. The last means that no other member has seen your final lines; the exit code " +
+    "is then 1.",
   ],
   parser,
   examples: {

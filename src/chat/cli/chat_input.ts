@@ -1,8 +1,4 @@
-/**
- * What people type into a chat: text to multicast, and commands.
- *
- * @module
- */
+/** Parses chat input into text to multicast and slash commands. */
 
 import { quote } from "../../core/cli/quote.ts";
 import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
@@ -25,18 +21,17 @@ export const CHAT_COMMANDS: SessionCommands<CommandTarget> = new SessionCommands
   quit: { does: "say goodbye and exit", run: (session) => session.end() },
 });
 
-/** What a line means. */
 export type ChatInput =
   | { readonly type: "text"; readonly text: string }
   | { readonly type: "command"; readonly command: string }
-  /** Neither; the reason is for whoever typed it. */
+  /** Invalid input; `reason` is shown to the user. */
   | { readonly type: "mistake"; readonly reason: string }
-  /** An empty line: nothing to do. */
+  /** An empty line. */
   | { readonly type: "nothing" };
 
 /**
- * Reads a line. Blanks at its ends count in a text, not around a command. `//` begins a text whose
- * first character is a slash.
+ * Parses an input line. Surrounding whitespace is kept in text and ignored around a command. A
+ * leading `//` escapes a slash.
  */
 export function parseChatInput(line: string): ChatInput {
   if (line.trim() === "") return { type: "nothing" };

@@ -1,8 +1,4 @@
-/**
- * One person's part in a chat: does what is typed.
- *
- * @module
- */
+/** A user's chat session: runs commands and multicasts text. */
 
 import type { ChatEvent, ChatHost } from "../host/chat_host.ts";
 import { pause } from "../../core/host/pause.ts";
@@ -10,30 +6,29 @@ import type { ChatGenerator } from "../../core/cli/random_lines.ts";
 import { CHAT_COMMANDS, parseChatInput } from "./chat_input.ts";
 import type { ChatOutput } from "./chat_output.ts";
 
-/** What a session needs of a chat's member. */
+/** The part of a chat member that a session uses. */
 export type ChatMemberPort = Pick<ChatHost, "say" | "who" | "underWay">;
 
-/** The longest line that is sent, in bytes of UTF-8. */
-const LINE_BYTES_MAX = 65_536;
+/** The maximum length of a line in UTF-8. */
+const MAX_LINE_BYTES = 65_536;
 
-/** Pause before a line is tried again, if there was no room for it, in milliseconds. */
+/** The delay before retrying a line while the send queue is full. */
 const RETRY_MS = 20;
 
-/** How a session begins. */
 export interface ChatSessionOptions {
   readonly output: ChatOutput;
-  /** Whether it only helps to decide who is in the chat. */
+  /** Whether this member only votes on membership. */
   readonly isWitness?: boolean;
-  /** Lines a second to begin with; 0 for none. */
+  /** The initial rate of generated lines; 0 means off. */
   readonly generatePerSecond: number;
-  /** Makes the generator that says its lines so. */
+  /** Creates a line generator that sends through the callback. */
   readonly createGenerator: (say: (line: string) => void) => ChatGenerator;
 }
 
-/** A rate for `/start` where the command line gave none, a second. */
+/** The rate for `/start` if `--generate` was not given. */
 const DEFAULT_PER_SECOND = 1;
 
-/** Acts on lines that are typed or read. */
+/** Handles input lines from a user or a script. */
 export class ChatSession {
   readonly output: ChatOutput;
   readonly #generator: ChatGenerator;
@@ -41,120 +36,121 @@ export class ChatSession {
   readonly #encoder = new TextEncoder();
   readonly #quit = Promise.withResolvers<void>();
   readonly #perSecond: number;
-  /** Whether lines are to be generated: once the group is there, before it is pointless. */
-  #wantsLines: boolean;
-  #hasBegun = false;
+  /** Whether line generation is on. The generator starts only once the group has formed. */
+  #isGenerating: boolean;
+  #hasStarted = false;
   #refusal: string | null = null;
   #hasEnded = false;
-  /** What has been typed, or pasted, and has to wait for room. */
+  /** Typed or pasted lines that wait for room in the send queue. */
   readonly #backlog: string[] = [];
   #port: ChatMemberPort | null = null;
 
-  /** A session that has no chat yet. */
   constructor(options: ChatSessionOptions) {
     const { output, isWitness = false, generatePerSecond, createGenerator } = options;
     this.output = output;
     this.#isWitness = isWitness;
-    this.#wantsLines = generatePerSecond > 0;
+    this.#isGenerating = generatePerSecond > 0;
     this.#perSecond = generatePerSecond || DEFAULT_PER_SECOND;
     this.#generator = createGenerator((line) => {
-      // Without room the line is lost: nobody has typed it, and there will be others.
+      // A generated line is dropped if the send queue is full.
       this.#multicast(line);
     });
   }
 
-  /** Resolves at `/quit`, and at what counts as one. */
+  /** Resolves on `/quit` or an equivalent. */
   get quit(): Promise<void> {
     return this.#quit.promise;
   }
 
-  /** Why there is no way into the chat, if there is none. */
+  /** The reason why the chat rejected this member, if it did. */
   get refusal(): string | null {
     return this.#refusal;
   }
 
-  /** Gives the session its chat. */
+  /** Attaches the session to a chat member. */
   enter(port: ChatMemberPort): void {
     this.#port = port;
-    this.#letGenerate();
+    this.#maybeStartGenerator();
   }
 
-  /** Follows what happens in the chat. */
   follow(event: ChatEvent): void {
     if (event.type === "warning" && event.isTaken) {
       this.#refusal = event.reason;
       return this.end();
     }
-    if (event.type === "view") this.#hasBegun = true;
+    if (event.type === "view") this.#hasStarted = true;
     const isLine = event.type === "deliver" || event.type === "earlier";
     if (!(isLine && this.#isWitness)) this.output.report(event);
-    this.#letGenerate();
+    this.#maybeStartGenerator();
   }
 
-  /** Does what a person has typed. What can't be sent now is sent as soon as there is room; commands
-   * don't wait for that. */
+  /**
+   * Handles a line that the user typed. Text is queued while the send queue is full; commands run
+   * immediately.
+   */
   type(line: string): void {
-    const before = this.#underWay;
+    const before = this.#inFlight;
     const mustWait = this.#backlog.length > 0 && parseChatInput(line).type === "text";
-    if (mustWait || !this.#act(line)) {
-      if (this.#backlog.push(line) === 1) void this.#catchUp();
-    } else if (!this.#hasBegun && this.#underWay > before) {
+    if (mustWait || !this.#handleLine(line)) {
+      if (this.#backlog.push(line) === 1) void this.#drainBacklog();
+    } else if (!this.#hasStarted && this.#inFlight > before) {
       this.output.notice("The line will be sent when the chat begins");
     }
   }
 
-  /** How many typed lines the chat hasn't taken. */
+  /** The number of typed lines that the chat has not accepted yet. */
   get backlog(): number {
     return this.#backlog.length;
   }
 
-  /** Does what a script has written, a line after the other. What can't be sent now is sent as soon
-   * as there is room; and `/quit` waits for the chat to begin if there is something to say in it. */
+  /**
+   * Handles a line from a script, waiting for room in the send queue if necessary. `/quit` waits
+   * for the chat to start if there are unsent lines.
+   */
   async feed(line: string, stop: AbortSignal): Promise<void> {
     const { type, command } = { command: null, ...parseChatInput(line) };
     const isQuit = type === "command" && command === "quit";
     for (;;) {
-      const isEarly = isQuit && !this.#hasBegun && this.#underWay > 0;
-      if (this.#hasEnded || stop.aborted || !isEarly && this.#act(line)) return;
+      const isEarly = isQuit && !this.#hasStarted && this.#inFlight > 0;
+      if (this.#hasEnded || stop.aborted || !isEarly && this.#handleLine(line)) return;
       await pause(RETRY_MS, stop);
     }
   }
 
-  /** Generates lines from now on, or none. */
-  generate(isWanted: boolean): void {
-    if (this.#isWitness) return this.output.complain("a witness says nothing");
-    this.#wantsLines = isWanted;
-    if (!isWanted) this.#generator.stop();
-    this.#letGenerate();
-    this.output.generating(isWanted ? this.#perSecond : 0);
+  /** Turns line generation on or off. */
+  generate(isOn: boolean): void {
+    if (this.#isWitness) return this.output.complain("a witness can't send lines");
+    this.#isGenerating = isOn;
+    if (!isOn) this.#generator.stop();
+    this.#maybeStartGenerator();
+    this.output.generating(isOn ? this.#perSecond : 0);
   }
 
-  /** Lists the members of the chat. */
   who(): void {
     this.output.who(this.#port?.who ?? []);
   }
 
-  /** The same as `/quit`. */
+  /** Ends the session, like `/quit`. */
   end(): void {
     this.#hasEnded = true;
-    this.#wantsLines = false;
+    this.#isGenerating = false;
     this.#generator.stop();
     this.#quit.resolve();
   }
 
-  async #catchUp(): Promise<void> {
+  async #drainBacklog(): Promise<void> {
     while (this.#backlog.length > 0 && !this.#hasEnded) {
-      if (this.#act(this.#backlog[0]!)) this.#backlog.shift();
+      if (this.#handleLine(this.#backlog[0]!)) this.#backlog.shift();
       else await pause(RETRY_MS);
     }
   }
 
-  get #underWay(): number {
+  get #inFlight(): number {
     return this.#port?.underWay ?? 0;
   }
 
-  /** Returns false if there is no room for the line now. */
-  #act(line: string): boolean {
+  /** Returns false if the send queue is full. */
+  #handleLine(line: string): boolean {
     if (this.#hasEnded) return true;
     const input = parseChatInput(line);
     switch (input.type) {
@@ -167,29 +163,29 @@ export class ChatSession {
         void CHAT_COMMANDS.find(input.command)!.run(this, "");
         return true;
       case "text":
-        return this.#say(input.text);
+        return this.#sendText(input.text);
     }
   }
 
-  #say(text: string): boolean {
+  #sendText(text: string): boolean {
     if (this.#isWitness) {
-      this.output.complain("a witness says nothing; not sent");
+      this.output.complain("a witness can't send lines; not sent");
       return true;
     }
-    if (this.#encoder.encode(text).length > LINE_BYTES_MAX) {
-      this.output.complain(`a line has at most ${LINE_BYTES_MAX} bytes; not sent`);
+    if (this.#encoder.encode(text).length > MAX_LINE_BYTES) {
+      this.output.complain(`a line has at most ${MAX_LINE_BYTES} bytes; not sent`);
       return true;
     }
     return this.#multicast(text);
   }
 
-  #letGenerate(): void {
-    if (this.#wantsLines && this.#hasBegun && this.#port !== null) {
+  #maybeStartGenerator(): void {
+    if (this.#isGenerating && this.#hasStarted && this.#port !== null) {
       this.#generator.start(this.#perSecond);
     }
   }
 
-  /** Returns false if there is no room for the text now. */
+  /** Returns false if the send queue is full. */
   #multicast(text: string): boolean {
     if (this.#port === null) return false;
     try {

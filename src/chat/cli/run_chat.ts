@@ -1,8 +1,4 @@
-/**
- * What `mpcomm chat` does.
- *
- * @module
- */
+/** Runs `mpcomm chat`. */
 
 import type { OutputOptions } from "../../core/cli/options.ts";
 import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
@@ -41,10 +37,10 @@ export type ChatOptions =
   & CommonOptions
   & ({ readonly peers: string } | { readonly manager: Address });
 
-/** If saying goodbye takes longer than this, the user is told, in milliseconds. */
-const PATIENCE_MS = 1500;
+/** The user gets a notice if leaving takes longer than this. */
+const SLOW_LEAVE_NOTICE_MS = 1500;
 
-/** Takes part in a chat until it is told to stop; returns the exit code. */
+/** Runs a chat member until it is stopped, and returns the exit code. */
 export async function runChat(options: ChatOptions, terminal: Terminal): Promise<number> {
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
@@ -55,7 +51,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
   const door = await openDoor(options, terminal);
   const { name, listen, witness } = options;
   using output = new ChatOutput(terminal, name);
-  const random = randomOf(options);
+  const random = createRandom(options);
   const session = new ChatSession({
     output,
     isWitness: witness,
@@ -83,7 +79,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     terminal.checkInput();
     session.end();
     prompt.close();
-    if (session.refusal === null) await sayGoodbye(host, signals, output);
+    if (session.refusal === null) await leaveChat(host, signals, output);
     else await host.leave();
   } finally {
     prompt.close();
@@ -97,7 +93,10 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
   return signals.exitCode(unseen > 0 ? 1 : 0);
 }
 
-/** Opens the member. Nothing is told before that has succeeded: what can't begin just complains. */
+/**
+ * Opens the chat member. Events are buffered until that succeeds, so a failed start prints only its
+ * error.
+ */
 async function openHost(
   { name, listen, link }: ChatOptions,
   group: GroupSource,
@@ -105,36 +104,40 @@ async function openHost(
   onEvent: (event: ChatEvent) => void,
 ): Promise<ChatHost> {
   const early: ChatEvent[] = [];
-  let tell: (event: ChatEvent) => void = (event) => early.push(event);
+  let emit: (event: ChatEvent) => void = (event) => early.push(event);
   const host = await ChatHost.open({
     name,
     group,
     door,
     ...(listen === undefined ? {} : { listen }),
     ...(link === undefined ? {} : { link }),
-    onEvent: (event) => tell(event),
+    onEvent: (event) => emit(event),
   });
-  tell = onEvent;
+  emit = onEvent;
   for (const event of early) onEvent(event);
   return host;
 }
 
-/** The numbers for generated lines: names make them differ, so that one seed serves a whole group. */
-function randomOf({ name, seed = crypto.getRandomValues(new Uint32Array(1))[0]! }: ChatOptions) {
+/** Creates the PRNG for generated lines. Mixing in the name lets a whole group share one seed. */
+function createRandom(
+  { name, seed = crypto.getRandomValues(new Uint32Array(1))[0]! }: ChatOptions,
+) {
   return new Random([seed, ...Array.from(name, (character) => character.codePointAt(0)!)]);
 }
 
-/** Leaves the chat. Who has asked to quit may lose patience: a signal then ends it at once, as the
- * second of two signals does anyway. To close the window isn't impatience. */
-async function sayGoodbye(host: ChatHost, signals: Signals, output: ChatOutput): Promise<void> {
+/**
+ * Leaves the chat gracefully. After `/quit`, SIGINT or SIGTERM cuts the wait short, as a second
+ * signal always does. Closing the terminal window does not.
+ */
+async function leaveChat(host: ChatHost, signals: Signals, output: ChatOutput): Promise<void> {
   output.goodbye(host.underWay);
   const reminder = setTimeout(() => {
     output.notice("The others haven't answered yet; press Ctrl-C to quit at once");
-  }, PATIENCE_MS);
+  }, SLOW_LEAVE_NOTICE_MS);
   const leaving = host.leave();
-  const mayHurry = !signals.stop.aborted;
-  if (mayHurry) await Promise.race([leaving, signals.untilStopped()]);
+  const isInterruptible = !signals.stop.aborted;
+  if (isInterruptible) await Promise.race([leaving, signals.untilStopped()]);
   const { caught } = signals;
-  if (!mayHurry || caught !== "SIGINT" && caught !== "SIGTERM") await leaving;
+  if (!isInterruptible || caught !== "SIGINT" && caught !== "SIGTERM") await leaving;
   clearTimeout(reminder);
 }

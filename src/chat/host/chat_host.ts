@@ -21,33 +21,30 @@ import {
   type OldGreeting,
 } from "../wire/old_greeting.ts";
 
-/** What a chat tells its user. */
 export type ChatEvent = { readonly type: "listening"; readonly address: Address } | ChatNews;
 
-/** A member's options. */
 export interface ChatHostOptions
   extends Pick<StandingHostOptions<ChatGroup>, "name" | "group" | "listen" | "link" | "door"> {
   /** Called with each event, `listening` first. */
   readonly onEvent: (event: ChatEvent) => void;
 }
 
-/** The most older programs to remember. */
-const MAX_OLD = 1000;
+/** The maximum number of legacy peers to remember. */
+const MAX_LEGACY_PEERS = 1000;
 
-/** A member of a chat. */
 export class ChatHost {
   readonly #onEvent: (event: ChatEvent) => void;
   #host!: StandingHost<ChatGroup>;
-  /** The number of the list in older programs. */
-  readonly #list: number;
-  /** The names of older programs. */
-  readonly #old = new Set<string>();
+  /** The hash of the member list, as legacy peers compute it. */
+  readonly #listHash: number;
+  /** The names of peers that speak the legacy chat protocol. */
+  readonly #legacyPeers = new Set<string>();
 
   /**
-   * Opens the socket, registers if a manager keeps the group, and starts.
+   * Opens the socket, registers with the manager if there is one, and starts the member.
    *
-   * @throws {Error} in one line that names the address, if that fails.
-   * @throws {RangeError} The name isn't in the static group.
+   * @throws {Error} with a one-line message that names the address, if that fails.
+   * @throws {RangeError} if the name isn't in the static group.
    */
   static async open(options: ChatHostOptions): Promise<ChatHost> {
     const chat = new ChatHost(options);
@@ -59,51 +56,51 @@ export class ChatHost {
         new ChatGroup({ ...place, codec: chatCodec }, { ...network, news: onEvent }, now),
       onListening: (address) => onEvent({ type: "listening", address }),
       onTrouble: (reason) => onEvent({ type: "warning", reason }),
-      onBegin: (contacts, host) => chat.#begin(contacts, host),
-      receiveOther: (bytes) => isOldGreeting(bytes) && chat.#receiveOld(bytes),
+      onBegin: (contacts, host) => chat.#start(contacts, host),
+      receiveOther: (bytes) => isOldGreeting(bytes) && chat.#receiveLegacyGreeting(bytes),
     });
     return chat;
   }
 
   private constructor({ group, onEvent }: ChatHostOptions) {
     this.#onEvent = onEvent;
-    this.#list = hashOf(group.kind === "static" ? group.members.map(({ name }) => name) : []);
+    this.#listHash = hashOf(group.kind === "static" ? group.members.map(({ name }) => name) : []);
   }
 
-  /** Where it receives. */
   get address(): Address {
     return this.#host.address;
   }
 
-  /** Malformed datagrams received. */
+  /** The number of malformed datagrams received. */
   get malformed(): number {
     return this.#host.malformed;
   }
 
-  /** Everybody in the chat, in the order they came; then those known but not in it. */
+  /** The current members in join order, followed by known non-members. */
   get who(): readonly Presence[] {
     return this.#host.who;
   }
 
-  /** How the chat and this member's part in it are, in numbers. */
   get figures(): StandingHost<ChatGroup>["figures"] {
     return this.#host.figures;
   }
 
-  /** How many own lines haven't been delivered yet. */
+  /** The number of this member's lines that haven't been delivered yet. */
   get underWay(): number {
     return this.#host.group.underWay;
   }
 
-  /** How many of the latest own lines nobody else has seen, as far as known. */
+  /** The number of this member's latest lines that no other member is known to have seen. */
   get unseen(): number {
     return this.#host.group.unseen;
   }
 
-  /** Multicasts a line, now or as soon as possible.
+  /**
+   * Multicasts a line, or queues it until it can be sent.
    *
-   * @throws {RangeError} The line is longer than 64 KiB, or too many are waiting.
-   * @throws {Error} The member is leaving or has left. */
+   * @throws {RangeError} if the line is longer than 64 KiB or the queue is full.
+   * @throws {Error} if the member is leaving or has left.
+   */
   say(text: string): void {
     if (this.#host.isClosed) throw new Error("A member that has left can't send lines");
     this.#host.act((group) => group.say(text));
@@ -114,20 +111,20 @@ export class ChatHost {
     await this.#host.leave();
   }
 
-  /** Closes now. */
+  /** Closes the member without a graceful leave. */
   async close(): Promise<void> {
     await this.#host.close();
   }
 
-  #begin(contacts: readonly Contact[], host: StandingHost<ChatGroup>): void {
+  #start(contacts: readonly Contact[], host: StandingHost<ChatGroup>): void {
     this.#host = host;
     for (const contact of contacts) {
-      // Members of an older chat answer this, and do nothing else.
-      if (contact.name !== host.group.self.name) this.#greetOld(contact, this.#list);
+      // Legacy peers reply to this greeting, and otherwise ignore it.
+      if (contact.name !== host.group.self.name) this.#sendLegacyGreeting(contact, this.#listHash);
     }
   }
 
-  #greetOld(to: Address, group: number): void {
+  #sendLegacyGreeting(to: Address, group: number): void {
     const { name, id, host, port } = this.#host.group.self;
     this.#host.send(
       to,
@@ -135,20 +132,20 @@ export class ChatHost {
     );
   }
 
-  /** Tells both sides that they can't meet. */
-  #receiveOld(bytes: Uint8Array): true {
+  /** Handles a legacy greeting by warning both sides that they are incompatible. */
+  #receiveLegacyGreeting(bytes: Uint8Array): true {
     const greeting = decodeOldGreeting(bytes);
     if (greeting === null) {
       this.#host.refuse();
       return true;
     }
     const { state, name, group }: OldGreeting = greeting;
-    // Today's programs say this, too.
+    // Current versions send this greeting too.
     if (state === "gone") return true;
-    // An older program says that whoever greets with another group's number can't be in its chat.
-    this.#greetOld(greeting, (group ^ 1) >>> 0 || 2);
-    if (this.#old.has(name) || this.#old.size >= MAX_OLD) return true;
-    this.#old.add(name);
+    // A greeting with a different group number makes a legacy peer warn its user.
+    this.#sendLegacyGreeting(greeting, (group ^ 1) >>> 0 || 2);
+    if (this.#legacyPeers.has(name) || this.#legacyPeers.size >= MAX_LEGACY_PEERS) return true;
+    this.#legacyPeers.add(name);
     const reason = `${name} has an older mpcomm, which can't be in the same chat as this one`;
     this.#onEvent({ type: "warning", reason });
     return true;

@@ -1,8 +1,4 @@
-/**
- * `mpcomm deploy`: an experiment on other machines that continues while nobody is connected.
- *
- * @module
- */
+/** `mpcomm deploy`: a remote experiment that keeps running while this machine is disconnected. */
 
 import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
@@ -16,8 +12,8 @@ export const command: Command<DeployOptions> = {
     "Runs an experiment on the hosts of an inventory, through ssh. The processes stay on the " +
     "hosts, and a run continues even if this machine is switched off. After an interruption, " +
     "the same command continues where it stopped.",
-    "Only the processes of the deployment can take part. Their hosts keep the group's secret, in " +
-    "~/mpcomm-deploy/run/manager.secret and beside it.",
+    "Only the processes of the deployment can take part. Their hosts store the group's secret in " +
+    "~/mpcomm-deploy/run, in files such as manager.secret.",
     ...Object.entries(VERBS).map(([verb, does]) => `${verb}: ${does}`),
     "Exit code 3: a promised property was violated.",
   ],

@@ -23,7 +23,7 @@ import { word } from "../../core/cli/values/words.ts";
 import { experimentOptions, messageCount } from "../../multicast/cli/experiment_options.ts";
 import { hostOptions, networkOptions } from "./lab_options.ts";
 
-/** Each verb, and what it does. */
+/** The verbs and their help texts. */
 export const VERBS = {
   all: "up, run, down (the default)",
   check: "see whether the hosts are ready and reach each other, and which ports to open",
@@ -41,7 +41,7 @@ const VERB = word({
   noun: "verb",
   known: Object.keys(VERBS) as (keyof typeof VERBS)[],
 });
-/** Logs and report always go to the run's own folder. */
+/** Logs and the report always go to the run's results folder. */
 const { out: _out, report: _report, ...experiment } = experimentOptions();
 
 export const deployOptions = merge(
@@ -81,5 +81,4 @@ export const deployOptions = merge(
   outputOptions,
 );
 
-/** The options of `mpcomm deploy`. */
 export type DeployOptions = InferValue<typeof deployOptions>;

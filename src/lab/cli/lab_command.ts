@@ -21,7 +21,7 @@ export const command: Command<LabOptions> = {
   ],
   parser: labOptions,
   examples: {
-    "lab": "see disorder, then its cure",
+    "lab": "compare no ordering with each order",
     "lab --peers 5 --messages 200 --order lamport --loss 20%": "total order on a terrible network",
     "lab --topology lan --link duplicate=10%,reorder=20% --seed 7":
       "a bad local network, with a seed",
@@ -37,13 +37,15 @@ export const command: Command<LabOptions> = {
     "lab --order none,lamport --report report.html": "see it in pictures",
     "lab --interval 50-200ms --live": "watch it happen, in a browser",
     "lab --inventory hosts.txt --check": "see whether hosts in a cloud reach each other",
-    "lab --inventory hosts.txt --report report.html": "the same experiment on them",
+    "lab --inventory hosts.txt --report report.html": "run the same experiment on those hosts",
   },
-  /** Refuses two values for the loss, more senders than processes, a folder for logs that aren't
-   * kept, and options that don't work with or without an inventory. */
+  /**
+   * Rejects conflicting options: two loss rates, more senders than processes, `--out` without logs,
+   * and options that need or exclude `--inventory`.
+   */
   check(options) {
-    const isHere = options.inventory === undefined;
-    const peers = isHere ? options.peers ?? PEERS : undefined;
+    const isLocal = options.inventory === undefined;
+    const peers = isLocal ? options.peers ?? PEERS : undefined;
     checkSenders(options.senders, peers);
     checkFaults(options, peers);
     checkLog(options.log, options.out);
@@ -51,9 +53,9 @@ export const command: Command<LabOptions> = {
     if (options.loss !== undefined && options.link?.lossRate !== undefined) {
       throw new UsageError("--loss: --link already sets a loss");
     }
-    if (isHere) checkHere(options);
+    if (isLocal) checkLocalOptions(options);
     else if (options.peers !== undefined) {
-      throw new UsageError("--peers: the inventory already says how many processes there are");
+      throw new UsageError("--peers: the inventory already sets the number of processes");
     }
   },
   async run(options, terminal) {
@@ -73,8 +75,8 @@ export const command: Command<LabOptions> = {
   },
 };
 
-/** Refuses options that only make sense for other machines. */
-function checkHere(
+/** Rejects options that need `--inventory`. */
+function checkLocalOptions(
   { executables, sshConfig, acceptNewHostKeys, waitMs, check }: LabOptions,
 ): void {
   const isGiven = {

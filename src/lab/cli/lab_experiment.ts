@@ -1,8 +1,5 @@
 /**
- * What all labs share, wherever their processes run: the arguments of the processes, and when to
- * start them.
- *
- * @module
+ * Code shared by local and remote labs: the arguments of the processes, and their start-up order.
  */
 
 import type { Signals } from "../../core/cli/signals.ts";
@@ -28,16 +25,16 @@ import { prepareFolder } from "../../multicast/cli/protect_logs.ts";
 import { refuseUnwritableFile } from "../../report/cli/write_report.ts";
 import { type LabOptions, MESSAGES } from "./lab_options.ts";
 
-/** Exit codes from here on mean that a signal ended the process. */
+/** Exit codes from this value up mean that a signal killed the process. */
 const EXIT_SIGNAL = 128;
 
-/** The options of a lab, with everything decided. */
+/** The options of a lab, with all defaults filled in. */
 export type DecidedLab =
   & LabOptions
   & Pick<Experiment, "peers" | "seed" | "messages" | "order">
   & { readonly faults: FaultOptions };
 
-/** Decides what the options leave open, and refuses places where results can't be written. */
+/** Fills in the defaults, and checks that the output paths are writable. */
 export async function decideLab(
   options: LabOptions,
   peers: number,
@@ -53,13 +50,18 @@ export async function decideLab(
   return { ...options, peers, seed, messages, order, faults: options };
 }
 
-/** How often a process crashes as planned, in all runs. Each time it is started again: the comparison
- * server lets it in when that is planned, or in the next run. */
+/**
+ * Returns the number of planned crashes of a process over all runs. The lab restarts it after each
+ * crash, and the comparison server readmits it at the planned time or in the next run.
+ */
 export function crashesOf({ crashes, order }: DecidedLab, process: ProcessId): number {
   return order.length * crashes.filter((crash) => crash.process === process).length;
 }
 
-/** The override for all links, in the syntax of `--link`; null if there is none. */
+/**
+ * Formats the override for all links in the syntax of `--link`, or returns null if there is no
+ * override.
+ */
 export function linkOf({ link, loss }: Pick<LabOptions, "link" | "loss">): string | null {
   const override: Partial<LinkSpec> = {
     ...link,
@@ -69,14 +71,15 @@ export function linkOf({ link, loss }: Pick<LabOptions, "link" | "loss">): strin
   return formatLinkOverride(override);
 }
 
-/** The arguments of the comparison server, which prints the results itself. */
+/** Returns the arguments of the comparison server, which prints the results itself. */
 export function compareWords(options: DecidedLab, manager: string, terminal: Terminal): string[] {
   const { out, report } = options;
   return [
     "compare",
     "--manager",
     manager,
-    ...experimentWords(options),
+    // A remote host may run an older executable, which only accepts the old name.
+    ...experimentWords(options).map((arg) => arg === "--failure-timeout" ? "--patience" : arg),
     ...(out === undefined ? [] : ["--out", out]),
     ...(report === undefined ? [] : ["--report", report]),
     ...liveWords(options),
@@ -86,40 +89,40 @@ export function compareWords(options: DecidedLab, manager: string, terminal: Ter
   ];
 }
 
-/** Whether the user can end the live page with Enter. */
+/** Returns whether the user can close the live page by pressing Enter. */
 export async function takesEnter({ live }: LabOptions, terminal: Terminal): Promise<boolean> {
   return live && terminal.typed && !await isInBackground();
 }
 
 /**
- * The variables that tell processes about their lab.
+ * Returns the environment variables that describe the lab to its processes.
  *
- * @param isTyped Whether the user can press Enter.
- * @param where A phrase for the report.
- * @param inventory The file with its hosts; null if everything runs on this machine.
+ * @param isInteractive Whether the user can press Enter.
+ * @param where Where the lab runs, as a phrase for the report.
+ * @param inventory The inventory file; null for a local lab.
  */
 export function labEnvironment(
   options: DecidedLab,
-  isTyped: boolean,
+  isInteractive: boolean,
   where: string,
   inventory: string | null = null,
 ): Readonly<Record<string, string>> {
   return {
-    [LAB_VARIABLE]: isTyped ? LAB_TYPED : "1",
+    [LAB_VARIABLE]: isInteractive ? LAB_TYPED : "1",
     [TITLE_VARIABLE]: "mpcomm lab",
-    [PROVENANCE_VARIABLE]: formatLabProvenance(provenanceOf(options, where, inventory)),
+    [PROVENANCE_VARIABLE]: formatLabProvenance(labProvenance(options, where, inventory)),
   };
 }
 
-/** What a report says about a lab. */
-function provenanceOf(
+/** Returns the lab's command line and settings, for the report. */
+function labProvenance(
   options: DecidedLab,
   where: string,
   inventory: string | null,
 ): LabProvenance {
   const { peers, topology, report } = options;
   const link = linkOf(options);
-  const words = [
+  const args = [
     "mpcomm",
     "lab",
     ...(inventory === null ? [] : ["--inventory", inventory]),
@@ -129,7 +132,7 @@ function provenanceOf(
     ...(report === undefined ? [] : ["--report", report]),
   ];
   return {
-    command: commandLine(words),
+    command: commandLine(args),
     facts: [
       ...(topology === undefined ? [] : [["Topology", topology]] as const),
       ...(link === null ? [] : [["Every link", link]] as const),
@@ -138,34 +141,33 @@ function provenanceOf(
   };
 }
 
-/** Resolves at Enter; never if it isn't pressed. */
+/** Resolves when the user presses Enter, and otherwise never. */
 export async function untilEnter(terminal: Terminal, stop: AbortSignal): Promise<void> {
   if (await terminal.nextLine(stop) === null) await new Promise(() => {});
 }
 
 /**
- * Starts the processes of the group, and lets the comparison server run them. With `--live`, the
- * processes start when somebody opens the page, so that it shows them register.
+ * Starts the peers and runs the comparison server. With `--live`, the peers start only when the
+ * page is opened, so that it shows them registering.
  *
- * @param compare Runs the comparison server until it ends, and calls back when the processes may
- *   start.
+ * @param compare Runs the comparison server to completion, and calls back when the peers may start.
  * @returns The exit code.
  */
 export async function runExperiment(
   live: boolean,
   signals: Signals,
   startPeers: () => Promise<void>,
-  compare: (onRing: () => void) => Promise<number>,
+  compare: (onStartSignal: () => void) => Promise<number>,
 ): Promise<number> {
   const { stop } = signals;
   if (!live) await startPeers();
   if (stop.aborted) return signals.exitCode(0);
-  const rung = Promise.withResolvers<boolean>();
-  const comparing = compare(() => rung.resolve(true));
-  comparing.catch(() => {}); // It is awaited below, unless something else fails first.
+  const startSignal = Promise.withResolvers<boolean>();
+  const comparing = compare(() => startSignal.resolve(true));
+  comparing.catch(() => {}); // Awaited below, unless something else fails first.
   if (live) {
-    const isWanted = await Promise.race([rung.promise, comparing.then(() => false)]);
-    if (isWanted && !stop.aborted) await startPeers();
+    const shouldStart = await Promise.race([startSignal.promise, comparing.then(() => false)]);
+    if (shouldStart && !stop.aborted) await startPeers();
   }
   const code = await comparing;
   // If a signal only closed the page after the run, the exit code is that of the run.

@@ -22,13 +22,12 @@ import {
 } from "../../multicast/cli/experiment_options.ts";
 import { faultOptions } from "../../multicast/cli/fault_options.ts";
 
-/** How many processes run on this machine by default. */
+/** The default number of local processes. */
 export const PEERS = 6;
-/** How many messages each multicasts by default. */
+/** The default number of messages per process. */
 export const MESSAGES = 50;
 
-/** The options of the emulated network; new ones at each call, because each parser owns its
- * options. */
+/** Returns the options of the emulated network. Each parser needs its own instances. */
 export function networkOptions(topologyDefault: string) {
   return {
     topology: maybe(
@@ -47,7 +46,7 @@ export function networkOptions(topologyDefault: string) {
   };
 }
 
-/** The options for reaching other machines. */
+/** Returns the options for connecting to other machines. */
 export function hostOptions() {
   return {
     executables: maybe(
@@ -106,7 +105,7 @@ export const labOptions = merge(
     ...hostOptions(),
     check: toggle(
       ["--check"],
-      "Only see whether the hosts are ready and reach each other, and which ports to open",
+      "Only check that the hosts are ready and can reach each other, and list the ports to open",
     ),
   }),
   object(
@@ -116,5 +115,4 @@ export const labOptions = merge(
   outputOptions,
 );
 
-/** The options of `mpcomm lab`. */
 export type LabOptions = InferValue<typeof labOptions>;

@@ -41,7 +41,7 @@ import { checkForward, checkLivePlace, forwardLive } from "./relay/live_forward.
 import { ReceivedFiles } from "./relay/received_files.ts";
 import { readRelay } from "./relay/relay_reader.ts";
 
-/** Runs the experiment; returns the exit code. */
+/** Runs the experiment, and returns the exit code. */
 export async function runInventoryLab(
   given: LabOptions,
   path: string,
@@ -54,11 +54,11 @@ export async function runInventoryLab(
   const options = await decideLab(given, inventory.peers.length, terminal);
   const executables = await Executables.find(options.executables);
   const secret = await secretLineOf(options, terminal) ?? newSecret(null);
-  const isTyped = await takesEnter(options, terminal);
+  const isInteractive = await takesEnter(options, terminal);
   const where = `on the ${
     plural(inventory.hosts.length, "host")
   } of an inventory, started through ssh`;
-  const processes = new LabProcesses(labEnvironment(options, isTyped, where, inventory.file));
+  const processes = new LabProcesses(labEnvironment(options, isInteractive, where, inventory.file));
   const killAll = () => {
     processes.kill();
     labHosts.kill();
@@ -66,24 +66,29 @@ export async function runInventoryLab(
   using signals = catchSignals({ terminal, onSecond: killAll });
   signals.stop.addEventListener("abort", () => terminal.say("Stopping"), { once: true });
   await using labHosts = new LabHosts(options, terminal, signals.stop);
-  const kept = new KeptHosts(labHosts, secret, terminal, signals.stop);
-  const lab = new InventoryLab(options, { labHosts, kept, processes, signals, isTyped }, terminal);
+  const supervised = new KeptHosts(labHosts, secret, terminal, signals.stop);
+  const lab = new InventoryLab(options, {
+    labHosts,
+    kept: supervised,
+    processes,
+    signals,
+    isTyped: isInteractive,
+  }, terminal);
   try {
     terminal.say(introduce(options, inventory));
     return await lab.run(inventory, executables);
   } catch (error) {
-    // Stopping the lab before the run has begun makes the current step fail.
+    // Stopping the lab before the run has started makes the current step fail.
     if (signals.stop.aborted && !lab.isOn) return signals.exitCode(EXIT_FAILURE);
     tellFailures(error, terminal);
     return signals.exitCode(EXIT_FAILURE);
   } finally {
     await processes.end();
-    await kept.close();
+    await supervised.close();
   }
 }
 
-/** What a lab on other machines works with. */
-interface Means {
+interface LabContext {
   readonly labHosts: LabHosts;
   readonly kept: KeptHosts;
   readonly processes: LabProcesses;
@@ -94,20 +99,20 @@ interface Means {
 
 class InventoryLab {
   readonly #options: DecidedLab;
-  readonly #means: Means;
+  readonly #context: LabContext;
   readonly #terminal: Terminal;
-  /** Whether the run has begun, so that it may have results. */
+  /** Whether the run has started, and so may have results. */
   isOn = false;
 
-  constructor(options: DecidedLab, means: Means, terminal: Terminal) {
+  constructor(options: DecidedLab, context: LabContext, terminal: Terminal) {
     this.#options = options;
-    this.#means = means;
+    this.#context = context;
     this.#terminal = terminal;
   }
 
   /** Returns the exit code. */
   async run(given: Inventory, executables: Executables): Promise<number> {
-    const { labHosts, kept, processes, signals } = this.#means;
+    const { labHosts, kept: supervised, processes, signals } = this.#context;
     const { live } = this.#options;
     await labHosts.open();
     const inventory = await resolveAliases(given, labHosts);
@@ -115,10 +120,10 @@ class InventoryLab {
     await labHosts.prepare(
       hosts,
       executables,
-      (host, ssh, executable) => kept.place(host, ssh, remotePath(ssh, executable)),
+      (host, ssh, executable) => supervised.place(host, ssh, remotePath(ssh, executable)),
     );
-    const places = new Map(hosts.map((host) => [host, labHosts.at(host)]));
-    await lookAtNetwork(inventory, places, signals.stop, this.#terminal);
+    const installed = new Map(hosts.map((host) => [host, labHosts.at(host)]));
+    await lookAtNetwork(inventory, installed, signals.stop, this.#terminal);
     if (signals.stop.aborted) return signals.exitCode(0);
     await startManager(inventory, labHosts, processes);
     const startAll = () =>
@@ -129,28 +134,29 @@ class InventoryLab {
         processes,
         this.#terminal,
       );
-    return await runExperiment(live, signals, startAll, async (onRing) => {
+    return await runExperiment(live, signals, startAll, async (onStartSignal) => {
       let code = EXIT_FAILURE;
       this.isOn = true;
       await atEach([compare], async () => {
-        code = await this.#compare(inventory, onRing);
+        code = await this.#compare(inventory, onStartSignal);
       });
       return code;
     });
   }
 
-  /** Runs the comparison server until it ends, and writes the files that it sends. */
+  /** Runs the comparison server to completion, and writes the files that it sends. */
   async #compare(
     { manager: { manager }, compare, peers }: Inventory,
-    onRing: () => void,
+    onStartSignal: () => void,
   ): Promise<number> {
-    const { labHosts, kept, processes, signals: { stop }, isTyped } = this.#means;
+    const { labHosts, kept: supervised, processes, signals: { stop }, isTyped: isInteractive } =
+      this.#context;
     const { ssh, place } = labHosts.at(compare);
     const { live, liveListen } = this.#options;
     const page = live ? await forwardLive(ssh.ports, liveListen?.port ?? 0) : undefined;
-    if (page !== undefined) kept.forwards(compare, page.port);
-    // Peers from elsewhere may have registered with this manager, if an earlier one had the same
-    // address.
+    if (page !== undefined) supervised.forwards(compare, page.port);
+    // Name the peers explicitly: peers of an earlier manager at the same address may have
+    // registered too.
     const names = peers.map(({ name }) => name);
     const options = { ...this.#options, names, liveListen: page };
     const args = compareWords(options, formatAddress(manager), this.#terminal);
@@ -159,16 +165,16 @@ class InventoryLab {
       (report) => tellOfReport(report, this.#terminal),
     );
     const onLive = async () => await checkForward(page!.port);
-    const targets = { terminal: this.#terminal, files, onRing, onLive };
-    const reader: OutputReader = (stdout, onNews) => readRelay(stdout, targets, onNews);
+    const targets = { terminal: this.#terminal, files, onRing: onStartSignal, onLive };
+    const reader: OutputReader = (stdout, onActivity) => readRelay(stdout, targets, onActivity);
     const { shown, attended, width } = this.#terminal;
-    const seen = { stdout: shown, stderr: attended, columns: width };
+    const display = { stdout: shown, stderr: attended, columns: width };
     const code = await processes.relayToEnd(args, reader, {
       signal: stop,
-      enter: isTyped ? untilEnter(this.#terminal, stop) : null,
+      enter: isInteractive ? untilEnter(this.#terminal, stop) : null,
       place,
       environment: {
-        [RELAY_VARIABLE]: formatShownTerminal(seen),
+        [RELAY_VARIABLE]: formatShownTerminal(display),
         ...(Deno.noColor ? { NO_COLOR: "1" } : {}),
       },
     });

@@ -27,35 +27,34 @@ import {
 } from "./lab_experiment.ts";
 import { LAB_SECRET_VARIABLE, secretLineOf } from "../../core/cli/secret_option.ts";
 
-/** The default network between the processes. */
-const TOPOLOGY = "aws-2020";
+const DEFAULT_TOPOLOGY = "aws-2020";
 
 type LocalLab = DecidedLab & { readonly topology: string };
 
-/** Runs the experiment; returns the exit code. */
+/** Runs the experiment, and returns the exit code. */
 export async function runLab(given: LabOptions, terminal: Terminal): Promise<number> {
-  const { topology: name = TOPOLOGY, peers = PEERS } = given;
-  const topology = await topologyOf(name, terminal);
+  const { topology: name = DEFAULT_TOPOLOGY, peers = PEERS } = given;
+  const topology = await readTopology(name, terminal);
   const options = { ...await decideLab(given, peers, terminal), topology: name };
   const secret = await secretLineOf(given, terminal);
   using doorbell = options.live ? new Doorbell() : null;
-  const isTyped = await takesEnter(options, terminal);
+  const isInteractive = await takesEnter(options, terminal);
   const processes = new LabProcesses({
-    ...labEnvironment(options, isTyped, "all processes on one machine"),
+    ...labEnvironment(options, isInteractive, "all processes on one machine"),
     ...(secret === null ? {} : { [LAB_SECRET_VARIABLE]: secret }),
     ...(doorbell === null ? {} : { [DOORBELL_VARIABLE]: String(doorbell.port) }),
   });
   using signals = catchSignals({ terminal, onSecond: () => processes.kill() });
   signals.stop.addEventListener("abort", () => terminal.say("Stopping"), { once: true });
   try {
-    terminal.say(introduce(options, topology));
+    terminal.say(describeExperiment(options, topology));
     const manager = await processes.startServer(["manager", "--listen", "127.0.0.1:0"]);
     const args = compareWords(options, manager, terminal);
     const startAll = () => startPeers(options, topology, manager, processes, terminal);
-    return await runExperiment(options.live, signals, startAll, async (onRing) => {
-      void doorbell?.rung.then(onRing);
-      const enter = isTyped ? untilEnter(terminal, signals.stop) : null;
-      // When a process dies, the comparison server names it and judges the rest.
+    return await runExperiment(options.live, signals, startAll, async (onStartSignal) => {
+      void doorbell?.rung.then(onStartSignal);
+      const enter = isInteractive ? untilEnter(terminal, signals.stop) : null;
+      // If a peer dies, the comparison server reports it and checks the remaining logs.
       return await processes.runToEnd(args, { signal: signals.stop, enter });
     });
   } finally {
@@ -63,7 +62,7 @@ export async function runLab(given: LabOptions, terminal: Terminal): Promise<num
   }
 }
 
-async function topologyOf(name: string, terminal: Terminal): Promise<Topology> {
+async function readTopology(name: string, terminal: Terminal): Promise<Topology> {
   await refuseOneTimeTopology(name);
   try {
     return await loadTopology(name, (text) => terminal.warn(text));
@@ -84,7 +83,7 @@ async function startPeers(
   await Promise.all(Array.from({ length: options.peers }, async (_, p) => {
     const crashes = crashesOf(options, p);
     const name = `p${p}`;
-    const words = [
+    const args = [
       "peer",
       "--manager",
       manager,
@@ -92,12 +91,12 @@ async function startPeers(
       name,
       "--topology",
       options.topology,
-      // Otherwise it would have another one after a crash.
+      // Pin the region; otherwise the process would get a different one after a restart.
       ...(crashes === 0 ? [] : ["--region", regionOf(topology, p)]),
       ...(link === null ? [] : ["--link", link]),
     ];
-    await processes.keepServer(words, crashes, (reason) => {
-      terminal.error(`${name} can't be started again: ${reason}`);
+    await processes.keepServer(args, crashes, (reason) => {
+      terminal.error(`${name} can't be restarted: ${reason}`);
     });
     // With --live, the comparison server shows how many have registered.
     if (!options.live) terminal.progress(`Starting processes: ${++started} of ${options.peers}`);
@@ -105,8 +104,8 @@ async function startPeers(
   terminal.progress("");
 }
 
-/** Describes in a sentence what is about to happen. */
-function introduce({ peers, loss, link }: LocalLab, topology: Topology): string {
+/** Returns the sentence that announces the experiment. */
+function describeExperiment({ peers, loss, link }: LocalLab, topology: Topology): string {
   const used = Array.from(
     { length: Math.min(peers, topology.regions.length) },
     (_, p) => regionOf(topology, p),

@@ -4,10 +4,8 @@
  * @module
  */
 
-/** The longest line of a child's output. */
 const MAX_LINE_LENGTH = 65_536;
 
-/** Calls back with each line of a stream. */
 export async function readLines(
   stream: ReadableStream<Uint8Array>,
   onLine: (line: string) => void,
@@ -20,35 +18,39 @@ export async function readLines(
   }
 }
 
-/** Resolves as soon as a line tells something, or to null at the end. The rest is read too, so that the
- * process isn't held up. */
-export async function findLine<Told>(
+/**
+ * Resolves to the first non-null result of `match`, or to null at the end of the stream. Keeps
+ * draining the stream, so that the process doesn't block.
+ */
+export async function findLine<T>(
   stream: ReadableStream<Uint8Array>,
-  tellOf: (line: string) => Told | null,
-): Promise<Told | null> {
-  const found = Promise.withResolvers<Told | null>();
+  match: (line: string) => T | null,
+): Promise<T | null> {
+  const found = Promise.withResolvers<T | null>();
   void readLines(stream, (line) => {
-    const told = tellOf(line);
-    if (told !== null) found.resolve(told);
+    const result = match(line);
+    if (result !== null) found.resolve(result);
   }).then(() => found.resolve(null));
   return await found.promise;
 }
 
 type Decoder = ReadableWritablePair<string, Uint8Array>;
 
-/** Returns the end of a process's error output. */
+/** Returns the tail of a process's output. */
 export async function collect(stream: ReadableStream<Uint8Array>): Promise<string> {
   let text = "";
   await readLines(stream, (line) => text = `${text}${line}\n`.slice(-MAX_LINE_LENGTH));
   return text;
 }
 
-// Deno prints its errors in colour, wherever they go.
+// Deno colours its errors even if stderr isn't a terminal.
 // deno-lint-ignore no-control-regex
 const STYLE = /\x1b\[[\d;]*m/g;
 
-/** The last line that isn't empty, without the name of the command. If a program of ours has
- * crashed, the line with the reason. */
+/**
+ * Returns the last non-empty line, without the command's name. For a stack trace, returns the line
+ * with the error message.
+ */
 export function lastLine(text: string): string | null {
   const lines = text.replaceAll(STYLE, "").split("\n").map((line) => line.trim());
   const line = /^at \S/.test(lines.findLast((line) => line !== "") ?? "")

@@ -1,42 +1,38 @@
-/**
- * Where the processes of a lab run: on this machine, or on a host behind ssh.
- *
- * @module
- */
+/** Launchers start a lab's processes, either on this machine or on a host over ssh. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { startCopy } from "../../core/host/self_command.ts";
 
-/** What happens to a process's output. */
 export type OutputMode = "piped" | "inherit";
 
-/** A process that was started with pipes, here or elsewhere. */
+/** A local or remote child process with piped streams. */
 export interface LabChild extends Pick<Deno.ChildProcess, "stdin" | "kill"> {
   readonly stdout: ReadableStream<Uint8Array>;
   readonly stderr: ReadableStream<Uint8Array>;
   readonly status: Promise<{ readonly code: number }>;
 }
 
-/** A machine on which mpcomm can be started. */
+/** Starts and stops mpcomm processes on one machine. */
 export interface LabPlace {
-  /** Starts mpcomm there, in a process group of its own, because Ctrl-C is meant for the lab. */
+  /** Starts mpcomm in its own process group, so that Ctrl-C reaches only the lab. */
   spawn(
     args: readonly string[],
     environment: Readonly<Record<string, string>>,
     output: OutputMode,
   ): LabChild;
-  /** Called when nobody needs the output of a process any more. */
+  /** Called when a process's output is no longer needed. */
   letGo?(child: LabChild): void;
-  /** Asks a process that was started there to end. */
+  /** Asks a process to exit. */
   askToEnd(child: LabChild): void;
   /** Asks a process to stop its work and print its results. */
   interrupt(child: LabChild): void;
-  /** Explains an exit code and the output on stderr if the code isn't the process's own; otherwise
-   * null. */
-  failure(code: number, said: string): Promise<string | null>;
+  /**
+   * Returns the error if the exit code and stderr come from ssh rather than from the process;
+   * otherwise null.
+   */
+  failure(code: number, stderr: string): Promise<string | null>;
 }
 
-/** This machine. */
 export const HERE: LabPlace = {
   spawn(args, environment, output) {
     return startCopy(args, {
@@ -47,29 +43,29 @@ export const HERE: LabPlace = {
       detached: true,
     });
   },
-  askToEnd,
-  interrupt: askToEnd,
+  askToEnd: terminate,
+  interrupt: terminate,
   failure: () => Promise.resolve(null),
 };
 
-function askToEnd(child: LabChild): void {
+function terminate(child: LabChild): void {
   signalChild(child, "SIGTERM");
-  // A suspended process handles no other signal.
+  // A suspended process can't handle SIGTERM until it is continued.
   if (Deno.build.os !== "windows") signalChild(child, "SIGCONT");
 }
 
 type Input = Pick<LabChild, "stdin">;
 
-/** Sends a signal to a process of ours, if it still runs. */
+/** Sends a signal to a child process, if it is still running. */
 export function signalChild(child: Pick<LabChild, "kill">, signal: Deno.Signal): void {
   try {
     child.kill(signal);
   } catch {
-    // It has ended already.
+    // The process has already exited.
   }
 }
 
-/** Waits for the end of a process, and kills it if that takes longer than this. */
+/** Waits for a process to exit, and kills it after `ms`. */
 export async function endsWithin(
   child: Pick<LabChild, "kill" | "status">,
   ms: Millis,
@@ -80,25 +76,24 @@ export async function endsWithin(
   clearTimeout(timer);
 }
 
-/** Types into a process's standard input, if it still runs. */
+/** Writes text to a process's stdin, if it is still running. */
 export async function typeInto(child: Input, text: string): Promise<void> {
   await writeInto(child, new TextEncoder().encode(text));
 }
 
-/** Writes to a process's standard input, if it still runs. */
+/** Writes bytes to a process's stdin, if it is still running. */
 export async function writeInto(child: Input, bytes: Uint8Array): Promise<void> {
-  await writerOf(child).write(bytes).catch(() => {}); // It has ended.
+  await stdinWriter(child).write(bytes).catch(() => {}); // The process has exited.
 }
 
-/** Ends a process's standard input. */
 export async function closeInput(child: Input): Promise<void> {
-  await writerOf(child).close().catch(() => {}); // It has ended, or its input has.
+  await stdinWriter(child).close().catch(() => {}); // The process has exited, or its stdin is already closed.
 }
 
 /** Several functions may write to the same process, so they share a writer. */
 const writers = new WeakMap<Input, WritableStreamDefaultWriter<Uint8Array>>();
 
-function writerOf(child: Input): WritableStreamDefaultWriter<Uint8Array> {
+function stdinWriter(child: Input): WritableStreamDefaultWriter<Uint8Array> {
   const writer = writers.get(child) ?? child.stdin.getWriter();
   writers.set(child, writer);
   return writer;
@@ -107,7 +102,7 @@ function writerOf(child: Input): WritableStreamDefaultWriter<Uint8Array> {
 /** The character that a terminal sends for Ctrl-C. */
 const END_OF_TEXT = "\x03";
 
-/** Passes on Ctrl-C to a process that signals don't reach. */
+/** Forwards Ctrl-C through stdin to a process that signals don't reach. */
 export function passOnInterrupt(child: LabChild): void {
   void typeInto(child, END_OF_TEXT);
 }

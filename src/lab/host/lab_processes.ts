@@ -1,8 +1,4 @@
-/**
- * The processes of a lab: copies of this program, started together and ended together.
- *
- * @module
- */
+/** Starts and stops the child processes of a lab. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { collect, findLine, lastLine } from "./child_output.ts";
@@ -16,156 +12,166 @@ import {
   typeInto,
 } from "./lab_place.ts";
 
-/** A process that is asked to end is killed after this time. */
-const END_MS: Millis = 3000;
+/** The grace period before a process is killed. */
+const EXIT_GRACE_MS: Millis = 3000;
 
-/** The same for a process that is run until it ends. It may still have results to send, from a busy
- * machine or over a slow connection, and then this is the longest time without output. An impatient
- * user can send a second signal. */
-const CONCLUDE_MS: Millis = 30_000;
+/**
+ * The grace period for a foreground process, measured from its latest output. It may still be
+ * sending results from a busy machine or over a slow connection. A second signal cuts the wait
+ * short.
+ */
+const DRAIN_TIMEOUT_MS: Millis = 30_000;
 
 /** Exit codes of crashed processes: SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGKILL and SIGSEGV. */
-const SUDDEN: ReadonlySet<number> = new Set([132, 133, 134, 135, 137, 139]);
+const CRASH_EXIT_CODES: ReadonlySet<number> = new Set([132, 133, 134, 135, 137, 139]);
 
 /** How much of a process's output has arrived. */
 export type Received = "nothing" | "a part" | "all";
 
-/** Reads the output of a process, and calls back whenever something has arrived. */
+/** Reads the output of a process, and calls `onActivity` whenever data arrives. */
 export type OutputReader = (
   stdout: ReadableStream<Uint8Array>,
-  onNews: () => void,
+  onActivity: () => void,
 ) => Promise<Received>;
 
-/** How to run a process until it ends. */
+/** The options for running a process to completion. */
 export interface RunToEnd {
-  /** The machine; this one by default. */
+  /** Defaults to this machine. */
   readonly place?: LabPlace;
-  /** Aborted to make it stop. */
+  /** Interrupts the process. */
   readonly signal: AbortSignal;
-  /** When this resolves, it gets an empty line. */
+  /** When this resolves, the process is sent an empty line. */
   readonly enter?: Promise<void> | null;
-  /** Variables for this process only. */
+  /** Environment variables for this process only. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** The longest time without output after it was told to stop; half a minute by default. */
+  /** The longest time without output after an interrupt; 30 s by default. */
   readonly concludeMs?: Millis;
 }
 
-/** Copies of this program. Whatever ends this process ends them too: they stop when the pipe to
- * their standard input closes.
+/**
+ * The mpcomm child processes of a lab. They exit whenever this process does, because their stdin
+ * closes.
  *
- * They are detached from the terminal's group of processes. Otherwise Ctrl-C would end peers and
- * comparison server all at once, and nobody could judge what has happened so far. */
+ * They are detached from the terminal's process group. Otherwise Ctrl-C would stop the peers and
+ * the comparison server together, and the partial run could not be checked.
+ */
 export class LabProcesses {
   readonly #environment: Readonly<Record<string, string>>;
   readonly #children: { readonly child: LabChild; readonly place: LabPlace }[] = [];
   #isEnding = false;
 
-  /** Children get this environment besides their own. */
+  /** @param environment Variables added to every child's environment. */
   constructor(environment: Readonly<Record<string, string>>) {
     this.#environment = environment;
   }
 
   /**
-   * Starts a process that runs until it is told to stop, and waits until it is ready.
+   * Starts a server process and waits until it is listening.
    *
    * @returns The address in its `listening` event.
-   * @throws {Error} if it ends before that; the message contains its error.
+   * @throws {Error} with the process's error message, if it exits first.
    */
-  async startServer(args: readonly string[], place: LabPlace = HERE): Promise<string> {
-    const { address, child } = await this.#startServer(args, place);
-    place.letGo?.(child);
+  async startServer(args: readonly string[], launcher: LabPlace = HERE): Promise<string> {
+    const { address, child } = await this.#startServer(args, launcher);
+    launcher.letGo?.(child);
     return address;
   }
 
   async #startServer(
     args: readonly string[],
-    place: LabPlace,
+    launcher: LabPlace,
   ): Promise<{ readonly address: string; readonly child: LabChild }> {
-    const child = this.#spawn([...args, "--json"], place, "piped");
-    const complaints = collect(child.stderr);
-    const address = await findLine(child.stdout, addressIn);
+    const child = this.#spawn([...args, "--json"], launcher, "piped");
+    const stderr = collect(child.stderr);
+    const address = await findLine(child.stdout, parseListeningAddress);
     if (address !== null) return { address, child };
     const { code } = await child.status;
-    const said = await complaints;
-    const complaint = await place.failure(code, said) ?? lastLine(said);
-    throw new Error(complaint ?? `mpcomm ${args[0]} exited immediately`);
+    const errorOutput = await stderr;
+    const reason = await launcher.failure(code, errorOutput) ?? lastLine(errorOutput);
+    throw new Error(reason ?? `mpcomm ${args[0]} exited immediately`);
   }
 
   /**
-   * Starts a process like {@linkcode startServer}, and again when it ends, so many times.
+   * Starts a server like {@linkcode startServer}, and restarts it up to `restarts` times when it
+   * exits.
    *
-   * @param onFailure Called with the reason if it can't be started again.
+   * @param onFailure Called with the reason if a restart fails.
    */
   async keepServer(
     args: readonly string[],
-    times: number,
+    restarts: number,
     onFailure: (reason: string) => void,
-    place: LabPlace = HERE,
+    launcher: LabPlace = HERE,
   ): Promise<void> {
-    const { child } = await this.#startServer(args, place);
-    if (times === 0) return place.letGo?.(child);
+    const { child } = await this.#startServer(args, launcher);
+    if (restarts === 0) return launcher.letGo?.(child);
     void child.status.then(async () => {
       if (this.#isEnding) return;
-      await this.keepServer(args, times - 1, onFailure, place)
+      await this.keepServer(args, restarts - 1, onFailure, launcher)
         .catch(({ message }) => this.#isEnding || onFailure(message));
     });
   }
 
-  /** Runs a process to its end, with this process's output; returns its exit code. */
+  /** Runs a process to completion with inherited output, and returns its exit code. */
   async runToEnd(args: readonly string[], run: RunToEnd): Promise<number> {
     const child = this.#spawn(args, run.place ?? HERE, "inherit", run.environment);
-    using _stopping = new Stopping(run, child);
+    using _interrupter = new Interrupter(run, child);
     return (await child.status).code;
   }
 
   /**
-   * Runs a process to its end, and has its stdout read; returns its exit code.
+   * Runs a process to completion, passing its stdout to `reader`, and returns its exit code.
    *
-   * @throws {Error} If its output is incomplete; the message is one line.
+   * @throws {Error} with a one-line message, if the output is incomplete.
    */
   async relayToEnd(
     args: readonly string[],
     reader: OutputReader,
     run: RunToEnd,
   ): Promise<number> {
-    const { place = HERE, signal, environment, concludeMs = CONCLUDE_MS } = run;
-    const child = this.#spawn(args, place, "piped", environment);
-    using stopping = new Stopping(run, child);
-    const complaints = collect(child.stderr);
-    const received = await reader(child.stdout, () => stopping.putOff()).catch((error) => {
+    const {
+      place: launcher = HERE,
+      signal,
+      environment,
+      concludeMs: drainTimeoutMs = DRAIN_TIMEOUT_MS,
+    } = run;
+    const child = this.#spawn(args, launcher, "piped", environment);
+    using interrupter = new Interrupter(run, child);
+    const stderr = collect(child.stderr);
+    const received = await reader(child.stdout, () => interrupter.putOff()).catch((error) => {
       signalChild(child, "SIGKILL");
       throw error;
     });
     const { code } = await child.status;
-    const said = await complaints;
-    if (stopping.isOver) {
+    const errorOutput = await stderr;
+    if (interrupter.isOver) {
       throw new Error(
-        `no output for ${concludeMs / 1000} s: the rest of it is lost`,
+        `no output for ${drainTimeoutMs / 1000} s: the rest of it is lost`,
       );
     }
-    const failure = await place.failure(code, said);
+    const failure = await launcher.failure(code, errorOutput);
     if (failure !== null) throw new Error(failure);
     if (received === "a part") throw new Error("its output is incomplete");
-    const isUnheard = received === "nothing" && !signal.aborted;
-    // If mpcomm itself has ended, messages from the shell there don't matter.
-    if (isUnheard || SUDDEN.has(code)) {
-      throw new Error(lastLine(said) ?? `mpcomm ${args[0]} ended with exit code ${code}`);
+    const hadNoOutput = received === "nothing" && !signal.aborted;
+    // If mpcomm exited normally, ignore any messages from the remote shell.
+    if (hadNoOutput || CRASH_EXIT_CODES.has(code)) {
+      throw new Error(lastLine(errorOutput) ?? `mpcomm ${args[0]} ended with exit code ${code}`);
     }
     return code;
   }
 
-  /** Ends all processes that still run. */
+  /** Stops all running processes gracefully. */
   async end(): Promise<void> {
     this.#isEnding = true;
     await Promise.all(
-      this.#children.map(async ({ child, place }) => {
-        place.askToEnd(child);
-        await endsWithin(child, END_MS);
+      this.#children.map(async ({ child, place: launcher }) => {
+        launcher.askToEnd(child);
+        await endsWithin(child, EXIT_GRACE_MS);
       }),
     );
   }
 
-  /** Ends them at once, the last one first, so that none reports the others as missing. */
+  /** Kills all processes in reverse start order, so that none reports the others as missing. */
   kill(): void {
     this.#isEnding = true;
     for (const { child } of this.#children.toReversed()) signalChild(child, "SIGKILL");
@@ -173,19 +179,21 @@ export class LabProcesses {
 
   #spawn(
     args: readonly string[],
-    place: LabPlace,
+    launcher: LabPlace,
     output: OutputMode,
     environment: Readonly<Record<string, string>> = {},
   ): LabChild {
-    const child = place.spawn(args, { ...this.#environment, ...environment }, output);
-    this.#children.push({ child, place });
+    const child = launcher.spawn(args, { ...this.#environment, ...environment }, output);
+    this.#children.push({ child, place: launcher });
     return child;
   }
 }
 
-/** Stops a process when the signal says so, and passes it Enter. It is killed if it should stop and
- * is silent for too long. */
-class Stopping implements Disposable {
+/**
+ * Forwards Enter and the abort signal to a process, and kills it if it then produces no output for
+ * too long.
+ */
+class Interrupter implements Disposable {
   readonly #run: RunToEnd;
   readonly #child: LabChild;
   readonly #stop = () => {
@@ -193,7 +201,7 @@ class Stopping implements Disposable {
     this.#wait();
   };
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** Whether it was killed. */
+  /** Whether the process was killed. */
   isOver = false;
 
   constructor(run: RunToEnd, child: LabChild) {
@@ -204,7 +212,7 @@ class Stopping implements Disposable {
     if (run.signal.aborted) this.#stop();
   }
 
-  /** It has produced output. */
+  /** Restarts the timeout, because the process has produced output. */
   putOff(): void {
     if (this.#timer !== undefined && !this.isOver) this.#wait();
   }
@@ -219,15 +227,15 @@ class Stopping implements Disposable {
     this.#timer = setTimeout(() => {
       this.isOver = true;
       signalChild(this.#child, "SIGKILL");
-    }, this.#run.concludeMs ?? CONCLUDE_MS);
+    }, this.#run.concludeMs ?? DRAIN_TIMEOUT_MS);
   }
 }
 
-function addressIn(line: string): string | null {
+function parseListeningAddress(line: string): string | null {
   try {
     const { event, address } = JSON.parse(line);
     return event === "listening" && typeof address === "string" ? address : null;
   } catch {
-    return null; // Not ours; the child's stderr explains it.
+    return null; // Not an event; the child's stderr has the explanation.
   }
 }

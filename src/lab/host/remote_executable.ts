@@ -1,10 +1,8 @@
 /**
- * The executable on hosts behind ssh: finds it there, copies it if necessary, and tries it.
+ * Finds, installs and verifies the executable on hosts reached over ssh.
  *
- * Its folder is named after its contents, and the file gets its own name only when it is complete
- * and has been checked. So a partial copy is never used, and each version has its own file.
- *
- * @module
+ * Its folder is named after its hash, and the file is renamed into place only after it has been
+ * verified. So a partial copy is never used, and each version has its own file.
  */
 
 import { commandLine, shellQuote } from "../../core/host/shell_quote.ts";
@@ -15,19 +13,19 @@ import { SECURE_FOLDER } from "../../core/host/secure_folder.ts";
 /** An executable on this machine. */
 export interface Executable {
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** SHA-256 of the bytes, in hexadecimal digits. */
+  /** The SHA-256 of the bytes, in hex. */
   readonly sha256: string;
 }
 
-/** Enough digits to tell all builds apart. */
+/** Enough hex digits to distinguish all builds. */
 const SHORT_DIGITS = 16;
 
-const NOT_ALLOWED =
+const NOEXEC_ERROR =
   "programs can't be run from its home folder (is it mounted with noexec?): use " +
   "an account whose home allows it";
 
-/** Complaints about the files of mpcomm, and what helps. */
-const HELP: readonly (readonly [RegExp, string])[] = [
+/** Patterns of installation errors, each with a hint for fixing it. */
+const ERROR_HINTS: readonly (readonly [RegExp, string])[] = [
   [
     /^error: /,
     "its unpacked files may be damaged; 'rm -r ~/.cache/mpcomm' on that host fixes this",
@@ -36,27 +34,28 @@ const HELP: readonly (readonly [RegExp, string])[] = [
   [/Permission denied|Read-only/, "mpcomm needs a home folder there that it can write to"],
 ];
 
-/** For all scripts: `sum FILE` prints the SHA-256 of a file, with whichever tool there is. */
-const SUM = `sum() {
+/** A shell function: `sum FILE` prints the file's SHA-256, using whichever tool is installed. */
+const SUM_FUNCTION = `sum() {
   { sha256sum "$1" || shasum -a 256 "$1" || openssl dgst -sha256 -r "$1"; } 2>/dev/null |
     cut -c 1-64
 }`;
 
-/** Reads an executable.
- *
- * @throws What Deno throws, if it can't be read. */
+/** @throws Deno's error, if the file can't be read. */
 export async function readExecutable(path: string): Promise<Executable> {
   const bytes = await Deno.readFile(path);
   const sha256 = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)).toHex();
   return { bytes, sha256 };
 }
 
-/** Returns where a host keeps the executable for later labs. */
+/** Returns the path at which a host caches the executable. */
 export function remotePath(host: SshHost, { sha256 }: Executable): string {
   return `${host.home}/.cache/mpcomm/remote/${sha256.slice(0, SHORT_DIGITS)}/mpcomm`;
 }
 
-/** A script that fails if another user could replace the file between its checksum and its start. */
+/**
+ * Returns a script that fails if another user could replace the file between verifying and running
+ * it.
+ */
 function refuseInsecure(file: string): string {
   const slash = file.lastIndexOf("/");
   return `${SECURE_FOLDER}
@@ -64,16 +63,18 @@ why=$(mpcomm_secure ${commandLine([file.slice(0, slash), file.slice(slash + 1)])
 [ $? -ne 1 ] || { echo "can't keep mpcomm there safely: $why" >&2; exit 1; }`;
 }
 
-/** Whether the complete executable is there, where no other user can change it. */
+/**
+ * Returns whether the executable is installed intact, in a folder that no other user can modify.
+ */
 export async function isThere(
   host: SshHost,
   { sha256 }: Executable,
-  place: RemoteFile,
+  target: RemoteFile,
 ): Promise<boolean> {
-  const file = shellQuote(place.file);
+  const file = shellQuote(target.file);
   try {
-    const isWhole = `[ -x ${file} ] && [ "$(sum ${file})" = ${sha256} ]`;
-    await host.run(`${refuseInsecure(place.file)}\n${SUM}\n${isWhole}`);
+    const isIntact = `[ -x ${file} ] && [ "$(sum ${file})" = ${sha256} ]`;
+    await host.run(`${refuseInsecure(target.file)}\n${SUM_FUNCTION}\n${isIntact}`);
     return true;
   } catch (error) {
     if (host.trouble !== null) throw error;
@@ -81,28 +82,28 @@ export async function isThere(
   }
 }
 
-/** Takes the executable from where a lab has left it on that host; returns whether it was there. */
+/** Copies the executable from the host's cache, and returns whether it was cached. */
 export async function reuseThere(
   host: SshHost,
   executable: Executable,
-  place: RemotePlace,
+  target: RemotePlace,
 ): Promise<boolean> {
-  const left = { ...place, file: remotePath(host, executable) };
-  if (left.file === place.file || !await isThere(host, executable, left)) return false;
-  const from = shellQuote(left.file);
-  const to = shellQuote(place.file);
-  const folder = shellQuote(place.file.slice(0, place.file.lastIndexOf("/")));
-  await host.run(`${refuseInsecure(place.file)}
+  const cached = { ...target, file: remotePath(host, executable) };
+  if (cached.file === target.file || !await isThere(host, executable, cached)) return false;
+  const from = shellQuote(cached.file);
+  const to = shellQuote(target.file);
+  const folder = shellQuote(target.file.slice(0, target.file.lastIndexOf("/")));
+  await host.run(`${refuseInsecure(target.file)}
 umask 077
 mkdir -p ${folder} && cp ${from} ${to}.new && mv -f ${to}.new ${to}`);
   return true;
 }
 
 /**
- * Copies the executable.
+ * Uploads the executable.
  *
- * @param onSent Called with the number of bytes that were sent, of each part of them.
- * @throws {Error} in one line, if that isn't possible.
+ * @param onSent Called with the size of each chunk sent.
+ * @throws {Error} with a one-line message, if the upload fails.
  */
 export async function copyThere(
   host: SshHost,
@@ -113,14 +114,14 @@ export async function copyThere(
   const folder = file.slice(0, file.lastIndexOf("/"));
   await host.run(
     `${refuseInsecure(file)}
-${SUM}
+${SUM_FUNCTION}
 umask 077
 folder=${shellQuote(folder)}
 new=$folder/new.${crypto.randomUUID()}
 trap 'rm -f "$new"; rmdir "$folder" 2>/dev/null' EXIT
 trap 'exit 1' HUP INT PIPE TERM
 mkdir -p "$folder" && echo '#!/bin/sh' | cat >"$new" && chmod 700 "$new" || exit 1
-"$new" 2>/dev/null || { echo "${NOT_ALLOWED}" >&2; exit 1; }
+"$new" 2>/dev/null || { echo "${NOEXEC_ERROR}" >&2; exit 1; }
 cat >"$new" || exit 1
 found=$(sum "$new")
 [ -n "$found" ] || { echo "sha256sum, shasum and openssl are missing: one is needed" >&2; exit 1; }
@@ -131,9 +132,9 @@ mv -f "$new" "$folder/mpcomm"`,
 }
 
 /**
- * Checks that the executable runs.
+ * Checks that the remote executable runs.
  *
- * @throws {Error} in one line, if it can't be run, or isn't mpcomm.
+ * @throws {Error} with a one-line message, if it can't be run or isn't mpcomm.
  */
 export async function tryThere(host: SshHost, executable: RemoteFile): Promise<void> {
   const script = `${execScript(executable, ["--version"])} </dev/null`;
@@ -141,8 +142,8 @@ export async function tryThere(host: SshHost, executable: RemoteFile): Promise<v
   if (!/^mpcomm \d.*$/m.test(printed)) throw new Error("the copied file is not mpcomm");
 }
 
-/** Throws the error of a host again, with what helps. */
+/** Rethrows a host's error with a hint for fixing it. */
 export function helpWith({ message }: Error): never {
-  const [, help] = HELP.find(([complaint]) => complaint.test(message)) ?? [];
-  throw new Error(help === undefined ? message : `${message}: ${help}`);
+  const [, hint] = ERROR_HINTS.find(([pattern]) => pattern.test(message)) ?? [];
+  throw new Error(hint === undefined ? message : `${message}: ${hint}`);
 }

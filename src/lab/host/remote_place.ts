@@ -1,10 +1,8 @@
 /**
- * Places for processes on hosts behind ssh.
+ * Launchers for processes on hosts reached over ssh.
  *
- * There are three: those of {@linkcode sshPlace} end with the connection, those of `keeper` with the
- * lab, and those of `deploy` when somebody ends them.
- *
- * @module
+ * There are three kinds. Processes of {@linkcode sshLauncher} stop with the connection, supervised
+ * processes stop with the lab, and deployed processes run until the user stops them.
  */
 
 import { RELAY_MARK } from "../../core/host/relay_frames.ts";
@@ -16,43 +14,49 @@ import type { SshHost } from "./ssh/ssh_host.ts";
 /** An executable on another machine. */
 export interface RemoteFile {
   readonly file: string;
-  /** Its environment. */
+  /** The environment variables to run it with. */
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** A place for processes on another machine. */
+/** A launcher for processes on another machine. */
 export interface RemotePlace extends LabPlace, RemoteFile {
-  /** Prepares the machine for processes, once the executable is there.
+  /**
+   * Prepares the machine after the executable has been installed.
    *
-   * @throws {Error} in one line, if that isn't possible. */
+   * @throws {Error} with a one-line message, if that fails.
+   */
   begin?(): Promise<void>;
 }
 
-/** What gives a process the secret of its group. It is no variable, which an older mpcomm would ignore: its
- * process would take part in an open group. */
+/**
+ * The option that passes the group's secret. An older mpcomm would ignore an environment variable
+ * and run unauthenticated; it rejects an unknown option.
+ */
 export const SECRET_OPTION = "--secret-file";
 
-/** Explains the complaint of a process, if it is about {@linkcode SECRET_OPTION}. */
-export function tooOldFor(complaint: string): string | null {
-  if (!complaint.startsWith(`unknown option "${SECRET_OPTION}"`)) return null;
+/** Explains a process's error if it rejects {@linkcode SECRET_OPTION}; otherwise returns null. */
+export function tooOldFor(error: string): string | null {
+  if (!error.startsWith(`unknown option "${SECRET_OPTION}"`)) return null;
   return "its mpcomm is too old for a closed group: use the executables of this version " +
     "(--executables)";
 }
 
-/** Returns a script that becomes the executable, with more variables than it always has. */
+/** Returns a script that execs the executable, with `extraEnvironment` added to its variables. */
 export function execScript(
   { file, environment }: RemoteFile,
   args: readonly string[],
-  more: Readonly<Record<string, string>> = {},
+  extraEnvironment: Readonly<Record<string, string>> = {},
 ): string {
-  const variables = Object.entries({ ...more, ...environment }).map((each) => each.join("="));
+  const variables = Object.entries({ ...extraEnvironment, ...environment }).map((each) =>
+    each.join("=")
+  );
   return `exec ${commandLine(["env", ...variables, file, ...args])}`;
 }
 
 /**
- * A place for processes that end with the connection.
+ * Returns a launcher for processes that stop with the connection.
  *
- * @param address Where others reach the host, which it may not reach itself.
+ * @param address The host's advertised address, which the host itself may be unable to reach.
  */
 export function sshPlace(
   ssh: Pick<SshHost, "spawn" | "failure">,
@@ -62,10 +66,11 @@ export function sshPlace(
   const own = { file, environment: { ...environment, [OWN_HOST_VARIABLE]: address } };
   return {
     ...own,
-    // Only output after the mark comes from mpcomm.
-    spawn: (args, more) => ssh.spawn(`echo '${RELAY_MARK}'; ${execScript(own, args, more)}`),
+    // The mark separates the login shell's output from mpcomm's.
+    spawn: (args, extraEnvironment) =>
+      ssh.spawn(`echo '${RELAY_MARK}'; ${execScript(own, args, extraEnvironment)}`),
     askToEnd: (child) => void closeInput(child),
     interrupt: passOnInterrupt,
-    failure: (code, said) => ssh.failure(code, said),
+    failure: (code, stderr) => ssh.failure(code, stderr),
   };
 }

@@ -1,40 +1,35 @@
 /**
- * What hosts do in an experiment, the paths between them, and what probes say about those.
- *
- * @module
+ * The roles of hosts, the network paths between them, and the probes' reports about those paths.
  */
 
 import type { Address } from "../../core/protocol/address.ts";
 
-/** The roles that a host can have in an experiment. */
 export const ROLES = ["manager", "peer", "compare"] as const;
 
-/** A role of a host. */
 export type Role = (typeof ROLES)[number];
 
-/** The protocols between hosts. */
 export type Transport = "tcp" | "udp";
 
-/** A way for messages from one host to another. Hosts are numbers: their places in a list. */
+/** A directed network path between two hosts, which are identified by index. */
 export interface Path {
   readonly from: number;
   readonly to: number;
   readonly transport: Transport;
-  /** The address at which `from` looks for `to`. */
+  /** The address that `from` uses to reach `to`. */
   readonly address: Address;
 }
 
 /**
- * What became of it:
+ * The result of probing a path:
  *
- * - `reached`;
+ * - `reached`: the path works;
  * - `small`: only small datagrams arrive;
- * - `closed`: nothing arrives, or nobody answers;
- * - `refused`: nobody listens at that address, or a firewall says so;
- * - `unreachable`: there is no route, or a firewall says so;
- * - `unsent`: the sender's own system doesn't let it out;
- * - `unknown`: the sender doesn't know the name;
- * - `elsewhere`: another host is at that address, or another program.
+ * - `closed`: nothing arrives, or there is no answer;
+ * - `refused`: nothing listens at the address, or a firewall rejects the packets;
+ * - `unreachable`: there is no route, or a firewall reports that;
+ * - `unsent`: the sender's own system blocks the packets;
+ * - `unknown`: the sender can't resolve the name;
+ * - `elsewhere`: a different host or program is at the address.
  */
 export type Outcome =
   | "reached"
@@ -46,12 +41,12 @@ export type Outcome =
   | "unknown"
   | "elsewhere";
 
-/** News from a host; paths are numbers too. */
+/** An update from a host's probe. Paths are identified by index. */
 export interface PathNews {
-  /** The ends of its own attempts. */
+  /** The outcomes of the probe's own attempts. */
   readonly ends?: readonly (readonly [path: number, outcome: Outcome])[];
-  /** The datagrams that it got, and whether they were large ones. */
+  /** The datagrams that the probe received. */
   readonly arrived?: readonly (readonly [path: number, isLarge: boolean])[];
-  /** How often it has sent to everybody so far. */
+  /** The number of rounds that the probe has sent so far. */
   readonly rounds?: number;
 }

@@ -1,12 +1,7 @@
-/**
- * What probes have found out about the paths between hosts.
- *
- * @module
- */
+/** Combines the probes' updates into an outcome for each path. */
 
 import type { Outcome, Path, PathNews } from "./messages.ts";
 
-/** Collects the news from all hosts. */
 export class PathResults {
   readonly #paths: readonly Path[];
   readonly #outcomes: Outcome[];
@@ -17,22 +12,20 @@ export class PathResults {
     this.#outcomes = paths.map(() => "closed");
   }
 
-  /** How many paths are settled: nothing more needs to be known about them. */
+  /** The number of paths whose outcome is final. */
   get settled(): number {
     return this.#settled;
   }
 
-  /** Whether all of them are. */
   get isComplete(): boolean {
     return this.#settled === this.#paths.length;
   }
 
-  /** Each path with what became of it. */
   get all(): readonly (readonly [Path, Outcome])[] {
     return this.#paths.map((path, i) => [path, this.#outcomes[i]!]);
   }
 
-  /** Takes news from a host; returns whether there was any in it. */
+  /** Applies a host's update, and returns whether it changed any outcome. */
   take(host: number, { ends = [], arrived = [] }: PathNews): boolean {
     let isNew = false;
     for (const [path, outcome] of ends) {
@@ -40,24 +33,27 @@ export class PathResults {
     }
     for (const [path, isLarge] of arrived) {
       if (this.#paths[path] === undefined) continue;
-      const isRight = this.#paths[path].to === host;
-      isNew = this.#set(path, isRight ? isLarge ? "reached" : "small" : "elsewhere") || isNew;
+      const isIntendedHost = this.#paths[path].to === host;
+      isNew = this.#set(path, isIntendedHost ? isLarge ? "reached" : "small" : "elsewhere") ||
+        isNew;
     }
     return isNew;
   }
 
-  /** What was reached once stays reached. A datagram may arrive after a failed attempt. */
+  /**
+   * `reached` is final, but may replace a failure: a datagram can arrive after a failed attempt.
+   */
   #set(path: number, outcome: Outcome): boolean {
     const before = this.#outcomes[path]!;
     if (before === outcome || before === "reached") return false;
     this.#outcomes[path] = outcome;
-    if (!isOpen(before)) this.#settled--;
-    if (!isOpen(outcome)) this.#settled++;
+    if (!isProvisional(before)) this.#settled--;
+    if (!isProvisional(outcome)) this.#settled++;
     return true;
   }
 }
 
-/** Whether a path may still turn out better. */
-function isOpen(outcome: Outcome): boolean {
+/** Returns whether the outcome may still improve. */
+function isProvisional(outcome: Outcome): boolean {
   return outcome === "closed" || outcome === "small" || outcome === "elsewhere";
 }

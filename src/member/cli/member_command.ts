@@ -1,8 +1,4 @@
-/**
- * `mpcomm member`: a group for programs.
- *
- * @module
- */
+/** `mpcomm member`: group communication for programs in any language. */
 
 import { merge, object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -25,10 +21,10 @@ import { name, word } from "../../core/cli/values/words.ts";
 import { refuseOnWindows } from "../../core/cli/windows.ts";
 import type { MemberOptions } from "./run_member.ts";
 
-/** How the path of a named pipe begins on Windows: `\\.\pipe\`. */
+/** Matches the prefix of a Windows named pipe: `\\.\pipe\`. */
 const NAMED_PIPE = /^[\\/]{2}[.?][\\/]pipe[\\/]/i;
 
-const withManager = object("A group at a manager", {
+const managerGroupOptions = object("A group at a manager", {
   manager: required(
     "--manager",
     connectAddress(),
@@ -38,22 +34,22 @@ const withManager = object("A group at a manager", {
   name: maybe(
     "--name",
     name(),
-    "Your name, unique in the group (default: this machine's, and a number)",
+    "Your name, unique in the group (default: the host name and a number)",
   ),
 });
 
-const withMembers = object("A group from a file", {
+const fileGroupOptions = object("A group from a file", {
   members: required(
     "--members",
     file(),
     "A file with the names and UDP addresses of all members, including you",
   ),
-  group: maybe("--group", name(), "The group's name, if several have the same members"),
+  group: maybe("--group", name(), "The group's name, if several groups have the same members"),
   name: required("--name", name(), "Your name in the file"),
 });
 
 const parser = merge(
-  or(withManager, withMembers, {
+  or(managerGroupOptions, fileGroupOptions, {
     errors: { noMatch: [text("--manager or --members is missing")] },
   }),
   object("Options", {
@@ -71,11 +67,11 @@ const parser = merge(
       renamed("--failure-timeout", "--patience"),
       duration({ minMs: 50, maxMs: 3_600_000 }),
       1000,
-      "How long a member may be silent before the others go on without it",
+      "How long a member may be silent before the others remove it from the group",
     ),
     fromNowOn: toggle(
       ["--from-now-on"],
-      "Newcomers get only what is multicast after they have come: for programs without a state",
+      "New members get only messages multicast after they join: for stateless programs",
     ),
     bootstrap: defaulted(
       "--bootstrap",
@@ -93,13 +89,13 @@ const parser = merge(
       "--format",
       word({ metavar: "FORMAT", noun: "format", known: ["json", "msgpack"] as const }),
       "json",
-      "How the program and this process speak: a JSON object a line, or msgpack after its length " +
-        "in 4 bytes, for binary messages and high rates",
+      "The format on stdin and stdout: one JSON object per line, or msgpack with a 4-byte length " +
+        "prefix, for binary messages and high rates",
     ),
     socket: maybe(
       "--socket",
       file(),
-      "Speak with the program through a Unix socket at this path, instead of stdin and stdout",
+      "Talk to the program through a Unix socket at this path, instead of stdin and stdout",
     ),
     listen: maybe(
       "--listen",
@@ -110,8 +106,8 @@ const parser = merge(
     advertise: maybe(
       "--advertise",
       listenAddress(),
-      "The UDP address where others reach you, if you are behind NAT or in a cloud; port 0 " +
-        "stands for the port of --listen (default: the address of --listen)",
+      "The UDP address where others reach you, if you are behind NAT or in a cloud; port 0 means " +
+        "the port of --listen (default: the address of --listen)",
     ),
     link: linkOption("Emulate a bad network for outgoing datagrams"),
   }),
@@ -126,29 +122,33 @@ export const command: Command<MemberOptions> = {
     "member --members FILE --name NAME",
   ],
   description: [
-    "Takes part in a group for another program, in any language. The program starts this command, " +
-    "writes what it wants to multicast, and reads what the group delivers: the same messages in the same " +
-    "order as all other members. So all programs that begin alike, and change only by what they read, " +
-    "always have the same state, even while some of them crash and come back.",
-    'A program writes one JSON object a line: {"multicast":"TEXT"} to send a text to all, {"leave":true} ' +
-    "to leave. The end of its output, or of the program itself, means the same as leave.",
-    'It reads one JSON object a line. {"event":"deliver","sender":"a","seq":1,"text":"TEXT"} is the first ' +
-    'message of the member a. The program\'s own messages come like all others, with "self":true, and take ' +
-    "effect then. So a program that is asked for something multicasts the request, and answers when it " +
-    "reads it.",
-    "A newcomer first reads everything from the beginning. To keep that short, answer " +
-    '{"event":"snapshot-wanted"} with {"snapshot":STATE}, any JSON value with your state at that line; and ' +
-    'at {"event":"restore","snapshot":STATE,"own":N}, begin again with that state (null: the first one), ' +
-    "which has the first N of your messages.",
-    '{"event":"ready","start":START} says that the member is in the group and the program has caught ' +
-    "up. START is joined, first (a new group) or after-loss (the group has run before, and its state is " +
-    "lost). READY=1 for systemd and /ready at the address of --metrics mean the same.",
-    "Other events are listening, view (who is in the group), waiting, cut-off (too many can't be " +
-    "reached; it goes on with the next view), pause and resume, warning, error and left. Ignore those " +
-    "that you don't need. docs/programs.md has more about each, and clients for Python, Go and Deno.",
-    "The group goes on while more than half of its members can reach each other, and also if the others " +
-    "are proven dead. Otherwise it waits: mpcomm member status shows for whom, and mpcomm member remove " +
-    "NAME declares a member dead. The state is in memory: if all members end, it is lost.",
+    "Joins a group on behalf of another program, written in any language. The program starts " +
+    "this command, writes the messages to multicast, and reads what the group delivers: the same " +
+    "messages in the same order as all other members. So programs that start from the same " +
+    "state, and change it only on delivery, stay identical even while some of them crash and " +
+    "restart.",
+    'A program writes one JSON object per line: {"multicast":"TEXT"} to send a text to all, ' +
+    '{"leave":true} to leave. Closing its output or exiting also means leave.',
+    'It reads one JSON object per line. {"event":"deliver","sender":"a","seq":1,"text":"TEXT"} ' +
+    "is the first message from member a. The program's own messages are delivered like all " +
+    'others, with "self":true, and take effect only then. So a server multicasts each request, ' +
+    "and replies when the request is delivered.",
+    "A new member first reads all messages from the beginning. To keep that short, answer " +
+    '{"event":"snapshot-wanted"} with {"snapshot":STATE}, where STATE is any JSON value with ' +
+    'your state at that line. On {"event":"restore","snapshot":STATE,"own":N}, reset to that ' +
+    "state (null: the initial state), which includes your first N messages.",
+    '{"event":"ready","start":START} means that the member is in the group and the program has ' +
+    "caught up. START is joined, first (a new group) or after-loss (the group has run before, " +
+    "and its state is lost). READY=1 for systemd and /ready at the address of --metrics mean the " +
+    "same.",
+    "Other events are listening, view (the current members), waiting, cut-off (too many members " +
+    "are unreachable; delivery resumes with the next view), pause and resume, warning, error and " +
+    "left. Ignore those that you don't need. docs/programs.md has more about each, and clients " +
+    "for Python, Go and Deno.",
+    "The group continues while more than half of its members can reach each other, or if the " +
+    "others are proven dead. Otherwise it waits: mpcomm member status shows for whom, and mpcomm " +
+    "member remove NAME declares a member dead. The state is in memory, and is lost if all " +
+    "members exit.",
     "The exit code is 1 if the member leaves with undelivered messages, or before a joiner has received " +
     "the only copy of the state.",
   ],
@@ -156,12 +156,12 @@ export const command: Command<MemberOptions> = {
   parser,
   examples: {
     "member --manager 127.0.0.1:5678 --group counter":
-      "join the group counter, or begin it, and speak JSON on stdin and stdout",
+      "join or start the group counter, with JSON on stdin and stdout",
     "member --members members.txt --name a --format msgpack":
       "with the members from a file, and binary messages",
   },
   async run(options, terminal) {
-    // On Windows, node:net takes the path for that of a named pipe.
+    // On Windows, node:net treats the path as a named pipe.
     const isFile = options.socket !== undefined && !NAMED_PIPE.test(options.socket);
     if (isFile) refuseOnWindows("member --socket FILE");
     return await (await import("./run_member.ts")).runMember(options, terminal);

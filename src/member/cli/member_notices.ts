@@ -1,7 +1,6 @@
 /**
- * What `mpcomm member` tells operators: notices on stderr, and a status for systemd and `/ready`.
- *
- * @module
+ * The operator-facing output of `mpcomm member`: notices on stderr, and a status for systemd and
+ * `/ready`.
  */
 
 import { nameList } from "../../core/cli/quote.ts";
@@ -20,13 +19,13 @@ const STATUS: Readonly<Record<Phase, string>> = {
 
 const SEE_STATUS = "see mpcomm member status";
 
-/** Tells operators what they would otherwise only find in the program's input. */
+/** Reports events to operators, who don't see the program's input. */
 export class MemberNotices {
   readonly #self: string;
   readonly #hasState: boolean;
   readonly #terminal: Terminal;
   #phase: Phase = "joining";
-  #isStuck = false;
+  #isBlocked = false;
 
   constructor(self: string, hasState: boolean, terminal: Terminal) {
     this.#self = self;
@@ -38,14 +37,14 @@ export class MemberNotices {
     return this.#phase === "ready";
   }
 
-  /** The member is in this phase from now on; `leaving` is final. */
+  /** Sets the member's phase; `leaving` is final. */
   enter(phase: Phase, status = STATUS[phase]): void {
     if (this.#phase === "leaving") return;
     this.#phase = phase;
     reportReadiness(this.#terminal, { isReady: this.isReady, status });
   }
 
-  /** The member starts the group with an empty state. */
+  /** Reports that the member is starting the group with an empty state. */
   bootstrap(start: Start): void {
     if (start !== "after-loss" || !this.#hasState) return;
     this.#terminal.notice(
@@ -54,30 +53,30 @@ export class MemberNotices {
     );
   }
 
-  /** The program is told this. */
-  tell(news: MemberNews): void {
+  /** Reports an event that was sent to the program. */
+  tell(event: MemberNews): void {
     const terminal = this.#terminal;
-    switch (news.event) {
+    switch (event.event) {
       case "waiting":
-        return this.#wait(describeWaiting(news, this.#self));
+        return this.#reportBlocked(describeWaiting(event, this.#self));
       case "cut-off":
-        return this.#wait(describeCutOff(news, this.#self));
+        return this.#reportBlocked(describeCutOff(event, this.#self));
       case "view":
-        if (this.#isStuck) terminal.notice(describeView(news.members, this.#self));
-        this.#isStuck = false;
+        if (this.#isBlocked) terminal.notice(describeView(event.members, this.#self));
+        this.#isBlocked = false;
         return;
       case "warning":
-        if (this.#phase === "joining" && !this.#isStuck) {
-          this.enter("joining", `${STATUS.joining}: ${news.reason}`);
+        if (this.#phase === "joining" && !this.#isBlocked) {
+          this.enter("joining", `${STATUS.joining}: ${event.reason}`);
         }
-        return terminal.warn(news.reason);
+        return terminal.warn(event.reason);
       case "error":
-        return news.fatal ? terminal.error(news.reason) : terminal.warn(news.reason);
+        return event.fatal ? terminal.error(event.reason) : terminal.warn(event.reason);
     }
   }
 
-  #wait(text: string): void {
-    this.#isStuck = true;
+  #reportBlocked(text: string): void {
+    this.#isBlocked = true;
     this.#terminal.notice(text);
     if (this.#phase === "joining" || this.#phase === "cut-off") this.enter(this.#phase, text);
   }
@@ -90,17 +89,19 @@ function describeWaiting(
   const list = nameList(names);
   if (reason === "name-conflict") return describeNameConflict(self);
   if (reason === "outdated") {
-    return `Waiting for ${list}, who may have delivered messages that this member lacks; ` +
-      removal(names);
+    return `Waiting for ${list}, who may have delivered messages that this member has missed; ` +
+      removalHint(names);
   }
   if (answered === undefined) {
-    return `Waiting for ${list}, who can't be reached and may be in the group; ${removal(names)}`;
+    return `Waiting for ${list}, who can't be reached and may be in the group; ${
+      removalHint(names)
+    }`;
   }
   if (answered.some((name) => names.includes(name))) {
-    return `Waiting to be let into the group of ${list}; ${SEE_STATUS}`;
+    return `Waiting to be admitted to the group of ${list}; ${SEE_STATUS}`;
   }
   return `No answer from ${list}, but from ${nameList(answered)} in the same group: ` +
-    `is there a firewall or a broken link? If not, ${removal(names)}`;
+    `is there a firewall or a broken link? If not, ${removalHint(names)}`;
 }
 
 function describeCutOff(
@@ -110,14 +111,16 @@ function describeCutOff(
   const cutOff = `Cut off from ${nameList(from)}`;
   switch (reason) {
     case "admission":
-      return `${cutOff}: the group has gone on without this member, which asks to rejoin`;
+      return `${cutOff}: the group has removed this member, which is trying to rejoin`;
     case "name-conflict":
       return `${cutOff}, and one of those names is asking to join again: the earlier process may ` +
-        `still be alive; ${removal(from)}`;
+        `still be alive; ${removalHint(from)}`;
     case "outdated":
-      return `${cutOff}, who may have delivered messages that ${self} lacks; ${removal(from)}`;
+      return `${cutOff}, who may have delivered messages that ${self} has missed; ${
+        removalHint(from)
+      }`;
     case "unreachable":
-      return `${cutOff}: too few members are left for a quorum; ${removal(from)}`;
+      return `${cutOff}: too few members are left for a quorum; ${removalHint(from)}`;
   }
 }
 
@@ -127,10 +130,10 @@ function describeNameConflict(self: string): string {
     "--replace";
 }
 
-function removal(names: readonly string[]): string {
+function removalHint(names: readonly string[]): string {
   const remove = names.length === 1
-    ? `if ${names[0]} is gone for good, run mpcomm member remove ${names[0]}`
-    : "run mpcomm member remove NAME for each that is gone for good";
+    ? `if ${names[0]} is permanently down, run mpcomm member remove ${names[0]}`
+    : "run mpcomm member remove NAME for each that is permanently down";
   return `${SEE_STATUS}, and ${remove}`;
 }
 

@@ -34,16 +34,18 @@ export const command: Command<MemberRemoveOptions> = {
     "member remove NAME... [OPTIONS]",
   ],
   description: [
-    "Declares unreachable members dead, so that a group that has lost its majority can go on. It " +
-    "goes on once all its unreachable members are removed. A member that answers is refused.",
+    "Declares unreachable members dead, so that a group that has lost its majority can continue. " +
+    "The group resumes once all its unreachable members are removed. A member that still " +
+    "responds can't be removed.",
     "First make sure that their processes have stopped. If one still runs, two groups may deliver " +
     "different messages. Messages that only the removed members delivered are lost.",
-    "If a new process waits under a member's name, this removes the old one and lets the new one in.",
+    "If a new process is waiting under a member's name, this removes the old process and admits " +
+    "the new one.",
   ],
   parser,
   examples: {
     "member remove b c --manager 127.0.0.1:5678 --group counter": "b and c have lost power",
-    "member remove b --members members.txt --yes": "without a question, for scripts",
+    "member remove b --members members.txt --yes": "without confirmation, for scripts",
   },
   check({ names }) {
     if (names.length === 0) throw new UsageError("NAME is missing");

@@ -24,12 +24,12 @@ export const command: Command<MemberStatusOptions> = {
     "Asks every process of a group for its state, its view, its position in the sequence of " +
     "messages, and whom it waits for. It connects to each member's port number over TCP. With " +
     "--json, it prints one event, status.",
-    "The exit code is 0 if the group is running, 1 if it is blocked or nobody gives a status, and " +
-    "3 if two groups of this name are running.",
+    "The exit code is 0 if the group is running, 1 if it is blocked or no member responds, and 3 " +
+    "if two groups of this name are running.",
   ],
   parser,
   examples: {
-    "member status --manager 127.0.0.1:5678 --group counter": "a table for people",
+    "member status --manager 127.0.0.1:5678 --group counter": "a table",
     "member status --members members.txt --json": "one JSON object",
   },
   async run(options, terminal) {

@@ -1,7 +1,5 @@
 /**
- * An operator's access to the members of a group, and to its manager.
- *
- * @module
+ * The client with which `member status` and `member remove` query a group's members and manager.
  */
 
 import { inputError } from "../../core/cli/exit_codes.ts";
@@ -22,14 +20,14 @@ import type { GroupOptions } from "./operator_options.ts";
 
 type Options = GroupOptions & SecretOptions & { readonly timeoutMs: Millis };
 
-/** What the manager did; `unknown` without a manager. */
+/** The manager's result; `unknown` if there is no manager. */
 export type ForgetResult = Awaited<ReturnType<typeof forgetMember>>;
 
-/** A group, as named on the command line. */
+/** A client for the group named on the command line. */
 export class OperatedGroup {
   readonly #options: Options;
   readonly #door: Door;
-  /** The processes in the file, or all that the manager knows of. */
+  /** The processes in the members file or the manager's list. */
   readonly #targets: readonly Target[];
 
   /** Reads the file or the manager's list.
@@ -54,7 +52,7 @@ export class OperatedGroup {
     return GroupSurvey.take(this.#targets, this.#surveyOptions);
   }
 
-  /** Asks only those who answered before, so that no timeout delays it. */
+  /** Queries only the processes that responded before, to avoid waiting for timeouts. */
   surveyAgain(before: GroupSurvey): Promise<GroupSurvey> {
     return before.again(this.#surveyOptions);
   }
@@ -91,9 +89,9 @@ async function readFile(path: string, terminal: Terminal): Promise<readonly Targ
   }
 }
 
-async function readManager(manager: Address, title: string, door: Door): Promise<Target[]> {
-  const { members, lost } = await readList(manager, { door, group: title });
-  const prefix = `${title}/`;
+async function readManager(manager: Address, groupName: string, door: Door): Promise<Target[]> {
+  const { members, lost } = await readList(manager, { door, group: groupName });
+  const prefix = `${groupName}/`;
   return [...members, ...lost]
     .filter(({ name }) => name.startsWith(prefix))
     .map(({ name, udp }) => ({ name: name.slice(prefix.length), address: udp }));

@@ -1,8 +1,4 @@
-/**
- * The options with which `member status` and `member remove` find a group.
- *
- * @module
- */
+/** The options that select the group for `member status` and `member remove`. */
 
 import { object, or } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -26,10 +22,8 @@ export const groupOptions = or(
   { errors: { noMatch: [text("--manager or --members is missing")] } },
 );
 
-/** The values of {@linkcode groupOptions}. */
 export type GroupOptions = InferValue<typeof groupOptions>;
 
-/** `--timeout`. */
 export const timeoutOption = defaulted(
   "--timeout",
   duration({ minMs: 10, maxMs: 600_000 }),

@@ -1,8 +1,4 @@
-/**
- * What `mpcomm member` does.
- *
- * @module
- */
+/** Runs `mpcomm member`. */
 
 import { hostname } from "node:os";
 import { DOOR_METRICS } from "../../core/cli/common_metrics.ts";
@@ -61,17 +57,16 @@ interface StaticGroupOptions extends CommonOptions {
 
 export type MemberOptions = ManagerGroupOptions | StaticGroupOptions;
 
-/** The longest name in a manager's list, which has the group's before the member's. */
-const LONGEST_NAME = 64;
+/** The maximum length of a name at the manager, where it has the form `GROUP/NAME`. */
+const MAX_NAME_LENGTH = 64;
 
-/** How long a program may go on once its member is asked to stop, in milliseconds. */
-const LAST_WORDS_MS = 2000;
+/** How long the program may keep sending after its member is asked to stop. */
+const STOP_GRACE_MS = 2000;
 
-/** What a member knows of its group and its program. */
 const MEMBER_METRICS: Metrics<ProgramFigures> = {
   ...GROUP_METRICS,
   mpcomm_member_unread_bytes: gauge(
-    "What the program has to read, in bytes; everybody waits for it if that is over 16 MiB",
+    "Bytes that the program hasn't read yet; above 16 MiB, the group waits for it",
     ({ unreadBytes }) => unreadBytes,
   ),
   mpcomm_member_log_bytes: gauge(
@@ -80,7 +75,7 @@ const MEMBER_METRICS: Metrics<ProgramFigures> = {
   ),
 };
 
-/** Whether a member is ready, which is known before it has a group. */
+/** Separate from the other metrics, because readiness is known before the member has a group. */
 const READINESS_METRICS: Metrics<boolean> = {
   mpcomm_member_ready: gauge(
     "1 while the member is in the group and its program has caught up",
@@ -88,14 +83,16 @@ const READINESS_METRICS: Metrics<boolean> = {
   ),
 };
 
-/** Takes part in a group until its program leaves; returns the exit code. */
+/** Runs a member until its program leaves, and returns the exit code. */
 export async function runMember(options: MemberOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals();
-  const name = options.name ?? ownName();
-  if (`${options.group}/${name}`.length > LONGEST_NAME) {
-    throw new UsageError(`--group and --name have at most ${LONGEST_NAME - 1} characters together`);
+  const name = options.name ?? defaultName();
+  if (`${options.group}/${name}`.length > MAX_NAME_LENGTH) {
+    throw new UsageError(
+      `--group and --name have at most ${MAX_NAME_LENGTH - 1} characters together`,
+    );
   }
-  const group = await groupOf(options, name, terminal);
+  const group = await loadGroupSource(options, name, terminal);
   const door = await openDoor(options, terminal);
   const notices = new MemberNotices(name, !options.fromNowOn, terminal);
   serveMetrics(terminal, DOOR_METRICS, () => door);
@@ -104,7 +101,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   const streams = await openStreams(options.socket, signals.stop);
   if (streams === null) return signals.exitCode(0);
   notices.enter("joining");
-  const marker = markerOf(options, group, terminal);
+  const marker = createRunMarker(options, group, terminal);
   const { listen } = options;
   const member = await ProgramMember.open({
     name,
@@ -124,34 +121,35 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     stop: signals.stop,
     onListening: ({ host }) => warnAboutAddress(host, { name, group, door, listen }, terminal),
     onBegin: (member) => serveMetrics(terminal, MEMBER_METRICS, () => member.figures),
-    onNews(news) {
-      if (news.event === "view") marker.write();
-      notices.tell(news);
+    onNews(event) {
+      if (event.event === "view") marker.write();
+      notices.tell(event);
     },
     onBootstrap: (start) => notices.bootstrap(start),
     onPhase: (phase) => notices.enter(phase),
   });
   await Promise.race([member.ended, signals.untilStopped()]);
   notices.enter("leaving");
-  // Ctrl-C and systemd stop a program and its member together, and the program may have last words.
+  // Ctrl-C and systemd stop a program and its member together, and the program may send final
+  // messages.
   const hasProgram = options.socket !== undefined || !Deno.stdin.isTerminal();
-  if (hasProgram) await waitAtMost(LAST_WORDS_MS, member.ended);
+  if (hasProgram) await waitAtMost(STOP_GRACE_MS, member.ended);
   await member.close();
-  // The error has been printed.
+  // The error has already been printed.
   if (member.failure instanceof UsageError) return EXIT_USAGE;
   if (member.failure !== null) return EXIT_FAILURE;
   if (member.malformed > 0) terminal.warn(nonsense(member.malformed));
   return signals.exitCode(0);
 }
 
-/** A name that no other process has at the same time. */
-function ownName(): string {
+/** Returns a name that is unique among running processes: the host name and the PID. */
+function defaultName(): string {
   return `${
     hostname().replaceAll(/[^\w.-]|^[^a-z\d]+/gi, "").slice(0, 20) || "member"
   }-${Deno.pid}`;
 }
 
-async function groupOf(
+async function loadGroupSource(
   options: MemberOptions,
   name: string,
   terminal: Terminal,
@@ -161,7 +159,11 @@ async function groupOf(
   return await listedGroup("--members", members, name, (text) => terminal.warn(text), advertise);
 }
 
-function markerOf(options: MemberOptions, group: GroupSource, terminal: Terminal): RunMarker {
+function createRunMarker(
+  options: MemberOptions,
+  group: GroupSource,
+  terminal: Terminal,
+): RunMarker {
   const address = group.kind === "manager"
     ? group.manager
     : group.members.find(({ name }) => name === options.name)!.address;

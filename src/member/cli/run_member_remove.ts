@@ -1,8 +1,4 @@
-/**
- * What `mpcomm member remove` does.
- *
- * @module
- */
+/** Runs `mpcomm member remove`. */
 
 import { EXIT_FAILURE, EXIT_SUCCESS, UsageError } from "../../core/cli/exit_codes.ts";
 import type { OutputOptions } from "../../core/cli/options.ts";
@@ -22,11 +18,11 @@ export type MemberRemoveOptions = GroupOptions & SecretOptions & OutputOptions &
   readonly timeoutMs: Millis;
 };
 
-/** How long to watch for the group to go on after a removal, and how often to ask. */
-const WATCH_MS: Millis = 10_000;
+/** How long to wait for the group to resume after a removal, and how often to poll. */
+const RESUME_TIMEOUT_MS: Millis = 10_000;
 const POLL_MS: Millis = 100;
 
-/** Declares members dead; returns the exit code. */
+/** Declares members dead, and returns the exit code. */
 export async function runMemberRemove(
   options: MemberRemoveOptions,
   terminal: Terminal,
@@ -40,20 +36,20 @@ export async function runMemberRemove(
   terminal.warn(risk);
   if (!options.yes) {
     await confirm(names, terminal);
-    // The question may have been open for a long time.
+    // Survey again, because the prompt may have been open for a long time.
     survey = await group.survey();
     checkRemovable(names, survey);
   }
   const removed: string[] = [];
   for (const name of names) if (await remove(name, group, survey, terminal)) removed.push(name);
   if (removed.length === 0) return EXIT_FAILURE;
-  const after = await watch(group, survey, removed);
+  const after = await waitForResume(group, survey, removed);
   terminal.event({ event: "result", health: after.health, waitingFor: after.missing });
   terminal.result(after.health === "down" ? "No member is running" : describeHealth(after));
   return removed.length === names.length ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-/** @throws {Error} if one of these must not be declared dead. */
+/** @throws {Error} if any of these members must not be declared dead. */
 function checkRemovable(names: readonly string[], survey: GroupSurvey): void {
   for (const name of names) {
     const objection = survey.objectionToRemoving(name);
@@ -72,15 +68,17 @@ function describeRisk(names: readonly string[], survey: GroupSurvey): string {
   return `${split}; ${loss}`;
 }
 
-/** @throws {Error} unless a person agrees. */
+/** @throws {Error} unless the user confirms. */
 async function confirm(names: readonly string[], terminal: Terminal): Promise<void> {
   if (!terminal.typed) throw new UsageError("Nothing was removed: confirm with --yes");
   const answer = await terminal.ask(`Declare ${nameList(names, Infinity)} dead? [y/N] `);
   if (!/^y(es)?$/i.test(answer?.trim() ?? "")) throw new Error("Nothing was removed");
 }
 
-/** Tells the manager and all processes that answered. Returns whether all were told, and at least
- * one of them knew the name. */
+/**
+ * Sends the removal to the manager and to all processes that responded. Returns true if all
+ * received it and at least one accepted it.
+ */
 async function remove(
   name: string,
   group: OperatedGroup,
@@ -88,11 +86,12 @@ async function remove(
   terminal: Terminal,
 ): Promise<boolean> {
   const shown = printable(name);
-  // The manager goes first, because it may still hear a process that nobody else reaches.
+  // Ask the manager first, because it may still get heartbeats from a process that no member can
+  // reach.
   const atManager = await group.forget(name);
   const hasSuccessor = survey.answered.some(({ status }) => status.name === name);
   if (atManager === "heard" && !hasSuccessor) {
-    terminal.error(stillHeard(name, ["the manager"]));
+    terminal.error(stillReachable(name, ["the manager"]));
     return false;
   }
   const results = await Promise.all(survey.answered.map(async ({ address, status }) => {
@@ -101,15 +100,15 @@ async function remove(
   }));
   const namesWith = (wanted: string) =>
     results.filter(({ outcome }) => outcome === wanted).map(({ by }) => by);
-  // Others may mean a new process of that name, which asks to join.
+  // Ignore objections that may refer to a new process of that name, which is trying to join.
   const objectors = namesWith("reachable")
     .filter((by) => !hasSuccessor || survey.withSilentMember(name).some((one) => one.name === by));
   const acceptedBy = namesWith("removed");
   const isForgotten = atManager === "forgotten";
-  const takers = [...acceptedBy, ...isForgotten ? ["the manager"] : []];
-  const note = takers.length === 0 ? "" : `; ${nameList(takers)} accepted the removal`;
+  const acceptors = [...acceptedBy, ...isForgotten ? ["the manager"] : []];
+  const note = acceptors.length === 0 ? "" : `; ${nameList(acceptors)} accepted the removal`;
   if (objectors.length > 0) {
-    terminal.error(stillHeard(name, objectors) + note);
+    terminal.error(stillReachable(name, objectors) + note);
     return false;
   }
   if (atManager === "unsupported") {
@@ -117,31 +116,33 @@ async function remove(
   }
   const failed = namesWith("failed");
   if (failed.length > 0) {
-    terminal.error(`Couldn't tell ${nameList(failed)} to remove ${shown}${note}; try again`);
+    terminal.error(`Couldn't ask ${nameList(failed)} to remove ${shown}${note}; try again`);
     return false;
   }
-  if (takers.length === 0) {
+  if (acceptors.length === 0) {
     terminal.error(`${shown} was not removed: no reachable process waits for it`);
     return false;
   }
   const untold = survey.findings.filter(({ kind }) => kind === "unknown").map(({ name }) => name);
-  if (untold.length > 0) terminal.warn(`couldn't tell ${nameList(untold)} to remove ${shown}`);
+  if (untold.length > 0) terminal.warn(`couldn't ask ${nameList(untold)} to remove ${shown}`);
   terminal.event({ event: "removed", name, acceptedBy, manager: isForgotten, untold });
-  terminal.say(`Removed ${shown} at ${nameList(takers, Infinity)}`);
+  terminal.say(`Removed ${shown} at ${nameList(acceptors, Infinity)}`);
   return true;
 }
 
-function stillHeard(name: string, by: readonly string[]): string {
+function stillReachable(name: string, by: readonly string[]): string {
   return `${printable(name)} is still reachable from ${nameList(by)}`;
 }
 
-/** Asks the processes that answered until the group runs, or waits for somebody else. */
-async function watch(
+/**
+ * Polls the responding processes until the group is running or is waiting for a different member.
+ */
+async function waitForResume(
   group: OperatedGroup,
   before: GroupSurvey,
   removed: readonly string[],
 ): Promise<GroupSurvey> {
-  const until = performance.now() + WATCH_MS;
+  const until = performance.now() + RESUME_TIMEOUT_MS;
   for (;;) {
     const survey = await group.surveyAgain(before);
     const isSettled = survey.health !== "blocked" ||

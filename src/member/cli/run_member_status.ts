@@ -1,8 +1,4 @@
-/**
- * What `mpcomm member status` does.
- *
- * @module
- */
+/** Runs `mpcomm member status`. */
 
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../core/cli/exit_codes.ts";
 import type { OutputOptions } from "../../core/cli/options.ts";
@@ -34,7 +30,7 @@ const EXIT_CODES: Readonly<Record<Health, number>> = {
   down: EXIT_FAILURE,
 };
 
-/** Prints a group's status; returns the exit code. */
+/** Prints a group's status, and returns the exit code. */
 export async function runMemberStatus(
   options: MemberStatusOptions,
   terminal: Terminal,
@@ -65,7 +61,7 @@ export async function runMemberStatus(
   return EXIT_CODES[survey.health];
 }
 
-/** Says in one line whether the group is running, and if not, what it waits for. */
+/** Describes in one line whether the group is running, and if not, what it is waiting for. */
 export function describeHealth({ health, views, missing, findings }: GroupSurvey): string {
   switch (health) {
     case "running":
@@ -74,10 +70,12 @@ export function describeHealth({ health, views, missing, findings }: GroupSurvey
       return `More than one group has this name: ${views.map(describeView).join("; ")}`;
     case "blocked":
       if (missing.length === 0) return "The group is not running yet";
-      return `The group is waiting for ${nameList(missing)}. If they have stopped for good, ` +
-        "declare all of them dead with mpcomm member remove";
+      return `The group is waiting for ${
+        nameList(missing)
+      }. If they are permanently down, declare ` +
+        "all of them dead with mpcomm member remove";
     case "unknown":
-      return "Can't say whether the group is running: no process gives its status";
+      return "Can't determine whether the group is running: no process reports its status";
     case "down":
       return findings.length === 0
         ? "The manager knows no member of this group"
@@ -131,6 +129,6 @@ function describeWait({ reason, waitingFor, name }: StatusReply): string {
     case "outdated":
       return `waits for ${names}: may have delivered more`;
     case "admission":
-      return `waits for ${names} to let it in`;
+      return `waits for ${names} to admit it`;
   }
 }

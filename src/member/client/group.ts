@@ -1,6 +1,6 @@
 /**
- * Takes part in a group: all its members read the same messages in the same order. So they have the same
- * state, and those that crash get it again when they come back.
+ * A client for group communication. All members read the same messages in the same order, so they
+ * keep the same state, and a member that restarts after a crash gets that state back.
  *
  * ```ts
  * import { joinGroup } from "mpcomm";
@@ -20,10 +20,8 @@
  * }
  * ```
  *
- * The member is a process of its own, `mpcomm member`, so it answers the others while this program is
+ * The member runs in a child process, `mpcomm member`, so it keeps responding while this program is
  * busy.
- *
- * @module
  */
 
 import { Buffer } from "node:buffer";
@@ -31,7 +29,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 
-/** How to take part in a group; `mpcomm member --help` says more. */
+/** The options of {@linkcode joinGroup}. See `mpcomm member --help` for details. */
 export type GroupOptions<State> = MemberOptions & (StateOptions<State> | NoStateOptions);
 
 interface MemberOptions {
@@ -41,7 +39,7 @@ interface MemberOptions {
   readonly group?: string;
   /** Instead of a manager: the path of a file with the names and UDP addresses of all members. */
   readonly members?: string;
-  /** This member's name, unique in the group. It needs one only if there is a file of members. */
+  /** This member's name, unique in the group. Required only with `members`. */
   readonly name?: string;
   /** The order of messages, the same for all members.
    *
@@ -51,11 +49,11 @@ interface MemberOptions {
    *
    * @default {"1s"} */
   readonly failureTimeout?: string;
-  /** An alias of `failureTimeout`, which takes precedence. */
+  /** The old name of `failureTimeout`. It is ignored if both are set. */
   readonly patience?: string;
-  /** The UDP address where this member receives. */
+  /** The UDP address to listen on. */
   readonly listen?: string;
-  /** The UDP address where others reach it, if that is another one. */
+  /** The UDP address at which other members reach this one, if it differs from `listen`. */
   readonly advertise?: string;
   /** When this member may start the group with an empty state: `always`; `first`, unless the group is
    * known to have run before; or `never`. Otherwise it fails before anything is delivered.
@@ -67,58 +65,69 @@ interface MemberOptions {
    *
    * @default {false} */
   readonly replace?: boolean;
-  /** The path of the group's secret: only those who have it can take part. */
+  /** The path of the group's secret. Only processes that have the secret can join. */
   readonly secretFile?: string;
-  /** The path of the mpcomm to start; by default the one that this module came with. */
+  /** The path of the mpcomm executable. Defaults to the one that ships with this module. */
   readonly executable?: string;
 }
 
-/** For programs with a state that consists of what was delivered. Both functions are called between two
- * events, when the program asks for the next one. */
+/**
+ * For programs whose state is built from the delivered messages. Both functions are called between
+ * two events, when the program requests the next one.
+ */
 interface StateOptions<State> {
-  /** Returns the state as a JSON value. It is for joiners, so that they needn't get all earlier
-   * messages.
+  /**
+   * Returns the state as a JSON value, so that joiners don't need all earlier messages.
    *
-   * Every result is checked. What JSON would lose, such as a `Set` or `NaN`, throws a `TypeError` in
-   * the loop over the events. What only changes its type, such as a `Date`, causes one `warning`. */
+   * Every result is checked. A value that JSON would lose, such as a `Set` or `NaN`, makes the
+   * event loop throw a `TypeError`. A value that only changes its type, such as a `Date`, causes
+   * one `warning`.
+   */
   readonly snapshot: () => State | Promise<State>;
-  /** Takes over a state that `snapshot` has returned, in this program or another one.
+  /**
+   * Replaces the state with one that `snapshot` returned, in this program or another.
    *
-   * @param own How many messages of this program are in it: they won't be delivered. */
+   * @param own The number of this program's messages that the state includes; they won't be
+   * delivered.
+   */
   readonly restore: (state: State, own: number) => unknown;
   readonly fromNowOn?: false;
 }
 
-/** For programs without one. */
+/** For stateless programs. */
 interface NoStateOptions {
-  /** Get only what is multicast after this member has come. */
+  /** Deliver only messages that are multicast after this member joins. */
   readonly fromNowOn: true;
 }
 
-/** Where a member's state comes from: `joined`, from a running group; `first`, it is empty, and no
- * earlier run of the group is known; `after-loss`, it is empty, although the group has run before. */
+/**
+ * The origin of a member's state: `joined`, from a running group; `first`, empty, with no earlier
+ * run of the group known; `after-loss`, empty, although the group has run before.
+ */
 export type GroupStart = "joined" | "first" | "after-loss";
 
-/** Why a member waits. Later versions may have more reasons. */
+/** Why a member is waiting. Later versions may add reasons. */
 export type WaitReason = "unreachable" | "name-conflict" | "outdated" | "admission";
 
-/** What happens in a group. Later versions may have more types. */
+/** An event in a group. Later versions may add types. */
 export type GroupEvent =
-  /** A message, in the same place for all members, its sender included. */
+  /** A message. All members, including the sender, deliver it at the same position. */
   | {
     readonly type: "deliver";
-    /** The name of the member that has sent it. */
+    /** The name of the sending member. */
     readonly sender: string;
-    /** Its number among the messages of that member, from 1. */
+    /** The sender's sequence number, starting at 1. */
     readonly seq: number;
-    /** Whether this program has sent it: then `seq` is what `multicast` returned. */
+    /** Whether this program sent it; if so, `seq` is the value that `multicast` returned. */
     readonly self: boolean;
-    /** What it says, as text and as bytes. */
+    /** The content, as text and as bytes. */
     readonly text: string;
     readonly bytes: Uint8Array;
   }
-  /** These are the members from here on. Whoever has departed said so (`left`), has crashed (`ended`), or
-   * couldn't be reached (`silent`). */
+  /**
+   * A membership change. A departed member left gracefully (`left`), crashed (`ended`), or was
+   * unreachable (`silent`).
+   */
   | {
     readonly type: "view";
     readonly number: number;
@@ -126,69 +135,83 @@ export type GroupEvent =
     readonly joined: readonly string[];
     readonly departed: readonly { readonly name: string; readonly why: string }[];
   }
-  /** This program is in the group and has caught up. It comes again after each `cut-off`. */
+  /** This program is in the group and has caught up. The event repeats after each `cut-off`. */
   | { readonly type: "ready"; readonly start: GroupStart }
-  /** Too many can't be reached: nothing is delivered until the next view. */
+  /** Too many members are unreachable; nothing is delivered until the next view. */
   | { readonly type: "cut-off"; readonly from: readonly string[]; readonly reason: WaitReason }
-  /** This program isn't in the group, because these may be and don't answer. Those in `answered` do. */
+  /**
+   * This program can't join yet, because the members in `for` may be in the group and don't
+   * respond. Those in `answered` do respond.
+   */
   | {
     readonly type: "waiting";
     readonly for: readonly string[];
     readonly answered?: readonly string[];
     readonly reason: WaitReason;
   }
-  /** Something is wrong that people should know of. */
+  /** A problem that an operator should see. */
   | { readonly type: "warning"; readonly reason: string };
 
-/** This program's place in a group, and all that happens there, for one `for await` at a time.
+/**
+ * This program's membership in a group, and its stream of events. Use one `for await` loop at a
+ * time.
  *
- * Read it as long as you are in the group: the others wait for a program that doesn't. The loop ends when
- * this member has left, and throws an `Error` if it can't go on. */
+ * Keep reading as long as you are in the group, because the others wait for a program that doesn't.
+ * The loop ends when this member has left, and throws an `Error` if the member fails.
+ */
 export interface Group extends AsyncIterable<GroupEvent>, AsyncDisposable {
   /** This member's name. */
   readonly name: string;
-  /** Whether the loop has reached a `ready` event, and the member hasn't been cut off or begun to leave
-   * since. */
+  /**
+   * Whether the loop has reached a `ready` event, and the member hasn't been cut off or started to
+   * leave since.
+   */
   readonly isReady: boolean;
-  /** Sends a message of up to 1,000,000 bytes to all members, and returns its number, the `seq` of its
-   * delivery: only then has it taken effect. If too much is waiting to be sent, this waits, too. */
+  /**
+   * Sends a message of up to 1,000,000 bytes to all members, and returns its `seq`. The message
+   * takes effect only when it is delivered. Waits while the send queue is full.
+   */
   multicast(message: string | Uint8Array): Promise<number>;
   /** Leaves the group once everything sent before is delivered. Rejects if a message stays undelivered,
    * or if the only copy of the state couldn't be handed to a joiner. */
   leave(): Promise<void>;
 }
 
-/** Joins a group, or begins it.
+/**
+ * Joins a group, or starts it.
  *
- * Throws an `Error` in one line if an option is wrong. If the manager can't be reached, the member warns on
- * stderr and keeps trying; without `listen`, this waits for it. */
+ * Throws an `Error` with a one-line message if an option is invalid. If the manager is unreachable,
+ * the member warns on stderr and keeps trying; without `listen`, the call waits until it succeeds.
+ */
 export async function joinGroup<State>(options: GroupOptions<State>): Promise<Group> {
   const { executable, fromNowOn, replace, ...others } = Object(options) as GroupOptions<State>;
-  const { snapshot, restore, patience, ...named } = others as
+  const { snapshot, restore, patience, ...passThrough } = others as
     & Partial<StateOptions<State>>
     & MemberOptions;
   const hasState = snapshot !== undefined && restore !== undefined;
   if (!hasState && !fromNowOn) {
     throw new TypeError("joinGroup needs snapshot and restore, or fromNowOn: true");
   }
-  const state = hasState ? { snapshot, restore, first: firstJsonOf(await snapshot()) } : null;
-  const failureTimeout = named.failureTimeout ?? patience;
-  const args = Object.entries({ ...named, failureTimeout }).flatMap(([name, value]) => {
-    const option = NAMED[name as keyof typeof NAMED];
+  const state = hasState
+    ? { snapshot, restore, first: encodeInitialState(await snapshot()) }
+    : null;
+  const failureTimeout = passThrough.failureTimeout ?? patience;
+  const args = Object.entries({ ...passThrough, failureTimeout }).flatMap(([name, value]) => {
+    const option = OPTION_NAMES[name as keyof typeof OPTION_NAMES];
     if (option === undefined) throw new TypeError(`joinGroup has no option ${name}`);
     return value === undefined ? [] : [option, String(value)];
   });
   if (fromNowOn) args.push("--from-now-on");
   if (replace) args.push("--replace");
-  const [command, ...words] = programCommand(executable);
-  const child = spawn(command, [...words, "member", "--quiet", ...args], {
-    env: memberVariables(),
+  const [command, ...denoArgs] = programCommand(executable);
+  const child = spawn(command, [...denoArgs, "member", "--quiet", ...args], {
+    env: memberEnvironment(),
   });
   return await new Member(child, state).begin();
 }
 
-/** How `mpcomm member` calls the options that it takes as they are. */
-const NAMED: Readonly<
+/** The command-line names of the options that are passed through unchanged. */
+const OPTION_NAMES: Readonly<
   Record<Exclude<keyof MemberOptions, "executable" | "replace" | "patience">, string>
 > = {
   manager: "--manager",
@@ -212,21 +235,23 @@ interface Flaw {
   readonly path: string;
 }
 
-/** A state as JSON, and the first flaw of each kind in it. */
+/** A state as JSON, with the first flaw of each kind. */
 interface StateJson {
   readonly json: string;
   /** A value that can't be recovered from the JSON. */
   loss: Flaw | null;
-  /** A loss of the whole content of a `Map`, a `Set` or a typed array. */
+  /** A `Map`, `Set` or typed array, whose whole content is lost. */
   collection: Flaw | null;
-  /** A value that is in the JSON with another type. */
+  /** A value whose type changes in the JSON. */
   change: Flaw | null;
 }
 
-/** The initial state. It is never sent, so a placeholder such as `Infinity` only causes a warning. An
- * empty `Map` is refused now, since it would lose its entries later. */
-function firstJsonOf(state: unknown): StateJson {
-  const result = jsonOf(state);
+/**
+ * Encodes the initial state. It is never sent, so a placeholder such as `Infinity` only causes a
+ * warning. An empty `Map` is rejected now, since it would lose its entries later.
+ */
+function encodeInitialState(state: unknown): StateJson {
+  const result = encodeState(state);
   if (result.collection !== null) throw lossError(result.collection);
   return result;
 }
@@ -235,15 +260,19 @@ function lossError({ what, path }: Flaw): TypeError {
   return new TypeError(`snapshot must return a JSON value, but ${path} is ${what}`);
 }
 
-/** Encodes a state and checks every value in it. A second pass costs less than a replacer function
- * would, and `JSON.stringify` has by then thrown at any cycle or `BigInt`. */
-function jsonOf(state: unknown): StateJson {
+/**
+ * Encodes a state and checks every value in it. A second pass is cheaper than a replacer function,
+ * and by then `JSON.stringify` has thrown on any cycle or `BigInt`.
+ */
+function encodeState(state: unknown): StateJson {
   const json = JSON.stringify(state);
-  if (json === undefined) throw new TypeError("snapshot must return something that JSON can say");
+  if (json === undefined) {
+    throw new TypeError("snapshot must return a value that JSON can represent");
+  }
   const result: StateJson = { json, loss: null, collection: null, change: null };
   const keys: (string | number)[] = [];
 
-  function note(kind: "loss" | "collection" | "change", what: string): void {
+  function recordFlaw(kind: "loss" | "collection" | "change", what: string): void {
     if (result[kind] !== null) return;
     const steps = keys.map((key) => typeof key === "number" ? `[${key}]` : `.${key}`);
     result[kind] = { what, path: `state${steps.join("")}` };
@@ -259,30 +288,30 @@ function jsonOf(state: unknown): StateJson {
   function visit(value: unknown): void {
     const toJSON = (value as { readonly toJSON?: unknown } | null | undefined)?.toJSON;
     if (typeof toJSON !== "function") return visitValue(value);
-    // A program's own `toJSON` says what it wants saved; that of a `Date` is easily overlooked.
-    if (isBuiltIn(value)) note("change", describe(value));
+    // A program's own `toJSON` is deliberate, but that of a `Date` is easily overlooked.
+    if (isBuiltIn(value)) recordFlaw("change", describe(value));
     visitValue(toJSON.call(value, String(keys.at(-1) ?? "")));
   }
 
   function visitValue(value: unknown): void {
     if (value === null || typeof value === "string" || typeof value === "boolean") return;
     if (Number.isFinite(value)) return;
-    // A property that is left out reads as undefined again; an element becomes null.
+    // An omitted property reads as undefined again, but an array element becomes null.
     if (value === undefined) {
-      return note(typeof keys.at(-1) === "string" ? "change" : "loss", "undefined");
+      return recordFlaw(typeof keys.at(-1) === "string" ? "change" : "loss", "undefined");
     }
     if (Array.isArray(value)) {
       for (let i = 0; i < value.length; i++) visitChild(i, value[i]);
       return;
     }
     if (value instanceof Map || value instanceof Set || ArrayBuffer.isView(value)) {
-      note("collection", describe(value));
+      recordFlaw("collection", describe(value));
     }
-    if (typeof value !== "object") return note("loss", describe(value));
+    if (typeof value !== "object") return recordFlaw("loss", describe(value));
     const prototype = Object.getPrototypeOf(value);
     if (prototype !== Object.prototype && prototype !== null) {
-      if (isBuiltIn(value)) return note("loss", describe(value));
-      note("change", describe(value));
+      if (isBuiltIn(value)) return recordFlaw("loss", describe(value));
+      recordFlaw("change", describe(value));
     }
     for (const key of Object.keys(value)) visitChild(key, value[key as keyof typeof value]);
   }
@@ -291,7 +320,9 @@ function jsonOf(state: unknown): StateJson {
   return result;
 }
 
-/** Whether it keeps its content elsewhere than in properties, as `Set`, `Date` and `RegExp` do. */
+/**
+ * Returns whether the value keeps its content in internal slots, as `Set`, `Date` and `RegExp` do.
+ */
 function isBuiltIn(value: unknown): boolean {
   return typeof value === "object" && Object.prototype.toString.call(value) !== "[object Object]";
 }
@@ -302,37 +333,41 @@ function describe(value: unknown): string {
   return `an instance of ${value?.constructor?.name || "a class"}`;
 }
 
-/** The words that start mpcomm: `executable`, or the program that this module belongs to. */
+/**
+ * Returns the command that starts mpcomm: `executable`, or the program that ships with this module.
+ */
 function programCommand(executable?: string): [command: string, ...args: string[]] {
   const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
   if (executable !== undefined) return [executable];
-  // In the npm package, where this is JavaScript, the command lies beside it.
+  // In the npm package this file is JavaScript, and the executable is next to it.
   if (import.meta.url.endsWith(".js")) return [path("mpcomm")];
-  const words = [
+  const denoArgs = [
     "run",
     "--quiet",
     "--allow-all",
     "--config",
     path("../../../deno.json"),
   ];
-  return [process.execPath, ...words, path("../../../main.ts")];
+  return [process.execPath, ...denoArgs, path("../../../main.ts")];
 }
 
-/** The variables that would change the Deno that runs the member, as in
- * `core/host/runtime_variables.ts`. The source tree needs DENO_DIR for its packages. */
+/**
+ * Variables that would affect the Deno runtime of the member; see `core/host/runtime_variables.ts`.
+ * Running from source needs DENO_DIR for its packages.
+ */
 const RUNTIME_VARIABLE = /^(?:(?:DENO|NODE|OTEL)_.*|COMPLETE|SSLKEYLOGFILE)$/;
 
-function memberVariables(): NodeJS.ProcessEnv {
+function memberEnvironment(): NodeJS.ProcessEnv {
   const isKept = (name: string) => name === "DENO_DIR" || !RUNTIME_VARIABLE.test(name);
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => isKept(name)));
 }
 
-/** A state, and the one that the program had when it joined, as JSON. */
+/** The program's state callbacks, and its initial state as JSON. */
 interface ProgramState<State> extends Pick<StateOptions<State>, "snapshot" | "restore"> {
   readonly first: StateJson;
 }
 
-/** What `mpcomm member` says: see docs/programs.md. */
+/** A line of output from `mpcomm member`; see docs/programs.md. */
 type Line = DeliverLine | RestoreLine | OtherLine;
 
 interface DeliverLine {
@@ -355,20 +390,25 @@ type OtherLine =
   | { readonly event: "pause" | "resume" | "snapshot-wanted" | "ready" | "cut-off" | "left" }
   | { readonly event: "warning" | "error"; readonly reason: string };
 
-/** What the program wants to send. */
+/** A pending `multicast` call. */
 interface Request {
   readonly line: string;
   readonly resolve: (seq: number) => void;
   readonly reject: (reason: Error) => void;
 }
 
-const MESSAGE_BYTES_MAX = 1_000_000;
+const MAX_MESSAGE_BYTES = 1_000_000;
 
-/** So much is read ahead of the program, in characters; more if it waits for what comes behind that. */
-const AHEAD = 2 ** 20;
+/**
+ * The read-ahead limit, in characters. It is exceeded if the program is waiting for later output.
+ */
+const READ_AHEAD_CHARS = 2 ** 20;
 
-/** The same until the program is ready: the member reports readiness once the catch-up has been read. */
-const AHEAD_UNREADY = 2 ** 16;
+/**
+ * A lower limit until the program is ready, because the member reports readiness once the catch-up
+ * has been read.
+ */
+const CATCH_UP_READ_AHEAD_CHARS = 2 ** 16;
 
 const HAS_LEFT = "This member has left the group";
 
@@ -376,61 +416,61 @@ class Member<State> implements Group {
   name = "";
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #state: ProgramState<State> | null;
-  /** What the program reads, from `#next` on; and what has come since it began with that. */
+  /** The batch that the program is reading, from `#next` on. Newer lines collect in `#later`. */
   #lines: Line[] = [];
   #next = 0;
   #later: Line[] = [];
   #laterLength = 0;
   #unfinishedLine = "";
-  /** Lets the program look again. */
+  /** Wakes the event iterator. */
   #wake = () => {};
-  /** What it wants to send, in its order. */
+  /** Pending multicasts, in call order. */
   readonly #requests = new Set<Request>();
   #sent = 0;
   #isPaused = false;
-  /** Whether it sends nothing more. */
+  /** Whether sending has stopped. */
   #isLeaving = false;
   #hasLeft = false;
   #isReady = false;
   #hasWarnedOfState = false;
-  /** Whether nothing more comes. */
-  #isOver = false;
+  /** Whether the member has exited. */
+  #hasExited = false;
   #failure: Error | null = null;
-  /** Whether the program knows of the failure. */
-  #isTold = false;
+  /** Whether the failure has been thrown to the program. */
+  #isFailureReported = false;
 
   constructor(child: ChildProcessWithoutNullStreams, state: ProgramState<State> | null) {
     this.#child = child;
     this.#state = state;
-    let complaint = "";
+    let stderr = "";
     let unfinished = "";
-    child.on("error", ({ message }) => complaint = `Can't start mpcomm: ${message}`);
+    child.on("error", ({ message }) => stderr = `Can't start mpcomm: ${message}`);
     child.on("close", (code, signal) => {
-      const reason = (complaint + unfinished).trim();
+      const reason = (stderr + unfinished).trim();
       this.#end(reason || `mpcomm member has ended: ${signal ?? `exit code ${code}`}`);
     });
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
       const lines = (unfinished + text).split("\n");
       unfinished = lines.pop()!;
       for (const line of lines) {
-        // Warnings are for those who run this program.
+        // Pass warnings on to this program's operator.
         if (line.includes(" warning: ")) process.stderr.write(`${line}\n`);
-        else complaint += `${line}\n`;
+        else stderr += `${line}\n`;
       }
     });
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#receive(text));
     child.stdin.on("drain", () => this.#send());
-    child.stdin.on("error", () => {}); // It has ended, which "close" tells.
-    if (state !== null) this.#warnOfState(state.first);
+    child.stdin.on("error", () => {}); // The member has exited; the "close" handler reports that.
+    if (state !== null) this.#warnAboutState(state.first);
   }
 
   get isReady(): boolean {
     return this.#isReady && !this.#isLeaving;
   }
 
-  /** Waits until it looks for its group. */
+  /** Waits until the member is listening. */
   async begin(): Promise<this> {
-    while (this.name === "" && !this.#isOver) await this.#news();
+    while (this.name === "" && !this.#hasExited) await this.#nextWakeUp();
     this.#throwFailure();
     return this;
   }
@@ -441,8 +481,8 @@ class Member<State> implements Group {
       throw new TypeError("A message is a string or a Uint8Array");
     }
     const length = isText ? Buffer.byteLength(message) : message.length;
-    if (length > MESSAGE_BYTES_MAX) {
-      throw new RangeError(`A message has at most ${MESSAGE_BYTES_MAX} bytes, not ${length}`);
+    if (length > MAX_MESSAGE_BYTES) {
+      throw new RangeError(`A message has at most ${MAX_MESSAGE_BYTES} bytes, not ${length}`);
     }
     const multicast = isText ? message : { base64: Buffer.from(message).toString("base64") };
     if (this.#isLeaving) throw this.#failure ?? new Error(HAS_LEFT);
@@ -453,13 +493,13 @@ class Member<State> implements Group {
   }
 
   async leave(): Promise<void> {
-    const wasTold = this.#isTold;
+    const wasReported = this.#isFailureReported;
     this.#isLeaving = true;
     this.#send();
     this.#child.stdin.end();
     this.#child.stdout.resume();
-    if (!this.#isOver) await new Promise((resolve) => this.#child.once("close", resolve));
-    if (!wasTold) this.#throwFailure();
+    if (!this.#hasExited) await new Promise((resolve) => this.#child.once("close", resolve));
+    if (!wasReported) this.#throwFailure();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -470,14 +510,15 @@ class Member<State> implements Group {
     for (;;) {
       while (this.#next < this.#lines.length) {
         const line = this.#lines[this.#next]!;
-        // If one of these two throws, the next loop tries it again: the program can't go on without.
+        // If restore or snapshot throws, the next loop retries it: the program can't continue
+        // without it.
         if (line.event === "restore") await this.#restore(line);
-        else if (line.event === "snapshot-wanted") await this.#giveSnapshot();
+        else if (line.event === "snapshot-wanted") await this.#sendSnapshot();
         else if (line.event === "ready") this.#isReady = true;
         else if (line.event === "cut-off") this.#isReady = false;
         this.#next++;
-        if (line.event === "deliver") yield deliveryOf(line);
-        else if (line.event !== "restore" && line.event !== "snapshot-wanted") yield eventOf(line);
+        if (line.event === "deliver") yield toDeliverEvent(line);
+        else if (line.event !== "restore" && line.event !== "snapshot-wanted") yield toEvent(line);
       }
       this.#lines = this.#later;
       this.#next = 0;
@@ -486,18 +527,18 @@ class Member<State> implements Group {
       this.#child.stdout.resume();
       if (this.#lines.length > 0) continue;
       this.#throwFailure();
-      if (this.#isOver) return;
-      await this.#news();
+      if (this.#hasExited) return;
+      await this.#nextWakeUp();
     }
   }
 
-  #news(): Promise<void> {
+  #nextWakeUp(): Promise<void> {
     return new Promise((resolve) => this.#wake = resolve);
   }
 
   #throwFailure(): void {
     if (this.#failure === null) return;
-    this.#isTold = true;
+    this.#isFailureReported = true;
     throw this.#failure;
   }
 
@@ -506,19 +547,20 @@ class Member<State> implements Group {
     lines[0] = this.#unfinishedLine + lines[0];
     this.#unfinishedLine = lines.pop()!;
     try {
-      for (const line of lines) this.#hear(JSON.parse(line));
+      for (const line of lines) this.#handleLine(JSON.parse(line));
     } catch {
       this.#end("The program that was started isn't mpcomm");
       this.#child.kill();
     }
     this.#laterLength += text.length;
     const isWaiting = this.#requests.size > 0 || this.#isLeaving;
-    const isAhead = this.#laterLength > (this.#isReady ? AHEAD : AHEAD_UNREADY);
+    const isAhead =
+      this.#laterLength > (this.#isReady ? READ_AHEAD_CHARS : CATCH_UP_READ_AHEAD_CHARS);
     if (isAhead && !isWaiting) this.#child.stdout.pause();
     this.#wake();
   }
 
-  #hear(line: Line): void {
+  #handleLine(line: Line): void {
     if (line.event === "listening") this.name = line.name;
     else if (line.event === "left") this.#isLeaving = this.#hasLeft = true;
     else if (line.event === "pause") this.#isPaused = true;
@@ -528,17 +570,17 @@ class Member<State> implements Group {
     } else this.#later.push(line);
   }
 
-  /** Sends what the program wants to send, as far as there is room. */
+  /** Writes pending multicasts until the member applies backpressure. */
   #send(): void {
     const { stdin, stdout } = this.#child;
     for (const request of this.#requests) {
       if (!this.#isLeaving && (this.#isPaused || stdin.writableNeedDrain)) {
-        stdout.resume(); // Room is announced there.
+        stdout.resume(); // Keep reading, or the `resume` event would never arrive.
         return;
       }
       this.#requests.delete(request);
       if (stdin.writableCorked === 0) {
-        stdin.cork(); // What is sent at once goes together.
+        stdin.cork(); // Batch the writes of one tick.
         process.nextTick(() => stdin.uncork());
       }
       stdin.write(`${request.line}\n`);
@@ -553,16 +595,16 @@ class Member<State> implements Group {
     await restore(snapshot === null ? JSON.parse(first.json) : snapshot as State, own);
   }
 
-  async #giveSnapshot(): Promise<void> {
+  async #sendSnapshot(): Promise<void> {
     if (this.#state === null) return;
-    const state = jsonOf(await this.#state.snapshot());
+    const state = encodeState(await this.#state.snapshot());
     if (state.loss !== null) throw lossError(state.loss);
-    this.#warnOfState(state);
+    this.#warnAboutState(state);
     this.#child.stdin.write(`{"snapshot":${state.json}}\n`);
   }
 
-  /** Warns once: the program's `restore` may well convert such values back. */
-  #warnOfState({ loss, change }: StateJson): void {
+  /** Warns only once, since the program's `restore` may well convert such values back. */
+  #warnAboutState({ loss, change }: StateJson): void {
     const flaw = loss ?? change;
     if (flaw === null || this.#hasWarnedOfState) return;
     this.#hasWarnedOfState = true;
@@ -575,13 +617,13 @@ class Member<State> implements Group {
   #end(reason: string): void {
     if (!this.#hasLeft) this.#failure ??= new Error(reason);
     for (const { reject } of this.#requests) reject(this.#failure ?? new Error(HAS_LEFT));
-    this.#isOver = true;
+    this.#hasExited = true;
     this.#isLeaving = true;
     this.#wake();
   }
 }
 
-function deliveryOf({ sender, seq, self = false, text, base64 }: DeliverLine): GroupEvent {
+function toDeliverEvent({ sender, seq, self = false, text, base64 }: DeliverLine): GroupEvent {
   const bytes = text === undefined
     ? Uint8Array.from(Buffer.from(base64!, "base64"))
     : new TextEncoder().encode(text);
@@ -595,7 +637,7 @@ function deliveryOf({ sender, seq, self = false, text, base64 }: DeliverLine): G
   };
 }
 
-/** All other lines have the fields of their event. */
-function eventOf({ event, ...fields }: OtherLine): GroupEvent {
+/** All other lines have the same fields as their event. */
+function toEvent({ event, ...fields }: OtherLine): GroupEvent {
   return { type: event === "error" ? "warning" : event, ...fields } as GroupEvent;
 }

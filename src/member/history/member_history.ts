@@ -1,20 +1,20 @@
 /**
- * What can be seen of a group of programs from outside: what each program was told, and what was done
- * to the processes, the manager and the network.
- *
- * @module
+ * The externally visible history of a group of programs: the events that each program received, and
+ * the faults injected into the processes, the manager and the network.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** Counts the processes of a run from 0. A restarted member is a new process. */
+/** Numbers the processes of a run from 0. A restarted member is a new process. */
 export type ProcessNumber = number;
 
-/** Counts the messages of a run from 1. */
+/** Numbers the messages of a run from 1. */
 export type MessageNumber = number;
 
-/** How a process ended. `left`: with exit code 0. `leave-failed`: it was asked to leave, and reported
- * that something may be lost. `failed`: it stopped with an error. */
+/**
+ * How a process exited. `left`: with exit code 0. `leave-failed`: it was asked to leave, and
+ * reported a possible loss. `failed`: with an error.
+ */
 export type Ending = "crashed" | "left" | "leave-failed" | "failed";
 
 /** A process has installed a view, and has the group's state. */
@@ -24,7 +24,7 @@ export interface ViewInstalled {
   readonly group: number;
   readonly number: number;
   readonly members: readonly ProcessNumber[];
-  /** The members that needed a state transfer when the view began. */
+  /** The members that needed a state transfer when the view was installed. */
   readonly joiners: readonly ProcessNumber[];
 }
 
@@ -32,7 +32,10 @@ export interface ViewInstalled {
 export interface Bootstrapped {
   readonly event: "bootstrap";
   readonly process: ProcessNumber;
-  /** When it read its members file, or when the manager made the last list that it got. */
+  /**
+   * When the process read its members file, or when the manager created the latest list that it
+   * received.
+   */
   readonly listedAt: Millis;
 }
 
@@ -45,7 +48,6 @@ export interface Removed {
   readonly isWrong: boolean;
 }
 
-/** A process has ended. */
 export interface Ended {
   readonly event: "ended";
   readonly process: ProcessNumber;
@@ -53,7 +55,7 @@ export interface Ended {
   readonly reason: string | null;
 }
 
-/** Something that happened, without its time. */
+/** An event without its timestamp. */
 export type UntimedEvent =
   | {
     readonly event: "started";
@@ -78,37 +80,42 @@ export type UntimedEvent =
   | Bootstrapped
   | Removed
   | Ended
-  /** `leaving`: it was asked to leave. `registered`: the manager has given it a lease. `minority`: it
-   * warned that it continues with half of its view or less, so that messages may be missing. */
+  /**
+   * `leaving`: the process was asked to leave. `registered`: the manager granted it a lease.
+   * `minority`: it warned that it continues with half of its view or less, so messages may be
+   * missing.
+   */
   | { readonly event: "leaving" | "registered" | "minority"; readonly process: ProcessNumber }
   /** The manager was restarted without its stored state. */
   | { readonly event: "manager-reset" }
-  /** The faults are over. */
+  /** Fault injection has stopped. */
   | { readonly event: "healed" }
-  /** In the healed network, these running processes can be reached at the addresses that others have. */
+  /** After healing, these running processes are reachable at the addresses that the others use. */
   | { readonly event: "inspected"; readonly reachable: readonly ProcessNumber[] }
   /** The healed group didn't recover by itself, so an operator steps in. */
   | { readonly event: "operator-needed"; readonly reachable: readonly ProcessNumber[] }
-  /** For people only: a fault, or something else that a process said. No checker reads it. */
+  /** An informational note, such as a fault or a process's output. Checkers ignore it. */
   | { readonly event: "note"; readonly process: ProcessNumber | null; readonly text: string };
 
-/** Something that happened, in virtual time. */
+/** An event with its virtual time. */
 export type MemberEvent = UntimedEvent & { readonly at: Millis };
 
-/** The events of a run, in the order in which they happened. */
+/** The events of a run, in chronological order. */
 export type MemberHistory = readonly MemberEvent[];
 
-/** Two sequences that can talk to each other may both live on for this long. */
+/**
+ * Two diverged sequences whose members can reach each other may both continue for at most this
+ * long.
+ */
 export const SPLIT_DETECTED_WITHIN_MS: Millis = 10_000;
 
-/** Names each process of a history, such as `b#4`. */
+/** Returns a label for each process, such as `b#4`. */
 export function processLabels(history: MemberHistory): string[] {
   return history.flatMap((event) =>
     event.event === "started" ? [`${event.name}#${event.process}`] : []
   );
 }
 
-/** A time of a run, for people. */
 export function formatTime(at: Millis): string {
   return `${(at / 1000).toFixed(3)} s`;
 }

@@ -1,48 +1,46 @@
-/**
- * What a program and its member say to each other, in whatever form.
- *
- * @module
- */
+/** The interface between a program and its member, independent of the encoding. */
 
 import type { Snapshot } from "../protocol/replica_log.ts";
 
-/** The longest request of a program, in bytes: a snapshot may be large. */
+/** The maximum size of a request. Snapshots can be large. */
 export const LONGEST_REQUEST_BYTES = 256 * 2 ** 20;
 
-/** What a program asks for. */
+/** Handles the requests of a program. */
 export interface Requests {
-  /** To multicast this. The content doesn't change afterwards. */
+  /** Multicasts a message. The caller must not modify `content` afterwards. */
   say(isText: boolean, content: Uint8Array): void;
-  /** Its state, as it was asked for. */
+  /** The program's reply to `snapshot-wanted`. */
   snapshot(snapshot: Snapshot): void;
   leave(): void;
-  /** It said something else.
+  /**
+   * Handles an invalid request.
    *
-   * @param meant What that would have been, if it shows: a message counts among the program's all the
-   *   same, and a snapshot is wanted again. */
-  refuse(reason: string, meant?: "message" | "snapshot"): void;
+   * @param intent The kind of request that was intended, if recognizable. A rejected message still
+   * uses up a sequence number, and a rejected snapshot is requested again.
+   */
+  refuse(reason: string, intent?: "message" | "snapshot"): void;
 }
 
-/** An event for a program, as JSON shows it. */
+/** An event for a program, in its JSON form. */
 export interface ChannelEvent {
   readonly event: string;
 }
 
-/** Turns bytes into requests, and events into bytes. */
+/** Decodes requests and encodes events. */
 export interface Channel {
-  /** Takes in what the program has written, which doesn't change afterwards. */
+  /** Decodes input from the program. The caller must not modify `bytes` afterwards. */
   receive(bytes: Uint8Array): void;
-  /** The program writes nothing more. */
+  /** Signals the end of the program's input. */
   end(): void;
-  /** `isSelf`: this program has sent it. */
+  /** @param isSelf Whether this program sent the message. */
   deliver(sender: string, seq: number, isText: boolean, content: Uint8Array, isSelf: boolean): void;
   restore(snapshot: Snapshot | null, own: number): void;
   tell(event: ChannelEvent): void;
-  /** How much there is to write. */
+  /** The size of the buffered output. */
   readonly waitingBytes: number;
-  /** Takes what is to be written. */
+  /** Removes and returns the buffered output. */
   take(): Uint8Array;
 }
 
-/** How a program can say what it wants. */
+/** The valid requests, for error messages. */
 export const REQUESTS = '{"multicast":"TEXT"}, {"snapshot":STATE} or {"leave":true}';

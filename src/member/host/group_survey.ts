@@ -1,8 +1,4 @@
-/**
- * Asks all processes of a group for their status, and sums up the answers.
- *
- * @module
- */
+/** Queries all processes of a group for their status, and summarizes the replies. */
 
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import type { MemberAnswer } from "../../multicast/host/member_client.ts";
@@ -16,41 +12,46 @@ export interface Target {
   readonly address: Address;
 }
 
-/** What a survey found at one address. */
+/** The result of querying one address. */
 export type Finding =
   | Answered
-  /** `unknown`: a process runs there, but gives no status. */
+  /** `unknown`: a process is running there, but reports no status. */
   | Target & { readonly kind: "unknown" | "unreachable"; readonly detail: string };
 
-/** A process that gave its status. */
+/** A process that reported its status. */
 export type Answered = Target & { readonly kind: "answered"; readonly status: StatusReply };
 
-/** The state of a whole group.
+/**
+ * The state of a whole group.
  *
- * - `running`: a view has members that answer, and none of them is cut off.
+ * - `running`: some view has responding members, and none of them is cut off.
  * - `split`: two groups of this name are running.
- * - `blocked`: processes answer, but none is in such a view.
- * - `unknown`: processes run, but none gives its status.
- * - `down`: nobody answers. */
+ * - `blocked`: processes respond, but none is in such a view.
+ * - `unknown`: processes are running, but none reports its status.
+ * - `down`: no process responds.
+ */
 export type Health = "running" | "split" | "blocked" | "unknown" | "down";
 
-/** How to survey a group. */
 export interface SurveyOptions {
   /** The group's name; undefined accepts any. */
   readonly title: string | undefined;
-  /** Whether the targets come from a file, which may spell a member's address differently from the
-   * member itself. Then one name is taken to be one process, unless two answer. */
+  /**
+   * Whether the targets come from a file, which may write a member's address differently than the
+   * member does. If so, each name counts as one process unless two respond.
+   */
   readonly isFromFile: boolean;
   /** Sends `status` to an address. */
   readonly ask: (address: Address) => Promise<MemberAnswer>;
 }
 
-/** The answers of a group's processes at one time. */
+/** A snapshot of the statuses of a group's processes. */
 export class GroupSurvey {
-  /** One for each process: the targets in their order, then the members found through views. */
+  /** One per process: the targets in order, then the members discovered through views. */
   readonly findings: readonly Finding[];
 
-  /** Asks the targets in parallel, then the members of their views that haven't answered yet. */
+  /**
+   * Queries the targets in parallel, then any members of their views that haven't responded yet.
+   */
   static async take(targets: readonly Target[], options: SurveyOptions): Promise<GroupSurvey> {
     const findings: Finding[] = [];
     const asked = new Set<string>();
@@ -65,7 +66,7 @@ export class GroupSurvey {
       for (const finding of await Promise.all(next.map((target) => probe(target, options)))) {
         add(findings, finding, options.isFromFile);
       }
-      next = new GroupSurvey(findings).#unheardMembers.filter(isNew);
+      next = new GroupSurvey(findings).#unqueriedMembers.filter(isNew);
     }
     return new GroupSurvey(findings);
   }
@@ -74,13 +75,12 @@ export class GroupSurvey {
     this.findings = findings;
   }
 
-  /** Asks the processes that answered once more. */
+  /** Repeats the survey for the processes that responded. */
   async again(options: SurveyOptions): Promise<GroupSurvey> {
     const probes = this.answered.map(({ name, address }) => probe({ name, address }, options));
     return new GroupSurvey(await Promise.all(probes));
   }
 
-  /** The processes that gave their status. */
   get answered(): Answered[] {
     return this.findings.filter((finding) => finding.kind === "answered");
   }
@@ -100,8 +100,11 @@ export class GroupSurvey {
     return this.findings.some(({ kind }) => kind === "unknown") ? "unknown" : "down";
   }
 
-  /** The processes that the group waits for, and can't reach. Members know better than joiners: a
-   * joiner waits for a removed member of its name until the view changes. */
+  /**
+   * The unreachable processes that the group is waiting for. Members' reports take precedence over
+   * joiners', because a joiner keeps waiting for a removed member of its own name until the view
+   * changes.
+   */
   get missing(): string[] {
     const members = this.answered.filter(({ status }) => status.view !== null);
     const names = (members.length > 0 ? members : this.answered)
@@ -109,7 +112,7 @@ export class GroupSurvey {
     return [...new Set(names)].sort();
   }
 
-  /** Those who ask to join, as they or the members say. */
+  /** The processes that are trying to join, as reported by themselves or by members. */
   get joiners(): string[] {
     const names = this.answered.flatMap(({ status }) =>
       status.state === "joining" ? [status.name] : status.view === null ? [] : status.joiners
@@ -117,7 +120,7 @@ export class GroupSurvey {
     return [...new Set(names)].sort();
   }
 
-  /** Why the process of this name must not be declared dead; null if it may be. */
+  /** Returns why the named process must not be declared dead, or null if it may be. */
   objectionToRemoving(name: string): string | null {
     const sameName = this.findings.filter((finding) => finding.name === name);
     for (const finding of sameName) {
@@ -126,9 +129,9 @@ export class GroupSurvey {
         return `A process answers at ${where}, the address of ${name}: ${finding.detail}`;
       }
       // A member may itself wait for an earlier process of its name.
-      const isMeant = finding.kind === "answered" && !this.#isSuccessor(finding) &&
+      const isTarget = finding.kind === "answered" && !this.#isSuccessor(finding) &&
         !finding.status.waitingFor.includes(name);
-      if (isMeant) {
+      if (isTarget) {
         return `${name} is running at ${where}: stop it instead`;
       }
     }
@@ -140,7 +143,7 @@ export class GroupSurvey {
     return witness === undefined ? null : `${name} is still reachable from ${witness.name}`;
   }
 
-  /** The processes whose view has a member of this name that didn't answer. */
+  /** Returns the processes whose view has a member of this name that didn't respond. */
   withSilentMember(name: string): Answered[] {
     const ids = new Set(this.answered.map(({ status }) => status.id));
     return this.answered.filter(({ status }) =>
@@ -148,7 +151,7 @@ export class GroupSurvey {
     );
   }
 
-  /** Whether this is a joiner that has the name of an earlier process, which is still missed. */
+  /** Returns whether the process is a joiner that reuses the name of a suspected process. */
   #isSuccessor({ name, status: { state, id, reason } }: Answered): boolean {
     const isInView = this.answered.some(({ status }) =>
       status.view?.members.some((member) => member.id === id)
@@ -161,17 +164,19 @@ export class GroupSurvey {
       );
   }
 
-  /** The members of views that nobody reports as cut off. A member watches only a few others, so it may
-   * not know that its view has lost its majority. */
+  /**
+   * The members of views that no process reports as cut off. Each member monitors only a few
+   * others, so it may not have noticed that its view has lost its majority.
+   */
   get #running(): Answered[] {
-    const isStuck = ({ group, number }: ReportedView) =>
+    const isBlocked = ({ group, number }: ReportedView) =>
       this.answered.some(({ status: { view, waitingFor } }) =>
         view?.group === group && view.number === number && waitingFor.length > 0
       );
-    return this.answered.filter(({ status: { view } }) => view !== null && !isStuck(view));
+    return this.answered.filter(({ status: { view } }) => view !== null && !isBlocked(view));
   }
 
-  get #unheardMembers(): Target[] {
+  get #unqueriedMembers(): Target[] {
     const ids = new Set(this.answered.map(({ status }) => status.id));
     return this.views.flatMap(({ members }) => members)
       .filter(({ id }) => !ids.has(id))
@@ -197,7 +202,7 @@ async function probe(target: Target, { ask, title }: SurveyOptions): Promise<Fin
   return { ...target, kind: "answered", status: answer };
 }
 
-/** Adds a finding, unless it is a known process at another of its addresses. */
+/** Adds a finding, unless it duplicates a known process under another address. */
 function add(findings: Finding[], finding: Finding, isFromFile: boolean): void {
   const sameName = findings.filter(({ name }) => name === finding.name);
   const unanswered = isFromFile ? sameName.find(({ kind }) => kind !== "answered") : undefined;
@@ -211,8 +216,10 @@ function add(findings: Finding[], finding: Finding, isFromFile: boolean): void {
   else findings.push(finding);
 }
 
-/** The latest view of each group that these processes are in. Views without a common member count as
- * two groups even under one group number, as after the removal of a live member. */
+/**
+ * Returns the latest view of each group that these processes are in. Views without a common member
+ * count as two groups even under one group number, as happens after a live member was removed.
+ */
 function latestViews(processes: readonly Answered[]): ReportedView[] {
   const views = processes.flatMap(({ status }) => status.view ?? [])
     .sort((a, b) => b.number - a.number);

@@ -1,8 +1,4 @@
-/**
- * A program's channel with one JSON object a line.
- *
- * @module
- */
+/** The JSON Lines encoding of a program's channel. */
 
 import { Buffer, isUtf8 } from "node:buffer";
 import { LineBuffer, printableAscii } from "../../core/host/line_buffer.ts";
@@ -20,30 +16,29 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 
 const encoder = new TextEncoder();
-/** What looks like a byte order mark belongs to the text. */
+/** A leading byte order mark is part of the text, so keep it. */
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** How nearly all lines begin, as most libraries write JSON. */
-const BEGINNINGS = ['{"multicast":"', '{"multicast": "'].map((text) => Buffer.from(text));
+/** The prefixes of a multicast request as most JSON libraries write it, for the fast path. */
+const MULTICAST_PREFIXES = ['{"multicast":"', '{"multicast": "'].map((text) => Buffer.from(text));
 const END = Buffer.from('"}');
 
-/** How a line with a state begins, and one with a message. */
+/** Match the start of a snapshot request and of a multicast request. */
 const SNAPSHOT = /^\{\s*"snapshot"\s*:/;
 const MULTICAST = /^\{\s*"multicast"\s*:/;
-const BEGINNING_BYTES = 100;
+const PREFIX_BYTES = 100;
 
-/** What JSON takes as it is. */
+/** The bytes that need no escaping in JSON. */
 const PLAIN = printableAscii('"', "\\");
 
-/** Reads and writes lines. */
 export class JsonChannel implements Channel {
   readonly #requests: Requests;
   readonly #lines = new LineBuffer();
-  /** The beginning of a line whose end hasn't come. */
-  #pieces: Uint8Array[] = [];
-  #pieceBytes = 0;
+  /** The chunks of the current, incomplete line. */
+  #chunks: Uint8Array[] = [];
+  #chunkBytes = 0;
   #line = 0;
-  /** What is before the number of a message, by its sender. */
+  /** The cached prefix of a `deliver` line, by sender. */
   readonly #deliver = new Map<string, string>();
 
   constructor(requests: Requests) {
@@ -62,29 +57,29 @@ export class JsonChannel implements Channel {
     let start = 0;
     for (;;) {
       const end = bytes.indexOf(LINE_FEED, start);
-      const piece = bytes.subarray(start, end === -1 ? bytes.length : end);
-      const isTooLong = this.#pieceBytes + piece.length > LONGEST_REQUEST_BYTES;
+      const chunk = bytes.subarray(start, end === -1 ? bytes.length : end);
+      const isTooLong = this.#chunkBytes + chunk.length > LONGEST_REQUEST_BYTES;
       if (end === -1) {
-        if (!isTooLong && piece.length > 0) this.#pieces.push(piece);
-        this.#pieceBytes += piece.length;
+        if (!isTooLong && chunk.length > 0) this.#chunks.push(chunk);
+        this.#chunkBytes += chunk.length;
         return;
       }
       this.#line++;
       if (isTooLong) {
-        const beginning = decoder.decode((this.#pieces[0] ?? piece).subarray(0, BEGINNING_BYTES));
-        this.#refuse(`a line has at most ${LONGEST_REQUEST_BYTES} bytes`, meantBy(beginning));
+        const prefix = decoder.decode((this.#chunks[0] ?? chunk).subarray(0, PREFIX_BYTES));
+        this.#refuse(`a line has at most ${LONGEST_REQUEST_BYTES} bytes`, guessIntent(prefix));
       } else {
-        this.#read(this.#pieces.length === 0 ? piece : Buffer.concat([...this.#pieces, piece]));
+        this.#read(this.#chunks.length === 0 ? chunk : Buffer.concat([...this.#chunks, chunk]));
       }
-      this.#pieces = [];
-      this.#pieceBytes = 0;
+      this.#chunks = [];
+      this.#chunkBytes = 0;
       start = end + 1;
     }
   }
 
-  /** Takes in a last line without an end. */
+  /** Handles a final line without a line feed. */
   end(): void {
-    if (this.#pieceBytes > 0) this.receive(Uint8Array.of(LINE_FEED));
+    if (this.#chunkBytes > 0) this.receive(Uint8Array.of(LINE_FEED));
   }
 
   deliver(
@@ -95,12 +90,12 @@ export class JsonChannel implements Channel {
     isSelf: boolean,
   ): void {
     const lines = this.#lines;
-    let beginning = this.#deliver.get(sender);
-    if (beginning === undefined) {
-      beginning = `{"event":"deliver","sender":${JSON.stringify(sender)},"seq":`;
-      this.#deliver.set(sender, beginning);
+    let prefix = this.#deliver.get(sender);
+    if (prefix === undefined) {
+      prefix = `{"event":"deliver","sender":${JSON.stringify(sender)},"seq":`;
+      this.#deliver.set(sender, prefix);
     }
-    lines.text(beginning);
+    lines.text(prefix);
     lines.number(seq);
     if (isSelf) lines.text(',"self":true');
     if (!isText) {
@@ -124,11 +119,11 @@ export class JsonChannel implements Channel {
     this.#lines.text(`${JSON.stringify(event)}\n`);
   }
 
-  #refuse(reason: string, ...meant: [("message" | "snapshot")?]): void {
-    this.#requests.refuse(`line ${this.#line}: ${reason}`, ...meant);
+  #refuse(reason: string, ...intent: [("message" | "snapshot")?]): void {
+    this.#requests.refuse(`line ${this.#line}: ${reason}`, ...intent);
   }
 
-  #sayBytes(base64: string): void {
+  #multicastBase64(base64: string): void {
     let content: Uint8Array;
     try {
       content = Uint8Array.fromBase64(base64);
@@ -141,15 +136,15 @@ export class JsonChannel implements Channel {
   #read(line: Uint8Array): void {
     if (!isUtf8(line)) {
       return this.#refuse(
-        'this isn\'t UTF-8; bytes go as {"multicast":{"base64":TEXT}}',
-        meantBy(decoder.decode(line)),
+        'this isn\'t UTF-8; send bytes as {"multicast":{"base64":TEXT}}',
+        guessIntent(decoder.decode(line)),
       );
     }
-    const content = contentOf(line);
+    const content = parsePlainMulticast(line);
     if (content !== null) return this.#requests.say(true, content);
-    const text = decoder.decode(line).trim(); // A byte order mark counts as space, too.
+    const text = decoder.decode(line).trim(); // `trim` also removes a byte order mark.
     if (text === "") return;
-    const state = stateOf(text);
+    const state = extractSnapshot(text);
     if (state !== null) {
       return this.#requests.snapshot({ isJson: true, content: encoder.encode(state) });
     }
@@ -157,24 +152,24 @@ export class JsonChannel implements Channel {
     try {
       value = JSON.parse(text);
     } catch (error) {
-      const meant = meantBy(text);
-      const reason = meant === "snapshot" ? `: ${(error as Error).message}` : "";
+      const intent = guessIntent(text);
+      const reason = intent === "snapshot" ? `: ${(error as Error).message}` : "";
       return this.#refuse(
         `this isn't a JSON object${reason}, but one of these is expected: ${REQUESTS}`,
-        meant,
+        intent,
       );
     }
     const { multicast, snapshot, leave } = Object(value);
     if ([multicast, snapshot, leave].filter((each) => each !== undefined).length > 1) {
-      const meant = multicast === undefined ? "snapshot" : "message";
-      this.#refuse("only one request goes into a line", meant);
+      const intent = multicast === undefined ? "snapshot" : "message";
+      this.#refuse("a line may have only one request", intent);
     } else if (typeof multicast === "string") {
       this.#requests.say(true, encoder.encode(multicast));
     } else if (typeof Object(multicast).base64 === "string") {
-      this.#sayBytes(multicast.base64);
+      this.#multicastBase64(multicast.base64);
     } else if (multicast !== undefined) {
       this.#refuse(
-        'multicast takes a text, or {"base64":TEXT}; put other values into one, as JSON',
+        'multicast takes a string or {"base64":TEXT}; encode other values as JSON in a string',
         "message",
       );
     } else if (snapshot !== undefined) {
@@ -186,11 +181,14 @@ export class JsonChannel implements Channel {
   }
 }
 
-/** The text that a line multicasts, if it is written as it is; null for any other line. */
-function contentOf(line: Uint8Array): Uint8Array | null {
-  for (const beginning of BEGINNINGS) {
-    const start = beginning.length;
-    if (line.length < start + END.length || !startsWith(line, beginning)) continue;
+/**
+ * The fast path: returns the text of a multicast request that has no escapes, or null for any other
+ * line.
+ */
+function parsePlainMulticast(line: Uint8Array): Uint8Array | null {
+  for (const prefix of MULTICAST_PREFIXES) {
+    const start = prefix.length;
+    if (line.length < start + END.length || !startsWith(line, prefix)) continue;
     const end = line.length - END.length;
     const isPlain = line.indexOf(QUOTE, start) === end && line[end + 1] === END[1] &&
       line.indexOf(BACKSLASH, start) === -1;
@@ -199,12 +197,14 @@ function contentOf(line: Uint8Array): Uint8Array | null {
   return null;
 }
 
-/** The state in a line, as the program has written it: other languages have longer integers, and keep keys
- * in order. Null if there is anything else in the line. */
-function stateOf(line: string): string | null {
-  const [beginning] = SNAPSHOT.exec(line) ?? [];
-  if (beginning === undefined || !line.endsWith("}")) return null;
-  const state = line.slice(beginning.length, -1).trim();
+/**
+ * Returns the state in a snapshot request verbatim, since other languages have larger integers and
+ * preserve key order. Returns null if the line contains anything else.
+ */
+function extractSnapshot(line: string): string | null {
+  const [prefix] = SNAPSHOT.exec(line) ?? [];
+  if (prefix === undefined || !line.endsWith("}")) return null;
+  const state = line.slice(prefix.length, -1).trim();
   try {
     JSON.parse(state);
     return state;
@@ -213,13 +213,13 @@ function stateOf(line: string): string | null {
   }
 }
 
-/** What a line that can't be understood was meant to be. */
-function meantBy(line: string): "message" | "snapshot" | undefined {
+/** Guesses which kind of request a malformed line was meant to be. */
+function guessIntent(line: string): "message" | "snapshot" | undefined {
   if (MULTICAST.test(line)) return "message";
   return SNAPSHOT.test(line) ? "snapshot" : undefined;
 }
 
-function startsWith(line: Uint8Array, beginning: Uint8Array): boolean {
-  for (let i = beginning.length - 1; i >= 0; i--) if (line[i] !== beginning[i]) return false;
+function startsWith(line: Uint8Array, prefix: Uint8Array): boolean {
+  for (let i = prefix.length - 1; i >= 0; i--) if (line[i] !== prefix[i]) return false;
   return true;
 }

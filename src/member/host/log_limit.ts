@@ -1,32 +1,31 @@
 /**
  * Bounds the log of a member whose program doesn't answer `snapshot-wanted`.
  *
- * The log can't be cut without a snapshot, because a joiner would get an incomplete state. So a member whose
- * log is full pauses the group, and then leaves with an error. If several are full, only the youngest leaves
- * at a time, and the member with the only copy of the state stays.
- *
- * @module
+ * The log can't be truncated without a snapshot, because a joiner would get an incomplete state. So
+ * a member whose log is full pauses the group, and then leaves with an error. If several logs are
+ * full, the members leave one at a time, youngest first, and the member with the only copy of the
+ * state stays.
  */
 
 import type { ProgramGroup } from "../protocol/program_group.ts";
 import { PersistentFault } from "./persistent_fault.ts";
 import type { Phase } from "./program_readiness.ts";
 
-/** How long a member with a full log pauses the group before it leaves, in milliseconds. Its program may
- * still answer, and the member learns whether others are full too. */
+/**
+ * How long a member with a full log pauses the group before it leaves. Meanwhile its program may
+ * still answer, and the member learns whether other logs are full too.
+ */
 const GRACE_MS = 3000;
 
-const REMEDY = 'answer snapshot-wanted with {"snapshot":STATE}, or start all members with ' +
+const HINT = 'answer snapshot-wanted with {"snapshot":STATE}, or start all members with ' +
   "--from-now-on if they have no state";
 
-/** What a member does about its log. */
 export interface LogActions {
   warn(reason: string): void;
-  /** Leave the group with an error. */
+  /** Leaves the group with an error. */
   stop(reason: string): void;
 }
 
-/** Watches one member's log. */
 export class LogLimit {
   readonly #actions: LogActions;
   readonly #full: PersistentFault;
@@ -37,37 +36,38 @@ export class LogLimit {
     this.#full = new PersistentFault((reason) => actions.stop(reason), GRACE_MS);
   }
 
-  /** Call it at the end of each turn. */
+  /** Must be called at the end of each turn. */
   check(group: ProgramGroup, phase: Phase): void {
     if (!group.isSnapshotOverdue) this.#hasWarned = false;
     // A program that is loading hasn't seen the request yet.
     else if (!this.#hasWarned && phase === "ready") {
       this.#hasWarned = true;
       this.#actions.warn(
-        `the program hasn't given a snapshot, so this member keeps ${mib(group.logBytes)} of ` +
-          `messages and will stop at ${mib(group.logBytesMax)}: ${REMEDY}`,
+        `the program hasn't given a snapshot, so this member keeps ${
+          formatMib(group.logBytes)
+        } of ` +
+          `messages and will stop at ${formatMib(group.logBytesMax)}: ${HINT}`,
       );
     }
     if (!group.isLogFull) return this.#full.note("");
     const reason =
       "the program hasn't given a snapshot, and this member has reached its limit of " +
-      `${mib(group.logBytesMax)} of messages: ${REMEDY}`;
+      `${formatMib(group.logBytesMax)} of messages: ${HINT}`;
     if (phase === "leaving") {
       if (group.queued > 0) this.#actions.stop(reason);
     } else this.#full.note(phase !== "cut-off" && mayLeave(group) ? reason : "");
   }
 
-  /** Stops watching. */
   close(): void {
     this.#full.note("");
   }
 }
 
-/** Whether another member has the state and stays. */
+/** Returns whether it is this member's turn to leave, and another member has the state. */
 function mayLeave({ hasOtherCopy, behind, self }: ProgramGroup): boolean {
   return hasOtherCopy && behind.at(-1) === self.name;
 }
 
-function mib(bytes: number): string {
+function formatMib(bytes: number): string {
   return `${Math.round(bytes / 2 ** 20)} MiB`;
 }

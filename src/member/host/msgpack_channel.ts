@@ -1,8 +1,6 @@
 /**
- * A program's channel with length-prefixed msgpack: for binary messages, and for programs that send so
- * much that JSON would cost too much.
- *
- * @module
+ * The length-prefixed msgpack encoding of a program's channel, for binary messages and for rates at
+ * which JSON is too expensive.
  */
 
 import { Buffer } from "node:buffer";
@@ -17,19 +15,19 @@ import {
   type Requests,
 } from "./channel.ts";
 
-/** How deeply a state may be nested: about as deeply as other languages read JSON. */
+/**
+ * The maximum nesting depth of a state, similar to the limits of JSON parsers in other languages.
+ */
 const MAX_DEPTH = 1000;
 
-/** What stands for bytes that are no text. */
-const REPLACED = "\ufffd";
+const REPLACEMENT_CHARACTER = "\ufffd";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Reads and writes frames. */
 export class MsgpackChannel implements Channel {
   readonly #requests: Requests;
-  /** Null once nobody can tell where the next request begins. */
+  /** Null after a framing error, when the start of the next request is unknown. */
   #reader: FrameReader | null = new FrameReader(LONGEST_REQUEST_BYTES);
   #frames: Uint8Array[] = [];
   #waitingBytes = 0;
@@ -55,7 +53,7 @@ export class MsgpackChannel implements Channel {
   }
 
   end(): void {
-    if (this.#reader?.pendingBytes) this.#requests.refuse("the last request was cut off");
+    if (this.#reader?.pendingBytes) this.#requests.refuse("the last request was truncated");
   }
 
   deliver(
@@ -99,10 +97,10 @@ export class MsgpackChannel implements Channel {
     }
   }
 
-  #giveSnapshot(snapshot: unknown): void {
+  #handleSnapshot(snapshot: unknown): void {
     let json: string;
     try {
-      json = JSON.stringify(snapshot, asInJson);
+      json = JSON.stringify(snapshot, rejectNonJson);
     } catch (error) {
       return this.#requests.refuse((error as Error).message, "snapshot");
     }
@@ -117,31 +115,32 @@ export class MsgpackChannel implements Channel {
       return this.#requests.refuse((error as Error).message);
     }
     const { multicast, snapshot, leave } = Object(value);
-    if (typeof multicast === "string") this.#sayText(multicast, frame);
+    if (typeof multicast === "string") this.#multicastText(multicast, frame);
     else if (multicast instanceof Uint8Array) this.#requests.say(false, multicast);
     else if (snapshot instanceof Uint8Array) {
       this.#requests.snapshot({ isJson: false, content: snapshot });
-    } else if (snapshot !== undefined) this.#giveSnapshot(snapshot);
+    } else if (snapshot !== undefined) this.#handleSnapshot(snapshot);
     else if (leave === true) this.#requests.leave();
     else {
-      const meant = multicast === undefined ? undefined : "message";
-      this.#requests.refuse(`one of these is expected: ${REQUESTS}; TEXT may be a binary`, meant);
+      const intent = multicast === undefined ? undefined : "message";
+      this.#requests.refuse(`one of these is expected: ${REQUESTS}; TEXT may be a binary`, intent);
     }
   }
 
-  #sayText(text: string, frame: Uint8Array): void {
+  #multicastText(text: string, frame: Uint8Array): void {
     const content = encoder.encode(text);
-    // The library reads other bytes as something else than they are.
-    const isText = !text.includes(REPLACED) || Buffer.from(frame).includes(Buffer.from(content));
+    // The msgpack library silently replaces invalid UTF-8, so compare with the raw frame.
+    const isText = !text.includes(REPLACEMENT_CHARACTER) ||
+      Buffer.from(frame).includes(Buffer.from(content));
     if (isText) this.#requests.say(true, content);
-    else this.#requests.refuse("this text isn't UTF-8; bytes go as a binary", "message");
+    else this.#requests.refuse("this text isn't UTF-8; send bytes as a binary", "message");
   }
 }
 
-/** Throws at what `JSON.stringify` would silently make something else of. */
-function asInJson(_key: string, value: unknown): unknown {
+/** A replacer that throws on values that `JSON.stringify` would silently alter. */
+function rejectNonJson(_key: string, value: unknown): unknown {
   if (value instanceof Uint8Array || (typeof value === "number" && !Number.isFinite(value))) {
-    throw new TypeError("a snapshot is a single binary, or any value that JSON has, too");
+    throw new TypeError("a snapshot must be a single binary, or a value that JSON can represent");
   }
   return value;
 }

@@ -1,13 +1,7 @@
-/**
- * Faults that matter only if they persist.
- *
- * @module
- */
+/** Delays a report until its cause has persisted for a while. */
 
-/** The default delay, in milliseconds. */
 const REPORT_AFTER_MS = 5000;
 
-/** Reports one kind of fault once it has persisted for a while. */
 export class PersistentFault {
   readonly #report: (reason: string) => void;
   readonly #afterMs: number;
@@ -20,7 +14,7 @@ export class PersistentFault {
     this.#afterMs = afterMs;
   }
 
-  /** This is wrong now; nothing is if the reason is empty. */
+  /** Sets the current fault; an empty reason clears it. */
   note(reason: string): void {
     if (reason === this.#reason) return;
     this.#reason = reason;

@@ -1,7 +1,5 @@
 /**
- * A program's member of a group: does what the program asks for, and tells it what happens.
- *
- * @module
+ * Connects a program to a group: executes the program's requests, and sends it the group's events.
  */
 
 import type { Readable, Writable } from "node:stream";
@@ -26,43 +24,48 @@ import { MsgpackChannel } from "./msgpack_channel.ts";
 import { ProgramOutput } from "./program_output.ts";
 import { type Phase, ProgramReadiness, type Start } from "./program_readiness.ts";
 
-/** The longest message, in bytes. */
-const LONGEST_MESSAGE_BYTES = 1_000_000;
+const MAX_MESSAGE_BYTES = 1_000_000;
 
-/** The program is told to pause once this much waits to be multicast, and to resume below the lower value.
- * Whoever goes on all the same isn't read any more beyond the highest. */
+/**
+ * Flow control on the send queue. The program gets `pause` above the first mark and `resume` below
+ * the second. Above the third, the member stops reading the program's input.
+ */
 const PAUSE_BYTES = 2 ** 20;
 const RESUME_BYTES = 2 ** 18;
-const UNREAD_BYTES = 64 * 2 ** 20;
+const STOP_READING_BYTES = 64 * 2 ** 20;
 
-/** With so much, it is given up: it gets here only if its snapshot is missing. */
-const UNRULY_BYTES = 2 ** 30;
+/**
+ * The member fails at this queue size. It is only reached while input is still being read for a
+ * missing snapshot.
+ */
+const MAX_QUEUED_BYTES = 2 ** 30;
 
-/** A program is told for whom it waits after this time, in milliseconds. */
-const WAITING_MS = 1000;
+/** The delay before the program gets a `waiting` event. */
+const WAITING_EVENT_DELAY_MS = 1000;
 
-/** A program whose snapshot can't be understood is asked for another one after this time, in milliseconds. */
-const ASKED_AGAIN_AFTER_MS = 5000;
+/** The delay before requesting another snapshot after a malformed one. */
+const SNAPSHOT_RETRY_MS = 5000;
 
-/** How long a leaving member with unsent messages still waits for its manager, in milliseconds. */
+/** How long a leaving member with unsent messages waits for its manager. */
 const MANAGER_WAIT_MS = 5000;
 
-/** How a program and its member speak. */
 export type ChannelFormat = "json" | "msgpack";
 
-/** When a member may start a group with an empty state; `first`: unless the group has run before. */
+/**
+ * When a member may start a group with an empty state. `first` means unless the group has run
+ * before.
+ */
 export type BootstrapPolicy = "always" | "first" | "never";
 
 type HostOptions = StandingHostOptions<ProgramGroup>;
 
-/** How a program takes part. */
 export interface ProgramMemberOptions
   extends Pick<HostOptions, "name" | "group" | "title" | "listen" | "link" | "replace"> {
   readonly door: HostOptions["door"];
   readonly order: Exclude<Order, "none">;
-  /** How long a member may be silent before the others go on without it, in milliseconds. */
+  /** How long a member may be silent before the others remove it. */
   readonly patienceMs: number;
-  /** Whether newcomers get what was multicast before they came. */
+  /** Whether joiners get the messages that were multicast before they joined. */
   readonly keepsLog: boolean;
   /** @default {"always"} */
   readonly bootstrap?: BootstrapPolicy;
@@ -77,33 +80,32 @@ export interface ProgramMemberOptions
    * @default {256 MiB} */
   readonly catchUpSlackBytes?: number;
   readonly format: ChannelFormat;
-  /** What the program writes. */
+  /** The stream of requests from the program. */
   readonly input: Readable;
-  /** What it reads. */
+  /** The stream of events to the program. */
   readonly output: Writable;
   /** Makes {@linkcode ProgramMember.open} return without waiting for the manager's answer. */
   readonly stop?: AbortSignal;
-  /** Called once it can receive. */
+  /** Called once the socket is bound. */
   readonly onListening?: (address: Address) => void;
-  /** Called once it knows whom to ask for admission; it has figures from then on. */
+  /** Called once the member has its list of contacts. Its stats are available from then on. */
   readonly onBegin?: (member: ProgramMember) => void;
-  /** Called with these events, at once. */
+  /** Called synchronously with each event other than deliveries and restores. */
   readonly onNews?: (news: MemberNews) => void;
-  /** Called if it starts the group with an empty state. */
+  /** Called if the member starts the group with an empty state. */
   readonly onBootstrap?: (start: Start) => void;
   /** Called with each phase after `joining`. */
   readonly onPhase?: (phase: Phase) => void;
 }
 
-/** How a group is, and a program's part in it, in numbers. */
 export type ProgramFigures = StandingHost<ProgramGroup>["figures"] & {
-  /** What the program has to read. */
+  /** The bytes that the program hasn't read yet. */
   readonly unreadBytes: number;
-  /** The messages that are kept for joiners since the latest snapshot. */
+  /** The size of the messages kept for joiners since the latest snapshot. */
   readonly logBytes: number;
 };
 
-/** What a program is told besides messages and states. */
+/** The events that a program receives, other than deliveries and restores. */
 export type MemberNews =
   | { readonly event: "listening"; readonly name: string; readonly address: string }
   | {
@@ -126,7 +128,6 @@ export type MemberNews =
   | { readonly event: "error"; readonly reason: string; readonly fatal?: true }
   | { readonly event: "snapshot-wanted" | "pause" | "resume" | "left" };
 
-/** A program's member. */
 export class ProgramMember implements Program, Requests {
   readonly #options: ProgramMemberOptions;
   readonly #channel: Channel;
@@ -138,17 +139,22 @@ export class ProgramMember implements Program, Requests {
   readonly #early = new EarlyMessages();
   #opening: Promise<void> = Promise.resolve();
   readonly #stopOpening = new AbortController();
-  /** Resolves at the first problem that the host reports, such as a manager that is down. */
+  /** Resolves at the host's first warning, such as an unreachable manager. */
   readonly #warned = Promise.withResolvers<void>();
-  /** `listening` is the first event, but may have to wait for the manager. These wait for it. */
+  /**
+   * Events held back until `listening`, which must come first but may have to wait for the manager.
+   */
   #withheld: MemberNews[] | null = [];
   #closed: Promise<void> | undefined;
   #members: readonly string[] = [];
   #isPaused = false;
-  /** Whether the group has been told to wait for this member; null if it has to be told either way. */
+  /**
+   * Whether the group has been asked to wait for this member; null forces the next update to be
+   * sent.
+   */
   #isBlocking: boolean | null = false;
-  /** Whether the program has been told its last event. */
-  #isOver = false;
+  /** Whether the program has been sent its last event. */
+  #isFinished = false;
   #waitingTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #slowReading = new PersistentFault((reason) => this.#warn(reason));
   readonly #heldMessages = new PersistentFault((reason) => this.#warn(reason));
@@ -158,14 +164,14 @@ export class ProgramMember implements Program, Requests {
   });
   #snapshotTimer: ReturnType<typeof setTimeout> | undefined;
 
-  /** Why it can't go on, or couldn't leave in good order. The program has been told. */
+  /** Why the member failed or couldn't leave gracefully. The program has already been notified. */
   failure: Error | null = null;
 
   /**
-   * Opens the sockets, and asks to be let into the group. If the manager can't be reached, this returns,
-   * and the member keeps trying.
+   * Opens the sockets and requests admission to the group. If the manager is unreachable, this
+   * returns and the member keeps trying.
    *
-   * @throws {Error} in one line that names the address, if that fails.
+   * @throws {Error} with a one-line message that names the address, if a socket can't be opened.
    */
   static async open(options: ProgramMemberOptions): Promise<ProgramMember> {
     const member = new ProgramMember(options);
@@ -177,33 +183,35 @@ export class ProgramMember implements Program, Requests {
     this.#options = options;
     this.#channel = options.format === "json" ? new JsonChannel(this) : new MsgpackChannel(this);
     this.#output = new ProgramOutput(options.output, this.#channel, {
-      progress: () => this.#followReading(),
+      progress: () => this.#updateBackpressure(),
       giveUp: (reason) => this.#stop(reason),
     }, options.catchUpSlackBytes);
     this.#readiness = new ProgramReadiness(this.#output, {
-      announce: (start) => this.#tell({ event: "ready", start }),
+      announce: (start) => this.#emit({ event: "ready", start }),
       changed: (phase) => options.onPhase?.(phase),
     });
   }
 
-  /** Resolves when the program wants to leave or has ended, or the member has failed. */
+  /** Resolves when the program asks to leave or exits, or when the member fails. */
   get ended(): Promise<void> {
     return this.#ended.promise;
   }
 
-  /** How the group and this member's part in it are, in numbers; see `onBegin`. */
+  /** Available after `onStart`. */
   get figures(): ProgramFigures {
-    const { figures, group } = this.#host!;
-    return { ...figures, unreadBytes: this.#output.unreadBytes, logBytes: group.logBytes };
+    const { figures: stats, group } = this.#host!;
+    return { ...stats, unreadBytes: this.#output.unreadBytes, logBytes: group.logBytes };
   }
 
-  /** Malformed datagrams received. */
+  /** The number of malformed datagrams received. */
   get malformed(): number {
     return this.#host?.malformed ?? 0;
   }
 
-  /** Leaves the group once everything that the program has said is delivered, and closes. Sets
-   * {@linkcode failure} if something was lost. */
+  /**
+   * Leaves the group once all of the program's messages are delivered, and closes. Sets {@linkcode
+   * failure} if anything was lost.
+   */
   close(): Promise<void> {
     return this.#closed ??= this.#close();
   }
@@ -215,10 +223,10 @@ export class ProgramMember implements Program, Requests {
       return this.refuse("a member that is leaving can't send anything");
     }
     const sender = this.#sender;
-    if (content.length <= LONGEST_MESSAGE_BYTES) return sender.say(isText, content);
+    if (content.length <= MAX_MESSAGE_BYTES) return sender.say(isText, content);
     this.refuse(
       `message ${sender.said + 1} has ${content.length} bytes, and no message may have more than ` +
-        LONGEST_MESSAGE_BYTES,
+        MAX_MESSAGE_BYTES,
       "message",
     );
   }
@@ -237,30 +245,30 @@ export class ProgramMember implements Program, Requests {
     this.#ended.resolve();
   }
 
-  refuse(reason: string, meant?: "message" | "snapshot"): void {
-    this.#tell({ event: "error", reason });
-    if (meant === "message") this.#sender.skip();
-    if (meant !== "snapshot" || !this.#host?.group.missSnapshot()) return;
+  refuse(reason: string, intent?: "message" | "snapshot"): void {
+    this.#emit({ event: "error", reason });
+    if (intent === "message") this.#sender.skip();
+    if (intent !== "snapshot" || !this.#host?.group.missSnapshot()) return;
     clearTimeout(this.#snapshotTimer);
     this.#snapshotTimer = setTimeout(() => {
       this.#host?.act((group) => group.wantSnapshot());
-    }, ASKED_AGAIN_AFTER_MS);
+    }, SNAPSHOT_RETRY_MS);
   }
 
   // --- Program
 
   deliver(...message: Parameters<Program["deliver"]>): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     this.#channel.deliver(...message);
     this.#output.collect();
   }
 
   restore(snapshot: Snapshot | null, own: number): void {
-    if (!this.#isOver) this.#channel.restore(snapshot, own);
+    if (!this.#isFinished) this.#channel.restore(snapshot, own);
   }
 
   wantSnapshot(): void {
-    this.#tell({ event: "snapshot-wanted" });
+    this.#emit({ event: "snapshot-wanted" });
   }
 
   news(news: StandingNews): void {
@@ -271,7 +279,7 @@ export class ProgramMember implements Program, Requests {
         const { number, members, joined, departed } = news;
         this.#members = members;
         clearTimeout(this.#waitingTimer);
-        this.#tell({ event: "view", number, members, joined, departed });
+        this.#emit({ event: "view", number, members, joined, departed });
         // A member with a full log stays until a message shows that this one has received the state.
         const { logBytes, logBytesMax } = this.#host!.group;
         if (logBytes >= logBytesMax) this.#isBlocking = null;
@@ -279,12 +287,12 @@ export class ProgramMember implements Program, Requests {
         return this.#readiness.update();
       }
       case "waiting":
-        return this.#awaitOthers(news);
+        return this.#scheduleWaitingEvent(news);
       case "blocked": {
         const { names, reason = "unreachable" } = news;
         if (names.length > 0) {
           this.#readiness.cutOff(false);
-          this.#tell({ event: "cut-off", from: names, reason });
+          this.#emit({ event: "cut-off", from: names, reason });
         } else if (this.#readiness.phase === "cut-off" && this.#host!.group.view !== null) {
           this.#readiness.enter();
         }
@@ -293,31 +301,31 @@ export class ProgramMember implements Program, Requests {
       case "outside": {
         this.#readiness.cutOff(true);
         const from = this.#members.filter((name) => name !== this.#options.name);
-        // Without any, it was never inside.
-        if (from.length > 0) this.#tell({ event: "cut-off", from, reason: "admission" });
+        // If there were no other members, this one was never in the group.
+        if (from.length > 0) this.#emit({ event: "cut-off", from, reason: "admission" });
         return;
       }
       case "failed":
         return this.#abort(news.reason);
       case "warning":
         if (news.isTaken) return this.#abort(news.reason);
-        return this.#tell({ event: "warning", reason: news.reason });
-      case "silent": // A view or a cut follows.
+        return this.#emit({ event: "warning", reason: news.reason });
+      case "silent": // A view or a cut-off event follows.
       case "heard":
-      case "unanswered": // Members of a careful group wait instead.
+      case "unanswered": // Members of a split-safe group wait instead.
     }
   }
 
-  // ---
+  // --- Private
 
-  /** Takes the program's messages. */
+  /** The queue for the program's messages. */
   get #sender(): MessageQueue {
     return this.#host?.group ?? this.#early;
   }
 
   async #open(): Promise<void> {
     const { input, output, stop } = this.#options;
-    output.on("error", () => this.#ended.resolve()); // Nobody reads it any more.
+    output.on("error", () => this.#ended.resolve()); // The program has stopped reading.
     const opened = this.#openHost();
     const stopped = Promise.withResolvers<void>();
     stop?.addEventListener("abort", () => stopped.resolve(), { once: true });
@@ -333,7 +341,7 @@ export class ProgramMember implements Program, Requests {
       this.leave();
     };
     input.on("end", end);
-    if (input.readableEnded) end(); // The program ended before this.
+    if (input.readableEnded) end(); // The program exited before the member was open.
     input.on("error", () => this.#ended.resolve());
   }
 
@@ -346,9 +354,9 @@ export class ProgramMember implements Program, Requests {
       isCareful: true,
       positionOf: (group) => group.position,
       signal: this.#stopOpening.signal,
-      makeGroup: (place, network, now) =>
+      makeGroup: (context, network, now) =>
         new ProgramGroup(
-          { ...place, order, patienceMs, keepsLog, logBytes, codec: stateCodec },
+          { ...context, order, patienceMs, keepsLog, logBytes, codec: stateCodec },
           this,
           network,
           now,
@@ -363,31 +371,31 @@ export class ProgramMember implements Program, Requests {
         host.act((group) => this.#early.moveTo(group));
         this.#options.onBegin?.(this);
       },
-      onFellowBootstrap: () => this.#witnessBootstrap(),
+      onFellowBootstrap: () => this.#observeBootstrap(),
       onTrouble: (reason) => {
         this.#warn(reason);
         this.#warned.resolve();
       },
       onTurn: (group) => {
-        this.#pace(group.lacksSnapshot);
+        this.#applyFlowControl(group.lacksSnapshot);
         this.#watchPrograms(group);
         this.#output.flush();
-        this.#followReading();
+        this.#updateBackpressure();
       },
     });
   }
 
-  /** Lets the channel take in something from the program. */
+  /** Runs `read`, which passes input from the program to the channel. */
   #receive(read: () => void): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     if (this.#host !== null) return this.#host.act(read);
     read();
-    this.#pace(false);
+    this.#applyFlowControl(false);
     this.#output.flush();
   }
 
   async #close(): Promise<void> {
-    this.#readiness.leave(); // But a snapshot may still be wanted.
+    this.#readiness.leave(); // The group may still request a snapshot.
     if (this.#host === null && this.#early.queued > 0) {
       await waitAtMost(MANAGER_WAIT_MS, this.#opening);
     }
@@ -395,10 +403,10 @@ export class ProgramMember implements Program, Requests {
     await this.#opening;
     const isAborted = this.failure !== null && (this.#host?.group.left ?? true);
     await this.#host?.leave();
-    const loss = isAborted ? null : this.#lossByLeaving();
+    const loss = isAborted ? null : this.#describeLoss();
     if (loss !== null) this.#fail(new Error(loss));
-    this.#tell({ event: "left" });
-    this.#isOver = true;
+    this.#emit({ event: "left" });
+    this.#isFinished = true;
     this.#release();
     this.#output.flush();
     await this.#host?.close();
@@ -411,18 +419,20 @@ export class ProgramMember implements Program, Requests {
     this.#options.input.destroy();
   }
 
-  /** What is lost if the member closes now; null if nothing is. */
-  #lossByLeaving(): string | null {
+  /** Describes what would be lost if the member closed now, or returns null. */
+  #describeLoss(): string | null {
     if (this.#host === null) {
       const { queued } = this.#early;
-      return queued === 0 ? null : `the manager couldn't be reached: ${unsent(queued)}`;
+      return queued === 0 ? null : `the manager couldn't be reached: ${describeUnsent(queued)}`;
     }
     // A leave that has timed out has no `leaveFailure` until it is abandoned.
     if (!this.#host.group.left) this.#host.act((group) => group.abandon());
     return this.#host.group.leaveFailure;
   }
 
-  /** The group starts with an empty state, and this is one of its first members. */
+  /**
+   * Applies the bootstrap policy when this member is about to start the group with an empty state.
+   */
   #bootstrap(): void {
     const { bootstrap = "always", hasRunBefore = false } = this.#options;
     const isAfterLoss = hasRunBefore || this.#host!.hasGroupExisted;
@@ -435,20 +445,22 @@ export class ProgramMember implements Program, Requests {
       : "the group isn't running";
     this.#host!.act((group) => group.refuseBootstrap());
     this.#abort(
-      `${finding}, and --bootstrap ${bootstrap} forbids starting it with an empty state; to do ` +
-        "that all the same, use --bootstrap always",
+      `${finding}, and --bootstrap ${bootstrap} forbids starting it with an empty state; to ` +
+        "start it anyway, use --bootstrap always",
     );
   }
 
-  /** Another member starts the group with an empty state, which this one is about to join. */
-  #witnessBootstrap(): void {
+  /**
+   * Called when another member starts the group with an empty state, and this one is about to join.
+   */
+  #observeBootstrap(): void {
     if (!this.#options.hasRunBefore && !this.#host?.hasGroupExisted) return;
     this.#readiness.start = "after-loss";
     this.#options.onBootstrap?.("after-loss");
   }
 
   /** Updates what depends on the program's backlog: readiness and backpressure. */
-  #followReading(): void {
+  #updateBackpressure(): void {
     const host = this.#host;
     if (host === null || host.isClosed) return;
     if (this.#readiness.phase === "loading") {
@@ -460,42 +472,46 @@ export class ProgramMember implements Program, Requests {
     // The group doesn't wait for a joiner, but the joiner mustn't add to its own backlog.
     const isHeld = isBehind && isCatchingUp && !isLeaving;
     if (isHeld !== host.group.isHeld) host.act((group) => group.isHeld = isHeld);
-    const isBlocking = isBehind && !isCatchingUp || host.group.isLogFull && !this.#isOver;
+    const isBlocking = isBehind && !isCatchingUp || host.group.isLogFull && !this.#isFinished;
     if (isBlocking === this.#isBlocking) return;
     this.#isBlocking = isBlocking;
     host.act((group) => group.fallBehind(isBlocking));
   }
 
-  /** Most waits are over before anybody wants to know for whom. */
-  #awaitOthers({ names, answered, reason = "unreachable" }: Awaited): void {
+  /** Reports a wait only after a delay, because most waits are brief. */
+  #scheduleWaitingEvent({ names, answered, reason = "unreachable" }: Awaited): void {
     clearTimeout(this.#waitingTimer);
     if (names.length === 0) return;
     this.#waitingTimer = setTimeout(() => {
-      this.#tell({ event: "waiting", for: names, ...(answered && { answered }), reason });
+      this.#emit({ event: "waiting", for: names, ...(answered && { answered }), reason });
       this.#output.flush();
-    }, WAITING_MS);
+    }, WAITING_EVENT_DELAY_MS);
   }
 
-  /** Names the programs that hold something up. */
+  /** Warns about programs that are blocking the group. */
   #watchPrograms(group: ProgramGroup): void {
     const names = group.behind.join(" and ");
     this.#slowReading.note(
-      names && `the program of ${names} doesn't read fast enough: everybody waits for it`,
+      names && `the program of ${names} isn't reading fast enough and is blocking the group`,
     );
-    const duty = group.lacksSnapshot ? "answer snapshot-wanted" : group.isHeld && "read its input";
+    const required = group.lacksSnapshot
+      ? "answer snapshot-wanted"
+      : group.isHeld && "read its input";
     this.#heldMessages.note(
-      duty && group.queued > 0 ? `the program has to ${duty} before more of it is multicast` : "",
+      required && group.queued > 0
+        ? `the program has to ${required} before more of its messages are multicast`
+        : "",
     );
     this.#logLimit.check(group, this.#readiness.phase);
   }
 
   #warn(reason: string): void {
-    this.#tell({ event: "warning", reason });
+    this.#emit({ event: "warning", reason });
     this.#output.flush();
   }
 
-  #tell(news: MemberNews): void {
-    if (this.#isOver) return;
+  #emit(news: MemberNews): void {
+    if (this.#isFinished) return;
     if (this.#withheld === null) this.#channel.tell(news);
     else this.#withheld.push(news);
     this.#options.onNews?.(news);
@@ -506,63 +522,62 @@ export class ProgramMember implements Program, Requests {
     this.#withheld = null;
   }
 
-  /** Tells the program when to pause. */
-  #pace(lacksSnapshot: boolean): void {
-    if (this.#isOver) return;
+  /** Applies flow control to the program's input. */
+  #applyFlowControl(needsSnapshot: boolean): void {
+    if (this.#isFinished) return;
     const { input } = this.#options;
     const { queuedBytes } = this.#sender;
     if (!this.#isPaused && queuedBytes > PAUSE_BYTES) {
       this.#isPaused = true;
-      this.#tell({ event: "pause" });
+      this.#emit({ event: "pause" });
     } else if (this.#isPaused && queuedBytes < RESUME_BYTES) {
       this.#isPaused = false;
-      this.#tell({ event: "resume" });
+      this.#emit({ event: "resume" });
     }
-    if (queuedBytes > UNRULY_BYTES) {
-      this.#stop("the program sends without end, and ignores that it should pause");
-    } else if (queuedBytes > UNREAD_BYTES && !lacksSnapshot) input.pause();
-    else if (input.isPaused()) input.resume(); // The snapshot may come behind all else.
+    if (queuedBytes > MAX_QUEUED_BYTES) {
+      this.#stop("the program keeps sending and ignores the pause event");
+    } else if (queuedBytes > STOP_READING_BYTES && !needsSnapshot) input.pause();
+    else if (input.isPaused()) input.resume(); // The snapshot may be queued behind all other input.
   }
 
-  /** Fails, and leaves in good order, so that the others keep their quorum. */
+  /** Fails and leaves gracefully, so that the others keep their quorum. */
   #stop(reason: string): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     const queued = this.#host?.act((group) => group.discardQueue()) ?? 0;
-    this.#fail(new Error(queued === 0 ? reason : `${reason}; ${unsent(queued)}`));
+    this.#fail(new Error(queued === 0 ? reason : `${reason}; ${describeUnsent(queued)}`));
   }
 
-  /** Fails, and sends nothing more. */
+  /** Fails without sending anything more. */
   #abort(reason: string): void {
-    if (this.#host?.group.left && this.#isOver) return;
+    if (this.#host?.group.left && this.#isFinished) return;
     this.#host?.act((group) => group.abandon());
     this.#fail(new Error(reason));
   }
 
   #fail(error: Error): void {
     const news = { event: "error", reason: error.message, fatal: true } as const;
-    // The program has had its last event, but operators must hear of a further loss.
-    if (this.#isOver) return this.#options.onNews?.(news);
+    // The program has had its last event, but operators must still learn of a further loss.
+    if (this.#isFinished) return this.#options.onNews?.(news);
     this.failure = error;
-    this.#tell(news);
-    this.#isOver = true;
+    this.#emit(news);
+    this.#isFinished = true;
     this.#options.input.resume(); // A program that is blocked in a write couldn't read the error.
     this.leave();
   }
 }
 
-function unsent(count: number): string {
+function describeUnsent(count: number): string {
   return count === 1
     ? "1 message of the program wasn't sent"
     : `${count} messages of the program weren't sent`;
 }
 
-/** Takes a program's messages. */
 type MessageQueue = Pick<
   ProgramGroup,
   "say" | "skip" | "expectNoSnapshot" | "said" | "queued" | "queuedBytes"
 >;
 
-/** Records calls until there is a group to make them on. */
+/** Buffers the program's messages until the manager has answered and the group exists. */
 class EarlyMessages implements MessageQueue {
   #calls: ((group: MessageQueue) => void)[] = [];
   said = 0;
@@ -585,7 +600,7 @@ class EarlyMessages implements MessageQueue {
     this.#calls.push((group) => group.expectNoSnapshot());
   }
 
-  /** Hands everything to the group. */
+  /** Replays the buffered calls on the group. */
   moveTo(group: MessageQueue): void {
     for (const call of this.#calls) call(group);
     this.#calls = [];

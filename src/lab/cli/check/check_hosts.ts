@@ -1,8 +1,6 @@
 /**
- * Checks whether an experiment can run on the hosts of an inventory: thoroughly for `--check`, and
+ * Checks whether an experiment can run on the hosts of an inventory: in full for `--check`, and
  * quickly before each run.
- *
- * @module
  */
 
 import { EXIT_FAILURE, EXIT_SUCCESS } from "../../../core/cli/exit_codes.ts";
@@ -19,37 +17,36 @@ import type { LabHosts } from "../hosts/lab_hosts.ts";
 import { inTheWay, notesOn, survey } from "./host_findings.ts";
 import { faultsOf, pathsOf, portsOf } from "./network_faults.ts";
 
-/** What is deployed on hosts; null for nothing. */
+/** The deployment on each host; null if the host has none. */
 export type Found = ReadonlyMap<InventoryHost, Deployed | null>;
 
-/** A host that has mpcomm, and where it is. */
+/** A host with mpcomm installed, and the location of the executable. */
 export interface EquippedHost {
   readonly ssh: SshHost;
   readonly place: RemoteFile;
 }
 
-type Places = ReadonlyMap<InventoryHost, EquippedHost>;
+type InstalledHosts = ReadonlyMap<InventoryHost, EquippedHost>;
 
 /**
- * Checks whether the hosts reach each other, before anything is started that needs it. Takes about
- * as long as starting a process.
+ * Checks that the hosts can reach each other. Takes about as long as starting a process.
  *
  * @param running The deployments whose processes keep running.
- * @throws {HostFailures} naming each fault.
+ * @throws {HostFailures} listing each fault.
  */
 export async function lookAtNetwork(
   inventory: Inventory,
-  places: Places,
+  installed: InstalledHosts,
   stop: AbortSignal,
   terminal: Terminal,
   running: Found = new Map(),
 ): Promise<void> {
-  const hosts = [...places.keys()];
-  const { hosts: found, paths } = await probe(inventory, places, stop, terminal, running);
+  const hosts = [...installed.keys()];
+  const { hosts: found, paths } = await probe(inventory, installed, stop, terminal, running);
   const lines = await Promise.all(hosts.map(async (host, i) => {
-    const { ssh, place } = places.get(host)!;
+    const { ssh, place } = installed.get(host)!;
     const why = await inTheWay(hosts, i, found[i]!, ssh, running.get(host));
-    // An older mpcomm can't look, but may do the rest.
+    // An older mpcomm can't probe the network, but may still be able to run the experiment.
     if (found[i]!.trouble !== null) {
       await tryThere(ssh, place).catch((error) => why.push(error.message));
     }
@@ -60,10 +57,10 @@ export async function lookAtNetwork(
 }
 
 /**
- * Looks at everything that an experiment needs, and prints a line for each host that is ready, and
- * for each fault. Leaves nothing on the hosts but mpcomm, and disturbs no run.
+ * Checks everything that an experiment needs, and prints a line for each ready host and each fault.
+ * Installs only the executable, and doesn't disturb a run in progress.
  *
- * @param look Returns what is deployed on a host, if that is to be used.
+ * @param inspect Returns the existing deployment on a host, if it should be used.
  * @returns The exit code.
  */
 export async function checkHosts(
@@ -71,61 +68,63 @@ export async function checkHosts(
   labHosts: LabHosts,
   executables: Executables,
   terminal: Terminal,
-  look: (host: InventoryHost, ssh: SshHost) => Promise<Deployed | null> = () =>
+  inspect: (host: InventoryHost, ssh: SshHost) => Promise<Deployed | null> = () =>
     Promise.resolve(null),
 ): Promise<number> {
-  const troubles = new Map<InventoryHost, string>();
+  const prepareErrors = new Map<InventoryHost, string>();
   await labHosts.prepare(
     inventory.hosts,
     executables,
     ({ peer }, ssh, executable) =>
       sshPlace(ssh, { file: remotePath(ssh, executable), environment: {} }, peer.host),
-    troubles,
+    prepareErrors,
   );
-  const hosts = inventory.hosts.filter((host) => !troubles.has(host));
-  const places = new Map(hosts.map((host) => [host, labHosts.at(host)]));
+  const hosts = inventory.hosts.filter((host) => !prepareErrors.has(host));
+  const installed = new Map(hosts.map((host) => [host, labHosts.at(host)]));
   const deployed = new Map<InventoryHost, Deployed | null>();
   const refused = new Map<InventoryHost, string>();
-  /** What is wrong with each host itself. */
-  const wrong = new Map(Array.from(troubles, ([host, why]) => [host, [why]]));
+  /** The problems that are local to each host. */
+  const problems = new Map(Array.from(prepareErrors, ([host, why]) => [host, [why]]));
   await Promise.all(hosts.map(async (host) => {
-    const { ssh } = places.get(host)!;
-    const found = await look(host, ssh).catch(({ message }) => (refused.set(host, message), null));
+    const { ssh } = installed.get(host)!;
+    const found = await inspect(host, ssh).catch((
+      { message },
+    ) => (refused.set(host, message), null));
     deployed.set(host, found);
-    wrong.set(host, await survey(host, ssh, found !== null));
+    problems.set(host, await survey(host, ssh, found !== null));
   }));
   const { hosts: found, paths } = await probe(
     inventory,
-    places,
+    installed,
     labHosts.stop,
     terminal,
     deployed,
   );
   if (labHosts.stop.aborted) return EXIT_FAILURE;
   await Promise.all(hosts.map(async (host, i) => {
-    const there = found[i]!;
-    const { ssh, place } = places.get(host)!;
-    const all = wrong.get(host)!;
-    // Whoever has the ports is the reason why the host was refused.
+    const probed = found[i]!;
+    const { ssh, place } = installed.get(host)!;
+    const all = problems.get(host)!;
+    // The refusal already explains why the ports are in use.
     if (refused.has(host)) all.push(refused.get(host)!);
-    else all.push(...await inTheWay(hosts, i, there, ssh, deployed.get(host)));
-    if (there.trouble === null) return;
+    else all.push(...await inTheWay(hosts, i, probed, ssh, deployed.get(host)));
+    if (probed.trouble === null) return;
     const why = await tryThere(ssh, place).then(() => null, ({ message }) => message);
-    all.push(why ?? `its mpcomm can't try the network: ${there.trouble}`);
+    all.push(why ?? `its mpcomm can't probe the network: ${probed.trouble}`);
   }));
   const faults = faultsOf(hosts, paths);
-  const isAtFault = new Set(
+  const faultyHosts = new Set(
     faults.flatMap(({ fault, from, to }) => fault === "unsent" ? from : to),
   );
   for (const host of inventory.hosts) {
-    for (const text of wrong.get(host)!) {
+    for (const text of problems.get(host)!) {
       terminal.event({ event: "fault", fault: "host", to: [host.host], text });
       terminal.result(`${host.host}: ${terminal.red(text)}`);
     }
-    if (wrong.get(host)!.length > 0 || isAtFault.has(host)) continue;
-    const there = found[hosts.indexOf(host)]!;
-    const notes = notesOn(host, there, deployed.get(host));
-    const clockMs = Math.round(there.clockMs);
+    if (problems.get(host)!.length > 0 || faultyHosts.has(host)) continue;
+    const probed = found[hosts.indexOf(host)]!;
+    const notes = notesOn(host, probed, deployed.get(host));
+    const clockMs = Math.round(probed.clockMs);
     terminal.event({ event: "ready", host: host.host, clockMs, notes });
     terminal.result([`${host.host}: ready`, ...notes].join("; "));
   }
@@ -134,14 +133,14 @@ export async function checkHosts(
     terminal.event({ event: "fault", ...fault, from: names(from), to: names(to), text });
     terminal.result(terminal.red(text));
   }
-  const isWell = faults.length === 0 && wrong.values().every(({ length }) => length === 0);
-  return isWell ? EXIT_SUCCESS : EXIT_FAILURE;
+  const isHealthy = faults.length === 0 && problems.values().every(({ length }) => length === 0);
+  return isHealthy ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-/** Tries the network between hosts. No datagram is sent while a run is in progress. */
+/** Probes the paths between hosts. UDP paths are skipped while a run is in progress. */
 async function probe(
   inventory: Inventory,
-  places: Places,
+  installed: InstalledHosts,
   stop: AbortSignal,
   terminal: Terminal,
   deployed: Found,
@@ -149,10 +148,10 @@ async function probe(
   const isBusy = deployed.values().some((each) => each?.running.has("compare"));
   const secret = deployed.values().map((each) => each?.secrets.get("peer") ?? null)
     .find((each) => each !== null) ?? null;
-  const probed = Array.from(places, ([host, { ssh, place }]) => {
+  const probed = Array.from(installed, ([host, { ssh, place }]) => {
     return { place: sshPlace(ssh, place, host.peer.host), listen: portsOf(host), secret };
   });
-  const paths = pathsOf(inventory, [...places.keys()])
+  const paths = pathsOf(inventory, [...installed.keys()])
     .filter(({ transport }) => transport === "tcp" || !isBusy);
   try {
     return await probeNetwork(probed, paths, stop, (done, of) => {

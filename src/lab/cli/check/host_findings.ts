@@ -1,8 +1,4 @@
-/**
- * What a host lacks for an experiment, and what is worth knowing about it, in words.
- *
- * @module
- */
+/** Checks a single host and describes its problems. */
 
 import { nameList } from "../../../core/cli/quote.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -13,37 +9,39 @@ import type { Deployed } from "../../host/deploy/deployed_state.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import type { InventoryHost } from "../hosts/inventory_file.ts";
 
-/** What a deployment needs: the executable with what it unpacks, and logs. */
+/** The disk space that a deployment needs: the unpacked executable, and the logs. */
 const EXECUTABLE_BYTES = 150e6;
 const LOG_BYTES = 50e6;
-const BYTES_OF_MB = 1e6;
-/** Clocks that differ by less count as the same. */
-const SAME_CLOCK_MS: Millis = 1000;
-const MS_OF_S = 1000;
+const BYTES_PER_MB = 1e6;
+/** Smaller clock offsets are not reported. */
+const CLOCK_TOLERANCE_MS: Millis = 1000;
+const MS_PER_SECOND = 1000;
 
-/** What a host lacks. */
+/** Checks free disk space and ssh sessions, and returns the problems found. */
 export async function survey(
   { roles }: InventoryHost,
   ssh: SshHost,
   isDeployed: boolean,
 ): Promise<string[]> {
-  const wrong: string[] = [];
+  const problems: string[] = [];
   try {
     const free = await freeBytes(ssh, ssh.home);
     const needed = isDeployed ? LOG_BYTES : LOG_BYTES + EXECUTABLE_BYTES;
     if (free !== null && free < needed) {
-      const [has, needs] = [free, needed].map((bytes) => Math.floor(bytes / BYTES_OF_MB));
-      wrong.push(`only ${has} MB are free in ${ssh.home}: an experiment needs up to ${needs} MB`);
+      const [has, needs] = [free, needed].map((bytes) => Math.floor(bytes / BYTES_PER_MB));
+      problems.push(
+        `only ${has} MB are free in ${ssh.home}: an experiment needs up to ${needs} MB`,
+      );
     }
-    // One for each process, and one that controls them.
+    // One session per process, plus one to control them.
     await trySessions(ssh, roles.size + 1);
   } catch (error) {
-    wrong.push((error as Error).message);
+    problems.push((error as Error).message);
   }
-  return wrong;
+  return problems;
 }
 
-/** The ports of a host that are in use, with a line for each program that has any. */
+/** Returns a line for each foreign program that holds one of the host's ports. */
 export async function inTheWay(
   hosts: readonly InventoryHost[],
   index: number,
@@ -51,7 +49,7 @@ export async function inTheWay(
   ssh: SshHost,
   running: Deployed | null | undefined,
 ): Promise<string[]> {
-  const ports = taken.filter((port) => !isOurs(hosts[index]!, port, running));
+  const ports = taken.filter((port) => !isDeploymentPort(hosts[index]!, port, running));
   if (ports.length === 0) return [];
   if (sameAs !== undefined) {
     const other = hosts[sameAs]!.host;
@@ -69,8 +67,8 @@ export async function inTheWay(
   });
 }
 
-/** Whether a process of the deployment has that port. */
-function isOurs(
+/** Returns whether the port belongs to a process of the deployment. */
+function isDeploymentPort(
   { roles, manager }: InventoryHost,
   { port }: ProbePort,
   running: Deployed | null | undefined,
@@ -79,7 +77,7 @@ function isOurs(
   return running?.running.has(role) ?? false;
 }
 
-/** What is worth knowing about a host that is ready. */
+/** Returns informational notes about a host that is ready. */
 export function notesOn(
   host: InventoryHost,
   { taken, clockMs, clockErrorMs }: FoundThere,
@@ -88,12 +86,14 @@ export function notesOn(
   const notes: string[] = [];
   const roles = [...running?.running.keys() ?? []];
   if (roles.length > 0) notes.push(`deployed: ${nameList(roles)}`);
-  const isMute = taken.some(({ transport, answers }) => transport === "udp" && !answers);
-  if (isMute) notes.push(`its peer is in use, so ${host.peer.port}/udp wasn't tried`);
-  if (Math.abs(clockMs) > SAME_CLOCK_MS + clockErrorMs) {
-    const way = clockMs > 0 ? "ahead of" : "behind";
-    const seconds = Math.round(Math.abs(clockMs) / MS_OF_S);
-    notes.push(`its clock is ${seconds} s ${way} this machine's, which changes no result`);
+  const isPeerBusy = taken.some(({ transport, answers }) => transport === "udp" && !answers);
+  if (isPeerBusy) notes.push(`its peer is busy, so ${host.peer.port}/udp wasn't checked`);
+  if (Math.abs(clockMs) > CLOCK_TOLERANCE_MS + clockErrorMs) {
+    const direction = clockMs > 0 ? "ahead of" : "behind";
+    const seconds = Math.round(Math.abs(clockMs) / MS_PER_SECOND);
+    notes.push(
+      `its clock is ${seconds} s ${direction} this machine's, which doesn't affect the results`,
+    );
   }
   return notes;
 }

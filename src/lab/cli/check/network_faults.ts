@@ -1,8 +1,4 @@
-/**
- * Which hosts of an inventory have to reach which, and what to mend if they don't.
- *
- * @module
- */
+/** Lists the network paths that an inventory needs, and explains how to fix those that fail. */
 
 import { nameList } from "../../../core/cli/quote.ts";
 import { PATH_DATAGRAM_BYTES } from "../../../core/host/datagram_sizes.ts";
@@ -11,21 +7,21 @@ import type { ProbePort } from "../../host/check/probe_messages.ts";
 import type { Outcome, Path, Transport } from "../../protocol/messages.ts";
 import { type Inventory, type InventoryHost, withoutUser } from "../hosts/inventory_file.ts";
 
-/** The largest packet of a group: a datagram with the headers of UDP and IPv6. */
+/** The largest packet that a group sends: a datagram plus the UDP and IPv6 headers. */
 const PACKET_BYTES = PATH_DATAGRAM_BYTES + 48;
 
-/** A fault between hosts; one that several share is a single one. */
+/** A network fault. Paths that fail in the same way are merged into one fault. */
 export interface NetworkFault {
   readonly fault: Exclude<Outcome, "reached">;
   readonly transport: Transport;
   readonly port: number;
   readonly from: readonly InventoryHost[];
   readonly to: readonly InventoryHost[];
-  /** What is wrong, and what to do, in one line. */
+  /** The problem and its fix, in one line. */
   readonly text: string;
 }
 
-/** The ports of a host's processes. */
+/** Returns the ports that a host's processes listen on. */
 export function portsOf({ roles, peer, manager }: InventoryHost): ProbePort[] {
   const ports = (address: Address, ...transports: readonly Transport[]) =>
     transports.map((transport) => ({ ...address, transport, host: anyHostLike(address.host) }));
@@ -35,8 +31,10 @@ export function portsOf({ roles, peer, manager }: InventoryHost): ProbePort[] {
   ];
 }
 
-/** The paths that an experiment needs between some of its hosts, which are numbered in this order. No
- * host needs the network to reach itself. */
+/**
+ * Returns the paths that an experiment needs between `hosts`, which are identified by index. Paths
+ * from a host to itself are omitted.
+ */
 export function pathsOf(
   { manager, compare, peers }: Inventory,
   hosts: readonly InventoryHost[],
@@ -57,31 +55,31 @@ export function pathsOf(
   return paths;
 }
 
-/** What is wrong between hosts, in as few lines as possible. */
+/** Merges the failed paths into as few faults as possible. */
 export function faultsOf(
   hosts: readonly InventoryHost[],
   paths: readonly (readonly [Path, Outcome])[],
 ): NetworkFault[] {
   const wanted = {
-    ports: Map.groupBy(paths, ([path]) => portOf(path)),
-    names: Map.groupBy(paths, ([path]) => nameOf(path)),
+    ports: Map.groupBy(paths, ([path]) => portKey(path)),
+    names: Map.groupBy(paths, ([path]) => nameKey(path)),
   };
-  const shared = new Map<string, Group>();
+  const shared = new Map<string, FaultGroup>();
   for (const [fault, bad] of Map.groupBy(paths, ([, outcome]) => outcome)) {
     if (fault === "reached") continue;
-    const [keyOf, all] = fault === "unknown" ? [nameOf, wanted.names] : [portOf, wanted.ports];
+    const [keyOf, all] = fault === "unknown" ? [nameKey, wanted.names] : [portKey, wanted.ports];
     for (const [key, group] of Map.groupBy(bad, ([path]) => keyOf(path))) {
       const path = group[0]![0];
-      const from = sourcesOf(group);
-      const isAll = from.size > 1 && from.size === sourcesOf(all.get(key)!).size;
+      const from = sourceHosts(group);
+      const isAll = from.size > 1 && from.size === sourceHosts(all.get(key)!).size;
       // Several hosts may be unreachable in the same way.
       const where = fault === "unknown" ? "" : `${path.transport} ${path.address.port}`;
-      const like = `${fault} ${where} ${isAll ? "all" : [...from]}`;
-      const one = shared.getOrInsertComputed(like, () => {
+      const groupKey = `${fault} ${where} ${isAll ? "all" : [...from]}`;
+      const merged = shared.getOrInsertComputed(groupKey, () => {
         return { fault, path, isAll, from: new Set<number>(), to: new Set<number>() };
       });
-      for (const each of from) one.from.add(each);
-      one.to.add(path.to);
+      for (const each of from) merged.from.add(each);
+      merged.to.add(path.to);
     }
   }
   return Array.from(shared.values(), ({ fault, path, isAll, ...group }) => {
@@ -92,25 +90,25 @@ export function faultsOf(
   });
 }
 
-/** The same fault between hosts, which have numbers. */
-interface Group extends Pick<NetworkFault, "fault"> {
-  /** One of the paths. */
+/** Paths with the same fault. Hosts are identified by index. */
+interface FaultGroup extends Pick<NetworkFault, "fault"> {
+  /** A representative path. */
   readonly path: Path;
-  /** Whether nobody who wants to reach them does. */
+  /** Whether the paths from all sources failed. */
   readonly isAll: boolean;
   readonly from: Set<number>;
   readonly to: Set<number>;
 }
 
-function portOf({ transport, address: { port }, to }: Path): string {
+function portKey({ transport, address: { port }, to }: Path): string {
   return `${transport} ${port} ${to}`;
 }
 
-function nameOf({ address: { host }, to }: Path): string {
+function nameKey({ address: { host }, to }: Path): string {
   return `${host} ${to}`;
 }
 
-function sourcesOf(paths: readonly (readonly [Path, Outcome])[]): Set<number> {
+function sourceHosts(paths: readonly (readonly [Path, Outcome])[]): Set<number> {
   return new Set(paths.map(([{ from }]) => from));
 }
 
@@ -119,33 +117,33 @@ function describe(
   isAll: boolean,
 ): string {
   const what = `${port}/${transport}`;
-  const there = nameList(to.map(withAddress));
+  const targets = nameList(to.map(withAddress));
   const all = transport === "udp" ? "all other peers" : "all other hosts";
-  const here = isAll ? all : nameList(from.map(withAddress));
+  const sources = isAll ? all : nameList(from.map(withAddress));
   const addresses = nameList([...new Set(to.map(({ peer }) => peer.host))]);
   switch (fault) {
     case "closed":
-      return `${what} is closed: open it on ${there} for ${here}`;
+      return `${what} is closed: open it on ${targets} for ${sources}`;
     case "small":
-      return `${what} on ${there} gets only small datagrams from ${here}: let packets of ` +
+      return `${what} on ${targets} gets only small datagrams from ${sources}: let packets of ` +
         `${PACKET_BYTES} bytes pass (MTU)`;
     case "refused":
-      return `${what} is refused: open it on ${there} for ${here}, or correct address= there, ` +
+      return `${what} is refused: open it on ${targets} for ${sources}, or correct address= there, ` +
         "because mpcomm did listen";
     case "unreachable":
-      return `${what} can't be reached: open it on ${there} for ${here}, or correct address= there`;
+      return `${what} can't be reached: open it on ${targets} for ${sources}, or correct address= there`;
     case "unsent":
-      return `${what} is closed on the way out: allow it on ${here} to ${there}`;
+      return `${what} is closed on the way out: allow it on ${sources} to ${targets}`;
     case "unknown":
-      return `${here} can't look up ${addresses}: write address=ADDR on the line of ` +
+      return `${sources} can't look up ${addresses}: write address=ADDR on the line of ` +
         nameList(to.map(({ host }) => host));
     case "elsewhere":
-      return `${what} at ${addresses} belongs to something else, as seen from ${here}: correct ` +
-        `address= of ${there}`;
+      return `${what} at ${addresses} belongs to something else, as seen from ${sources}: correct ` +
+        `address= of ${targets}`;
   }
 }
 
-/** A host's name, with its address if the name doesn't say it. */
+/** Formats a host's name, adding its address if the two differ. */
 function withAddress({ host, peer }: InventoryHost): string {
   return withoutUser(host) === peer.host ? host : `${host} (${peer.host})`;
 }

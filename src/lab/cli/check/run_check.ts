@@ -15,7 +15,7 @@ import { LabHosts } from "../hosts/lab_hosts.ts";
 import type { LabOptions } from "../lab_options.ts";
 import { checkHosts } from "./check_hosts.ts";
 
-/** Checks whether an experiment can run on the hosts of an inventory; returns the exit code. */
+/** Checks whether an experiment can run on the hosts of an inventory, and returns the exit code. */
 export async function runCheck(
   options: LabOptions,
   path: string,

@@ -26,7 +26,7 @@ export class Deployment {
   readonly #options: DeployOptions;
   readonly #hosts: DeploymentHosts;
   readonly #runs: DeploymentRuns;
-  /** Null for verbs that copy nothing. */
+  /** Null for verbs that don't install the executable. */
   readonly #executables: Executables | null;
   readonly #labHosts: LabHosts;
   readonly #terminal: Terminal;
@@ -67,8 +67,8 @@ export class Deployment {
       }
     }
     // The compare host comes last, because it records that the results have been fetched.
-    for (const some of [hosts.filter((host) => host !== compare), [compare]]) {
-      await this.down(some).catch((error) => {
+    for (const batch of [hosts.filter((host) => host !== compare), [compare]]) {
+      await this.down(batch).catch((error) => {
         tellFailures(error, this.#terminal);
         code ||= EXIT_FAILURE;
       });
@@ -76,7 +76,7 @@ export class Deployment {
     return code;
   }
 
-  /** Checks whether everything is ready; starts nothing, and disturbs nothing. */
+  /** Checks that the hosts are ready, without starting or disturbing anything. */
   async check(): Promise<number> {
     await this.#hosts.resolveAliases();
     return await checkHosts(
@@ -124,7 +124,7 @@ export class Deployment {
     return 0;
   }
 
-  /** Starts a run, or follows the one that the same options started. */
+  /** Starts a run, or reattaches to a run with the same options. */
   async run(): Promise<number> {
     return await this.#runs.run();
   }
@@ -157,15 +157,17 @@ export class Deployment {
     return await this.#print("log", hosts, (deployed) => deployed.logs());
   }
 
-  /** Ends all processes, and removes the deployments; what others use stays.
+  /**
+   * Stops all processes and removes the deployments, except for parts that other inventories use.
    *
-   * @param isAsked Whether the user asked for it; otherwise, only removals are reported. */
-  async down(hosts = this.#hosts.inventory.hosts, isAsked = true): Promise<number> {
+   * @param isRequested Whether the user ran `down`; otherwise only removals are reported.
+   */
+  async down(hosts = this.#hosts.inventory.hosts, isRequested = true): Promise<number> {
     await this.#hosts.atEach(hosts, async (deployed, host) => {
       const found = await deployed.look();
       const kept = found === null ? new Map() : await deployed.remove();
       if (found !== null && kept.size === 0) this.#hosts.notice(host, "removed ~/mpcomm-deploy");
-      if (!isAsked) return;
+      if (!isRequested) return;
       if (found === null) this.#hosts.notice(host, "nothing was deployed");
       for (const [role, who] of kept) {
         const what = role === "compare" ? "run and its results stay" : `${role} stays`;
@@ -175,7 +177,9 @@ export class Deployment {
     return 0;
   }
 
-  /** Copies mpcomm to the hosts and checks them. Starts and stops no process of the group. */
+  /**
+   * Installs mpcomm on the hosts and checks them, without starting or stopping any group process.
+   */
   async #prepare(found: Found, isBusy: boolean): Promise<void> {
     const { hosts } = this.#hosts.inventory;
     await this.#hosts.refuseSameMachine();
@@ -190,7 +194,10 @@ export class Deployment {
     await this.#hosts.lookAtNetwork(found);
   }
 
-  /** Removes what was prepared on these hosts, unless another call has started a process there since. */
+  /**
+   * Removes the prepared files from these hosts, unless another call has started a process there
+   * since.
+   */
   async #removeUnused(hosts: readonly InventoryHost[]): Promise<void> {
     if (this.#labHosts.stop.aborted) return;
     await this.#hosts.atEach(hosts, async (deployed) => {

@@ -1,8 +1,4 @@
-/**
- * The hosts of a deployment: what is on them, and whether it may be changed.
- *
- * @module
- */
+/** Inspects the hosts of a deployment and checks whether they may be changed. */
 
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import { newSecret } from "../../../core/host/secret_file.ts";
@@ -20,18 +16,17 @@ import type { LabHosts } from "../hosts/lab_hosts.ts";
 /** The roles whose processes keep running between runs. */
 export const SERVERS = ["manager", "peer"] as const;
 
-/** The hosts of a deployment, through connections that are made when they are needed. */
+/** The hosts of a deployment. Connections are opened on demand. */
 export class DeploymentHosts {
   #inventory: Inventory;
   readonly #claim: Claim;
-  /** Whether to treat what others have started there as one's own. */
+  /** Whether to take over processes that other inventories started. */
   readonly #isForced: boolean;
   readonly #labHosts: LabHosts;
   readonly #terminal: Terminal;
-  /** Whether this call has already checked that the hosts reach each other. */
-  #hasLooked = false;
-  /** Whether it has told that the group is open. */
-  #hasTold = false;
+  #hasCheckedNetwork = false;
+  /** Whether the warning about an unauthenticated group has been printed. */
+  #hasWarnedOpen = false;
 
   constructor(
     inventory: Inventory,
@@ -51,7 +46,7 @@ export class DeploymentHosts {
     return this.#inventory;
   }
 
-  /** The deployment on a host, of which there may be nothing yet. */
+  /** Returns a handle to the deployment on a host, which need not exist yet. */
   on({ roles, manager, peer }: InventoryHost, ssh: SshHost): DeployedHost {
     return new DeployedHost(ssh, {
       claim: this.#claim,
@@ -61,9 +56,11 @@ export class DeploymentHosts {
     });
   }
 
-  /** Connects to hosts, and does something on each of them, in parallel.
+  /**
+   * Connects to the hosts and runs `work` on each, in parallel.
    *
-   * @throws {HostFailures} naming each for which it failed. */
+   * @throws {HostFailures} listing each host that failed.
+   */
   async atEach(
     hosts: readonly InventoryHost[],
     work: (deployed: DeployedHost, host: InventoryHost) => Promise<void>,
@@ -73,7 +70,7 @@ export class DeploymentHosts {
     });
   }
 
-  /** Replaces names of hosts that only the user's ssh knows. */
+  /** Resolves host aliases from the user's ssh configuration. */
   async resolveAliases(): Promise<void> {
     this.#inventory = await resolveAliases(this.#inventory, this.#labHosts);
   }
@@ -87,8 +84,10 @@ export class DeploymentHosts {
     return found;
   }
 
-  /** The secret of the group that runs on these hosts; undefined if none does. Null if it is open, as earlier
-   * versions have started it, and then it warns. */
+  /**
+   * Returns the secret of the group on these hosts, or undefined if no group is running. Warns and
+   * returns null if an earlier version started the group without a secret.
+   */
   secretOf(found: Found): string | null | undefined {
     const { manager, peers } = this.#inventory;
     const group = formatAddress(manager.manager);
@@ -98,17 +97,17 @@ export class DeploymentHosts {
         .map((there) => there?.secrets.get("peer")),
     ];
     const secret = known.find((each) => each !== undefined);
-    if (secret === null && !this.#hasTold) {
-      this.#hasTold = true;
+    if (secret === null && !this.#hasWarnedOpen) {
+      this.#hasWarnedOpen = true;
       this.#terminal.warn(
-        "an earlier version has started this group, and anybody who reaches it can take part: " +
-          '"down" and then "up" close it',
+        "an earlier version started this group without a secret, so anyone who can reach it can " +
+          'join: run "down" and then "up" to secure it',
       );
     }
     return secret;
   }
 
-  /** Returns the secret for a group that isn't there yet. */
+  /** Returns the secret for a new group. */
   async agreeOnSecret(): Promise<string> {
     let secret = newSecret(null);
     await this.atEach([this.#inventory.manager], async (deployed) => {
@@ -117,20 +116,21 @@ export class DeploymentHosts {
     return secret;
   }
 
-  /** Refuses a peer of another group: it may be taking part in a run on other hosts. */
+  /** Throws if the host runs a peer of another group, which may be in a run with other hosts. */
   refuseOtherGroup({ roles }: InventoryHost, found: Deployed | null | undefined): void {
     const manager = formatAddress(this.#inventory.manager.manager);
     const { group = manager, others } = found ?? {};
     if (group === manager || !roles.has("peer") || this.#isForced) return;
-    const who = others?.get("peer");
+    const owner = others?.get("peer");
     throw new Error(
       `its peer belongs to the group of ${group}: run "down" for that group first` +
-        (who === undefined ? "" : `; it is used by ${who}`),
+        (owner === undefined ? "" : `; it is used by ${owner}`),
     );
   }
 
-  /** If two hosts were the same machine, there would be one process too few, and the run would wait
-   * for it. */
+  /**
+   * Throws if two hosts are the same machine: the run would wait for a process that never starts.
+   */
   async refuseSameMachine(): Promise<void> {
     const machines = new Map<string, string>();
     await this.atEach(this.#inventory.hosts, async (deployed, { host }) => {
@@ -141,20 +141,19 @@ export class DeploymentHosts {
     });
   }
 
-  /** Checks whether the hosts reach each other: once per call, and not during a run. */
+  /** Checks that the hosts can reach each other, at most once per call and never during a run. */
   async lookAtNetwork(found: Found): Promise<void> {
     const isBusy = found.values().some((deployed) => deployed?.running.has("compare"));
-    if (this.#hasLooked || isBusy) return;
-    this.#hasLooked = true;
-    const equipped = new Map<InventoryHost, EquippedHost>();
+    if (this.#hasCheckedNetwork || isBusy) return;
+    this.#hasCheckedNetwork = true;
+    const installed = new Map<InventoryHost, EquippedHost>();
     await atEach(this.#inventory.hosts, async (host) => {
       const ssh = await this.#labHosts.connect(host);
-      equipped.set(host, { ssh, place: this.on(host, ssh).executable });
+      installed.set(host, { ssh, place: this.on(host, ssh).executable });
     });
-    await lookAtNetwork(this.#inventory, equipped, this.#labHosts.stop, this.#terminal, found);
+    await lookAtNetwork(this.#inventory, installed, this.#labHosts.stop, this.#terminal, found);
   }
 
-  /** Tells something about a host. */
   notice({ host }: InventoryHost, text: string): void {
     this.#terminal.notice(`${host}: ${text}`);
   }
@@ -163,22 +162,27 @@ export class DeploymentHosts {
 /** Describes the processes on a host, and the latest run, for `status`. */
 export function stateOf({ roles }: InventoryHost, found: Deployed): string[] {
   const others = (role: string) => {
-    const who = found.others.get(role);
-    return who === undefined ? "" : `, used by ${who}`;
+    const owner = found.others.get(role);
+    return owner === undefined ? "" : `, used by ${owner}`;
   };
   const lines = SERVERS.filter((role) => found.running.has(role))
     .map((role) => `${role} ${found.running.get(role)}${others(role)}`);
   return roles.has("compare") ? [...lines, describeRun(found) + others("compare")] : lines;
 }
 
-/** Refuses to touch the run on a host if it belongs to another inventory. */
+/** Throws if the run on the compare host belongs to another inventory. */
 export function refuseOthers(compare: InventoryHost, found: Found): void {
-  const who = found.get(compare)?.others.get("compare");
-  if (who === undefined) return;
-  throw failure(compare, `its run belongs to ${who}: "fetch" with that inventory gets the results`);
+  const owner = found.get(compare)?.others.get("compare");
+  if (owner === undefined) return;
+  throw failure(
+    compare,
+    `its run belongs to ${owner}: "fetch" with that inventory gets the results`,
+  );
 }
 
-/** Says which process a host lacks; undefined if there is none. */
+/**
+ * Describes the first server process missing from a host, or returns undefined if all are running.
+ */
 export function missingServer(
   { roles }: InventoryHost,
   found: Deployed | null,

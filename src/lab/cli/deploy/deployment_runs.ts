@@ -17,7 +17,7 @@ import { atEach, failure, tellFailures } from "../hosts/host_failures.ts";
 import { type DeploymentHosts, missingServer, refuseOthers } from "./deployment_hosts.ts";
 import { keepResults, unpack } from "./run_results.ts";
 
-/** Runs on the hosts of a deployment, one at a time. */
+/** Manages the runs of a deployment, one at a time. */
 export class DeploymentRuns {
   readonly #options: DeployOptions;
   readonly #hosts: DeploymentHosts;
@@ -29,18 +29,18 @@ export class DeploymentRuns {
     this.#terminal = terminal;
   }
 
-  /** Starts a run, or follows the one that the same options started. */
+  /** Starts a run, or reattaches to a run with the same options. */
   async run(fate: DeployedRun["fate"] = "fetched"): Promise<number> {
     await this.#hosts.resolveAliases();
     const { compare } = this.#hosts.inventory;
     const found = await this.#hosts.look();
     const { run = null, running } = found.get(compare) ?? {};
-    const isUnderWay = running?.has("compare");
+    const isRunning = running?.has("compare");
     if (run?.fate === "unfetched") refuseOthers(compare, found);
     if (run?.fate === "unfetched" && run.words === this.words) {
-      const state = isUnderWay ? "is in progress: showing its output" : "has ended in the meantime";
+      const state = isRunning ? "is in progress: showing its output" : "has ended in the meantime";
       this.#hosts.notice(compare, `the run ${state}`);
-    } else if (isUnderWay) {
+    } else if (isRunning) {
       throw failure(compare, `another run is in progress ("stop" ends it): ${run?.words}`);
     } else {
       if (run?.fate === "unfetched") {
@@ -50,7 +50,7 @@ export class DeploymentRuns {
         );
         await this.fetch();
       }
-      await this.#begin(found);
+      await this.#start(found);
     }
     const texts = { stdout: new HarmlessText(), stderr: new HarmlessText() };
     let code = EXIT_FAILURE;
@@ -65,15 +65,15 @@ export class DeploymentRuns {
   async stop(): Promise<number> {
     const { compare } = this.#hosts.inventory;
     const found = await this.#hosts.look([compare]);
-    const isUnderWay = found.get(compare)?.running.has("compare");
-    if (isUnderWay) refuseOthers(compare, found);
-    this.#hosts.notice(compare, isUnderWay ? "stopping the run" : "no run is in progress");
-    if (!isUnderWay) return 0;
+    const isRunning = found.get(compare)?.running.has("compare");
+    if (isRunning) refuseOthers(compare, found);
+    this.#hosts.notice(compare, isRunning ? "stopping the run" : "no run is in progress");
+    if (!isRunning) return 0;
     await this.#hosts.atEach([compare], (deployed) => deployed.stop("compare"));
     return await this.fetch();
   }
 
-  /** Fetches the results of the latest run, and records that on its host. */
+  /** Fetches the results of the latest run, and marks them as fetched on the compare host. */
   async fetch(fate: DeployedRun["fate"] = "fetched"): Promise<number> {
     const { file, hosts, compare } = this.#hosts.inventory;
     const found = await this.#hosts.look([compare]);
@@ -86,7 +86,7 @@ export class DeploymentRuns {
         await unpack(deployed.results(), part);
         await Deno.copyFile(file, `${part}/inventory.txt`);
         await Deno.mkdir(`${part}/hosts`);
-        // A host that can't be reached only lacks its log. A log that can't be written is an error.
+        // The log of an unreachable host is skipped, but failing to write a log is an error.
         const logs = new Map<string, string>();
         await this.#hosts.atEach(hosts, async (deployed, { host }) => {
           logs.set(host, await deployed.logs());
@@ -101,7 +101,7 @@ export class DeploymentRuns {
     return 0;
   }
 
-  async #begin(found: Found): Promise<void> {
+  async #start(found: Found): Promise<void> {
     const { hosts, compare } = this.#hosts.inventory;
     await atEach(hosts, (host) => {
       const missing = missingServer(host, found.get(host) ?? null);
@@ -116,12 +116,12 @@ export class DeploymentRuns {
     this.#hosts.notice(compare, `the run has begun: ${this.words}`);
   }
 
-  /** The options of the comparison server, as the hosts remember them. */
+  /** The comparison server's command line, which the compare host stores to identify the run. */
   get words(): string {
     return commandLine(this.#runArgs());
   }
 
-  /** The arguments of the comparison server. */
+  /** Returns the comparison server's arguments. */
   #runArgs(): string[] {
     const { peers, manager } = this.#hosts.inventory;
     const experiment = {

@@ -19,7 +19,7 @@ import { LabHosts } from "../hosts/lab_hosts.ts";
 import { Deployment } from "./deployment.ts";
 import { DeploymentHosts } from "./deployment_hosts.ts";
 
-/** Runs the method of {@linkcode Deployment} that the verb names; returns the exit code. */
+/** Runs the {@linkcode Deployment} method named by the verb, and returns the exit code. */
 export async function runDeploy(options: DeployOptions, terminal: Terminal): Promise<number> {
   const { verb, results } = options;
   const inventory = await readInventory(

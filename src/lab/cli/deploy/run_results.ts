@@ -1,16 +1,12 @@
-/**
- * Folders with the results of runs on other machines.
- *
- * @module
- */
+/** Stores the results of remote runs in local folders. */
 
 import { collect } from "../../host/child_output.ts";
 import { startProgram } from "../../../core/host/subprocess.ts";
 
 /**
- * Creates the folder for the results of a run. It gets its final name when it is complete.
+ * Creates the results folder of a run, renaming it into place once it is complete.
  *
- * @param write Writes the files into the folder that it is given.
+ * @param write Writes the files into the given folder.
  * @returns The path of the folder.
  */
 export async function keepResults(
@@ -29,7 +25,7 @@ export async function keepResults(
     await Deno.rename(part, folder);
   } catch (error) {
     await Deno.remove(part, { recursive: true });
-    // Somebody else is fetching the same results, and was quicker.
+    // A concurrent fetch of the same results finished first.
     if ((error as NodeJS.ErrnoException).code !== "ENOTEMPTY") throw error;
   }
   return folder;
@@ -38,7 +34,7 @@ export async function keepResults(
 /**
  * Unpacks a tar archive.
  *
- * @throws {Error} with a message of one line, if the archive is incomplete or the disk is full.
+ * @throws {Error} with a one-line message, if the archive is incomplete or the disk is full.
  */
 export async function unpack(archive: AsyncIterable<Uint8Array>, folder: string): Promise<void> {
   const tar = startProgram("tar", {
@@ -48,8 +44,8 @@ export async function unpack(archive: AsyncIterable<Uint8Array>, folder: string)
     stdout: "null",
     stderr: "piped",
   });
-  const complaints = collect(tar.stderr);
-  const broken = await ReadableStream.from(archive).pipeTo(tar.stdin).then(() => null, (e) => e);
-  if (!(await tar.status).success) throw new Error((await complaints).split("\n")[0]);
-  if (broken !== null) throw broken;
+  const stderr = collect(tar.stderr);
+  const pipeError = await ReadableStream.from(archive).pipeTo(tar.stdin).then(() => null, (e) => e);
+  if (!(await tar.status).success) throw new Error((await stderr).split("\n")[0]);
+  if (pipeError !== null) throw pipeError;
 }

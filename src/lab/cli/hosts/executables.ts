@@ -1,8 +1,4 @@
-/**
- * The executables for other machines: the files of a release.
- *
- * @module
- */
+/** Finds the release executables to install on other machines. */
 
 import { inputError, UsageError } from "../../../core/cli/exit_codes.ts";
 import { rowsOf } from "../../../core/cli/typed_files/rows.ts";
@@ -10,12 +6,12 @@ import { fileReason, readTextFile } from "../../../core/host/files.ts";
 import { type Executable, readExecutable } from "../../host/remote_executable.ts";
 import { ownVariable } from "../../../core/host/environment.ts";
 
-const CHECKSUMS_BYTES_MAX = 2 ** 20;
+const MAX_CHECKSUMS_BYTES = 2 ** 20;
 
-/** The variable with the path of a self-extracting executable. */
+/** The environment variable that holds the path of a self-extracting executable. */
 const EXECUTABLE_VARIABLE = "MPCOMM_EXECUTABLE";
 
-/** The output of `uname -sm`, and the release's name for that platform. */
+/** Maps the output of `uname -sm` to the release's platform name. */
 const PLATFORMS: ReadonlyMap<string, string> = new Map([
   ["Linux x86_64", "linux-x86_64"],
   ["Linux aarch64", "linux-arm64"],
@@ -23,7 +19,7 @@ const PLATFORMS: ReadonlyMap<string, string> = new Map([
   ["Darwin arm64", "macos-arm64"],
 ]);
 
-/** The executables of a release, read when first needed. */
+/** The executables of a release, read on first use. */
 export class Executables {
   readonly #folder: string;
   /** The executable for this machine's platform; null to look for it in the folder. */
@@ -31,18 +27,18 @@ export class Executables {
   readonly #read = new Map<string, Promise<Executable>>();
 
   /**
-   * Finds them.
+   * Locates the release folder.
    *
-   * @param folder The folder of a release; undefined for that of the running executable.
-   * @throws {UsageError} if there are none.
+   * @param folder Defaults to the folder of the running executable.
+   * @throws {UsageError} if there is no such folder.
    */
   static async find(folder: string | undefined): Promise<Executables> {
     if (folder === undefined) {
       const own = runningExecutable();
       if (own === null) {
         throw new UsageError(
-          "--executables: there is no executable to copy, because this mpcomm isn't " +
-            "one: 'deno task release' in its sources builds executables in dist/release",
+          "--executables: there is no executable to copy, because this mpcomm isn't one: run " +
+            "'deno task release' in its source tree to build executables in dist/release",
         );
       }
       return new Executables(/^(.*)[\\/]/.exec(own)?.[1] ?? ".", own);
@@ -60,10 +56,10 @@ export class Executables {
   }
 
   /**
-   * The executable for a machine.
+   * Returns the executable for a machine.
    *
-   * @param system The output of `uname -sm` there.
-   * @throws {Error} in one line, if there is none, or it can't be read.
+   * @param system The output of `uname -sm` on that machine.
+   * @throws {Error} with a one-line message, if the executable is missing or unreadable.
    */
   async for(system: string): Promise<Executable> {
     const platform = PLATFORMS.get(system);
@@ -84,17 +80,17 @@ export class Executables {
         { cause: error },
       );
     });
-    const sum = path === this.#own ? null : await sumOf(this.#folder, `mpcomm-${platform}`);
+    const sum = path === this.#own ? null : await readChecksum(this.#folder, `mpcomm-${platform}`);
     if (sum === null || sum === executable.sha256) return executable;
     throw new Error(`${path} doesn't match the SHA256SUMS in its folder`);
   }
 }
 
-/** A file's SHA-256 according to the release; null if it isn't listed, or there is no list. */
-async function sumOf(folder: string, name: string): Promise<string | null> {
+/** Returns a file's checksum from SHA256SUMS, or null if the entry or the list is missing. */
+async function readChecksum(folder: string, name: string): Promise<string | null> {
   const path = `${folder}/SHA256SUMS`;
   try {
-    return parseChecksums(await readTextFile(path, CHECKSUMS_BYTES_MAX), path).get(name) ?? null;
+    return parseChecksums(await readTextFile(path, MAX_CHECKSUMS_BYTES), path).get(name) ?? null;
   } catch (error) {
     if ((error as Error).cause instanceof Deno.errors.NotFound) return null;
     throw error;
@@ -102,14 +98,14 @@ async function sumOf(folder: string, name: string): Promise<string | null> {
 }
 
 /**
- * Reads what `sha256sum` writes; returns the checksums by file name.
+ * Parses the output of `sha256sum` into checksums by file name.
  *
- * @throws {SyntaxError} with file and line, if a line is anything else: skipping it would skip a check.
+ * @throws {SyntaxError} with file and line, for a malformed line: ignoring it would skip a check.
  */
 export function parseChecksums(text: string, path: string): ReadonlyMap<string, string> {
   const sums = new Map<string, string>();
   for (const { text: row, line } of rowsOf(text)) {
-    const untagged = row.replace(/^SHA256 \((.+)\) = (\w+)$/, "$2 $1"); // As BSD writes it.
+    const untagged = row.replace(/^SHA256 \((.+)\) = (\w+)$/, "$2 $1"); // The BSD format.
     const [, sum, name] = /^([0-9a-f]{64})\s+\*?(?:\.\/)?(.*[^,;])$/i.exec(untagged) ?? [];
     if (sum === undefined || name === undefined || /[0-9a-f]{64}\s/i.test(name)) {
       throw new SyntaxError(`${path}:${line}: expected one checksum and one file name`);
@@ -120,13 +116,13 @@ export function parseChecksums(text: string, path: string): ReadonlyMap<string, 
   return sums;
 }
 
-/** The running executable; null when running from source, or from the npm package. */
+/** Returns the path of the running executable, or null when running from source or from npm. */
 function runningExecutable(): string | null {
   if (Deno.build.standalone) return Deno.execPath();
   return ownVariable(EXECUTABLE_VARIABLE) || null;
 }
 
-/** The release's name for this machine's platform. */
+/** Returns the release's name for this machine's platform. */
 export function ownPlatform(): string {
   const { os, arch } = Deno.build;
   return `${os === "darwin" ? "macos" : os}-${arch === "aarch64" ? "arm64" : arch}`;

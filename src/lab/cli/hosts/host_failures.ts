@@ -1,13 +1,9 @@
-/**
- * Work on several hosts at once, and errors that name each host where it failed.
- *
- * @module
- */
+/** Runs work on several hosts in parallel and collects the errors by host. */
 
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import type { InventoryHost } from "./inventory_file.ts";
 
-/** Errors from hosts, with one line for each, which names the host. */
+/** Errors from hosts, one line each, prefixed with the host's name. */
 export class HostFailures extends Error {
   readonly lines: readonly string[];
 
@@ -17,29 +13,33 @@ export class HostFailures extends Error {
   }
 }
 
-/** Prints what went wrong on hosts; rethrows other errors. */
+/** Prints the lines of a {@linkcode HostFailures}, and rethrows any other error. */
 export function tellFailures(error: unknown, terminal: Terminal): void {
   if (!(error instanceof HostFailures)) throw error;
   for (const line of error.lines) terminal.error(line);
 }
 
-/** An error of a host. */
-export function failure({ host }: InventoryHost, why: string): HostFailures {
-  return new HostFailures([`${host}: ${why}`]);
+export function failure({ host }: InventoryHost, reason: string): HostFailures {
+  return new HostFailures([`${host}: ${reason}`]);
 }
 
-/** Does something for each host, in parallel.
+/**
+ * Runs `work` for each host, in parallel.
  *
- * @throws {HostFailures} naming each for which it failed. */
+ * @throws {HostFailures} listing each host that failed.
+ */
 export async function atEach(
   hosts: readonly InventoryHost[],
   work: (host: InventoryHost) => void | Promise<void>,
 ): Promise<void> {
-  const lines = Array.from(await failuresOf(hosts, work), ([{ host }, why]) => `${host}: ${why}`);
+  const lines = Array.from(
+    await failuresOf(hosts, work),
+    ([{ host }, reason]) => `${host}: ${reason}`,
+  );
   if (lines.length > 0) throw new HostFailures(lines);
 }
 
-/** Does the same, but returns the hosts for which it failed, with the reasons. */
+/** Like {@linkcode forEachHost}, but returns the error messages by host instead of throwing. */
 export async function failuresOf(
   hosts: readonly InventoryHost[],
   work: (host: InventoryHost) => void | Promise<void>,

@@ -1,7 +1,6 @@
 /**
- * Names of hosts that only the user's ssh knows: the other hosts get the address behind them.
- *
- * @module
+ * Resolves host aliases from the user's ssh configuration to addresses that the other hosts can
+ * use.
  */
 
 import { shellQuote } from "../../../core/host/shell_quote.ts";
@@ -10,17 +9,18 @@ import { atEach } from "./host_failures.ts";
 import { type Inventory, type InventoryHost, withoutUser } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";
 
-/** Prints the names that the host doesn't know. macOS has no getent. */
-const UNKNOWN = `if command -v getent >/dev/null; then knows() { getent hosts "$1"; }
+/** A script that prints the names that the host can't resolve. macOS has no getent. */
+const PRINT_UNRESOLVED_SCRIPT =
+  `if command -v getent >/dev/null; then knows() { getent hosts "$1"; }
 else knows() { dscacheutil -q host -a name "$1" | grep address; }
 fi
 for name; do knows "$name" >/dev/null 2>&1 || echo "unknown $name"; done`;
 
 /**
- * Replaces aliases of ssh's configuration by their `HostName`, unless the other hosts know the alias
- * too. An `address=` in the inventory counts as it is.
+ * Replaces each ssh alias with its `HostName`, unless the other hosts can resolve the alias. An
+ * explicit `address=` in the inventory is kept.
  *
- * @throws {HostFailures} if a host can't be asked.
+ * @throws {HostFailures} if the lookup fails on a host.
  */
 export async function resolveAliases(inventory: Inventory, hosts: LabHosts): Promise<Inventory> {
   const found = new Map<InventoryHost, string>();
@@ -30,7 +30,8 @@ export async function resolveAliases(inventory: Inventory, hosts: LabHosts): Pro
     const hostName = await hosts.hostNameOf(host);
     if (hostName !== null && hostName !== name.toLowerCase()) found.set(host, hostName);
   });
-  // Behind these are ports of this machine or of a gateway, which others can't use.
+  // Loopback and shared names are port forwards on this machine or a gateway; other hosts can't use
+  // them.
   const names = [...found.values()];
   for (const [host, name] of found) {
     if (isLoopback(name) || names.indexOf(name) !== names.lastIndexOf(name)) found.delete(host);
@@ -40,9 +41,11 @@ export async function resolveAliases(inventory: Inventory, hosts: LabHosts): Pro
   const unknown = new Set<string>();
   await atEach(inventory.hosts, async (host) => {
     const others = aliases.filter((alias) => alias !== host.peer.host);
-    const ssh = await hosts.connect(host).catch(() => null); // Whoever needs it learns why.
+    const ssh = await hosts.connect(host).catch(() => null); // A later step reports the connection error.
     if (ssh === null) return;
-    const printed = await ssh.run(`set -- ${others.map(shellQuote).join(" ")}\n${UNKNOWN}`);
+    const printed = await ssh.run(
+      `set -- ${others.map(shellQuote).join(" ")}\n${PRINT_UNRESOLVED_SCRIPT}`,
+    );
     for (const [, name] of printed.matchAll(/^unknown (\S+)$/gm)) unknown.add(name!);
   });
   const resolved = new Map(inventory.hosts.map((host) => {

@@ -1,5 +1,5 @@
 /**
- * Files that list the hosts of an experiment and their roles.
+ * Parses inventory files, which list the hosts of an experiment and their roles.
  *
  * ```text
  * # HOST                  REGION           ROLES                 KEY=VALUE
@@ -7,9 +7,7 @@
  * tokyo                   ap-northeast-1   peer                  address=203.0.113.30 port=5690
  * ```
  *
- * `typed_files` says in which other ways people may write it.
- *
- * @module
+ * See `typed_files` for the other accepted formats.
  */
 
 import { inputError } from "../../../core/cli/exit_codes.ts";
@@ -24,47 +22,45 @@ import { knownRegion } from "../../../core/host/links/topology.ts";
 import { type Address, formatAddress, isUnspecified } from "../../../core/protocol/address.ts";
 import { type Role, ROLES } from "../../protocol/messages.ts";
 
-/** A line of the file. */
+/** One line of an inventory. */
 export interface InventoryHost {
   /** The argument for ssh: `[user@]host`, or an alias from its configuration. */
   readonly host: string;
-  /** The region of the host. */
   readonly region: string;
   readonly roles: ReadonlySet<Role>;
-  /** The address at which others reach its process. */
+  /** The advertised address of the host's peer process. */
   readonly peer: Address;
-  /** The address at which others reach the manager, if it runs here. */
+  /** The advertised address of the manager, if it runs on this host. */
   readonly manager: Address;
-  /** The name of its process. */
+  /** The name of the host's peer process. */
   readonly name: string;
-  /** The line in the file, counted from 1. */
+  /** The line number, starting at 1. */
   readonly line: number;
 }
 
-/** The hosts of an experiment, also by role. */
+/** The hosts of an experiment, indexed by role. */
 export interface Inventory {
-  /** The name of the file. */
   readonly file: string;
-  /** All hosts, in the order of the file. */
+  /** All hosts, in file order. */
   readonly hosts: readonly InventoryHost[];
   readonly manager: InventoryHost;
   readonly compare: InventoryHost;
-  /** At least one. */
+  /** Never empty. */
   readonly peers: readonly InventoryHost[];
 }
 
-/** The default port of a host's process, UDP and TCP. */
+/** The default UDP and TCP port of a peer. */
 const PEER_PORT = 5680;
 /** The default TCP port of the manager. */
 const MANAGER_PORT = 5678;
-const PEERS_MAX = 200;
-const LONGEST_FILE_BYTES = 2 ** 20;
+const MAX_PEERS = 200;
+const MAX_FILE_BYTES = 2 ** 20;
 
 const HOST = /^(?:[A-Za-z0-9_.:%][A-Za-z0-9_.:%-]*@)?[A-Za-z0-9_.:%][A-Za-z0-9_.:%-]*$/;
-/** Roles that a spreadsheet would put in columns of their own. */
+/** Matches an unquoted list of roles, which a CSV reader would split into several columns. */
 const SEVERAL_ROLES = new RegExp(`,((?:${ROLES.join("|")})(?:,(?:${ROLES.join("|")}))+)(?=,|$)`);
 const REGION = /^[A-Za-z0-9._][A-Za-z0-9._-]{0,63}$/;
-/** What may follow the columns as KEY=VALUE. */
+/** The keys allowed in KEY=VALUE pairs after the columns. */
 const KEYS = ["address", "port", "manager-port", "name"] as const;
 
 type Field = "host" | "region" | "roles" | typeof KEYS[number];
@@ -85,10 +81,9 @@ const HOSTS = new FileKind<Field>({
 });
 
 /**
- * Reads the file that `--inventory` names.
+ * Reads the `--inventory` file.
  *
- * @throws {UsageError} naming file and line, also if the topology doesn't have the region of a
- *   process.
+ * @throws {UsageError} with file and line, if it is invalid or the topology lacks a peer's region.
  */
 export async function readInventory(
   path: string,
@@ -114,38 +109,38 @@ export async function readInventory(
 }
 
 /**
- * Reads a file.
+ * Reads an inventory file. Error messages are one line and name the file.
  *
- * @throws {SyntaxError} If it isn't a valid inventory; the message is one line with file and line.
- * @throws {Error} If it can't be read; the message is one line and names it.
+ * @throws {SyntaxError} if it isn't a valid inventory.
+ * @throws {Error} if it can't be read.
  */
 export async function loadInventory(path: string, warn?: Warn): Promise<Inventory> {
-  return await parseInventory(await readTextFile(path, LONGEST_FILE_BYTES), path, warn);
+  return await parseInventory(await readTextFile(path, MAX_FILE_BYTES), path, warn);
 }
 
 /**
- * Reads an inventory from text.
+ * Parses an inventory.
  *
  * @param file The file name for error messages.
- * @throws {SyntaxError} If a line is wrong, something comes twice, or a role is missing; the message
- *   is one line with file and, where there is one, line: `hosts.txt:3: ...`.
+ * @throws {SyntaxError} for an invalid line, a duplicate or a missing role. The one-line message
+ * starts with the file and, if known, the line: `hosts.txt:3: ...`.
  */
 export async function parseInventory(text: string, file: string, warn?: Warn): Promise<Inventory> {
   const hosts: InventoryHost[] = [];
-  const having = (role: Role) => hosts.filter(({ roles }) => roles.has(role));
+  const withRole = (role: Role) => hosts.filter(({ roles }) => roles.has(role));
   const check = (entry: Entry<Field>) => readHost(entry, []);
   for (const entry of await readEntries(text, file, HOSTS, { check, warn })) {
-    const place = `${file}:${entry.line}`;
-    hosts.push(inContext(place, () => checked(readHost(entry, hosts), hosts)));
-    // Not in the end, because each host is compared with all earlier ones.
-    if (having("peer").length > PEERS_MAX) {
-      throw new SyntaxError(`${place}: a group has at most ${PEERS_MAX} processes`);
+    const location = `${file}:${entry.line}`;
+    hosts.push(inContext(location, () => checkConflicts(readHost(entry, hosts), hosts)));
+    // Check inside the loop, because comparing each host with all earlier ones is quadratic.
+    if (withRole("peer").length > MAX_PEERS) {
+      throw new SyntaxError(`${location}: a group has at most ${MAX_PEERS} processes`);
     }
   }
   if (hosts.length === 0) throw new SyntaxError(`${file}: lists no hosts`);
-  const [manager] = having("manager");
-  const [compare] = having("compare");
-  const peers = having("peer");
+  const [manager] = withRole("manager");
+  const [compare] = withRole("compare");
+  const peers = withRole("peer");
   if (manager === undefined) throw new SyntaxError(`${file}: no host is the manager`);
   if (compare === undefined) throw new SyntaxError(`${file}: no host has the role compare`);
   if (peers.length === 0) throw new SyntaxError(`${file}: no host is a peer`);
@@ -170,7 +165,7 @@ function readHost(entry: Entry<Field>, earlier: readonly InventoryHost[]): Inven
   const address = entry.find("address") ?? withoutUser(host);
   const [, port] = /^[^:]+:(\d+)$/.exec(address) ?? [];
   if (port !== undefined) {
-    throw new SyntaxError(`${quote(address)}: write the port apart, as port=${port}`);
+    throw new SyntaxError(`${quote(address)}: give the port separately, as port=${port}`);
   }
   if (entry.find("manager-port") !== undefined && !roles.has("manager")) {
     throw new SyntaxError("manager-port is only allowed on the manager's line");
@@ -186,7 +181,7 @@ function readHost(entry: Entry<Field>, earlier: readonly InventoryHost[]): Inven
   };
 }
 
-/** The name or address in `[user@]host`. */
+/** Returns the host part of `[user@]host`. */
 export function withoutUser(host: string): string {
   return host.slice(host.indexOf("@") + 1);
 }
@@ -195,7 +190,9 @@ function isRole(word: string): word is Role {
   return (ROLES as readonly string[]).includes(word);
 }
 
-/** Reads the roles, behind which there may be a key that isn't one. */
+/**
+ * Parses the roles column. A malformed KEY=VALUE pair also ends up here, and gets its own error.
+ */
 function readRoles(text: string): ReadonlySet<Role> {
   const roles = new Set<Role>();
   for (const typed of text.replace(/^\[(.*)\]$/, "$1").split(/[\s,;]+/)) {
@@ -218,7 +215,7 @@ function readRoles(text: string): ReadonlySet<Role> {
   return roles;
 }
 
-/** @throws {SyntaxError} if it isn't one that others can send to. */
+/** @throws {SyntaxError} if other hosts can't send to the address. */
 function readAddress(host: string, port: string): Address {
   const isBare = host.includes(":") && !host.startsWith("[");
   const address = parseAddress(`${isBare ? `[${host}]` : host}:${port}`, 1);
@@ -226,14 +223,14 @@ function readAddress(host: string, port: string): Address {
   throw new SyntaxError(`${host} isn't an address that others can reach: write address=ADDR`);
 }
 
-/** The region's name; from the second host of a region on, with a number. */
+/** Returns the region's name, numbered from the region's second host on. */
 function defaultName(region: string, earlier: readonly InventoryHost[]): string {
   const before = earlier.filter((other) => other.region === region);
   return before.length === 0 ? region : `${region}-${before.length + 1}`;
 }
 
-/** Returns the host, unless it conflicts with an earlier one. */
-function checked(host: InventoryHost, earlier: readonly InventoryHost[]): InventoryHost {
+/** Returns the host, or throws if it conflicts with an earlier one. */
+function checkConflicts(host: InventoryHost, earlier: readonly InventoryHost[]): InventoryHost {
   for (const other of earlier) {
     const where = `on line ${other.line}`;
     if (other.host === host.host) throw new SyntaxError(`${host.host} is already ${where}`);
@@ -241,21 +238,21 @@ function checked(host: InventoryHost, earlier: readonly InventoryHost[]): Invent
       if (!host.roles.has(role) || !other.roles.has(role)) continue;
       throw new SyntaxError(`${other.host} ${where} already has the role ${role}`);
     }
-    if (isManagersPlace(host, other)) {
+    if (sharesManagerAddress(host, other)) {
       throw new SyntaxError(
         `${formatAddress(host.peer)} is already the manager's address, ${where}`,
       );
     }
-    if (isManagersPlace(other, host)) {
+    if (sharesManagerAddress(other, host)) {
       throw new SyntaxError(`${formatAddress(other.peer)} is taken by ${other.host} ${where}`);
     }
     if (!host.roles.has("peer") || !other.roles.has("peer")) continue;
     if (other.name === host.name) {
       throw new SyntaxError(`${host.name} is the name of ${other.host} ${where}: write name=NAME`);
     }
-    const place = formatAddress(host.peer);
-    if (formatAddress(other.peer) === place) {
-      throw new SyntaxError(`${place} is the address of ${other.host} ${where}`);
+    const address = formatAddress(host.peer);
+    if (formatAddress(other.peer) === address) {
+      throw new SyntaxError(`${address} is the address of ${other.host} ${where}`);
     }
   }
   const { roles, peer, manager } = host;
@@ -265,8 +262,8 @@ function checked(host: InventoryHost, earlier: readonly InventoryHost[]): Invent
   return host;
 }
 
-/** Whether a process would have the address of another host's manager. */
-function isManagersPlace(host: InventoryHost, other: InventoryHost): boolean {
+/** Returns whether the peer on `host` would share its address with the manager on `other`. */
+function sharesManagerAddress(host: InventoryHost, other: InventoryHost): boolean {
   return host.roles.has("peer") && other.roles.has("manager") &&
     formatAddress(host.peer) === formatAddress(other.manager);
 }

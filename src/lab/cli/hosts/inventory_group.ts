@@ -1,8 +1,4 @@
-/**
- * Starts the processes on the hosts of an inventory, and describes them to people.
- *
- * @module
- */
+/** Starts the manager and the peers on the hosts of an inventory. */
 
 import { nameList } from "../../../core/cli/quote.ts";
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
@@ -20,33 +16,27 @@ import { atEach } from "./host_failures.ts";
 import type { Inventory } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";
 
-/** The options of the emulated network. */
 export type NetworkOptions = Pick<LabOptions, "topology" | "link" | "loss">;
 
-/** Starts the manager.
- *
- * @throws {HostFailures} if that isn't possible. */
+/** @throws {HostFailures} if the manager can't be started. */
 export async function startManager(
   { manager }: Inventory,
   labHosts: LabHosts,
   processes: LabProcesses,
 ): Promise<void> {
-  const words = ["manager", "--listen", listenAt(manager.manager)];
+  const args = ["manager", "--listen", wildcardAddress(manager.manager)];
   await atEach([manager], async () => {
-    await processes.startServer(words, labHosts.at(manager).place).catch(explain);
+    await processes.startServer(args, labHosts.at(manager).place).catch(rethrowWithHint);
   });
 }
 
-/** What matters when processes are started. */
 export interface StartOptions extends NetworkOptions {
   readonly live?: boolean;
-  /** How often a process crashes as planned, so that it has to be started again. */
+  /** Returns the number of planned crashes of a process; it is restarted after each. */
   readonly crashesOf?: (process: ProcessId) => number;
 }
 
-/** Starts the processes of the group.
- *
- * @throws {HostFailures} naming each host where that isn't possible. */
+/** @throws {HostFailures} listing each host on which the peer can't be started. */
 export async function startPeers(
   { manager, peers }: Inventory,
   options: StartOptions,
@@ -59,13 +49,13 @@ export async function startPeers(
   let started = 0;
   await atEach(peers, async (host) => {
     const { ssh, place } = labHosts.at(host);
-    const topology = await topologyWords(options, ssh, place);
-    const words = [
+    const topology = await topologyArgs(options, ssh, place);
+    const args = [
       "peer",
       "--manager",
       formatAddress(manager.manager),
       "--listen",
-      listenAt(host.peer),
+      wildcardAddress(host.peer),
       "--advertise",
       formatAddress(host.peer),
       "--name",
@@ -75,22 +65,22 @@ export async function startPeers(
       ...topology,
       ...(link === null ? [] : ["--link", link]),
     ];
-    await processes.keepServer(words, crashesOf(peers.indexOf(host)), (reason) => {
-      terminal.error(`${host.name} can't be started again: ${reason}`);
-    }, place).catch(explain);
+    await processes.keepServer(args, crashesOf(peers.indexOf(host)), (reason) => {
+      terminal.error(`${host.name} can't be restarted: ${reason}`);
+    }, place).catch(rethrowWithHint);
     // With --live, the comparison server shows how many have registered.
     if (!options.live) terminal.progress(`Starting processes: ${++started} of ${peers.length}`);
   }).finally(() => terminal.progress(""));
 }
 
-/** Throws a process's complaint again, with what helps. */
-function explain({ message }: Error): never {
+/** Rethrows a process's error with a hint for fixing it. */
+function rethrowWithHint({ message }: Error): never {
   const hint = /^Unknown host /.test(message) ? ": write address=ADDR in the inventory" : "";
   throw new Error(tooOldFor(message) ?? message + hint);
 }
 
-/** The topology arguments of a process; a topology file is copied to its host. */
-async function topologyWords(
+/** Returns a peer's topology arguments, copying a topology file to its host if necessary. */
+async function topologyArgs(
   { topology }: NetworkOptions,
   ssh: SshHost,
   { environment }: RemotePlace,
@@ -102,7 +92,7 @@ async function topologyWords(
   return ["--topology", copy];
 }
 
-/** Describes in a sentence what is about to happen. */
+/** Returns the sentence that announces the experiment. */
 export function introduce(options: NetworkOptions, { hosts, peers }: Inventory): string {
   const { topology } = options;
   const link = linkOf(options);
@@ -114,7 +104,7 @@ export function introduce(options: NetworkOptions, { hosts, peers }: Inventory):
     `${link === null ? "" : ` (every link: ${link})`}.`;
 }
 
-/** Where a process listens that others reach at this address. */
-function listenAt({ host, port }: Address): string {
+/** Returns the wildcard listen address for an advertised address. */
+function wildcardAddress({ host, port }: Address): string {
   return formatAddress({ host: anyHostLike(host), port });
 }

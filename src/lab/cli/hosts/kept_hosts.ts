@@ -1,8 +1,5 @@
 /**
- * The hosts of a lab, whose processes continue while a host can't be reached, and what the user is
- * told about that.
- *
- * @module
+ * Keeps a lab's remote processes running across lost connections, and notifies the user of them.
  */
 
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
@@ -13,102 +10,111 @@ import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import type { InventoryHost } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";
 
-/** A host ends everything if it hears nothing from the lab for this long: a lunch with the lid
- * closed. */
-const SILENCE_MS: Millis = 7_200_000;
-/** The variable that sets another time, in milliseconds. */
-const SILENCE_VARIABLE = "MPCOMM_LAB_SILENCE";
-/** How many attempts to reach the host of the comparison server may fail while others can be
- * reached. That takes one to eight minutes. */
-const LONELY_TRIES = 30;
+/**
+ * A host stops all its processes after this long without contact. It allows for a laptop that
+ * sleeps over lunch.
+ */
+const ORPHAN_TIMEOUT_MS: Millis = 7_200_000;
+/** The environment variable that overrides the timeout, in milliseconds. */
+const ORPHAN_TIMEOUT_VARIABLE = "MPCOMM_LAB_SILENCE";
+/**
+ * The number of failed attempts to reach the compare host, while other hosts are reachable, before
+ * the lab stops trying. That takes one to eight minutes.
+ */
+const MAX_RECONNECT_ATTEMPTS = 30;
 
-/** The hosts on which a lab starts processes. */
+/** The hosts on which a lab runs supervised processes. */
 export class KeptHosts {
   readonly #labHosts: Pick<LabHosts, "connect">;
   readonly #secret: string;
   readonly #terminal: Terminal;
   readonly #stop: AbortSignal;
-  readonly #lonelyTries: number;
+  readonly #maxAttempts: number;
   readonly #hosts = new Map<InventoryHost, KeptHost>();
   readonly #ports = new Map<InventoryHost, number>();
 
-  /** Processes there get the line of a secret. Aborting the signal ends all attempts to connect again. */
+  /**
+   * @param secret The line of the group's secret, which is passed to the remote processes.
+   * @param stop Cancels all attempts to reconnect.
+   */
   constructor(
     labHosts: Pick<LabHosts, "connect">,
     secret: string,
     terminal: Terminal,
     stop: AbortSignal,
-    lonelyTries = LONELY_TRIES,
+    maxAttempts = MAX_RECONNECT_ATTEMPTS,
   ) {
     this.#labHosts = labHosts;
     this.#secret = secret;
     this.#terminal = terminal;
     this.#stop = stop;
-    this.#lonelyTries = lonelyTries;
+    this.#maxAttempts = maxAttempts;
   }
 
-  /** The place for processes of an executable on a host. */
+  /** Returns a launcher for the executable `file` on a host. */
   place(host: InventoryHost, ssh: SshHost, file: string): RemotePlace {
-    const gone = new AbortController();
-    let tries = 0;
-    const kept = new KeptHost(ssh, {
+    const abandoned = new AbortController();
+    let attempts = 0;
+    const supervised = new KeptHost(ssh, {
       secret: this.#secret,
-      silenceMs: Number(Deno.env.get(SILENCE_VARIABLE)) || SILENCE_MS,
+      silenceMs: Number(Deno.env.get(ORPHAN_TIMEOUT_VARIABLE)) || ORPHAN_TIMEOUT_MS,
       connect: async () => {
         try {
           return await this.#labHosts.connect(host);
         } catch (error) {
-          tries = this.#reachesOther(host) ? tries + 1 : 0;
+          attempts = this.#reachesOther(host) ? attempts + 1 : 0;
           // Without the comparison server, there won't be any results.
-          if (tries === this.#lonelyTries && host.roles.has("compare")) gone.abort();
+          if (attempts === this.#maxAttempts && host.roles.has("compare")) abandoned.abort();
           throw error;
         }
       },
-      stop: AbortSignal.any([this.#stop, gone.signal]),
+      stop: AbortSignal.any([this.#stop, abandoned.signal]),
       onLost: (until) => {
         if (this.#stop.aborted) return;
         this.#terminal.warn(
           `${host.host}: the connection was lost, but the run continues there: trying again until ` +
-            timeOf(until),
+            formatTime(until),
         );
       },
-      onBack: async (again) => {
-        tries = 0;
+      onBack: async (reconnected) => {
+        attempts = 0;
         this.#terminal.notice(`${host.host}: connected again`);
         const port = this.#ports.get(host);
         if (port === undefined) return;
-        await again.ports.forward(port).catch(({ message }) => {
+        await reconnected.ports.forward(port).catch(({ message }) => {
           this.#terminal.warn(`${host.host}: the live page can't be reached: ${message}`);
         });
       },
     });
-    this.#hosts.set(host, kept);
-    return kept.place(file, host.peer.host);
+    this.#hosts.set(host, supervised);
+    return supervised.place(file, host.peer.host);
   }
 
-  /** Whether there is a connection to any other host, so that the fault isn't on this side. */
+  /** Returns whether another host is connected, which rules out a local network failure. */
   #reachesOther(host: InventoryHost): boolean {
     return this.#hosts.entries().some(([other, { until }]) => other !== host && until === null);
   }
 
-  /** Remembers a port that is forwarded to a host, for later connections. */
+  /** Records a forwarded port, so that it is forwarded again after a reconnect. */
   forwards(host: InventoryHost, port: number): void {
     this.#ports.set(host, port);
   }
 
-  /** Ends everything on the hosts, and names those that can't be reached. */
+  /** Stops all remote processes, and warns about unreachable hosts. */
   async close(): Promise<void> {
-    await Promise.all(this.#hosts.values().map((kept) => kept.close()));
+    await Promise.all(this.#hosts.values().map((supervised) => supervised.close()));
     for (const [{ host }, { until }] of this.#hosts) {
       if (until === null) continue;
       this.#terminal.warn(
-        `${host}: can't be reached; what the lab started there ends by itself by ${timeOf(until)}`,
+        `${host}: can't be reached; what the lab started there ends by itself by ${
+          formatTime(until)
+        }`,
       );
     }
   }
 }
 
-/** The time of day, as the clock on the wall shows it. */
-function timeOf(date: Date): string {
+/** Formats a date as local `hh:mm`. */
+function formatTime(date: Date): string {
   return date.toTimeString().slice(0, "hh:mm".length);
 }

@@ -1,8 +1,4 @@
-/**
- * Makes the page of a comparison server on another host available on this machine.
- *
- * @module
- */
+/** Forwards the live page of a remote comparison server to this machine. */
 
 import { inputError, UsageError } from "../../../core/cli/exit_codes.ts";
 import type { Address } from "../../../core/protocol/address.ts";
@@ -11,9 +7,9 @@ import type { SshPorts } from "../../host/ssh/ssh_ports.ts";
 
 const HOST = "127.0.0.1";
 const ATTEMPTS = 10;
-const CHECK_MS = 10_000;
+const CHECK_TIMEOUT_MS = 10_000;
 
-/** Refuses an address at which the page can't be served. */
+/** Throws if the page can't be served at the `--live-listen` address. */
 export function checkLivePlace(listen: Address | undefined): void {
   if (listen === undefined) return;
   if (listen.host !== HOST) {
@@ -27,12 +23,11 @@ export function checkLivePlace(listen: Address | undefined): void {
 }
 
 /**
- * Finds a port that is free on both machines, and forwards it, so that the page has the same
- * address on both.
+ * Forwards a port that is free on both machines, so that the page has the same address on both.
  *
- * @param port 0 for any.
- * @returns The address at which to serve the page there.
- * @throws {Error} in one line, if that isn't possible.
+ * @param port 0 for any port.
+ * @returns The address at which the remote server should serve the page.
+ * @throws {Error} with a one-line message, if no such port is free.
  */
 export async function forwardLive(ports: SshPorts, port: number): Promise<Address> {
   for (let attempt = 1; attempt <= (port === 0 ? ATTEMPTS : 1); attempt++) {
@@ -45,19 +40,19 @@ export async function forwardLive(ports: SshPorts, port: number): Promise<Addres
 }
 
 /**
- * Checks that the page is available here once it is served there.
+ * Checks that the remote page is reachable through the forwarded port.
  *
- * @throws {Error} in one line, if it can't.
+ * @throws {Error} with a one-line message, if it isn't.
  */
 export async function checkForward(port: number): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
     using connection = await Deno.connect({ hostname: HOST, port });
-    timer = setTimeout(() => connection.close(), CHECK_MS);
+    timer = setTimeout(() => connection.close(), CHECK_TIMEOUT_MS);
     await connection.write(new TextEncoder().encode("HEAD / HTTP/1.0\r\n\r\n"));
     if (await connection.read(new Uint8Array(1)) !== null) return;
   } catch {
-    // The connection was closed, by the other side or by us.
+    // The remote side or our timeout closed the connection.
   } finally {
     clearTimeout(timer);
   }
@@ -66,7 +61,7 @@ export async function checkForward(port: number): Promise<void> {
   );
 }
 
-/** Returns the port if it is free, or any free one for 0; otherwise, throws what Deno throws. */
+/** Returns the port if it is free, or any free port for 0. Otherwise throws Deno's error. */
 function freePort(port: number): number {
   const listener = Deno.listen({ hostname: HOST, port });
   const { port: free } = listener.addr;

@@ -1,9 +1,7 @@
 /**
- * The files that a comparison server on another host sends, written where the user wants them.
+ * Writes the files that a remote comparison server sends to the paths that the user chose.
  *
- * Their names come from another machine, so only files that were asked for are accepted.
- *
- * @module
+ * The names come from another machine, so only requested files are accepted.
  */
 
 import { REPORT_NAME } from "../../../core/cli/lab_relay.ts";
@@ -13,58 +11,61 @@ import { fileReason, overwrite, writeChunks } from "../../../core/host/files.ts"
 import { FACTS_FILE } from "../../../multicast/host/log_directory.ts";
 import { beginRun, finishRun, isOfRun } from "../../../multicast/host/run_folder.ts";
 
-/** The files that the user wants. */
+/** The files that the user requested. */
 export interface WantedFiles {
-  /** The folder for logs; undefined for none. */
+  /** The folder for logs, if any. */
   readonly out: string | undefined;
-  /** The file for a report; undefined for none. */
+  /** The path of the report, if any. */
   readonly report: string | undefined;
   /** The orders that may have logs. */
   readonly order: readonly string[];
 }
 
-/** Receives the files. The first error is remembered, and the rest of that run or report skipped: the
- * experiment continues. Logs and reports take the place of older ones when they are complete. */
+/**
+ * Receives logs and reports, which replace older ones only once they are complete. After an error,
+ * the rest of that run or report is skipped and the experiment continues; the first error is
+ * recorded.
+ */
 export class ReceivedFiles implements Disposable {
-  readonly #wanted: WantedFiles;
-  /** The folders of runs that aren't complete, by order. */
+  readonly #requested: WantedFiles;
+  /** The draft folders of incomplete runs, by order. */
   readonly #drafts = new Map<string, string>();
-  /** The orders of runs that can't be written. */
+  /** The orders whose runs failed to be written. */
   readonly #failed = new Set<string>();
   readonly #onReport: (path: string) => void;
   #file: Deno.FsFile | null = null;
-  /** The parts of a report that have arrived; null if none is being received. */
+  /** The chunks of the report being received, if any. */
   #report: Uint8Array<ArrayBuffer>[] | null = null;
   /** The current file's folder and name, as sent. */
-  #place: readonly [order: string, name: string] | null = null;
+  #current: readonly [order: string, name: string] | null = null;
   #failure: string | null = null;
 
   /** `onReport` is called when the report has been written. */
-  constructor(wanted: WantedFiles, onReport: (path: string) => void = () => {}) {
-    this.#wanted = wanted;
+  constructor(requested: WantedFiles, onReport: (path: string) => void = () => {}) {
+    this.#requested = requested;
     this.#onReport = onReport;
   }
 
-  /** The first error, in one line; null if there is none. */
+  /** The first error, as a one-line message. */
   get failure(): string | null {
     return this.#failure;
   }
 
-  /** Begins a file. */
+  /** Starts receiving a file. */
   async begin(name: string): Promise<void> {
     this.#abandon();
-    if (name === REPORT_NAME && this.#wanted.report !== undefined) {
+    if (name === REPORT_NAME && this.#requested.report !== undefined) {
       this.#report = [];
       return;
     }
-    const { out, order: orders } = this.#wanted;
+    const { out, order: orders } = this.#requested;
     const [order = "", file = "", ...more] = name.split("/");
     if (out === undefined || !orders.includes(order) || !isOfRun(file) || more.length > 0) {
-      this.#failure ??= `the comparison server sent ${quote(name)}, which nobody asked for`;
+      this.#failure ??= `the comparison server sent ${quote(name)}, which wasn't requested`;
       return;
     }
     if (this.#failed.has(order)) return;
-    this.#place = [order, file];
+    this.#current = [order, file];
     try {
       const draft = this.#drafts.get(order) ?? await beginRun(out, order);
       this.#drafts.set(order, draft);
@@ -74,7 +75,6 @@ export class ReceivedFiles implements Disposable {
     }
   }
 
-  /** Adds to the current file. */
   append(bytes: Uint8Array): void {
     this.#report?.push(bytes.slice());
     if (this.#file === null) return;
@@ -85,18 +85,17 @@ export class ReceivedFiles implements Disposable {
     }
   }
 
-  /** Completes the current file. */
   async end(): Promise<void> {
     const report = this.#report;
     const file = this.#file;
-    const place = this.#place;
+    const current = this.#current;
     this.#abandon();
-    if (report !== null) await this.#writeReport(this.#wanted.report!, report);
-    if (file === null || place?.[1] !== FACTS_FILE) return;
-    const [order] = place;
+    if (report !== null) await this.#writeReport(this.#requested.report!, report);
+    if (file === null || current?.[1] !== FACTS_FILE) return;
+    const [order] = current;
     this.#drafts.delete(order);
     try {
-      await finishRun(this.#wanted.out!, order);
+      await finishRun(this.#requested.out!, order);
     } catch (error) {
       this.#failure ??= (error as Error).message;
     }
@@ -128,13 +127,13 @@ export class ReceivedFiles implements Disposable {
     this.#report = null;
     this.#file?.close();
     this.#file = null;
-    this.#place = null;
+    this.#current = null;
   }
 
-  /** Gives up the current file's run: without all of its logs, it would replace a complete one. */
+  /** Abandons the current file's run, so that an incomplete run doesn't replace a complete one. */
   #fail(error: unknown): void {
-    const [order, name] = this.#place!;
-    this.#failure ??= `Cannot write ${this.#wanted.out}/${order}/${name}: ${fileReason(error)}`;
+    const [order, name] = this.#current!;
+    this.#failure ??= `Cannot write ${this.#requested.out}/${order}/${name}: ${fileReason(error)}`;
     this.#failed.add(order);
     this.#abandon();
   }

@@ -1,8 +1,6 @@
 /**
- * The receiving end of a relay, at the lab: handles the text, messages and files that a comparison
- * server on another host sends.
- *
- * @module
+ * The lab's end of a relay: handles the output, messages and files that a remote comparison server
+ * sends.
  */
 
 import { HarmlessText } from "../../../core/cli/quote.ts";
@@ -11,32 +9,32 @@ import { type Frame, FrameDecoder } from "../../../core/host/relay_frames.ts";
 import type { Received } from "../../host/lab_processes.ts";
 import type { ReceivedFiles } from "./received_files.ts";
 
-/** The receivers of all that arrives. */
+/** The destinations of the relayed data. */
 export interface RelayTargets {
   readonly terminal: Terminal;
   readonly files: ReceivedFiles;
-  /** Called when the processes may be started. */
+  /** Called when the peers may be started. */
   readonly onRing: () => void;
-  /** Called when the page is served. */
+  /** Called when the live page is being served. */
   readonly onLive: () => Promise<void>;
 }
 
 /**
- * Reads until the stream ends.
+ * Reads a relay stream to its end.
  *
- * @param onNews Called whenever something has arrived.
- * @throws {Error} If the data doesn't come from a relay; the message is one line.
+ * @param onActivity Called whenever data arrives.
+ * @throws {Error} with a one-line message, if the data isn't in the relay format.
  */
 export async function readRelay(
   stream: ReadableStream<Uint8Array>,
   targets: RelayTargets,
-  onNews: () => void,
+  onActivity: () => void,
 ): Promise<Received> {
   const decoder = new FrameDecoder();
   const reader = new RelayReader(targets);
   let received: Received = "nothing";
   for await (const bytes of stream) {
-    onNews();
+    onActivity();
     for (const frame of decoder.push(bytes)) {
       received = "all";
       await reader.take(frame);
@@ -61,11 +59,11 @@ class RelayReader {
       case "data":
         return this.#targets.files.append(bytes);
       case "message":
-        return await this.#hear(parse(bytes));
+        return await this.#handleMessage(parseMessage(bytes));
     }
   }
 
-  async #hear({ type, name }: Readonly<Record<string, unknown>>): Promise<void> {
+  async #handleMessage({ type, name }: Readonly<Record<string, unknown>>): Promise<void> {
     const { files, onRing, onLive } = this.#targets;
     if (type === "ring") onRing();
     else if (type === "live") await onLive();
@@ -74,13 +72,12 @@ class RelayReader {
   }
 }
 
-/** Parses a message of any kind. */
-function parse(bytes: Uint8Array): Readonly<Record<string, unknown>> {
+function parseMessage(bytes: Uint8Array): Readonly<Record<string, unknown>> {
   try {
     const message = JSON.parse(new TextDecoder().decode(bytes));
     if (typeof message === "object" && message !== null) return message;
   } catch {
-    // Not one of our messages.
+    // Not JSON: fall through to the error below.
   }
   throw new TypeError("Received something that isn't a message");
 }

@@ -1,8 +1,4 @@
-/**
- * What a host has room for, and which programs are in the way.
- *
- * @module
- */
+/** Queries a host for free disk space, ssh session limits and the owners of ports. */
 
 import { shellQuote } from "../../../core/host/shell_quote.ts";
 import { closeInput } from "../lab_place.ts";
@@ -12,42 +8,48 @@ import { KEEPER_FOLDER } from "../keeper/keeper.ts";
 import type { ProbePort } from "./probe_messages.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
 
-const BYTES_OF_KB = 1024;
+const BYTES_PER_KB = 1024;
 
-/** How many bytes are free for the user in a folder there; null if the host doesn't say. */
+/**
+ * Returns the bytes available to the user in a remote folder, or null if the host doesn't report
+ * them.
+ */
 export async function freeBytes(ssh: SshHost, folder: string): Promise<number | null> {
-  // -P: one line for each file system, however long its name.
+  // -P prints one line per file system, however long its name.
   const printed = await ssh.run(`df -Pk ${shellQuote(folder)} | awk 'END { print "free", $4 }'`);
   const [, kilobytes] = /^free (\d+)$/m.exec(printed) ?? [];
-  return kilobytes === undefined ? null : Number(kilobytes) * BYTES_OF_KB;
+  return kilobytes === undefined ? null : Number(kilobytes) * BYTES_PER_KB;
 }
 
 /**
- * Opens this many sessions at once on the connection, and closes them.
+ * Opens `count` concurrent sessions on the connection, and closes them again.
  *
- * @throws {Error} in one line, if the host doesn't allow that.
+ * @throws {Error} with a one-line message, if the host doesn't allow that many.
  */
 export async function trySessions(ssh: SshHost, count: number): Promise<void> {
   const sessions = Array.from({ length: count }, () => ssh.spawn("echo; exec cat >/dev/null"));
-  const tries = await Promise.all(sessions.map(async (session) => {
-    const complaints = collect(session.stderr);
+  const errors = await Promise.all(sessions.map(async (session) => {
+    const stderr = collect(session.stderr);
     if (await findLine(session.stdout, () => true)) return null;
     const { code } = await session.status;
-    return await ssh.failure(code, await complaints) ?? "its shell ends at once";
+    return await ssh.failure(code, await stderr) ?? "its shell exits immediately";
   }));
   await Promise.all(sessions.map(async (session) => {
     await closeInput(session);
     await session.status;
   }));
-  const failure = tries.find((each) => each !== null);
+  const failure = errors.find((each) => each !== null);
   if (failure !== undefined) throw new Error(failure);
 }
 
-/** How mpcomm's own processes are started. */
-const OWN_WORDS = /^.*\/mpcomm\.js /;
-const COMMAND_LENGTH = 60;
+/** Matches the start of the command line of an mpcomm process. */
+const MPCOMM_COMMAND = /^.*\/mpcomm\.js /;
+const MAX_COMMAND_LENGTH = 60;
 
-/** The process that has a port there, with its number and command; null if the host doesn't say. */
+/**
+ * Describes the remote process that holds a port by PID and command, or returns null if it is
+ * unknown.
+ */
 export async function ownerOf(
   ssh: SshHost,
   { transport, port }: Pick<ProbePort, "transport" | "port">,
@@ -66,7 +68,9 @@ pid=$({ ss -Hlnp --${transport} "sport = :${port}" | sed -n 's/.*pid=\\([0-9]*\\
   const [, pid, command] = /^owner (\d+) (.*)$/m.exec(printed) ?? [];
   if (pid === undefined || command === undefined) return null;
   if (command.includes(`/${FOLDER}/`)) return '"mpcomm deploy", whose "down" ends it';
-  const short = command.replace(OWN_WORDS, "mpcomm ");
-  const cut = short.length > COMMAND_LENGTH ? `${short.slice(0, COMMAND_LENGTH - 1)}…` : short;
+  const short = command.replace(MPCOMM_COMMAND, "mpcomm ");
+  const cut = short.length > MAX_COMMAND_LENGTH
+    ? `${short.slice(0, MAX_COMMAND_LENGTH - 1)}…`
+    : short;
   return `process ${pid}, ${cut}`;
 }

@@ -1,8 +1,6 @@
 /**
- * Probes on several hosts, which try the paths between them. There is one `ssh` session for each
- * host, however many paths there are.
- *
- * @module
+ * Runs probes on several hosts to test the paths between them. It uses one `ssh` session per host,
+ * regardless of the number of paths.
  */
 
 import { behindMark } from "../../../core/host/relay_frames.ts";
@@ -22,48 +20,48 @@ import {
   type ProbeTarget,
 } from "./probe_messages.ts";
 
-/** If there is still no news after each probe has sent to everybody this many times, there won't
- * be any. That takes three and a half seconds, or as long as busy hosts need: TCP repeats its first
- * packet after one and after three seconds. */
+/**
+ * The check stops after this many rounds without a new result. That takes 3.5 s, or longer on busy
+ * hosts, and so covers TCP's SYN retransmissions after 1 s and 3 s.
+ */
 const QUIET_ROUNDS = 7;
-/** How long a probe may say nothing. */
-const SILENCE_MS: Millis = 30_000;
-/** How long it may take to end. */
-const END_MS: Millis = 3000;
+/** The timeout for output from a probe. */
+const OUTPUT_TIMEOUT_MS: Millis = 30_000;
+/** The timeout for a probe to exit. */
+const EXIT_TIMEOUT_MS: Millis = 3000;
 
-/** A host with mpcomm on it. */
+/** A host with mpcomm installed. */
 export interface ProbedHost {
   readonly place: LabPlace;
-  /** The ports of its processes. */
+  /** The ports of the host's processes. */
   readonly listen: readonly ProbePort[];
-  /** The secret of the processes that may have such ports already; null if there is none. */
+  /** The secret of deployed processes that may already hold these ports, if any. */
   readonly secret: string | null;
 }
 
-/** What the probe of a host has found there. */
+/** The result of probing one host. */
 export interface FoundThere {
-  /** Why there is no probe; null if there is one. */
+  /** Why the probe failed; null if it ran. */
   readonly trouble: string | null;
   readonly taken: ProbeReady["taken"];
-  /** The number of the host that is the same machine; undefined if there is none. */
+  /** The index of another host that is the same machine, if any. */
   readonly sameAs: number | undefined;
-  /** How far its clock is ahead of this machine's, and by how much that may be wrong. */
+  /** The offset of the host's clock from this machine's, and its error bound. */
   readonly clockMs: Millis;
   readonly clockErrorMs: Millis;
 }
 
-/** What all probes have found. */
 export interface Probed {
-  /** In the order of the hosts. */
+  /** In the same order as the probed hosts. */
   readonly hosts: readonly FoundThere[];
-  /** What is known about the paths. */
+  /** The outcome of each path. */
   readonly paths: PathResults["all"];
 }
 
 /**
- * Tries paths between hosts. In the end, all ports are free again.
+ * Tests the paths between hosts, and releases all ports afterwards.
  *
- * @param onProgress Called with the number of paths that are done.
+ * @param onProgress Called with the number of finished paths.
  */
 export async function probeNetwork(
   hosts: readonly ProbedHost[],
@@ -73,8 +71,8 @@ export async function probeNetwork(
 ): Promise<Probed> {
   const check = crypto.randomUUID().replaceAll("-", "");
   const sends = paths.some(({ transport }) => transport === "udp");
-  const probes = hosts.map(({ place, listen, secret }, self) =>
-    new HostProbe(place, { check, self, listen, secret, sends })
+  const probes = hosts.map(({ place: launcher, listen, secret }, self) =>
+    new HostProbe(launcher, { check, self, listen, secret, sends })
   );
   const stop = () => probes.forEach((probe) => probe.kill());
   signal.addEventListener("abort", stop);
@@ -84,23 +82,23 @@ export async function probeNetwork(
       probes[from]!.isThere && probes[to]!.mayHave(transport, address.port)
     );
     const results = new PathResults(tried);
-    const targets = targetsOf(tried, probes);
-    let heard = Promise.withResolvers<boolean>();
+    const targets = targetsByHost(tried, probes);
+    let updated = Promise.withResolvers<boolean>();
     for (const [self, probe] of probes.entries()) {
       if (!probe.isThere) continue;
-      probe.start({ targets: targets.get(self) ?? [] }, (news) => {
-        if (results.take(self, news)) probes.forEach((each) => each.quietRounds = 0);
-        heard.resolve(true);
+      probe.start({ targets: targets.get(self) ?? [] }, (update) => {
+        if (results.take(self, update)) probes.forEach((each) => each.quietRounds = 0);
+        updated.resolve(true);
       });
     }
     while (!results.isComplete && !probes.every((probe) => probe.isQuiet)) {
       onProgress(results.settled, tried.length);
       const waiting = new AbortController();
-      const silence = pause(SILENCE_MS, waiting.signal).then(() => false);
-      const hasHeard = await Promise.race([heard.promise, silence]);
+      const silence = pause(OUTPUT_TIMEOUT_MS, waiting.signal).then(() => false);
+      const hasUpdate = await Promise.race([updated.promise, silence]);
       waiting.abort();
-      if (!hasHeard || signal.aborted) break;
-      heard = Promise.withResolvers();
+      if (!hasUpdate || signal.aborted) break;
+      updated = Promise.withResolvers();
     }
     await Promise.all(probes.map((probe) => probe.end()));
     const known = results.all.filter(([{ from, to }]) =>
@@ -112,8 +110,8 @@ export async function probeNetwork(
   }
 }
 
-/** What each host has to try, by its number. */
-function targetsOf(
+/** Returns the targets of each probe, by host index. */
+function targetsByHost(
   paths: readonly Path[],
   probes: readonly HostProbe[],
 ): ReadonlyMap<number, readonly ProbeTarget[]> {
@@ -126,31 +124,31 @@ function targetsOf(
   return targets;
 }
 
-/** The probe of a host, as seen from here. */
+/** A handle to the probe process on a host. */
 class HostProbe {
   readonly #child: LabChild;
-  readonly #place: LabPlace;
+  readonly #launcher: LabPlace;
   #ready: ProbeReady = { taken: [] };
-  #trouble: string | null = null;
+  #error: string | null = null;
   #startedAt = 0;
   #clockMs: Millis = 0;
   #clockErrorMs: Millis = Infinity;
-  #onNews: (news: PathNews) => void = () => {};
+  #onUpdate: (update: PathNews) => void = () => {};
   #rounds = 0;
   #isEnding = false;
-  /** How often it has sent to everybody since there was news. */
+  /** The number of rounds that the probe has sent since the last new result. */
   quietRounds = 0;
-  /** Resolves when it listens, or has failed. */
+  /** Resolves when the probe is listening or has failed. */
   readonly ready: Promise<void>;
 
-  constructor(place: LabPlace, plan: ProbePlan) {
-    this.#place = place;
-    this.#child = place.spawn(PROBE_WORDS, {}, "piped");
+  constructor(launcher: LabPlace, plan: ProbePlan) {
+    this.#launcher = launcher;
+    this.#child = launcher.spawn(PROBE_WORDS, {}, "piped");
     this.ready = this.#open(plan);
   }
 
   get isThere(): boolean {
-    return this.#trouble === null;
+    return this.#error === null;
   }
 
   get found(): FoundThere {
@@ -158,23 +156,23 @@ class HostProbe {
     return {
       taken,
       sameAs,
-      trouble: this.#trouble,
+      trouble: this.#error,
       clockMs: this.#clockMs,
       clockErrorMs: this.#clockErrorMs,
     };
   }
 
-  /** Whether no more news is to be expected from it. */
+  /** Whether no more results are expected from the probe. */
   get isQuiet(): boolean {
     return !this.isThere || this.quietRounds >= QUIET_ROUNDS;
   }
 
-  /** Whether another program has this port. */
+  /** Returns whether another program holds the port. */
   hasTaken(transport: string, port: number): boolean {
     return this.#ready.taken.some((each) => each.transport === transport && each.port === port);
   }
 
-  /** Whether anything there would answer a probe at this port. */
+  /** Returns whether anything on the host would answer a probe at this port. */
   mayHave(transport: string, port: number): boolean {
     if (!this.isThere) return false;
     return !this.#ready.taken.some((each) =>
@@ -182,17 +180,17 @@ class HostProbe {
     );
   }
 
-  start(order: ProbeOrder, onNews: (news: PathNews) => void): void {
-    this.#onNews = onNews;
+  start(command: ProbeOrder, onUpdate: (update: PathNews) => void): void {
+    this.#onUpdate = onUpdate;
     this.#startedAt = Date.now();
-    void this.#tell(order);
+    void this.#send(command);
   }
 
-  /** Resolves when it has given its ports back. */
+  /** Stops the probe, and resolves when it has released its ports. */
   async end(): Promise<void> {
     this.#isEnding = true;
-    this.#place.askToEnd(this.#child);
-    await endsWithin(this.#child, END_MS);
+    this.#launcher.askToEnd(this.#child);
+    await endsWithin(this.#child, EXIT_TIMEOUT_MS);
   }
 
   kill(): void {
@@ -201,53 +199,53 @@ class HostProbe {
 
   async #open(plan: ProbePlan): Promise<void> {
     const ready = Promise.withResolvers<boolean>();
-    const complaints = collect(this.#child.stderr);
+    const stderr = collect(this.#child.stderr);
     void readLines(ReadableStream.from(behindMark(this.#child.stdout)), (line) => {
       const message = JSON.parse(line);
       if ("taken" in message) {
         this.#ready = message as ProbeReady;
         ready.resolve(true);
-      } else if ("clock" in message) this.#compare(message as ProbeStarted);
-      else this.#hear(message);
+      } else if ("clock" in message) this.#measureClockOffset(message as ProbeStarted);
+      else this.#handleUpdate(message);
     }).catch(() => {}).then(() => {
       ready.resolve(false);
-      if (!this.#isEnding) this.#trouble = "it has ended";
-      this.#onNews({});
+      if (!this.#isEnding) this.#error = "it has exited";
+      this.#onUpdate({});
     });
-    let end = "it ended at once";
+    let end = "it exited immediately";
     const timer = setTimeout(() => {
-      end = `it hasn't answered for ${SILENCE_MS / 1000} s`;
+      end = `it hasn't answered for ${OUTPUT_TIMEOUT_MS / 1000} s`;
       ready.resolve(false);
-    }, SILENCE_MS);
-    await this.#tell(plan);
+    }, OUTPUT_TIMEOUT_MS);
+    await this.#send(plan);
     const isReady = await ready.promise;
     clearTimeout(timer);
     if (isReady) return;
     this.kill();
     const { code } = await this.#child.status;
-    const said = await complaints;
-    const complaint = /unknown option/.test(said)
+    const output = await stderr;
+    const reason = /unknown option/.test(output)
       ? "it is too old"
       : code === 0
       ? null
-      : lastLine(said);
-    this.#trouble = await this.#place.failure(code, said) ?? complaint ?? end;
+      : lastLine(output);
+    this.#error = await this.#launcher.failure(code, output) ?? reason ?? end;
   }
 
-  #hear(news: PathNews): void {
-    const { rounds = 0 } = news;
+  #handleUpdate(update: PathNews): void {
+    const { rounds = 0 } = update;
     this.quietRounds += rounds - this.#rounds;
     this.#rounds = rounds;
-    this.#onNews(news);
+    this.#onUpdate(update);
   }
 
-  #compare({ clock }: ProbeStarted): void {
+  #measureClockOffset({ clock }: ProbeStarted): void {
     const now = Date.now();
     this.#clockErrorMs = (now - this.#startedAt) / 2;
     this.#clockMs = clock - (now + this.#startedAt) / 2;
   }
 
-  async #tell(message: ProbePlan | ProbeOrder): Promise<void> {
+  async #send(message: ProbePlan | ProbeOrder): Promise<void> {
     await typeInto(this.#child, `${JSON.stringify(message)}\n`);
   }
 }

@@ -1,22 +1,17 @@
 /**
- * How mpcomm becomes a probe of the network between hosts, and what the lab and its probes tell each
- * other: JSON lines, to the probe's stdin and from its stdout.
+ * The entry point that runs mpcomm as a network probe.
  *
- * A probe takes the ports that the host's processes will have, so it finds what they would find.
- *
- * @module
+ * A probe binds the ports that the host's processes will use, so it sees the network as they would.
  */
 
-/** The hidden word that makes mpcomm a probe. No help shows it, since only mpcomm uses it. An older
- * mpcomm refuses it. */
-const PROBE_WORD = "--probe";
+/** An internal option that isn't shown in the help. Older versions reject it. */
+const PROBE_OPTION = "--probe";
 
-/** The arguments that make mpcomm a probe. */
-export const PROBE_WORDS: readonly string[] = [PROBE_WORD];
+export const PROBE_WORDS: readonly string[] = [PROBE_OPTION];
 
-/** Whether these arguments make mpcomm a probe. */
+/** Returns whether the arguments ask mpcomm to run as a probe. */
 export function isProbe(args: readonly string[]): boolean {
-  return args.length === 1 && args[0] === PROBE_WORD;
+  return args.length === 1 && args[0] === PROBE_OPTION;
 }
 
 /** Runs a probe, then exits the process. */

@@ -7,52 +7,53 @@
 import type { Address } from "../../../core/protocol/address.ts";
 import type { PathNews, Transport } from "../../protocol/messages.ts";
 
-/** A port to listen at. */
 export interface ProbePort extends Address {
   readonly transport: Transport;
 }
 
-/** The first line for a probe. */
+/** The first message to a probe. */
 export interface ProbePlan {
-  /** Tells this check from others. */
+  /** A unique ID for this check. */
   readonly check: string;
-  /** The number of its host. */
+  /** The index of the probe's host. */
   readonly self: number;
   readonly listen: readonly ProbePort[];
-  /** The line of the secret with which processes of a deployment take datagrams; null if they run without. */
+  /** The secret line that deployed processes require of datagrams; null if they have no secret. */
   readonly secret: string | null;
-  /** Whether datagrams may be sent: not if a run is in progress. */
+  /** Whether the probe may send datagrams; false while a run is in progress. */
   readonly sends: boolean;
 }
 
-/** What a probe is to try. */
 export interface ProbeTarget extends ProbePort {
-  /** The number of the path. */
+  /** The index of the path. */
   readonly path: number;
-  /** The number of the host that should be there. */
+  /** The index of the host that should answer. */
   readonly to: number;
-  /** Whether a process of a deployment has that port, so no probe answers. */
+  /** Whether a deployed process holds the port, in which case no probe answers. */
   readonly isServed: boolean;
 }
 
-/** The second line: try these, until the end of the input. */
+/** The second message to a probe: the targets to test until its input ends. */
 export interface ProbeOrder {
   readonly targets: readonly ProbeTarget[];
 }
 
-/** The first line from a probe: it listens, except where something else does. */
+/** The first message from a probe: it is listening on every port that was free. */
 export interface ProbeReady {
-  /** The ports that are in use; `answers` if it is a process of a group that answers probes. */
+  /**
+   * The ports that are in use. `answers` is true if the owner is a group process that answers
+   * probes.
+   */
   readonly taken: readonly (ProbePort & { readonly answers: boolean })[];
-  /** The number of another host of this check, if that is the same machine and has the ports. */
+  /** The index of another host in this check that is the same machine and holds the ports. */
   readonly sameAs?: number | undefined;
 }
 
-/** The second line: it has its order. */
+/** The second message from a probe: it has received its targets. */
 export interface ProbeStarted {
-  /** Its clock, in milliseconds since 1970. */
+  /** The probe's clock, in Unix milliseconds. */
   readonly clock: number;
 }
 
-/** All further lines. */
+/** All further messages from a probe. */
 export type ProbeNews = PathNews;

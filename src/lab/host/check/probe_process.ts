@@ -1,8 +1,6 @@
 /**
- * A probe of the network, on a host: takes the ports of its processes, tries those of other hosts,
- * and reports what arrives where. It ends with its input.
- *
- * @module
+ * The network probe that runs on a host. It binds the ports of the host's processes, sends to those
+ * of the other hosts, and reports what arrives. It exits at the end of its input.
  */
 
 import { PATH_DATAGRAM_BYTES } from "../../../core/host/datagram_sizes.ts";
@@ -24,20 +22,21 @@ import type {
   ProbeTarget,
 } from "./probe_messages.ts";
 
-/** Datagrams are sent again at this interval: some are always lost. */
+/** The interval for resending datagrams, since some may be lost. */
 const ROUND_MS: Millis = 500;
-/** How long a process on this host has to answer a probe. */
-const ANSWER_MS: Millis = 300;
-/** What hasn't said who it is after being connected for this long counts as another program,
- * unless it still does so later: a busy host may be slow. */
-const GREETING_MS: Millis = 3000;
-/** What has happened within this time is reported together. */
-const GATHER_MS: Millis = 5;
-/** The path to this host itself. */
-const HERE = 999_999_999;
-/** After this time it gives up its ports, because others may want them: the lab may be
- * suspended. */
-const LONGEST_MS: Millis = 120_000;
+/** The timeout for a process on this host to answer a probe. */
+const ANSWER_TIMEOUT_MS: Millis = 300;
+/**
+ * A server that sends no greeting within this time counts as another program. A late greeting from
+ * a busy host corrects that.
+ */
+const GREETING_TIMEOUT_MS: Millis = 3000;
+/** Results within this interval are reported in one batch. */
+const BATCH_MS: Millis = 5;
+/** The path index for probes to this host itself. */
+const LOCAL_PATH = 999_999_999;
+/** The probe releases its ports after this time, in case the lab has been suspended. */
+const MAX_LIFETIME_MS: Millis = 120_000;
 
 /** Runs a probe until its input ends. */
 export async function runProbe(
@@ -55,7 +54,7 @@ export async function runProbe(
       probe.start(message);
     }
   });
-  await Promise.race([work, pause(LONGEST_MS, stop.signal)]);
+  await Promise.race([work, pause(MAX_LIFETIME_MS, stop.signal)]);
   stop.abort();
   probe?.close();
 }
@@ -67,14 +66,16 @@ class ProbeProcess {
   readonly #listeners: Deno.TcpListener[] = [];
   readonly #connections = new Set<Deno.TcpConn>();
   #socket!: Deno.DatagramConn;
-  /** For what goes to processes of a deployment. Probes understand each other without: a handshake would need
-   * both directions, and they try each alone. */
+  /**
+   * Seals datagrams for deployed processes. Datagrams between probes aren't sealed: a handshake
+   * needs both directions, and probes test each direction separately.
+   */
   #seal: DatagramSeal<Deno.NetAddr> | null = null;
   readonly #served = new Map<string, number>();
   #ends: [path: number, outcome: Outcome][] = [];
   #arrived: [path: number, isLarge: boolean][] = [];
   #rounds = 0;
-  #isGathering = false;
+  #isReportScheduled = false;
   /** Called when a process on this host answers. */
   #onAnswer: () => void = () => {};
 
@@ -84,7 +85,7 @@ class ProbeProcess {
     this.#stop = stop;
   }
 
-  /** Takes the ports, and says which it can't have. */
+  /** Binds the ports, and reports those that are in use. */
   async open(): Promise<void> {
     const taken: ProbeReady["taken"][number][] = [];
     let sameAs: number | undefined;
@@ -95,7 +96,7 @@ class ProbeProcess {
     if (udp !== undefined && !isFree) {
       const answers = this.#plan.sends && await this.#isAnswered(udp);
       taken.push({ ...udp, answers });
-      if (!answers) sameAs = await this.#probeAt(udp);
+      if (!answers) sameAs = await this.#findLocalProbe(udp);
     }
     for (const port of this.#plan.listen) {
       if (port.transport === "udp") continue;
@@ -110,22 +111,22 @@ class ProbeProcess {
     this.#print(JSON.stringify({ taken, sameAs } satisfies ProbeReady));
   }
 
-  /** Tries all targets. */
+  /** Starts testing all targets. */
   start({ targets }: ProbeOrder): void {
     this.#print(JSON.stringify({ clock: Date.now() } satisfies ProbeStarted));
     const { self } = this.#plan;
-    // Each host begins with a different one, so that none gets everything at once.
+    // Each host starts with a different target, to spread the load.
     const later = targets.filter(({ to }) => to > self);
-    const turned = [...later, ...targets.filter(({ to }) => to <= self)];
-    for (const target of turned) if (target.transport === "tcp") void this.#connect(target);
-    void this.#sendAll(turned.filter(({ transport }) => transport === "udp"));
+    const rotated = [...later, ...targets.filter(({ to }) => to <= self)];
+    for (const target of rotated) if (target.transport === "tcp") void this.#connect(target);
+    void this.#sendAll(rotated.filter(({ transport }) => transport === "udp"));
   }
 
   close(): void {
     for (const each of [...this.#connections, ...this.#listeners, this.#socket]) each?.close();
   }
 
-  /** Whether it has the port; otherwise it has another one. */
+  /** Binds the UDP port and returns true, or falls back to any free port and returns false. */
   #openSocket(udp: ProbePort | undefined): boolean {
     const hostname = udp?.host ?? "0.0.0.0";
     try {
@@ -143,13 +144,13 @@ class ProbeProcess {
     const { sealOf } = await import("../../../core/host/secret_file.ts");
     this.#seal = sealOf(secret).datagrams((datagram, to) => {
       this.#socket.send(datagram, to).catch((error) => {
-        const path = this.#served.get(nameOf(to));
-        if (path !== undefined) this.#end(path, outcomeOf(error));
+        const path = this.#served.get(addressKey(to));
+        if (path !== undefined) this.#recordOutcome(path, classifyError(error));
       });
     });
   }
 
-  /** Sends a probe of this many bytes, which a process of a deployment lets in. */
+  /** Sends a probe of the given size that a deployed process accepts. */
   async #sendToProcess(path: number, bytes: number, to: Deno.NetAddr): Promise<void> {
     const { check } = this.#plan;
     const datagram = this.#seal === null ? encodeProbe(check, path, bytes) : this.#seal.seal(
@@ -160,41 +161,41 @@ class ProbeProcess {
     if (datagram !== null) await this.#socket.send(datagram, to);
   }
 
-  /** The host whose probe has this port of this machine; undefined if none has. */
-  async #probeAt({ host, port }: ProbePort): Promise<number | undefined> {
-    const signal = AbortSignal.any([this.#stop, AbortSignal.timeout(ANSWER_MS)]);
+  /** Returns the index of the host whose probe holds this local port, if any. */
+  async #findLocalProbe({ host, port }: ProbePort): Promise<number | undefined> {
+    const signal = AbortSignal.any([this.#stop, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]);
     try {
-      using connection = await Deno.connect({ hostname: loopbackOf(host), port, signal });
-      const late = pause(ANSWER_MS, signal).then(() => "");
-      const said = await Promise.race([firstLine(connection), late]);
-      const greeting = this.#greetingOf("");
-      return said.startsWith(greeting) ? Number(said.slice(greeting.length)) : undefined;
+      using connection = await Deno.connect({ hostname: loopbackFor(host), port, signal });
+      const late = pause(ANSWER_TIMEOUT_MS, signal).then(() => "");
+      const line = await Promise.race([firstLine(connection), late]);
+      const greeting = this.#greeting("");
+      return line.startsWith(greeting) ? Number(line.slice(greeting.length)) : undefined;
     } catch {
       return undefined;
     }
   }
 
-  /** Whether a process of a group has this port, one that answers probes. */
+  /** Returns whether a group process holds this local port and answers probes. */
   async #isAnswered({ host, port }: ProbePort): Promise<boolean> {
-    const hostname = loopbackOf(host);
+    const hostname = loopbackFor(host);
     const answered = Promise.withResolvers<boolean>();
     this.#onAnswer = () => answered.resolve(true);
-    void pause(ANSWER_MS, this.#stop).then(() => answered.resolve(false));
-    await this.#sendToProcess(HERE, 0, { transport: "udp", hostname, port }).catch(() => {});
+    void pause(ANSWER_TIMEOUT_MS, this.#stop).then(() => answered.resolve(false));
+    await this.#sendToProcess(LOCAL_PATH, 0, { transport: "udp", hostname, port }).catch(() => {});
     const answers = await answered.promise;
     this.#onAnswer = () => {};
     return answers;
   }
 
   async #greetAll(listener: Deno.TcpListener): Promise<void> {
-    const greeting = new TextEncoder().encode(`${this.#greetingOf(this.#plan.self)}\n`);
+    const greeting = new TextEncoder().encode(`${this.#greeting(this.#plan.self)}\n`);
     for await (const connection of listener) {
       this.#connections.add(connection);
-      void connection.write(greeting).catch(() => {}); // It has gone again.
+      void connection.write(greeting).catch(() => {}); // The client has already disconnected.
     }
   }
 
-  #greetingOf(host: number | ""): string {
+  #greeting(host: number | ""): string {
     return `mpcomm probe ${this.#plan.check} ${host}`;
   }
 
@@ -204,17 +205,20 @@ class ProbeProcess {
       const hostname = await resolveHost(host);
       connection = await Deno.connect({ hostname, port, signal: this.#stop });
     } catch (error) {
-      return this.#end(path, outcomeOf(error));
+      return this.#recordOutcome(path, classifyError(error));
     }
     this.#connections.add(connection);
-    if (isServed) return this.#end(path, "reached");
-    const timer = setTimeout(() => this.#end(path, "elsewhere"), GREETING_MS);
-    const said = await firstLine(connection).catch(() => "");
+    if (isServed) return this.#recordOutcome(path, "reached");
+    const timer = setTimeout(() => this.#recordOutcome(path, "elsewhere"), GREETING_TIMEOUT_MS);
+    const line = await firstLine(connection).catch(() => "");
     clearTimeout(timer);
-    this.#end(path, said === this.#greetingOf(to) ? "reached" : "elsewhere");
+    this.#recordOutcome(path, line === this.#greeting(to) ? "reached" : "elsewhere");
   }
 
-  /** Sends to all, again and again: first large datagrams, then small ones too. */
+  /**
+   * Sends to all targets in rounds: large datagrams first, and from the second round on small ones
+   * too.
+   */
   async #sendAll(targets: readonly ProbeTarget[]): Promise<void> {
     const family = isIPv6((this.#socket.addr as Deno.NetAddr).hostname) ? 6 : 4;
     const known = new Map<ProbeTarget, Deno.NetAddr>();
@@ -223,9 +227,9 @@ class ProbeProcess {
         const hostname = await resolveHost(target.host, { family });
         const address = { transport: "udp", hostname, port: target.port } as const;
         known.set(target, address);
-        if (target.isServed) this.#served.set(nameOf(address), target.path);
+        if (target.isServed) this.#served.set(addressKey(address), target.path);
       } catch {
-        this.#end(target.path, "unknown");
+        this.#recordOutcome(target.path, "unknown");
       }
     }));
     for (let i = 0; !this.#stop.aborted; i++) {
@@ -236,13 +240,13 @@ class ProbeProcess {
             else await this.#socket.send(encodeProbe(this.#plan.check, path, bytes), address);
           } catch (error) {
             if (this.#stop.aborted) return;
-            this.#end(path, outcomeOf(error));
+            this.#recordOutcome(path, classifyError(error));
           }
         }
       }
       await pause(ROUND_MS, this.#stop);
       this.#rounds = i + 1;
-      this.#gather();
+      this.#scheduleReport();
     }
   }
 
@@ -252,7 +256,7 @@ class ProbeProcess {
       try {
         received = await this.#socket.receive();
       } catch {
-        continue; // It is closed, or an earlier datagram of ours was refused.
+        continue; // The socket is closed, or one of our earlier datagrams was refused.
       }
       const [datagram, from] = received;
       const bytes = datagram[0] === SEALED_BEGINS
@@ -262,45 +266,47 @@ class ProbeProcess {
       const probe = decodeProbe(bytes);
       if (probe?.check !== this.#plan.check) continue;
       const isLarge = datagram.length === PATH_DATAGRAM_BYTES;
-      if (probe.path === HERE) this.#onAnswer();
-      else if (probe.isAnswer) this.#end(probe.path, isLarge ? "reached" : "small");
+      if (probe.path === LOCAL_PATH) this.#onAnswer();
+      else if (probe.isAnswer) this.#recordOutcome(probe.path, isLarge ? "reached" : "small");
       else {
         this.#arrived.push([probe.path, isLarge]);
-        this.#gather();
+        this.#scheduleReport();
       }
     }
   }
 
-  #end(path: number, outcome: Outcome): void {
+  #recordOutcome(path: number, outcome: Outcome): void {
     if (this.#stop.aborted) return;
     this.#ends.push([path, outcome]);
-    this.#gather();
+    this.#scheduleReport();
   }
 
-  #gather(): void {
-    if (this.#isGathering) return;
-    this.#isGathering = true;
+  #scheduleReport(): void {
+    if (this.#isReportScheduled) return;
+    this.#isReportScheduled = true;
     setTimeout(() => {
-      this.#isGathering = false;
-      const news: ProbeNews = { ends: this.#ends, arrived: this.#arrived, rounds: this.#rounds };
+      this.#isReportScheduled = false;
+      const update: ProbeNews = { ends: this.#ends, arrived: this.#arrived, rounds: this.#rounds };
       this.#ends = [];
       this.#arrived = [];
-      if (!this.#stop.aborted) this.#print(JSON.stringify(news));
-    }, GATHER_MS);
+      if (!this.#stop.aborted) this.#print(JSON.stringify(update));
+    }, BATCH_MS);
   }
 }
 
-function nameOf({ hostname, port }: Deno.NetAddr): string {
+function addressKey({ hostname, port }: Deno.NetAddr): string {
   return `${hostname} ${port}`;
 }
 
-/** The address at which a machine reaches itself, of the same IP version. */
-function loopbackOf(host: string): string {
+/** Returns the loopback address of the same IP version. */
+function loopbackFor(host: string): string {
   return isIPv6(host) ? "::1" : "127.0.0.1";
 }
 
-/** The first line that the other side sends, or its beginning if it is longer than any of a probe:
- * another program may send without end. */
+/**
+ * Reads the first line from a connection, truncated to a length that fits any greeting: another
+ * program may send indefinitely.
+ */
 async function firstLine(connection: Deno.TcpConn): Promise<string> {
   const buffer = new Uint8Array(256);
   let text = "";
@@ -312,8 +318,8 @@ async function firstLine(connection: Deno.TcpConn): Promise<string> {
   return text.split("\n", 1)[0]!;
 }
 
-/** Why something could not be sent. */
-function outcomeOf(error: unknown): Outcome {
+/** Maps a send or connect error to an outcome. */
+function classifyError(error: unknown): Outcome {
   if (error instanceof Deno.errors.ConnectionRefused) return "refused";
   if (error instanceof Deno.errors.PermissionDenied) return "unsent";
   if (error instanceof Deno.errors.TimedOut) return "closed";

@@ -1,21 +1,23 @@
 /**
- * Who uses the processes that `mpcomm deploy` has started on a host. Inventories may share a host,
- * and even a process. Each inventory that starts or finds one claims it with a line in
- * `run/ROLE.claims`; when it withdraws its claim, the process stays for the others.
+ * Tracks which inventories use the processes that `mpcomm deploy` has started on a host.
  *
- * @module
+ * Inventories may share a host, and even a process. Each inventory that starts or finds a process
+ * claims it with a line in `run/ROLE.claims`. The process keeps running until the last claim is
+ * withdrawn.
  */
 
 import { shellQuote } from "../../../core/host/shell_quote.ts";
 
-/** An inventory, as the hosts remember it. */
+/** The identity of an inventory, as stored on the hosts. */
 export interface Claim {
-  /** Either of them identifies it: what is in the file, and where the file is. So it may be changed,
-   * and a copy elsewhere is the same inventory. */
+  /**
+   * Hashes of the file's contents and of its location. Either one identifies the inventory, so an
+   * edited file and a copy both count as the same inventory.
+   */
   readonly keys: readonly [contents: string, place: string];
-  /** Who uses it, for people. */
+  /** A human-readable description of the owner. */
   readonly who: string;
-  /** The address of its manager. */
+  /** The address of the inventory's manager. */
   readonly manager: string;
 }
 
@@ -23,45 +25,44 @@ const KEY_DIGITS = 16;
 const UNKNOWN = "another inventory";
 
 /**
- * Describes an inventory.
+ * Creates the claim of an inventory.
  *
- * @param file Its path.
- * @param contents Its hosts, as text.
- * @param manager The address of its manager.
+ * @param contents The inventory's hosts, as text.
  */
 export async function claimOf(file: string, contents: string, manager: string): Promise<Claim> {
-  const path = await Deno.realPath(file).catch(() => file); // It may have been a pipe.
+  const path = await Deno.realPath(file).catch(() => file); // The file may be a pipe.
   const user = Deno.env.get("USER") ?? Deno.env.get("LOGNAME");
-  const place = [...(user ? [user] : []), Deno.hostname()].join("@");
-  const keys = await Promise.all([keyOf(contents), keyOf(place, path)]);
+  const origin = [...(user ? [user] : []), Deno.hostname()].join("@");
+  const keys = await Promise.all([hashKey(contents), hashKey(origin, path)]);
   return {
     keys,
     manager,
-    who: `${place} with ${path} (manager ${manager})`.replaceAll(/\s/g, " "),
+    who: `${origin} with ${path} (manager ${manager})`.replaceAll(/\s/g, " "),
   };
 }
 
-async function keyOf(...parts: readonly string[]): Promise<string> {
+async function hashKey(...parts: readonly string[]): Promise<string> {
   const bytes = new TextEncoder().encode(parts.join("\n"));
   const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
   return digest.toHex().slice(0, KEY_DIGITS);
 }
 
 /**
- * Functions for the scripts of a host. A claim is two keys and who made it.
+ * Returns the shell functions that manage claims on a host. A claim line has two keys and the
+ * owner.
  *
  * @param managerPort The port of the manager, if it is on this host; otherwise null.
- * @param isForced Whether to ignore the claims of others.
+ * @param isForced Whether to ignore other inventories' claims.
  */
 export function claimFunctions(
   { keys, who, manager }: Claim,
   managerPort: number | null,
   isForced: boolean,
 ): string {
-  // Versions that made no claims have left the options of the process.
+  // Versions before claims are identified by the options that they left in the start script.
   const old = [`port ${managerPort}`, `manager ${manager}`].map((used) => `${UNKNOWN} (${used})`);
   const own = [...keys, ...old].map(shellQuote);
-  // The folder's name must not be on the command line of a script.
+  // Keep the folder's name off the command line of a script.
   const mine = shellQuote(`${keys.join(" ")} ${who}`).replaceAll("mpcomm-", "mpcomm''-");
   return `
 # Prints the claims on the process of role $1.

@@ -1,16 +1,14 @@
 /**
- * What `mpcomm deploy` keeps on a host: processes that continue while nobody is connected. All is
- * in `~/mpcomm-deploy`:
+ * Manages the processes that `mpcomm deploy` leaves running on a host. All files are in
+ * `~/mpcomm-deploy`:
  *
  * - `bin/mpcomm`, and `cache/` for the files that it unpacks;
- * - `run/`: the start script, ID and events of each process, and the secret of its group;
+ * - `run/`: each process's start script, PID, events and group secret;
  * - `log/`: the output of the processes;
  * - `out/`: the results of the latest run.
  *
- * Each process has a shell as its parent that runs the start script. The script's path identifies
- * the process, even after its ID has been reused.
- *
- * @module
+ * Each process's parent is a shell that runs the start script. The script's path identifies the
+ * process even if its PID has been reused.
  */
 
 import { behindMark } from "../../../core/host/relay_frames.ts";
@@ -24,14 +22,13 @@ import { type Claim, claimFunctions } from "./claims.ts";
 import { FOLDER, FOLLOW, LIBRARY, LOOK, NOTHING, REMOVE } from "./deployed_scripts.ts";
 import { type Deployed, type DeployedRun, readState } from "./deployed_state.ts";
 
-/** What is to be deployed on a host. */
 export interface Deploying {
   readonly claim: Claim;
-  /** Whether to treat what others have started there as one's own. */
+  /** Whether to take over processes that other inventories started. */
   readonly isForced: boolean;
-  /** The port of the manager, if it is to run there. */
+  /** The port of the manager, if it runs on this host. */
   readonly managerPort: number | null;
-  /** Where others reach the host, which it may not reach itself. */
+  /** The host's advertised address, which the host itself may be unable to reach. */
   readonly address: string;
 }
 
@@ -39,17 +36,16 @@ export interface Deploying {
 export class DeployedHost {
   readonly #ssh: SshHost;
   readonly #address: string;
-  /** What all scripts begin with. */
+  /** The shell functions prepended to every script. */
   readonly #library: string;
 
-  /** Uses an open connection. */
   constructor(ssh: SshHost, { claim, isForced, managerPort, address }: Deploying) {
     this.#ssh = ssh;
     this.#address = address;
     this.#library = LIBRARY + claimFunctions(claim, managerPort, isForced);
   }
 
-  /** Returns the state of the deployment; null if there is none. */
+  /** Returns the state of the deployment, or null if the host has none. */
   async look(): Promise<Deployed | null> {
     try {
       return readState(await this.#read(LOOK));
@@ -59,7 +55,7 @@ export class DeployedHost {
     }
   }
 
-  /** Creates the folder if necessary, and returns an identifier that is unique to it. */
+  /** Creates the deployment folder if necessary, and returns its unique ID. */
   async makeFolder(): Promise<string> {
     const folders = ["bin", "run", "log", "cache/tmp"].map((name) => `~/${FOLDER}/${name}`);
     return await this.#read(
@@ -73,7 +69,7 @@ mkdir -p ${folders.join(" ")} || exit 1
     ).catch(helpWith);
   }
 
-  /** Where mpcomm is. */
+  /** The location of the deployed executable. */
   get executable(): RemoteFile {
     const folder = `${this.#ssh.home}/${FOLDER}`;
     return {
@@ -83,21 +79,22 @@ mkdir -p ${folders.join(" ")} || exit 1
   }
 
   /**
-   * A place whose processes keep running. Restarting a process with the same options does nothing.
+   * Returns a launcher for processes that outlive the connection. Starting a running process again
+   * with the same options has no effect.
    *
-   * @param executable Identifies the executable: processes of another one are restarted.
-   * @param isBusy Whether a run is in progress, so that no process may be restarted.
+   * @param executable The executable's hash. Processes of a different executable are restarted.
+   * @param isBusy Whether a run is in progress, in which case no process may be restarted.
    * @param secret The line of the group's secret; null if the group is open.
    */
   place(executable: string, isBusy: boolean, secret: string | null): RemotePlace {
-    const closeInputOf = (child: Deno.ChildProcess) => void closeInput(child);
+    const closeStdin = (child: Deno.ChildProcess) => void closeInput(child);
     return {
       ...this.executable,
       spawn: (args) => {
         const role = args[0]!;
         const output = `>run/${role}.json 2>>log/${role}.log`;
-        const isClosed = secret !== null;
-        const script = `# ${executable}\n${this.#scriptOf(role, args, output, isClosed)}`;
+        const hasSecret = secret !== null;
+        const script = `# ${executable}\n${this.#startScript(role, args, output, hasSecret)}`;
         const child = this.#ssh.spawn(`${this.#library}lock
 script=${shellQuote(script)}
 options() { grep '^"$mpcomm" '; }
@@ -125,14 +122,16 @@ done`);
         void typeInto(child, `${secret ?? ""}\n`);
         return child;
       },
-      askToEnd: closeInputOf,
-      interrupt: closeInputOf,
-      failure: (code, said) => this.#ssh.failure(code, said),
+      askToEnd: closeStdin,
+      interrupt: closeStdin,
+      failure: (code, stderr) => this.#ssh.failure(code, stderr),
     };
   }
 
-  /** Returns the secret for the group of a manager that isn't there yet: this one, unless another call has
-   * been faster, or the host has been started again. */
+  /**
+   * Proposes the secret for a manager that hasn't started yet, and returns the agreed one. A secret
+   * that was stored earlier, by a concurrent call or before a reboot, takes precedence.
+   */
   async agreeOn(secret: string): Promise<string> {
     const commands = `lock
 read_secret manager
@@ -145,11 +144,11 @@ cat run/manager.next`;
     return printed.trimEnd().split("\n").at(-1)!;
   }
 
-  /** Starts a run, in a group with this secret; null if it is open. */
+  /** Starts a run. `secret` is null if the group is open. */
   async begin(id: string, args: readonly string[], secret: string | null): Promise<void> {
     const table = args.includes("--json") ? "run.jsonl" : "table.txt";
     const output = `>${table} 2>stderr.txt`;
-    const script = `${this.#scriptOf("compare", args, output, secret !== null)}
+    const script = `${this.#startScript("compare", args, output, secret !== null)}
 echo "$code" 1<>code.new && mv code.new code`;
     const bytes = new TextEncoder().encode(`${secret ?? ""}\n`);
     const commands = `lock
@@ -166,9 +165,11 @@ launch compare ${shellQuote(script)}`;
     await this.#ssh.run(this.#library + commands, { bytes });
   }
 
-  /** Passes on the latest run's output, from its beginning to its end, and returns its exit code.
+  /**
+   * Streams the latest run's output from the beginning, and returns its exit code.
    *
-   * @throws {Error} if the connection breaks. */
+   * @throws {Error} if the connection breaks.
+   */
   async follow(show: (to: "stdout" | "stderr", bytes: Uint8Array) => Promise<void>) {
     const child = this.#ssh.spawn(this.#library + FOLLOW);
     await Promise.all((["stdout", "stderr"] as const).map(async (name) => {
@@ -186,7 +187,7 @@ launch compare ${shellQuote(script)}`;
     return this.#ssh.read(`${this.#library}cd out && exec tar -cf - ./*`);
   }
 
-  /** Records what happens to the results of the latest run. */
+  /** Records whether the results of the latest run have been fetched. */
   async mark(fate: DeployedRun["fate"]): Promise<void> {
     await this.#run(`put run/fate ${fate}`);
   }
@@ -200,14 +201,18 @@ launch compare ${shellQuote(script)}`;
 done`);
   }
 
-  /** Ends the process of a role, if it runs, unless others use it. */
+  /** Stops the process of a role, unless another inventory claims it. */
   async stop(role: string): Promise<void> {
     await this.#run(
       `lock\nunclaim ${role}\nread_claims ${role}\n[ -n "$who" ] || stop_role ${role}`,
     );
   }
 
-  /** Ends all processes and removes the folder, except what others use: it returns them, by role. */
+  /**
+   * Stops all processes and removes the folder, except for roles that other inventories claim.
+   *
+   * @returns The owners of the remaining roles.
+   */
   async remove(): Promise<ReadonlyMap<string, string>> {
     const printed = await this.#read(REMOVE);
     return new Map(printed.matchAll(/^(\w+):(.*)$/gm).map(([, role, who]) => [role!, who!]));
@@ -217,9 +222,12 @@ done`);
     await this.#ssh.run(this.#library + script);
   }
 
-  /** Returns the start script of a process. It lives as long as the process, and forwards SIGTERM. */
-  #scriptOf(role: string, args: readonly string[], output: string, isClosed: boolean): string {
-    const closed = isClosed ? ` ${SECRET_OPTION} "$secret"` : "";
+  /**
+   * Returns the start script of a process. The script runs as long as the process, and forwards
+   * SIGTERM.
+   */
+  #startScript(role: string, args: readonly string[], output: string, hasSecret: boolean): string {
+    const secretArgs = hasSecret ? ` ${SECRET_OPTION} "$secret"` : "";
     return `umask 077
 cd "\${0%/run/*}" || exit 1
 export HOME="\${PWD%/*}" XDG_CACHE_HOME="$PWD/cache" TMPDIR="$PWD/cache/tmp"
@@ -228,16 +236,16 @@ mpcomm=$PWD/bin/mpcomm secret=$PWD/run/${role}.secret
 date -u +%Y-%m-%dT%H:%M:%SZ >run/${role}.since
 echo "$$" >run/${role}.pid
 ${role === "compare" ? "cd out && mv id.new id" : ""}
-"$mpcomm" ${commandLine(args)}${closed} </dev/null ${output} & child=$!
+"$mpcomm" ${commandLine(args)}${secretArgs} </dev/null ${output} & child=$!
 trap 'kill "$child"' TERM
 wait "$child"
 code=$?
 while kill -0 "$child" 2>/dev/null; do wait "$child"; code=$?; done`;
   }
 
-  /** Returns a script's output. `first` goes before what all scripts begin with. */
-  async #read(script: string, first = ""): Promise<string> {
-    const output = this.#ssh.read(first + this.#library + script);
+  /** Runs a script and returns its output. `prelude` runs before the shared functions. */
+  async #read(script: string, prelude = ""): Promise<string> {
+    const output = this.#ssh.read(prelude + this.#library + script);
     return await new Response(ReadableStream.from(output)).text();
   }
 }

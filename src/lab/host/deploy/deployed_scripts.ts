@@ -9,12 +9,14 @@ import { ROLES } from "../../protocol/messages.ts";
 import { DETACH } from "../ssh/ssh_words.ts";
 import { SECURE_FOLDER } from "../../../core/host/secure_folder.ts";
 
-/** The name of the folder, in the home folder. */
+/** The name of the deployment folder in the user's home folder. */
 export const FOLDER = "mpcomm-deploy";
-/** The complaint of a script if there is no such folder. */
+/** The error that scripts print if the folder doesn't exist. */
 export const NOTHING = "nothing is deployed there";
-/** Functions for all scripts. No script may contain the folder's full path, or `processes` would
- * find the shell that runs it. */
+/**
+ * Shell functions shared by all scripts. No script may contain the folder's full path, or
+ * `processes` would match the shell that runs it.
+ */
 export const LIBRARY = `${DETACH}${SECURE_FOLDER}
 umask 077
 die() { echo "$1" >&2; exit 1; }
@@ -123,8 +125,9 @@ grep -s '"listening"' run/*.json /dev/null
 grep -s '' run/*.since run/*.sh run/*.secret run/fate out/id out/code out/words /dev/null
 :`;
 
-/** Ends the processes that nobody else claims, with all that belongs to them, and prints who keeps the
- * others. */
+/**
+ * Stops and removes each role that no other inventory claims, and prints the owners of the rest.
+ */
 export const REMOVE = `mkdir -p run
 lock
 kept=

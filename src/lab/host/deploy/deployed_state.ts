@@ -1,40 +1,39 @@
-/**
- * The state of the deployment on a host.
- *
- * @module
- */
+/** Parses the state of the deployment on a host. */
 
 import { SECRET_OPTION } from "../remote_place.ts";
 import { ROLES } from "../../protocol/messages.ts";
 
 /** The latest run of a comparison server. */
 export interface DeployedRun {
-  /** The time when it began, which names the folder of its results. */
+  /** The run's start time, which also names its results folder. */
   readonly id: string;
-  /** Its exit code; null while it runs. */
+  /** The exit code; null while the run is in progress. */
   readonly code: number | null;
-  /** Whether its results were fetched; "leaving" if the deployment is to be removed after that. */
+  /**
+   * Whether the results were fetched; "leaving" means fetched, with the deployment's removal
+   * pending.
+   */
   readonly fate: "unfetched" | "fetched" | "leaving";
-  /** The options of the comparison server. */
+  /** The command line of the comparison server. */
   readonly words: string;
 }
 
-/** What is on a host. */
+/** The state of the deployment on a host. */
 export interface Deployed {
   /** The running processes by role, each with its start time and address as text. */
   readonly running: ReadonlyMap<string, string>;
   /** The roles whose processes belong to the inventory. */
   readonly own: ReadonlySet<string>;
-  /** Who else uses the process of a role, and since when it has been running, as text. */
+  /** For each role that other inventories use: the owners and the start time, as text. */
   readonly others: ReadonlyMap<string, string>;
-  /** The secrets of the running processes, by role; null for one that was started without. */
+  /** The secrets of the running processes, by role; null for a process started without one. */
   readonly secrets: ReadonlyMap<string, string | null>;
   /** The address of the peer's manager; undefined if no peer runs. */
   readonly group: string | undefined;
   readonly run: DeployedRun | null;
 }
 
-/** Reads what the script `LOOK` prints. */
+/** Parses the output of `INSPECT_SCRIPT`. */
 export function readState(printed: string): Deployed {
   const files = new Map<string, string>();
   for (const [, name, text] of printed.matchAll(/^(.*?):(.*)$/gm)) {
@@ -42,22 +41,25 @@ export function readState(printed: string): Deployed {
   }
   const running = new Map<string, string>();
   for (const role of ROLES.filter((role) => files.has(`run/${role}.runs`))) {
-    const began = files.get(`run/${role}.since`);
+    const startedAt = files.get(`run/${role}.since`);
     const address = /"address":"(.*?)"/.exec(files.get(`run/${role}.json`) ?? "")?.[1];
     const listens = address === undefined ? "" : `: listens at ${address}`;
-    running.set(role, `runs since ${began} (process ${files.get(`run/${role}.runs`)})${listens}`);
+    running.set(
+      role,
+      `runs since ${startedAt} (process ${files.get(`run/${role}.runs`)})${listens}`,
+    );
   }
   const code = files.get("out/code");
   const others = new Map<string, string>();
   for (const role of ROLES) {
-    const who = files.get(`run/${role}.others`);
-    if (who !== undefined) others.set(role, who);
+    const owners = files.get(`run/${role}.others`);
+    if (owners !== undefined) others.set(role, owners);
   }
   const secrets = new Map<string, string | null>();
   for (const role of running.keys()) {
-    // An earlier version may have started it again, and left the file.
-    const isClosed = files.get(`run/${role}.sh`)?.includes(` ${SECRET_OPTION} `) ?? false;
-    const secret = isClosed ? files.get(`run/${role}.secret`) : null;
+    // An earlier version may have restarted the process without a secret and left the file behind.
+    const hasSecret = files.get(`run/${role}.sh`)?.includes(` ${SECRET_OPTION} `) ?? false;
+    const secret = hasSecret ? files.get(`run/${role}.secret`) : null;
     if (secret !== undefined) secrets.set(role, secret);
   }
   return {

@@ -1,55 +1,58 @@
 /**
- * The scripts with which a lab keeps its processes on a host. They outlive the connection, but not
- * the lab.
+ * The shell scripts that supervise a lab's processes on a host. The processes outlive the ssh
+ * connection, but not the lab.
  *
- * They are children of a shell, the keeper, which belongs to no connection. It holds their standard
- * input open, so they end with it, whatever ends it. It ends when the lab says so, or after a time
- * without a sign of life. All files are in one folder, which goes with it:
+ * The supervisor is a shell that is detached from any connection. It holds its children's stdin
+ * open, so they exit whenever it does. It exits on the lab's command, or when heartbeats have
+ * stopped for too long. Its files are in one folder, which it removes on exit:
  *
- * - `secret`: that of the group;
- * - `ask`: a pipe with what the keeper is told;
- * - `over`: a pipe that ends with the keeper;
- * - `N.sh`, `N.in`, `N.out`, `N.err`, `N.code`: process number N, its streams and its exit code;
- * - `N.run`: a pipe that ends with this process, and is removed before that. So whoever reads it
- *   waits for the end, but never for longer.
+ * - `secret`: the group's secret;
+ * - `ask`: a pipe for commands to the supervisor;
+ * - `over`: a pipe that closes when the supervisor exits;
+ * - `N.sh`, `N.in`, `N.out`, `N.err`, `N.code`: the script, streams and exit code of process N;
+ * - `N.run`: a pipe that closes when process N exits. It is removed just before that, so a reader
+ *   never blocks past the exit.
  *
- * All scripts that belong to a connection end with the keeper, even if nobody has noticed there that
- * the connection is dead.
- *
- * @module
+ * All per-connection scripts exit with the supervisor, even if the host hasn't noticed that their
+ * connection is dead.
  */
 
 import { RELAY_MARK } from "../../../core/host/relay_frames.ts";
 import { shellQuote } from "../../../core/host/shell_quote.ts";
 import { DETACH } from "../ssh/ssh_words.ts";
 
-/** The keeper's file descriptors for the inputs of processes: so many can run at a time. In a shell, they
- * have one digit. */
+/**
+ * The supervisor's file descriptors for its children's stdin, which limit how many can run at once.
+ * Shells only support single-digit descriptors.
+ */
 export const INPUTS: readonly number[] = [4, 5, 6, 7, 8];
 
-/** The path of a keeper's folder. Removing it ends the keeper. */
+/** Matches the path of a supervisor's folder. Removing the folder stops the supervisor. */
 export const KEEPER_FOLDER = /\/mpcomm-[\da-f-]{36}$/;
 
-/** Before the folder's path, in the output of `openLine` and `resumeLine`. */
+/** Precedes the folder's path in the output of `startScript` and `resumeScript`. */
 export const FOLDER_MARK = "mpcomm-folder ";
 
-/** Before a process's exit code and the length of its output. */
+/** Precedes a process's exit code and the length of its output. */
 export const END_MARK = "mpcomm-ended ";
 
-/** Why there is no keeper any more. */
+/** The error for a supervisor that no longer exists. */
 export const GONE =
-  "what the lab started there has ended: the host was started again, or it heard " +
-  "nothing from here for too long";
+  "what the lab started there has ended: the host rebooted, or it had no contact with this " +
+  "machine for too long";
 
-/** The longest time that processes get to end gracefully, in seconds. */
-const END_S = 3;
-/** How long to wait before looking whether sshd has ended too. */
+/** The grace period for processes to exit. */
+const EXIT_GRACE_S = 3;
+/** The delay before checking whether sshd has exited too. */
 const SETTLE_S = 1;
-/** How many lines of a process's error output are passed on. */
+/** The number of stderr lines to forward from a process. */
 const LAST_LINES = 50;
 
-/** $1: after how many ticks without a sign of life it ends. $2: seconds between ticks. */
-const KEEPER = `folder=$PWD processes= quiet=0
+/**
+ * The supervisor. $1: the number of ticks without a heartbeat after which it exits. $2: seconds per
+ * tick.
+ */
+const SUPERVISOR_SCRIPT = `folder=$PWD processes= quiet=0
 finish() { cd / && rm -rf "$folder"; kill -s KILL 0; }
 exec 3<>ask 9<>over
 { while sleep "$2" && echo tick; do :; done >ask; } 3>&- 9>&- &
@@ -74,13 +77,15 @@ while [ "$quiet" -lt "$1" ] && read -r word number input <&3; do
 done
 trap '' TERM
 kill 0 # All that it has started.
-{ sleep ${END_S}; finish; } &
+{ sleep ${EXIT_GRACE_S}; finish; } &
 [ -z "$processes" ] || wait $processes # Without a number, it waits for the sleep too.
 finish`;
 
-/** Passes on what the lab tells the keeper. The end of the input means that the lab has ended, or that
- * the connection has broken, and then sshd ends too. */
-const LINE = `{ cat over; kill 0; } >/dev/null 2>&1 &
+/**
+ * Forwards the lab's commands to the supervisor. End of input means either that the lab has exited,
+ * or that the connection has broken; in the latter case sshd exits too.
+ */
+const CONTROL_SCRIPT = `{ cat over; kill 0; } >/dev/null 2>&1 &
 exec 3>ask
 echo alive >&3
 echo "${FOLDER_MARK}$PWD"
@@ -90,8 +95,10 @@ kill -0 "$PPID" 2>/dev/null || kill 0
 echo end >&3
 wait`;
 
-/** Starts a keeper that ends after this many ticks without a sign of life. The first line of its input is
- * the secret, which is on no command line. */
+/**
+ * Returns a script that starts a supervisor, which exits after `ticks` ticks without a heartbeat.
+ * The script reads the secret from its first input line, to keep it off any command line.
+ */
 export function openLine(ticks: number, tickS: number): string {
   return `${DETACH}umask 077
 IFS= read -r secret || exit 1
@@ -99,22 +106,22 @@ folder=\${TMPDIR:-/tmp}/mpcomm-${crypto.randomUUID()}
 mkdir "$folder" && cd "$folder" && mkfifo ask over && cat >secret <<END || exit 1
 $secret
 END
-printf %s ${shellQuote(KEEPER)} >keeper || exit 1
+printf %s ${shellQuote(SUPERVISOR_SCRIPT)} >keeper || exit 1
 detach sh ./keeper ${ticks} ${tickS}
-${LINE}`;
+${CONTROL_SCRIPT}`;
 }
 
-/** Finds the keeper again. */
+/** Returns a script that reattaches to a running supervisor. */
 export function resumeLine(folder: string): string {
-  return `${enter(folder)}${LINE}`;
+  return `${enterFolder(folder)}${CONTROL_SCRIPT}`;
 }
 
 /**
- * Starts process number N with a script, unless it has been started, and prints its output from a
- * position on, as it appears. After its end, stderr has the last lines of the process's stderr, and
- * how much output there is. The script's input is the process's.
+ * Returns a script that starts process `n` unless it is already started, and streams its output
+ * from byte offset `from`. When the process exits, the script prints the tail of the process's
+ * stderr and the total output length to stderr. The script's stdin is passed to the process.
  *
- * @param input One of {@linkcode INPUTS} that no running process has.
+ * @param input One of {@linkcode INPUT_FDS} that no running process uses.
  */
 export function followProcess(
   folder: string,
@@ -123,7 +130,7 @@ export function followProcess(
   script: string,
   from: number,
 ): string {
-  return `${enter(folder)}if [ ! -f ${n}.sh ]; then
+  return `${enterFolder(folder)}if [ ! -f ${n}.sh ]; then
   mkfifo ${n}.in ${n}.run && : >${n}.out && printf %s ${shellQuote(script)} >${n}.sh || exit 1
   echo start ${n} ${input} >ask
 fi
@@ -141,6 +148,6 @@ cat 1<>${n}.in
 kill 0`;
 }
 
-function enter(folder: string): string {
+function enterFolder(folder: string): string {
   return `cd ${shellQuote(folder)} 2>/dev/null || { echo ${shellQuote(GONE)} >&2; exit 1; }\n`;
 }

@@ -1,8 +1,6 @@
 /**
- * A host on which a lab keeps its processes while the connection to it breaks and returns. See
- * `keeper.ts` for what is there.
- *
- * @module
+ * A host whose processes keep running while the lab reconnects to it. See `supervisor.ts` for the
+ * remote side.
  */
 
 import { pause, waitAtMost } from "../../../core/host/pause.ts";
@@ -15,69 +13,74 @@ import { execScript, type RemotePlace, SECRET_OPTION } from "../remote_place.ts"
 import { FOLDER_MARK, followProcess, INPUTS, openLine, resumeLine } from "./keeper.ts";
 import { type KeptConnection, KeptProcess, type Reconnecting } from "./kept_process.ts";
 
-/** How often a host gets a sign of life, at least four times before the lab counts as gone. */
-const SIGN_S = 5;
-const SIGNS_MIN = 4;
-const TRY_AGAIN_MS: Millis = 2000;
-/** How long a host gets to end everything. */
-const END_MS: Millis = 5000;
+/**
+ * The heartbeat interval. It is shortened if fewer than `MIN_HEARTBEATS` would fit in the timeout.
+ */
+const HEARTBEAT_S = 5;
+const MIN_HEARTBEATS = 4;
+const RETRY_MS: Millis = 2000;
+/** The timeout for a host to stop its processes. */
+const STOP_TIMEOUT_MS: Millis = 5000;
 
-/** How to keep a host. */
 export interface KeepOptions {
   /** The line of the group's secret. */
   readonly secret: string;
-  /** The host ends everything if it hears nothing for this long. */
+  /** The host stops all processes after this long without a heartbeat. */
   readonly silenceMs: Millis;
-  /** Connects again.
+  /**
+   * Opens a new connection.
    *
-   * @throws if that isn't possible yet. */
+   * @throws if the host is still unreachable.
+   */
   readonly connect: () => Promise<KeptConnection>;
-  /** Aborted when nobody wants to wait for a connection. */
+  /** Cancels attempts to reconnect. */
   readonly stop: AbortSignal;
-  /** Called when the connection has broken, with the time until which the host keeps the
-   * processes. */
+  /**
+   * Called when the connection is lost, with the time until which the host keeps the processes
+   * running.
+   */
   readonly onLost: (until: Date) => void;
-  /** Called when there is a connection again. */
+  /** Called after a reconnect. */
   readonly onBack: (ssh: KeptConnection) => void | Promise<void>;
 }
 
-/** A host with processes of a lab. */
 export class KeptHost implements Reconnecting {
   readonly #options: KeepOptions;
-  readonly #signS: number;
+  readonly #heartbeatS: number;
   readonly #ticks: number;
   #ssh: KeptConnection;
-  /** Passes on what the keeper is told; null before there is one. */
-  #line: Deno.ChildProcess | null = null;
+  /** The session that forwards commands to the supervisor; null until the supervisor is started. */
+  #control: Deno.ChildProcess | null = null;
   #folder = "";
   #processes = 0;
   readonly #inputs = [...INPUTS];
-  /** Resolves when the current connection has broken, and another one is being made. */
+  /** Resolves when the current connection has been lost and reconnecting has started. */
   #lost: Promise<void> = Promise.resolve();
   #connected: Promise<KeptConnection>;
   #until: Date | null = null;
   readonly #closed = new AbortController();
 
-  /** Uses an open connection. */
   constructor(ssh: KeptConnection, options: KeepOptions) {
     this.#ssh = ssh;
     this.#connected = Promise.resolve(ssh);
     this.#options = options;
-    const most = Math.floor(options.silenceMs / 1000 / SIGNS_MIN);
-    this.#signS = Math.max(Math.min(SIGN_S, most), 1);
-    this.#ticks = Math.ceil(options.silenceMs / 1000 / this.#signS);
-  }
-
-  /** Until when the host keeps the processes, if it can't be reached; otherwise null. */
-  get until(): Date | null {
-    return this.#line === null ? null : this.#until;
+    const maxHeartbeatS = Math.floor(options.silenceMs / 1000 / MIN_HEARTBEATS);
+    this.#heartbeatS = Math.max(Math.min(HEARTBEAT_S, maxHeartbeatS), 1);
+    this.#ticks = Math.ceil(options.silenceMs / 1000 / this.#heartbeatS);
   }
 
   /**
-   * The place for processes there.
+   * While the host is unreachable, the time at which it will stop the processes; otherwise null.
+   */
+  get until(): Date | null {
+    return this.#control === null ? null : this.#until;
+  }
+
+  /**
+   * Returns a launcher for supervised processes.
    *
-   * @param file Where mpcomm is on the host.
-   * @param address Where others reach the host, which it may not reach itself.
+   * @param file The path of mpcomm on the host.
+   * @param address The host's advertised address, which the host itself may be unable to reach.
    */
   place(file: string, address: string): RemotePlace {
     const environment: Record<string, string> = { [OWN_HOST_VARIABLE]: address };
@@ -86,15 +89,15 @@ export class KeptHost implements Reconnecting {
       environment,
       begin: async () => {
         const { secret } = this.#options;
-        await this.#hold(this.#ssh, openLine(this.#ticks, this.#signS), `${secret}\n`);
+        await this.#attach(this.#ssh, openLine(this.#ticks, this.#heartbeatS), `${secret}\n`);
         environment.TMPDIR = this.#folder;
       },
-      spawn: (args, more) => {
+      spawn: (args, extraEnvironment) => {
         const n = ++this.#processes;
         const input = this.#inputs.shift();
-        assert(input !== undefined, "a host has few processes");
-        const words = [...args, SECRET_OPTION, `${this.#folder}/secret`];
-        const script = execScript({ file, environment }, words, more);
+        assert(input !== undefined, "a host has a free input descriptor");
+        const fullArgs = [...args, SECRET_OPTION, `${this.#folder}/secret`];
+        const script = execScript({ file, environment }, fullArgs, extraEnvironment);
         const follow = (from: number) => followProcess(this.#folder, n, input, script, from);
         const child = new KeptProcess(this, follow);
         void child.ended.then(() => this.#inputs.push(input));
@@ -103,7 +106,7 @@ export class KeptHost implements Reconnecting {
       letGo: (child) => void closeInput(child),
       askToEnd: (child) => void closeInput(child),
       interrupt: passOnInterrupt,
-      failure: (code, said) => this.#ssh.failure(code, said),
+      failure: (code, errorOutput) => this.#ssh.failure(code, errorOutput),
     };
   }
 
@@ -112,72 +115,76 @@ export class KeptHost implements Reconnecting {
     return await this.#connected;
   }
 
-  /** Ends everything there, if the host can be reached. */
+  /** Stops all processes on the host, if it is reachable. */
   async close(): Promise<void> {
-    if (this.#line === null) return;
-    // There may be a connection again in a moment.
-    if (this.#until !== null) await waitAtMost(END_MS, this.#connected.catch(() => {}));
+    if (this.#control === null) return;
+    // A reconnect may be about to succeed.
+    if (this.#until !== null) await waitAtMost(STOP_TIMEOUT_MS, this.#connected.catch(() => {}));
     this.#closed.abort();
     if (this.#until !== null) return;
-    const line = this.#line;
-    await typeInto(line, "end\n");
+    const control = this.#control;
+    await typeInto(control, "end\n");
     let hasEnded = false;
-    await waitAtMost(END_MS, line.status.then(() => hasEnded = true));
-    if (!hasEnded) this.#until = this.#silentFromNow();
+    await waitAtMost(STOP_TIMEOUT_MS, control.status.then(() => hasEnded = true));
+    if (!hasEnded) this.#until = this.#orphanDeadline();
   }
 
-  /** Connects the keeper to this lab, with a script that reads the input, if there is any, and prints the
-   * folder. */
-  async #hold(ssh: KeptConnection, script: string, input = ""): Promise<void> {
-    const line = ssh.spawn(script);
+  /**
+   * Attaches to the supervisor by running `script`, which reads `input` and prints the supervisor's
+   * folder.
+   */
+  async #attach(ssh: KeptConnection, script: string, input = ""): Promise<void> {
+    const control = ssh.spawn(script);
     ssh.endsWithInput = true;
-    if (input !== "") void typeInto(line, input);
-    const complaints = collect(line.stderr);
+    if (input !== "") void typeInto(control, input);
+    const stderr = collect(control.stderr);
     const folder = await findLine(
-      line.stdout,
+      control.stdout,
       (text) => text.startsWith(FOLDER_MARK) ? text.slice(FOLDER_MARK.length) : null,
     );
     if (folder === null) {
-      const said = await complaints;
-      const { code } = await line.status;
-      throw new Error(await ssh.failure(code, said) ?? lastLine(said) ?? "its shell has ended");
+      const errorOutput = await stderr;
+      const { code } = await control.status;
+      throw new Error(
+        await ssh.failure(code, errorOutput) ?? lastLine(errorOutput) ?? "its shell has ended",
+      );
     }
-    const timer = setInterval(() => void typeInto(line, "alive\n"), this.#signS * 1000);
-    void line.status.then(() => clearInterval(timer));
+    const timer = setInterval(() => void typeInto(control, "alive\n"), this.#heartbeatS * 1000);
+    void control.status.then(() => clearInterval(timer));
     this.#folder = folder;
-    this.#line = line;
+    this.#control = control;
     this.#ssh = ssh;
     this.#until = null;
     this.#lost = ssh.untilLost().then(() => {
-      this.#until = this.#silentFromNow();
+      this.#until = this.#orphanDeadline();
       this.#options.onLost(this.#until);
       this.#connected = this.#reconnect();
-      this.#connected.catch(() => {}); // Whoever needs the connection gets the error.
+      this.#connected.catch(() => {}); // Callers of `connection()` get the error.
     });
   }
 
   async #reconnect(): Promise<KeptConnection> {
-    const { connect, onBack } = this.#options;
+    const { connect, onBack: onReconnected } = this.#options;
     const stop = AbortSignal.any([this.#options.stop, this.#closed.signal]);
     const until = this.#until!;
     for (;;) {
       let ssh: KeptConnection | null = null;
       try {
         ssh = await connect();
-        await this.#hold(ssh, resumeLine(this.#folder));
-        await onBack(ssh);
+        await this.#attach(ssh, resumeLine(this.#folder));
+        await onReconnected(ssh);
         return ssh;
       } catch (error) {
-        // If the host can be reached, but not the keeper, nothing is left to wait for.
-        const isOver = ssh !== null && ssh.trouble === null;
-        if (isOver) this.#line = null;
-        if (isOver || stop.aborted || Date.now() > until.getTime()) throw error;
+        // If the host is reachable but the supervisor is gone, retrying is pointless.
+        const isSupervisorGone = ssh !== null && ssh.trouble === null;
+        if (isSupervisorGone) this.#control = null;
+        if (isSupervisorGone || stop.aborted || Date.now() > until.getTime()) throw error;
       }
-      await pause(TRY_AGAIN_MS, stop);
+      await pause(RETRY_MS, stop);
     }
   }
 
-  #silentFromNow(): Date {
+  #orphanDeadline(): Date {
     return new Date(Date.now() + this.#options.silenceMs);
   }
 }

@@ -1,8 +1,6 @@
 /**
- * A process that runs on a host whether or not this machine is connected to it. Its output arrives
- * as one stream, from beginning to end, over however many connections that takes.
- *
- * @module
+ * A remote process that survives lost connections. Its output arrives as one continuous stream
+ * across reconnects.
  */
 
 import { behindMark, RELAY_MARK } from "../../../core/host/relay_frames.ts";
@@ -12,32 +10,32 @@ import type { SshHost } from "../ssh/ssh_host.ts";
 import { SSH_FAILED } from "../ssh/ssh_reasons.ts";
 import { END_MARK, GONE } from "./keeper.ts";
 
-/** The exit code of a process that nobody follows to its end. */
-const UNKNOWN = 137;
+/** The exit code reported for a process that was abandoned before it exited. */
+const DETACHED_EXIT_CODE = 137;
 
-/** What a kept process needs of a connection. */
+/** The part of an ssh connection that a supervised process uses. */
 export type KeptConnection = Pick<
   SshHost,
   "spawn" | "failure" | "trouble" | "untilLost" | "endsWithInput" | "ports"
 >;
 
-/** Connections to one host, one after the other. */
+/** A source of successive connections to one host. */
 export interface Reconnecting {
-  /** Returns a connection that isn't the given one, which has broken. It may take hours.
+  /**
+   * Returns a connection other than the broken one. This may take hours.
    *
-   * @throws {Error} in one line, if there will be none. */
+   * @throws {Error} with a one-line message, if reconnecting has failed permanently.
+   */
   connection(broken: KeptConnection | null): Promise<KeptConnection>;
 }
 
-/** The end of a process. */
-interface End {
+interface Exit {
   readonly code: number;
-  /** The last lines of its error output. */
+  /** The last lines of the process's stderr. */
   readonly said: string;
 }
 
-/** A process on a host. Closing its input, or killing it, only means that nobody listens to it any
- * more. */
+/** A handle to a supervised process. Closing its stdin or killing it only detaches the handle. */
 export class KeptProcess implements LabChild {
   readonly stdin: WritableStream<Uint8Array>;
   readonly stdout: ReadableStream<Uint8Array>;
@@ -46,12 +44,12 @@ export class KeptProcess implements LabChild {
   readonly #host: Reconnecting;
   readonly #follow: (from: number) => string;
   readonly #ended = Promise.withResolvers<void>();
-  readonly #end = Promise.withResolvers<End>();
-  readonly #left = Promise.withResolvers<null>();
+  readonly #end = Promise.withResolvers<Exit>();
+  readonly #detached = Promise.withResolvers<null>();
   #received = 0;
   #session: Deno.ChildProcess | null = null;
 
-  /** `follow` returns a script that prints the process's output from a position on. */
+  /** @param follow Returns a script that prints the process's output from a byte offset. */
   constructor(host: Reconnecting, follow: (from: number) => string) {
     this.#host = host;
     this.#follow = follow;
@@ -63,20 +61,20 @@ export class KeptProcess implements LabChild {
     });
     this.stdout = ReadableStream.from(this.#read());
     this.status = this.#end.promise.then(({ code }) => ({ code }));
-    this.stderr = ReadableStream.from(this.#complaints());
+    this.stderr = ReadableStream.from(this.#readStderr());
   }
 
-  /** Resolves when the process has ended, if somebody still listens. */
+  /** Resolves when the process exits, unless the handle was detached first. */
   get ended(): Promise<void> {
     return this.#ended.promise;
   }
 
   kill(): void {
-    this.#left.resolve(null);
-    this.#end.resolve({ code: UNKNOWN, said: "" });
+    this.#detached.resolve(null);
+    this.#end.resolve({ code: DETACHED_EXIT_CODE, said: "" });
   }
 
-  async *#complaints(): AsyncGenerator<Uint8Array> {
+  async *#readStderr(): AsyncGenerator<Uint8Array> {
     yield new TextEncoder().encode((await this.#end.promise).said);
   }
 
@@ -84,7 +82,7 @@ export class KeptProcess implements LabChild {
     try {
       let ssh: KeptConnection | null = null;
       do {
-        ssh = await Promise.race([this.#host.connection(ssh), this.#left.promise]);
+        ssh = await Promise.race([this.#host.connection(ssh), this.#detached.promise]);
       } while (ssh !== null && !(yield* this.#readFrom(ssh)));
     } catch (error) {
       this.#end.resolve({ code: SSH_FAILED, said: (error as Error).message });
@@ -93,38 +91,41 @@ export class KeptProcess implements LabChild {
     }
   }
 
-  /** Yields what arrives over one connection; returns whether that was the rest.
+  /**
+   * Yields the output that arrives over one connection, and returns whether the output is complete.
    *
-   * @throws {Error} in one line, if there is no more although the connection is open. */
+   * @throws {Error} with a one-line message, if the output stops although the connection is open.
+   */
   async *#readFrom(ssh: KeptConnection): AsyncGenerator<Uint8Array, boolean> {
     const session = this.#session = ssh.spawn(this.#follow(this.#received));
     const complete = Promise.withResolvers<null>();
     let length = Infinity;
     let code = 0;
-    let said = "";
-    const look = () => {
+    let stderrTail = "";
+    const checkComplete = () => {
       if (this.#received < length) return;
-      this.#end.resolve({ code, said });
+      this.#end.resolve({ code, said: stderrTail });
       complete.resolve(null);
     };
     void readLines(session.stderr, (line) => {
-      if (line === RELAY_MARK) said = "";
-      else if (!line.startsWith(END_MARK)) said += `${line}\n`;
+      if (line === RELAY_MARK) stderrTail = "";
+      else if (!line.startsWith(END_MARK)) stderrTail += `${line}\n`;
       else {
         [code, length] = line.slice(END_MARK.length).split(/ +/).map(Number) as [number, number];
         this.#ended.resolve();
-        look();
+        checkComplete();
       }
     });
     const output = behindMark(session.stdout);
     let isOver = false;
     let stop = () => {};
-    void Promise.race([complete.promise, this.#left.promise]).then(() => {
+    void Promise.race([complete.promise, this.#detached.promise]).then(() => {
       isOver = true;
       stop();
     });
     for (;;) {
-      // Each race with a promise that stays pending would keep its part of the output in memory.
+      // Avoid `Promise.race` here: each race with a long-pending promise would retain its chunk of
+      // output.
       const next = Promise.withResolvers<IteratorResult<Uint8Array> | null>();
       stop = () => next.resolve(null);
       if (isOver) stop();
@@ -137,11 +138,11 @@ export class KeptProcess implements LabChild {
       if (part.done) break;
       this.#received += part.value.length;
       yield part.value;
-      look();
+      checkComplete();
     }
     await session.status;
-    const why = await ssh.failure(SSH_FAILED, said);
+    const reason = await ssh.failure(SSH_FAILED, stderrTail);
     if (ssh.trouble !== null) return false;
-    throw new Error(lastLine(said) === null ? GONE : why!);
+    throw new Error(lastLine(stderrTail) === null ? GONE : reason!);
   }
 }

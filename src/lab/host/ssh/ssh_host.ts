@@ -1,10 +1,8 @@
 /**
- * A host reached by OpenSSH's `ssh`.
+ * A connection to a host through OpenSSH's `ssh`.
  *
- * One connection carries everything. The process that holds it runs a script on the host that waits
- * for the end of its input. All other commands use that connection, never one of their own.
- *
- * @module
+ * All commands are multiplexed over one master connection and never open their own. The master
+ * process runs a remote script that waits for the end of its input.
  */
 
 import { pause } from "../../../core/host/pause.ts";
@@ -17,24 +15,22 @@ import { reasonOf, SSH_FAILED } from "./ssh_reasons.ts";
 import { remoteCommand } from "./ssh_words.ts";
 import { startProgram } from "../../../core/host/subprocess.ts";
 
-/** The options for running ssh. */
 export interface SshOptions {
-  /** A configuration file in place of the user's; null for the user's own. */
+  /** A configuration file to use instead of the user's, if any. */
   readonly config: string | null;
   /** Whether to trust the keys of unknown hosts. */
   readonly acceptNewHostKeys: boolean;
-  /** A folder for sockets, open to this user alone. Paths of sockets must be short. */
+  /** A private folder for control sockets. Socket paths must be short. */
   readonly folder: string;
-  /** More arguments for ssh, before all others. */
+  /** Extra arguments for ssh, placed before all others. */
   readonly words?: readonly string[];
-  /** How long to wait for a shell there; half a minute by default. */
+  /** The timeout for the remote shell to start; 30 s by default. */
   readonly patienceMs?: Millis;
 }
 
-/** The input of a script. */
 export interface ScriptInput {
   readonly bytes: Uint8Array;
-  /** Called with the number of bytes that were sent, of each part of them. */
+  /** Called with the size of each chunk sent. */
   readonly onSent?: (count: number) => void;
 }
 
@@ -46,44 +42,45 @@ interface Facts {
 
 const FAILED = "a command failed there";
 const BROKEN = "the connection broke";
-/** How long to wait for the reason why a connection has ended. */
-const LAST_WORDS_MS = 500;
-/** How long a host gets to close its connection. */
-const CLOSE_MS = 3000;
-/** The longest time that logging in takes. */
-const PATIENCE_MS = 30_000;
-const PART_BYTES = 65_536;
-const FACTS = 2;
-/** Before each fact of a host; shells may print other lines. */
+/** How long to wait for ssh's error message after a connection has failed. */
+const ERROR_WAIT_MS = 500;
+/** The timeout for closing a connection. */
+const CLOSE_TIMEOUT_MS = 3000;
+const LOGIN_TIMEOUT_MS = 30_000;
+const CHUNK_BYTES = 65_536;
+const FACT_COUNT = 2;
+/** Precedes each fact, because login shells may print other lines. */
 const MARK = "mpcomm-host ";
 
-/** The script that runs on the host as long as the connection. */
-const ANCHOR = `printf '${MARK}%s\\n' "$(uname -sm)" "$HOME"\nexec cat >/dev/null`;
+/** The remote script that runs for the lifetime of the connection. */
+const MASTER_SCRIPT = `printf '${MARK}%s\\n' "$(uname -sm)" "$HOME"\nexec cat >/dev/null`;
 
-/** A host, and a connection to it. */
 export class SshHost {
   /** The host's name for ssh. */
   readonly name: string;
-  /** The ports of its 127.0.0.1. */
+  /** The ports on the host's loopback interface. */
   readonly ports: SshPorts;
   readonly #options: SshOptions;
   readonly #socket: string;
-  readonly #anchor: Deno.ChildProcess;
-  readonly #complaints: Promise<string>;
+  readonly #master: Deno.ChildProcess;
+  readonly #stderr: Promise<string>;
   #facts: Facts = { system: "", home: "" };
   readonly #children: Deno.ChildProcess[] = [];
-  #trouble: string | null = null;
+  #closeReason: string | null = null;
   #isEnding = false;
-  /** Whether the host must see the end of what this process tells it, to tell that from a broken
-   * connection. */
+  /**
+   * Whether to close stdin instead of killing ssh, so that the host can distinguish a shutdown from
+   * a broken connection.
+   */
   endsWithInput = false;
 
   /**
-   * Connects.
+   * Opens the master connection.
    *
-   * @param name `[user@]host`, or an alias of ssh's configuration; it must not begin with a hyphen.
-   * @param index A different one for each host.
-   * @throws {Error} if that isn't possible; the message is one line without the host.
+   * @param name `[user@]host`, or an alias from ssh's configuration; it must not start with a
+   * hyphen.
+   * @param index A unique number, which names the control socket.
+   * @throws {Error} with a one-line message that omits the host, if the connection fails.
    */
   static async connect(
     name: string,
@@ -111,7 +108,7 @@ export class SshHost {
     this.#options = options;
     this.#socket = `${options.folder}/${index}`;
     this.ports = new SshPorts(name, this.#socket);
-    this.#anchor = this.#start([
+    this.#master = this.#start([
       "-o",
       "ControlMaster=yes",
       "-o",
@@ -125,36 +122,41 @@ export class SshHost {
       "-o",
       "ClearAllForwardings=yes",
       ...(options.acceptNewHostKeys ? ["-o", "StrictHostKeyChecking=accept-new"] : []),
-    ], ANCHOR);
-    this.#complaints = collect(this.#anchor.stderr);
-    void this.#complaints.then((text) => this.#trouble = reasonOf(text) ?? BROKEN);
+    ], MASTER_SCRIPT);
+    this.#stderr = collect(this.#master.stderr);
+    void this.#stderr.then((text) => this.#closeReason = reasonOf(text) ?? BROKEN);
   }
 
-  /** Resolves when the connection has ended by itself, and says why, in a few words. */
+  /**
+   * Resolves to a short reason when the connection is lost. Never resolves after a deliberate
+   * close.
+   */
   async untilLost(): Promise<string> {
-    const complaints = await this.#complaints;
-    await this.#anchor.status;
+    const stderr = await this.#stderr;
+    await this.#master.status;
     if (this.#isEnding) await new Promise(() => {});
-    return reasonOf(complaints) ?? BROKEN;
+    return reasonOf(stderr) ?? BROKEN;
   }
 
-  /** The output of `uname -sm` there. */
+  /** The output of `uname -sm` on the host. */
   get system(): string {
     return this.#facts.system;
   }
 
-  /** The user's home folder there. */
+  /** The user's home folder on the host. */
   get home(): string {
     return this.#facts.home;
   }
 
-  /** Why the connection has ended, in a few words; null while it is open. */
+  /** A short reason why the connection has ended; null while it is open. */
   get trouble(): string | null {
-    return this.#trouble;
+    return this.#closeReason;
   }
 
-  /** Starts a script of the POSIX shell there, apart from this process's group of processes. Its
-   * input stays open until it is closed here. */
+  /**
+   * Starts a POSIX shell script on the host, detached from this process group. Its stdin stays open
+   * until the caller closes it.
+   */
   spawn(script: string): Deno.ChildProcess {
     return this.#start([
       // If the connection has ended, ssh must not open a new one.
@@ -168,49 +170,48 @@ export class SshHost {
   }
 
   /**
-   * Runs a script there to its end.
+   * Runs a script on the host to completion.
    *
-   * @returns What it printed. A shell may have printed something before.
-   * @throws {Error} if it fails; the one-line message is its last complaint.
+   * @returns Its stdout, possibly preceded by output from the login shell.
+   * @throws {Error} with the last line of its stderr, if it fails.
    */
   async run(script: string, input: ScriptInput | null = null): Promise<string> {
     const child = this.spawn(script);
-    const complaints = collect(child.stderr);
+    const stderr = collect(child.stderr);
     const printed = collect(child.stdout);
     const [{ code }] = await Promise.all([child.status, feed(child, input)]);
-    await this.#check(code, complaints);
+    await this.#check(code, stderr);
     return await printed;
   }
 
   /**
-   * Runs a script there until it ends, and yields its output, however long it is.
+   * Runs a script on the host, and streams its output without a size limit.
    *
    * @throws {Error} if it fails, like {@linkcode SshHost.run}.
    */
   async *read(script: string): AsyncGenerator<Uint8Array> {
     const child = this.spawn(`echo '${RELAY_MARK}'\n${script}`);
-    const complaints = collect(child.stderr);
+    const stderr = collect(child.stderr);
     yield* behindMark(child.stdout);
-    await this.#check((await child.status).code, complaints);
+    await this.#check((await child.status).code, stderr);
   }
 
-  /** Explains an exit code and the output on stderr if ssh itself failed; otherwise null. */
-  async failure(code: number, said: string): Promise<string | null> {
+  /** Returns the error if the exit code means that ssh itself failed; otherwise null. */
+  async failure(code: number, message: string): Promise<string | null> {
     if (code !== SSH_FAILED) return null;
-    // If the connection itself has ended, its reason is about to arrive.
-    await Promise.race([this.#complaints, pause(LAST_WORDS_MS)]);
-    return this.#trouble ?? reasonOf(said) ?? BROKEN;
+    // If the master connection has failed, its error message is about to arrive.
+    await Promise.race([this.#stderr, pause(ERROR_WAIT_MS)]);
+    return this.#closeReason ?? reasonOf(message) ?? BROKEN;
   }
 
-  /** Ends the connection. */
   async close(): Promise<void> {
     this.#isEnding = true;
-    await closeInput(this.#anchor);
+    await closeInput(this.#master);
     this.endsWithInput = false;
-    await endsWithin(this.#anchor, CLOSE_MS, () => this.kill());
+    await endsWithin(this.#master, CLOSE_TIMEOUT_MS, () => this.kill());
   }
 
-  /** Ends the connection at once, with everything that uses it. */
+  /** Kills the connection and all its sessions. */
   kill(): void {
     this.#isEnding = true;
     for (const child of this.#children) {
@@ -220,52 +221,51 @@ export class SshHost {
   }
 
   /** Throws if a script has failed, with the last line of its error output. */
-  async #check(code: number, complaints: Promise<string>): Promise<void> {
+  async #check(code: number, stderr: Promise<string>): Promise<void> {
     if (code === 0) return;
-    const said = await complaints;
-    throw new Error(await this.failure(code, said) ?? lastLine(said) ?? FAILED);
+    const message = await stderr;
+    throw new Error(await this.failure(code, message) ?? lastLine(message) ?? FAILED);
   }
 
   async #readFacts(): Promise<Facts> {
     const facts: string[] = [];
     let greeting = "";
     const complete = Promise.withResolvers<void>();
-    void readLines(this.#anchor.stdout, (line) => {
-      if (facts.length === FACTS) return;
+    void readLines(this.#master.stdout, (line) => {
+      if (facts.length === FACT_COUNT) return;
       if (line.startsWith(MARK)) facts.push(line.slice(MARK.length));
       else if (line.trim() !== "") greeting = line.trim();
-      if (facts.length === FACTS) complete.resolve();
+      if (facts.length === FACT_COUNT) complete.resolve();
     }).then(() => complete.resolve());
-    const { patienceMs = PATIENCE_MS } = this.#options;
-    const tooLong = `its shell doesn't respond: no output for ${patienceMs / 1000} s`;
-    const timer = setTimeout(() => complete.reject(new Error(tooLong)), patienceMs);
+    const { patienceMs: loginTimeoutMs = LOGIN_TIMEOUT_MS } = this.#options;
+    const tooLong = `its shell doesn't respond: no output for ${loginTimeoutMs / 1000} s`;
+    const timer = setTimeout(() => complete.reject(new Error(tooLong)), loginTimeoutMs);
     await complete.promise.finally(() => clearTimeout(timer));
     const [system, home] = facts;
     if (system !== undefined && home !== undefined) return { system, home };
-    const complaints = await this.#complaints;
-    const { code } = await this.#anchor.status;
-    if (system !== undefined || code === SSH_FAILED && complaints !== "") {
-      throw new Error(reasonOf(complaints) ?? BROKEN);
+    const stderr = await this.#stderr;
+    const { code } = await this.#master.status;
+    if (system !== undefined || code === SSH_FAILED && stderr !== "") {
+      throw new Error(reasonOf(stderr) ?? BROKEN);
     }
-    // Clouds and accounts without a shell say there what is wrong.
-    const said = greeting || lastLine(complaints);
+    // Cloud images and accounts without a shell print the reason as a greeting.
+    const message = greeting || lastLine(stderr);
     throw new Error(
-      said
-        ? `its shell ended at once, and said: ${said}`
-        : "its shell ended at once: does one of " +
-          "its start files exit, such as ~/.bashrc?",
+      message
+        ? `its shell exited immediately with the message: ${message}`
+        : "its shell exited immediately: does one of its startup files exit, such as ~/.bashrc?",
     );
   }
 
-  #start(words: readonly string[], script: string): Deno.ChildProcess {
-    const args = [...this.#words(words), remoteCommand(script)];
+  #start(options: readonly string[], script: string): Deno.ChildProcess {
+    const args = [...this.#args(options), remoteCommand(script)];
     const piped = { stdin: "piped", stdout: "piped", stderr: "piped" } as const;
     const child = startProgram("ssh", { args, ...piped, detached: true });
     this.#children.push(child);
     return child;
   }
 
-  #words(more: readonly string[]): string[] {
+  #args(more: readonly string[]): string[] {
     const { config, words = [] } = this.#options;
     return [
       ...words,
@@ -288,18 +288,18 @@ export class SshHost {
   }
 }
 
-/** Writes a process's input, and closes it. */
+/** Writes the input to a process's stdin, and closes it. */
 async function feed(child: Deno.ChildProcess, input: ScriptInput | null): Promise<void> {
   const writer = child.stdin.getWriter();
   const { bytes, onSent } = input ?? { bytes: new Uint8Array() };
   try {
-    for (let from = 0; from < bytes.length; from += PART_BYTES) {
-      const part = bytes.subarray(from, from + PART_BYTES);
+    for (let from = 0; from < bytes.length; from += CHUNK_BYTES) {
+      const part = bytes.subarray(from, from + CHUNK_BYTES);
       await writer.write(part);
       onSent?.(part.length);
     }
     await writer.close();
   } catch {
-    // It ended before it read all of its input, and its error output says why.
+    // The process exited before reading all its input; its stderr has the reason.
   }
 }

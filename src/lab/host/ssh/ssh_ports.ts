@@ -1,32 +1,27 @@
-/**
- * The ports of a host's 127.0.0.1, reached through the connection that is open.
- *
- * @module
- */
+/** Probes and forwards a host's loopback ports through the master connection. */
 
 import { collect, lastLine } from "../child_output.ts";
 import { endsWithin } from "../lab_place.ts";
 import { SSH_FAILED } from "./ssh_reasons.ts";
 import { startProgram } from "../../../core/host/subprocess.ts";
 
-/** The longest time that a request to the connection takes. */
-const CONTROL_MS = 5000;
+/** The timeout for a control request. */
+const CONTROL_TIMEOUT_MS = 5000;
 
-/** Ports behind a connection. */
 export class SshPorts {
   readonly #name: string;
   readonly #socket: string;
 
-  /** Uses the connection with this socket. */
+  /** @param socket The control socket of the master connection. */
   constructor(name: string, socket: string) {
     this.#name = name;
     this.#socket = socket;
   }
 
   /**
-   * Forwards a port of this machine to the same port there, both on 127.0.0.1.
+   * Forwards a local port to the same port on the host, both on 127.0.0.1.
    *
-   * @throws {Error} in one line, if that isn't possible.
+   * @throws {Error} with a one-line message, if that fails.
    */
   async forward(port: number): Promise<void> {
     const where = `127.0.0.1:${port}`;
@@ -34,9 +29,11 @@ export class SshPorts {
     if (code !== 0) throw new Error(`port ${port} can't be forwarded: ${lastLine(stderr)}`);
   }
 
-  /** Whether something listens at a port there.
+  /**
+   * Returns whether anything listens on the host's port.
    *
-   * @throws {Error} in one line, if ssh may not look. */
+   * @throws {Error} with a one-line message, if port forwarding isn't allowed.
+   */
   async isTaken(port: number): Promise<boolean> {
     const { code, stderr } = await this.#control(null, ["-W", `127.0.0.1:${port}`]);
     if (code !== SSH_FAILED) return true;
@@ -47,12 +44,11 @@ export class SshPorts {
   /** Runs ssh without a script or input. */
   async #control(
     command: "forward" | null,
-    words: readonly string[],
+    options: readonly string[],
   ): Promise<{ readonly code: number; readonly stderr: string }> {
     const args = [
       ...(command === null ? [] : ["-O", command]),
-      // Without the user's configuration: otherwise -O forward would also request the ports that it
-      // forwards.
+      // Skip the user's configuration, or -O forward would also request the forwards listed there.
       "-F",
       "none",
       "-S",
@@ -65,14 +61,14 @@ export class SshPorts {
       "ControlMaster=no",
       "-o",
       "ProxyCommand=false",
-      ...words,
+      ...options,
       "--",
       this.#name,
     ];
     const output = { stdin: "null", stdout: "null", stderr: "piped" } as const;
     const child = startProgram("ssh", { args, ...output, detached: true });
-    const complaints = collect(child.stderr);
-    await endsWithin(child, CONTROL_MS);
-    return { code: (await child.status).code, stderr: await complaints };
+    const stderr = collect(child.stderr);
+    await endsWithin(child, CONTROL_TIMEOUT_MS);
+    return { code: (await child.status).code, stderr: await stderr };
   }
 }

@@ -1,14 +1,12 @@
 /**
- * Why `ssh` failed, in one line that says what to do.
+ * Turns the stderr of `ssh` into a one-line error that suggests a fix.
  *
  * ```ts
- * import { reasonOf } from "./ssh_reasons.ts";
+ * import { explainSshError } from "./ssh_errors.ts";
  *
- * console.assert(reasonOf("ssh: connect to host a port 22: Connection refused\n") ===
+ * console.assert(explainSshError("ssh: connect to host a port 22: Connection refused\n") ===
  *   "connect to host a port 22: Connection refused");
  * ```
- *
- * @module
  */
 
 import { shellQuote } from "../../../core/host/shell_quote.ts";
@@ -17,7 +15,7 @@ import { lastLine } from "../child_output.ts";
 /** ssh's own exit code, as opposed to that of the command on the host. */
 export const SSH_FAILED = 255;
 
-/** What ssh says, as of OpenSSH 9.2, and the line that we make of it. The first match counts. */
+/** Error patterns as of OpenSSH 9.2, each with our message for it. The first match wins. */
 const REASONS: readonly (readonly [RegExp, (...found: string[]) => string])[] = [
   [
     /HOST IDENTIFICATION HAS CHANGED[^]*key in (.*):\d+$[^]*^Host key for (.*) has changed[^]*failed/m,
@@ -46,7 +44,8 @@ const REASONS: readonly (readonly [RegExp, (...found: string[]) => string])[] = 
   ],
   [
     /^(.*: Permission denied \(.*publickey.*\))\.?$/m,
-    (said) => `${said}: check the user and the key; one with a passphrase must be in an agent`,
+    (message) =>
+      `${message}: check the user and the key; one with a passphrase must be in an agent`,
   ],
   [
     /Could not resolve hostname (.*?): (.*)$/m,
@@ -60,24 +59,24 @@ const REASONS: readonly (readonly [RegExp, (...found: string[]) => string])[] = 
     /Session open refused by peer|session request failed/i,
     () => "it allows too few sessions per connection: see MaxSessions in its sshd's configuration",
   ],
-  [/^(.*: Bad configuration option: .*)$/m, (said) => said],
+  [/^(.*: Bad configuration option: .*)$/m, (message) => message],
 ];
 
-/** What ssh adds when the command that should connect it, such as a jump host's, has failed. */
-const CONSEQUENCE = /^(kex_exchange_identification: |Connection closed by UNKNOWN )/;
+/** Follow-up errors that ssh prints when a proxy command, such as a jump host's, has failed. */
+const FOLLOW_UP_ERROR = /^(kex_exchange_identification: |Connection closed by UNKNOWN )/;
 
-/** ssh's reason; null if it gave none. */
-export function reasonOf(complaints: string): string | null {
-  const text = complaints.replaceAll("\r", "");
-  for (const [pattern, say] of REASONS) {
+/** Returns a one-line explanation of ssh's stderr, or null if it is empty. */
+export function reasonOf(stderr: string): string | null {
+  const text = stderr.replaceAll("\r", "");
+  for (const [pattern, format] of REASONS) {
     const found = pattern.exec(text);
-    if (found !== null) return say(...found.slice(1));
+    if (found !== null) return format(...found.slice(1));
   }
-  const causes = text.split("\n").filter((line) => !CONSEQUENCE.test(line)).join("\n");
+  const causes = text.split("\n").filter((line) => !FOLLOW_UP_ERROR.test(line)).join("\n");
   return (lastLine(causes) ?? lastLine(text))?.replace(/^ssh: /, "") ?? null;
 }
 
-/** Whether a machine that is still starting may be the reason. */
+/** Returns whether the error could come from a machine that is still booting. */
 export function isStarting(reason: string): boolean {
   return /refused|timed out|No route to host|Host is down|reset by|booting up/i.test(reason);
 }

@@ -1,28 +1,26 @@
 /**
- * Arguments for `ssh`: options that override the user's, and scripts that work with any login
- * shell, which reads them first.
+ * Builds arguments for `ssh`: options that override the user's configuration, and remote commands
+ * that any login shell can parse.
  *
  * ```ts
- * import { remoteCommand } from "./ssh_words.ts";
+ * import { remoteCommand } from "./ssh_args.ts";
  *
  * console.assert(remoteCommand("a|b") === `exec sh -c 'eval "$(printf %b "a\\0174b")"'`);
  * ```
- *
- * @module
  */
 
 import { programOutput } from "../../../core/host/subprocess.ts";
 
-/** The default values of ssh options that would get in our way if the user had set them. */
-const USUAL = ["StdinNull=no", "SessionType=default", "ForkAfterAuthentication=no"];
-/** The first version that has these options; older ones refuse them. */
-const KNOWN_SINCE = [8, 7] as const;
+/** Resets ssh options that would break our sessions if the user had changed them. */
+const DEFAULT_OPTIONS = ["StdinNull=no", "SessionType=default", "ForkAfterAuthentication=no"];
+/** The first OpenSSH version that has these options; older ones reject them. */
+const MIN_VERSION = [8, 7] as const;
 
 /**
- * Checks which version of ssh is installed.
+ * Detects the installed version of ssh.
  *
- * @returns Arguments that it always needs.
- * @throws {Error} in one line, if there is none.
+ * @returns The arguments to pass on every call.
+ * @throws {Error} with a one-line message, if ssh isn't installed.
  */
 export async function lookForSsh(): Promise<readonly string[]> {
   try {
@@ -34,23 +32,25 @@ export async function lookForSsh(): Promise<readonly string[]> {
   }
 }
 
-/** The arguments that this version of ssh always needs. */
+/** Returns the arguments to pass on every call to this version of ssh. */
 export function usualOptions(version: string): readonly string[] {
   const [, major = 0, minor = 0] = (/OpenSSH_\D*(\d+)\.(\d+)/.exec(version) ?? []).map(Number);
-  const [firstMajor, firstMinor] = KNOWN_SINCE;
-  const isKnown = major > firstMajor || major === firstMajor && minor >= firstMinor;
-  return isKnown ? USUAL.flatMap((option) => ["-o", option]) : [];
+  const [firstMajor, firstMinor] = MIN_VERSION;
+  const isSupported = major > firstMajor || major === firstMajor && minor >= firstMinor;
+  return isSupported ? DEFAULT_OPTIONS.flatMap((option) => ["-o", option]) : [];
 }
 
 /**
- * Returns the name or address at which ssh would look for a host, in lower case.
+ * Returns the `HostName` that ssh would use for a host, in lower case.
  *
- * @param name `[user@]host`, or an alias of ssh's configuration.
- * @param words More arguments for ssh.
- * @returns Null if ssh doesn't say; connecting will show why.
+ * @param name `[user@]host`, or an alias from ssh's configuration.
+ * @returns Null if ssh reports none; connecting will then show the error.
  */
-export async function lookUpAlias(name: string, words: readonly string[]): Promise<string | null> {
-  const args = ["-G", ...words, "--", name];
+export async function lookUpAlias(
+  name: string,
+  extraArgs: readonly string[],
+): Promise<string | null> {
+  const args = ["-G", ...extraArgs, "--", name];
   const { stdout } = await programOutput("ssh", { args });
   return /^hostname (\S+)$/m.exec(new TextDecoder().decode(stdout))?.[1]?.toLowerCase() ?? null;
 }
@@ -59,12 +59,11 @@ export async function lookUpAlias(name: string, words: readonly string[]): Promi
 const PLAIN = /[A-Za-z0-9 _.,:=+/-]/;
 
 /**
- * Returns a command with which any login shell starts a POSIX shell that runs the script, and
- * leaves the input to the script.
+ * Returns a command that makes any login shell run the script in a POSIX shell, leaving stdin to
+ * the script.
  *
- * Shells differ in how they read quoted text: fish interprets `\'`, csh `!` and line breaks. The
- * command contains none of these: all but plain characters are written in octal digits, for
- * `printf`.
+ * Shells differ in how they read quoted text: fish interprets `\'`, and csh `!` and line breaks. So
+ * all but plain characters are encoded as octal escapes for `printf`.
  */
 export function remoteCommand(script: string): string {
   const coded = Array.from(new TextEncoder().encode(script), (byte) => {
@@ -74,8 +73,10 @@ export function remoteCommand(script: string): string {
   return `exec sh -c 'eval "$(printf %b "${coded.join("")}")"'`;
 }
 
-/** A function for scripts: `detach COMMAND...` starts a command that outlives the connection, in a
- * process group of its own. */
+/**
+ * A shell function: `detach COMMAND...` starts a command in its own process group, so that it
+ * outlives the connection.
+ */
 export const DETACH = `detach() {
   if command -v setsid >/dev/null; then
     setsid "$@" </dev/null >/dev/null 2>&1 &
