@@ -37,12 +37,12 @@ export async function runLab(given: LabOptions, terminal: Terminal): Promise<num
   const topology = await readTopology(name, terminal);
   const options = { ...await decideLab(given, peers, terminal), topology: name };
   const secret = await secretLineOf(given, terminal);
-  using doorbell = options.live ? new Doorbell() : null;
+  using startListener = options.live ? new Doorbell() : null;
   const isInteractive = await takesEnter(options, terminal);
   const processes = new LabProcesses({
     ...labEnvironment(options, isInteractive, "all processes on one machine"),
     ...(secret === null ? {} : { [LAB_SECRET_VARIABLE]: secret }),
-    ...(doorbell === null ? {} : { [DOORBELL_VARIABLE]: String(doorbell.port) }),
+    ...(startListener === null ? {} : { [DOORBELL_VARIABLE]: String(startListener.port) }),
   });
   using signals = catchSignals({ terminal, onSecond: () => processes.kill() });
   signals.stop.addEventListener("abort", () => terminal.say("Stopping"), { once: true });
@@ -52,7 +52,7 @@ export async function runLab(given: LabOptions, terminal: Terminal): Promise<num
     const args = compareWords(options, manager, terminal);
     const startAll = () => startPeers(options, topology, manager, processes, terminal);
     return await runExperiment(options.live, signals, startAll, async (onStartSignal) => {
-      void doorbell?.rung.then(onStartSignal);
+      void startListener?.rung.then(onStartSignal);
       const enter = isInteractive ? untilEnter(terminal, signals.stop) : null;
       // If a peer dies, the comparison server reports it and checks the remaining logs.
       return await processes.runToEnd(args, { signal: signals.stop, enter });

@@ -1,81 +1,84 @@
 /**
- * The events that a program has yet to read.
+ * Buffers the events that a program hasn't read yet.
  *
- * A program with a large backlog applies backpressure: the whole group waits for it. A joiner that is still
- * catching up doesn't. Its backlog is bounded instead, and it fails if it exceeds the bound.
- *
- * @module
+ * A program with a large backlog applies backpressure: the whole group waits for it. A joiner that
+ * is still catching up doesn't. Its backlog is bounded instead, and it fails if it exceeds the
+ * bound.
  */
 
 import type { Writable } from "node:stream";
 import { waitAtMost } from "../../core/host/pause.ts";
 import type { Channel } from "./channel.ts";
 
-/** A program with this backlog is behind, until it has read everything. */
+/** A program whose backlog exceeds this is behind until it has read everything. */
 const BEHIND_BYTES = 16 * 2 ** 20;
 
-/** How far a joiner's backlog may exceed the catch-up that it began with. */
+/** How far a joiner's backlog may exceed its initial catch-up. */
 const CATCH_UP_SLACK_BYTES = 256 * 2 ** 20;
 
-/** A program that blocks the group fails if it reads nothing for this long, in milliseconds. */
-const READS_WITHIN_MS = 60_000;
+/** A program that blocks the group fails if it reads nothing for this long. */
+const READ_TIMEOUT_MS = 60_000;
 
-/** How long a program that was too slow has for reading its last events, in milliseconds. */
-const LAST_READ_MS = 2000;
+/** How long a program that was too slow gets to read its final events. */
+const FINAL_READ_TIMEOUT_MS = 2000;
 
-/** The stream has no more than about twice this. It writes all that it has at once, and doesn't tell how much
- * of that has been read. */
-const PIECE_BYTES = 2 ** 18;
+/**
+ * The size of each write. The stream flushes its whole buffer at once and reports no partial
+ * progress, so the buffer is kept to about twice this size.
+ */
+const WRITE_BYTES = 2 ** 18;
 
-/** Is told how a program reads. */
+/** Callbacks for a program's reading progress. */
 export interface Reading {
-  /** The backlog has shrunk, outside a call of `flush`. */
+  /** Called when the backlog shrinks outside a call of `flush`. */
   progress(): void;
-  /** The program reads too slowly to stay in the group. Its backlog has been discarded. */
+  /**
+   * Called when the program reads too slowly to stay in the group. Its backlog has been discarded.
+   */
   giveUp(reason: string): void;
 }
 
-/** The way from a channel to a program. */
+/** Writes a channel's events to the program's stream. */
 export class ProgramOutput {
   readonly #stream: Writable;
   readonly #channel: Pick<Channel, "waitingBytes" | "take">;
-  readonly #reading: Reading;
+  readonly #listener: Reading;
   readonly #slackBytes: number;
-  /** Taken from the channel. Each chunk has whole events. */
+  /** Output taken from the channel. Each chunk holds whole events. */
   #chunks: Uint8Array[] = [];
   #chunkBytes = 0;
-  /** What the stream hasn't been given yet of the current chunk. */
+  /** The unwritten part of the current chunk. */
   #rest: Uint8Array = new Uint8Array(0);
-  #givenBytes = 0;
+  #writtenBytes = 0;
   #markBytes = 0;
   #isBehind = false;
-  #isGivenUp = false;
+  #isAbandoned = false;
   #isEnded = false;
-  /** Where the catch-up begins in the output, and its size: Infinity until it is complete. */
+  /** The catch-up's offset in the output, and its size (Infinity until it is complete). */
   #catchUp: { readonly from: number; sizeBytes: number } | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
     stream: Writable,
     channel: Pick<Channel, "waitingBytes" | "take">,
-    reading: Reading,
+    listener: Reading,
     slackBytes = CATCH_UP_SLACK_BYTES,
   ) {
     this.#stream = stream;
     this.#channel = channel;
-    this.#reading = reading;
+    this.#listener = listener;
     this.#slackBytes = slackBytes;
     for (const event of ["drain", "close"]) stream.on(event, () => this.#progress());
   }
 
-  /** The backlog. */
+  /** The size of the backlog. */
   get unreadBytes(): number {
     return this.#stream.destroyed ? 0 : this.#waitingBytes + this.#stream.writableLength;
   }
 
-  /** How much the program has read so far, including what is in the kernel's buffer for it. */
+  /** The bytes that the program has read so far, including those in the kernel's buffer. */
   get readBytes(): number {
-    return this.#givenBytes - this.#stream.writableLength;
+    return this.#writtenBytes - this.#stream.writableLength;
   }
 
   /** Whether the program has read all events before the latest {@linkcode mark}. */
@@ -93,19 +96,19 @@ export class ProgramOutput {
     return this.#catchUp !== null;
   }
 
-  /** The member is outside the group: the next events are its catch-up. */
+  /** Called when the member is outside the group: the following events are its catch-up. */
   beginCatchUp(): void {
     this.#catchUp = { from: this.#totalBytes, sizeBytes: Infinity };
     this.#stopTimer();
   }
 
-  /** The member is in a view: from here on, the backlog is bounded. */
+  /** Called when the member is in a view: the backlog is bounded from now on. */
   boundCatchUp(): void {
     if (this.#catchUp?.sizeBytes !== Infinity) return;
     this.#catchUp.sizeBytes = this.#totalBytes - this.#catchUp.from;
   }
 
-  /** The program has caught up: from here on, the group waits for it. */
+  /** Called when the program has caught up: the group waits for it from now on. */
   endCatchUp(): void {
     this.#catchUp = null;
   }
@@ -115,20 +118,20 @@ export class ProgramOutput {
     this.#markBytes = this.#totalBytes;
   }
 
-  /** Call it between events, so that a large backlog consists of small chunks. */
+  /** Must be called between events, to keep the chunks of a large backlog small. */
   collect(): void {
-    if (this.#channel.waitingBytes >= PIECE_BYTES) this.#take();
+    if (this.#channel.waitingBytes >= WRITE_BYTES) this.#take();
   }
 
-  /** Writes what there is, as far as the program reads it. */
+  /** Writes buffered events, as far as the program's reading allows. */
   flush(): void {
     if (this.#stream.destroyed) this.#discard();
-    else while (this.#waitingBytes > 0 && this.#stream.writableLength < PIECE_BYTES) this.#write();
+    else while (this.#waitingBytes > 0 && this.#stream.writableLength < WRITE_BYTES) this.#write();
     const { unreadBytes } = this;
-    this.#isBehind = !this.#isGivenUp && unreadBytes > (this.#isBehind ? 0 : BEHIND_BYTES);
+    this.#isBehind = !this.#isAbandoned && unreadBytes > (this.#isBehind ? 0 : BEHIND_BYTES);
     if (this.#catchUp !== null) {
       if (unreadBytes <= this.#catchUp.sizeBytes + this.#slackBytes) return;
-      return this.#giveUp(
+      return this.#abandon(
         "the program can't catch up: it reads more slowly than the group writes, and has fallen a " +
           `further ${
             this.#slackBytes / 2 ** 20
@@ -137,24 +140,26 @@ export class ProgramOutput {
       );
     }
     if (!this.#isBehind) this.#stopTimer();
-    else if (this.#timer === undefined) this.#awaitReading();
+    else if (this.#timer === undefined) this.#startReadTimer();
   }
 
-  /** Writes the rest. Resolves when the program has read everything or can't any more, or shortly after
-   * it has been given up. */
+  /**
+   * Writes the remaining events. Resolves when the program has read them or closed the stream, or
+   * after a short wait if the program was too slow.
+   */
   async end(): Promise<void> {
     this.#isEnded = true;
     this.#stopTimer();
     if (this.#stream.destroyed) return;
     while (this.#waitingBytes > 0) this.#write();
     const ended = new Promise<void>((resolve) => this.#stream.end(resolve));
-    if (!this.#isGivenUp) return await ended;
-    await waitAtMost(LAST_READ_MS, ended);
+    if (!this.#isAbandoned) return await ended;
+    await waitAtMost(FINAL_READ_TIMEOUT_MS, ended);
     this.#stream.destroy();
   }
 
   get #totalBytes(): number {
-    return this.#givenBytes + this.#waitingBytes;
+    return this.#writtenBytes + this.#waitingBytes;
   }
 
   get #waitingBytes(): number {
@@ -173,10 +178,10 @@ export class ProgramOutput {
       this.#rest = this.#chunks.shift()!;
       this.#chunkBytes -= this.#rest.length;
     }
-    const piece = this.#rest.subarray(0, PIECE_BYTES);
-    this.#rest = this.#rest.subarray(PIECE_BYTES);
-    const isBeforeMark = this.#givenBytes < this.#markBytes;
-    this.#givenBytes += piece.length;
+    const piece = this.#rest.subarray(0, WRITE_BYTES);
+    this.#rest = this.#rest.subarray(WRITE_BYTES);
+    const isBeforeMark = this.#writtenBytes < this.#markBytes;
+    this.#writtenBytes += piece.length;
     // "drain" only follows a write that has filled the stream.
     this.#stream.write(piece, isBeforeMark ? () => this.#progress() : undefined);
   }
@@ -184,26 +189,26 @@ export class ProgramOutput {
   #progress(): void {
     if (this.#isEnded) return;
     this.flush();
-    this.#reading.progress();
+    this.#listener.progress();
   }
 
-  /** Drops the events of which the program has got nothing yet. */
+  /** Drops the events that haven't been partly written yet. */
   #discard(): void {
     this.#channel.take();
     this.#chunks = [];
     this.#chunkBytes = 0;
   }
 
-  #awaitReading(): void {
+  #startReadTimer(): void {
     const { readBytes } = this;
     this.#timer = setTimeout(() => {
-      if (this.readBytes > readBytes) return this.#awaitReading();
-      this.#giveUp(
+      if (this.readBytes > readBytes) return this.#startReadTimer();
+      this.#abandon(
         `the program hasn't read its input for ${
-          READS_WITHIN_MS / 1000
+          READ_TIMEOUT_MS / 1000
         } s and is blocking the group`,
       );
-    }, READS_WITHIN_MS);
+    }, READ_TIMEOUT_MS);
   }
 
   #stopTimer(): void {
@@ -211,11 +216,11 @@ export class ProgramOutput {
     this.#timer = undefined;
   }
 
-  #giveUp(reason: string): void {
-    this.#isGivenUp = true;
+  #abandon(reason: string): void {
+    this.#isAbandoned = true;
     this.#isBehind = false;
     this.#catchUp = null;
     this.#discard();
-    this.#reading.giveUp(reason);
+    this.#listener.giveUp(reason);
   }
 }

@@ -1,7 +1,6 @@
 /**
- * Whether a member is ready: it is in a view, it has the state, and its program has read the catch-up.
- *
- * @module
+ * Tracks whether a member is ready: it is in a view, it has the state, and its program has read the
+ * catch-up.
  */
 
 import type { ProgramOutput } from "./program_output.ts";
@@ -12,26 +11,26 @@ const CAUGHT_UP_BYTES = 2 ** 20;
 /** `loading`: the member is in a view, and its program is still reading the catch-up. */
 export type Phase = "joining" | "loading" | "ready" | "cut-off" | "leaving";
 
-/** Where a member's state comes from: `joined`, from a running group; `first`, it is empty, and no
- * earlier run of the group is known; `after-loss`, it is empty, although the group has run before. */
+/**
+ * The origin of a member's state: `joined`, from a running group; `first`, empty, with no earlier
+ * run of the group known; `after-loss`, empty, although the group has run before.
+ */
 export type Start = "joined" | "first" | "after-loss";
 
-/** Is told about a member's readiness. */
 export interface ReadinessListener {
   /** Writes the `ready` event to the program. */
   announce(start: Start): void;
   changed(phase: Phase): void;
 }
 
-/** One member's readiness. */
 export class ProgramReadiness {
   readonly #output: ProgramOutput;
   readonly #listener: ReadinessListener;
   #phase: Phase = "joining";
-  /** Whether the `ready` event for the present stay in the group has been written. */
+  /** Whether the `ready` event has been written since the member last entered the group. */
   #isAnnounced = false;
 
-  /** What the next `ready` event says. */
+  /** The `start` field of the next `ready` event. */
   start: Start = "joined";
 
   constructor(output: ProgramOutput, listener: ReadinessListener) {
@@ -44,12 +43,12 @@ export class ProgramReadiness {
     return this.#phase;
   }
 
-  /** Whether the member is in a view that can deliver, and means to stay. */
+  /** Whether the member is in a view that can deliver, and isn't leaving. */
   get isInGroup(): boolean {
     return this.#phase === "loading" || this.#phase === "ready";
   }
 
-  /** The member is in a view that can deliver. */
+  /** Called when the member is in a view that can deliver. */
   enter(): void {
     this.#output.boundCatchUp();
     if (this.#phase !== "joining" && this.#phase !== "cut-off") return;
@@ -57,18 +56,21 @@ export class ProgramReadiness {
     this.#change("loading");
   }
 
-  /** The member can't deliver. `isOutside`: the others have gone on, so it has to catch up again. */
+  /**
+   * Called when the member can't deliver. `isOutside` means that the others have removed it, so it
+   * has to catch up again.
+   */
   cutOff(isOutside: boolean): void {
     if (isOutside) this.#output.beginCatchUp();
     if (this.isInGroup) this.#change("cut-off");
   }
 
-  /** The member is leaving, or has failed. */
+  /** Called when the member is leaving or has failed. */
   leave(): void {
     if (this.#phase !== "leaving") this.#change("leaving");
   }
 
-  /** Call it when the member has entered a view, and whenever the program has read something. */
+  /** Must be called after entering a view, and whenever the program has read something. */
   update(): void {
     if (this.#phase !== "loading" || this.#output.unreadBytes > CAUGHT_UP_BYTES) return;
     if (!this.#isAnnounced) {

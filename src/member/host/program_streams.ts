@@ -1,11 +1,9 @@
 /**
- * The streams between a program and its member.
+ * Opens the streams between a program and its member.
  *
- * Deno reads and writes its standard streams in other threads, which takes 35 µs there and back, and blocks
- * when a pipe is full. Node.js' sockets do neither: 20 µs, and what isn't read waits. They make pipes
- * non-blocking, which only this process notices: each end of a pipe has its own flag.
- *
- * @module
+ * Deno serves its standard streams from other threads, which costs 35 µs per round trip and blocks
+ * when a pipe is full. Node.js sockets take 20 µs and buffer instead of blocking. They make the
+ * pipes non-blocking, which only affects this process: each end of a pipe has its own flag.
  */
 
 import { existsSync, fstatSync, lstatSync } from "node:fs";
@@ -14,24 +12,23 @@ import process from "node:process";
 import type { Readable, Writable } from "node:stream";
 import { makeSocketFolder } from "../../core/host/files.ts";
 
-/** Both directions. */
 export interface ProgramStreams {
   readonly input: Readable;
   readonly output: Writable;
 }
 
 /**
- * Opens stdin and stdout, or waits for a program at a Unix socket with this path. Returns null if it is
- * stopped before one comes.
+ * Opens stdin and stdout, or waits for a program to connect to the Unix socket at `path`. Returns
+ * null if it is stopped first.
  *
- * @throws {Error} in one line that names the path, if nobody can connect there.
+ * @throws {Error} with a one-line message that names the path, if the socket can't be created.
  */
 export async function openStreams(
   path: string | undefined,
   stop: AbortSignal,
 ): Promise<ProgramStreams | null> {
   if (path !== undefined) {
-    if (await isForsaken(path)) await Deno.remove(path);
+    if (await isStaleSocket(path)) await Deno.remove(path);
     return await acceptOne(path, stop);
   }
   return {
@@ -45,10 +42,12 @@ function isPipe(fd: number): boolean {
   return file.isFIFO() || file.isSocket();
 }
 
-/** Whether a process listened there that was killed. To connect would take the place of a program that
- * somebody waits for; a datagram isn't taken, and shows whether anybody is there: Linux answers
- * ECONNREFUSED, or else EPROTOTYPE. */
-async function isForsaken(path: string): Promise<boolean> {
+/**
+ * Returns whether the path is a socket left behind by a killed process. Connecting would use up a
+ * live member's only connection, so this sends a datagram instead: Linux answers ECONNREFUSED if
+ * nothing is listening, and EPROTOTYPE otherwise.
+ */
+async function isStaleSocket(path: string): Promise<boolean> {
   if (!existsSync(path) || !lstatSync(path).isSocket()) return false;
   const name = "probe";
   const folder = makeSocketFolder(name.length);
@@ -67,7 +66,7 @@ async function isForsaken(path: string): Promise<boolean> {
   }
 }
 
-/** What else can be wrong with a path. */
+/** Messages for errors that are specific to socket paths. */
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: "there is already a file with this name",
   EINVAL: "the path is too long for a socket",
@@ -75,9 +74,9 @@ const REASONS: Readonly<Record<string, string>> = {
 
 async function acceptOne(path: string, stop: AbortSignal): Promise<ProgramStreams | null> {
   if (stop.aborted) return null;
-  // A program that has said all may still read.
+  // A program may keep reading after it has closed its output.
   const server = createServer({ allowHalfOpen: true });
-  server.maxConnections = 1; // Others that come at the same moment are turned away.
+  server.maxConnections = 1; // Refuse concurrent connections.
   const { promise, resolve, reject } = Promise.withResolvers<Socket | null>();
   server.on("connection", resolve);
   server.on("error", reject);
@@ -90,6 +89,6 @@ async function acceptOne(path: string, stop: AbortSignal): Promise<ProgramStream
     const { code, message } = error as Error & { readonly code?: string };
     throw new Error(`Can't listen at ${path}: ${REASONS[code ?? ""] ?? message}`);
   } finally {
-    server.close(); // Removes the path, too.
+    server.close(); // Also removes the socket file.
   }
 }

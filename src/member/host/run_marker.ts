@@ -1,10 +1,9 @@
 /**
- * A small file that records that a member has been in a group. If that member later starts the group with
- * an empty state, the state was lost.
+ * A small file that records that a member has been in a group. If that member later starts the
+ * group with an empty state, the state was lost.
  *
- * The file's existence is all that counts. Its content is for people, and later formats count as well.
- *
- * @module
+ * Only the file's existence matters, so later formats are accepted too. Its content is
+ * informational.
  */
 
 import { createHash } from "node:crypto";
@@ -15,37 +14,40 @@ import { stateFolder } from "../../core/host/state_folder.ts";
 
 const FORMAT = 1;
 
-/** How much of the names goes into a file name, in characters. */
-const LABEL_LENGTH_MAX = 64;
+/** The maximum number of characters from the names that go into the file name. */
+const MAX_LABEL_LENGTH = 64;
 
-/** What a marker is about. */
+/** The identity of the member that a marker belongs to. */
 export interface MarkedMember {
   /** The group's name, if it has one. */
   readonly group: string | null;
   /** Null for a generated name: all such members of a group share one marker. */
   readonly name: string | null;
-  /** Distinguishes groups of one name: the manager's address, or the member's own in the members file. */
+  /**
+   * Distinguishes groups of the same name: the manager's address, or the member's own in the
+   * members file.
+   */
   readonly address: string;
 }
 
-/** One member's marker. It only informs, so problems with it are warnings. */
+/** A member's marker. It is only advisory, so failures are reported as warnings. */
 export class RunMarker {
   readonly #member: MarkedMember;
   readonly #warn: (reason: string) => void;
   readonly #path: string | null;
   #isDone: boolean;
 
-  /** Whether an earlier process has written it. */
+  /** Whether an earlier process wrote the marker. */
   readonly existed: boolean;
 
   constructor(member: MarkedMember, warn: (reason: string) => void, folder = stateFolder()) {
     this.#member = member;
     this.#warn = warn;
-    this.#path = folder === null ? null : join(folder, "member", fileNameOf(member));
+    this.#path = folder === null ? null : join(folder, "member", markerFileName(member));
     this.existed = this.#isDone = this.#exists();
   }
 
-  /** Records that the member is in the group. Only the first call does anything. */
+  /** Records that the member is in the group. Only the first call has an effect. */
   write(): void {
     if (this.#isDone) return;
     this.#isDone = true;
@@ -77,8 +79,8 @@ export class RunMarker {
   }
 }
 
-function fileNameOf({ group, name, address }: MarkedMember): string {
+function markerFileName({ group, name, address }: MarkedMember): string {
   const label = [group ?? "members", name ?? "any"].join("-").replaceAll(/[^\w.-]/g, "_");
   const hash = createHash("sha256").update(JSON.stringify([group, name, address])).digest("hex");
-  return `${label.slice(0, LABEL_LENGTH_MAX)}-${hash.slice(0, 16)}.json`;
+  return `${label.slice(0, MAX_LABEL_LENGTH)}-${hash.slice(0, 16)}.json`;
 }

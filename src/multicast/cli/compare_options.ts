@@ -20,7 +20,7 @@ import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import { faultOptions } from "./fault_options.ts";
 import { experimentOptions, liveOptions, messageCount } from "./experiment_options.ts";
 
-const withManager = object("Start a run", {
+const runOptions = object("Start a run", {
   manager: required(
     "--manager",
     connectAddress(),
@@ -30,12 +30,12 @@ const withManager = object("Start a run", {
     "--peers",
     wholeNumber("N", { min: 1, max: 200 }),
     "Wait for N processes to register (default: run those that are registered; if there are " +
-      "none, begin 5 s after the last one has come)",
+      "none, start 5 s after the last one registers)",
   ),
   names: maybe(
     "--names",
     names(),
-    "Wait for these processes, number them in this order, and leave out all others",
+    "Wait for these processes, number them in this order, and ignore all others",
   ),
   messages: maybe("--messages", messageCount(), "Messages from each process (default: ask)"),
   order: defaulted(
@@ -51,28 +51,28 @@ const withManager = object("Start a run", {
   ...serviceOption(),
 });
 
-const withLogs = object("Judge logs", {
+const logsOptions = object("Check logs", {
   logs: required("--logs", directory(), "The folder with the logs"),
   order: maybe(
     "--order",
     orderList(),
-    "The order whose promises count, if no subfolder is named after one (default: the one that " +
-      "the logs name, or else lamport)",
+    "The order whose promises to check, if no subfolder is named after one (default: the one " +
+      "that the logs name, or else lamport)",
   ),
   check: maybe(
     "--check",
     wordList({ metavar: "PROPERTY", noun: "property", known: PROMISED_PROPERTIES }),
-    "The properties to check, in place of those that the order promises",
+    "The properties to check, instead of those that the order promises",
   ),
-  report: maybe("--report", file(), "Write a page with pictures of what happened"),
+  report: maybe("--report", file(), "Write an HTML report with diagrams of the run"),
 });
 
 export const compareOptions = merge(
-  or(withManager, withLogs, { errors: { noMatch: [text("--manager or --logs is missing")] } }),
+  or(runOptions, logsOptions, { errors: { noMatch: [text("--manager or --logs is missing")] } }),
   outputOptions,
 );
 
-/** The options of `mpcomm compare`; `"logs" in options` tells the two forms apart. */
+/** The options of `mpcomm compare`; `"logs" in options` distinguishes the two forms. */
 export type CompareOptions = InferValue<typeof compareOptions>;
 
 /** The options of `mpcomm compare --logs`. */

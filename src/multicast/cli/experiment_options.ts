@@ -1,8 +1,4 @@
-/**
- * The options that `compare` and `lab` share: what a run does, and how it is shown as it happens.
- *
- * @module
- */
+/** The options that `compare` and `lab` share: the workload of a run, and its live page. */
 
 import { defaulted, maybe, toggle } from "../../core/cli/options.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
@@ -19,40 +15,34 @@ const SECOND_MS = 1000;
 const HOUR_MS = 3600 * SECOND_MS;
 const MIB_BYTES = 1024 * 1024;
 
-/** How many messages a process can multicast in a run. */
+/** The range of `--messages`. */
 export const MESSAGES = { min: 0, max: 10_000_000 };
 
-/** The most processes that a group may have. */
-const GROUP_SIZE_MAX = 200;
+const MAX_GROUP_SIZE = 200;
 
-/** What processes can record of a run. */
-const LOGS = ["full", "none"] as const;
+/** The values of `--log`. */
+const LOG_MODES = ["full", "none"] as const;
 
-/** A value parser for how many messages each process multicasts. */
+/** Returns the value parser of `--messages`. */
 export function messageCount() {
   return wholeNumber("M", MESSAGES);
 }
 
-/** Refuses more senders than processes.
- *
- * @throws {UsageError} if both numbers are known and don't fit. */
+/** @throws {UsageError} if there are more senders than processes. */
 export function checkSenders(senders: number | undefined, peers: number | undefined): void {
   if (senders !== undefined && peers !== undefined && senders > peers) {
     throw new UsageError(`--senders: there are only ${peers} processes, got ${senders}`);
   }
 }
 
-/** Refuses to keep logs that don't exist.
- *
- * @throws {UsageError} if there is a folder for logs, and none are kept. */
-export function checkLog(log: typeof LOGS[number], out: string | undefined): void {
+/** @throws {UsageError} if `--out` is combined with `--log none`. */
+export function checkLog(log: typeof LOG_MODES[number], out: string | undefined): void {
   if (log === "none" && out !== undefined) {
     throw new UsageError("--out: with --log none, there are no logs to keep");
   }
 }
 
-/** The options of a run that `compare` and `lab` share, new ones at each call: each parser owns
- * its options. */
+/** Returns the options of a run. Each parser needs its own instances. */
 export function experimentOptions() {
   return {
     interval: defaulted(
@@ -71,20 +61,20 @@ export function experimentOptions() {
     outstanding: maybe(
       "--outstanding",
       wholeNumber("N", { min: 1, max: MESSAGES.max }),
-      "A process pauses while N of its own messages are on their way: it hasn't delivered them yet " +
-        "or, if it does that at once, a round trip to the farthest process isn't over. With 1, it sends " +
-        "one message after the other (default: as many as flow control allows)",
+      "A process pauses while N of its own messages are in flight: not yet delivered locally or, " +
+        "if it delivers them immediately, sent less than one round trip to the farthest process " +
+        "ago. With 1, it sends one message at a time (default: as many as flow control allows)",
     ),
     senders: maybe(
       "--senders",
-      wholeNumber("N", { min: 1, max: GROUP_SIZE_MAX }),
+      wholeNumber("N", { min: 1, max: MAX_GROUP_SIZE }),
       "Only the first N processes multicast; the others just listen (default: all multicast)",
     ),
     warmUp: defaulted(
       "--warm-up",
       wholeNumber("RUNS", { min: 0, max: 1000 }),
       0,
-      "Run each order so many times before it counts: programs are slower at first",
+      "Run each order this many times before measuring, because processes are slower at first",
     ),
     seed: maybe(
       "--seed",
@@ -95,35 +85,34 @@ export function experimentOptions() {
       "--timeout",
       duration({ minMs: 1, maxMs: 24 * HOUR_MS }),
       120 * SECOND_MS,
-      "Give up on an order's run after this time, and judge what has been collected",
+      "Abort an order's run after this time, and check what has been collected",
     ),
     log: defaulted(
       "--log",
-      word({ metavar: "LOG", noun: "kind of log", known: LOGS }),
+      word({ metavar: "LOG", noun: "kind of log", known: LOG_MODES }),
       "full",
       "What processes record of a run: full, or none for runs that don't fit in memory; those " +
-        "are judged by counts and fingerprints, as far as possible",
+        "are checked by counts and fingerprints, as far as possible",
     ),
     out: maybe(
       "--out",
       directory(),
-      "Keep the logs as DIR/ORDER/PROCESS.jsonl, in place of those that mpcomm wrote there before",
+      "Keep the logs as DIR/ORDER/PROCESS.jsonl, replacing earlier logs that mpcomm wrote there",
     ),
-    report: maybe("--report", file(), "Write a page with pictures of what happened"),
+    report: maybe("--report", file(), "Write an HTML report with diagrams of the run"),
   };
 }
 
-/** How a run is shown as it happens. */
+/** The options of the live page. */
 export interface LiveOptions {
-  /** Whether it is shown at all. */
   readonly live: boolean;
-  /** Where the page is served; undefined for any port, for this machine only. */
+  /** The address of the page; undefined for any port on loopback. */
   readonly liveListen: Address | undefined;
   /** How long to wait for the first viewer. */
   readonly liveWaitMs: number;
 }
 
-/** The options for showing a run as it happens, new ones at each call for the same reason. */
+/** Returns the options of the live page. Each parser needs its own instances. */
 export function liveOptions() {
   return {
     live: toggle(
@@ -141,15 +130,13 @@ export function liveOptions() {
       "--live-wait",
       duration({ minMs: 0, maxMs: 3600 * SECOND_MS }),
       60 * SECOND_MS,
-      "Start when somebody opens that page, or after this time, in scripts too; in a " +
-        "terminal, Enter starts the run at once",
+      "Start when the page is opened, or after this time, in scripts too; in a terminal, Enter " +
+        "starts the run immediately",
     ),
   };
 }
 
-/** Refuses an address for a page that isn't served, and runs that it couldn't show.
- *
- * @throws {UsageError} */
+/** @throws {UsageError} for `--warm-up` with `--live`, and for `--live-listen` without it. */
 export function checkLive(
   { live, liveListen, warmUp }: Pick<LiveOptions, "live" | "liveListen"> & { warmUp: number },
 ): void {
@@ -161,7 +148,7 @@ export function checkLive(
   }
 }
 
-/** The same options as words of a command line. */
+/** Formats the live options as command-line arguments. */
 export function liveWords({ live, liveListen, liveWaitMs }: LiveOptions): string[] {
   if (!live) return [];
   const address = liveListen && formatAddress(liveListen);

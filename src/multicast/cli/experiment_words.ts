@@ -1,8 +1,4 @@
-/**
- * The options of an experiment, written for a command line and for a report.
- *
- * @module
- */
+/** Formats the options of an experiment as command-line arguments and as facts for a report. */
 
 import { formatDuration } from "../../core/host/parse_quantity.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
@@ -11,8 +7,10 @@ import { formatOrderList } from "../../core/cli/values/order.ts";
 import { optionWords } from "../../core/host/shell_quote.ts";
 import { type FaultOptions, faultWords } from "./fault_options.ts";
 
-/** The options that `compare` and `lab` share for a run, with the numbers of processes and messages
- * decided. */
+/**
+ * The options of a run that `compare` and `lab` share, with the numbers of processes and messages
+ * resolved.
+ */
 export interface Experiment extends
   Pick<
     CompareRunOptions,
@@ -25,12 +23,14 @@ export interface Experiment extends
   readonly messages: number;
   /** Undefined if it hasn't been drawn yet. */
   readonly seed: number | undefined;
-  /** What befalls the processes; undefined where nothing can be planned. */
+  /** The planned faults; undefined for commands that can't inject any. */
   readonly faults?: FaultOptions | undefined;
 }
 
-/** The options as words of a command line. All are written out, except for the number of processes
- * if it is null or their names are given. */
+/**
+ * Formats the options as command-line arguments. `--peers` is omitted if the number is null or
+ * names are given.
+ */
 export function experimentWords(
   experiment: Omit<Experiment, "peers"> & { readonly peers: number | null },
 ): string[] {
@@ -52,16 +52,16 @@ export function experimentWords(
   });
 }
 
-/** What people read in place of the options. */
-const FAULT_NAMES: Readonly<Record<string, string>> = {
+/** The report's labels for the fault options. */
+const FAULT_LABELS: Readonly<Record<string, string>> = {
   "--crash": "Killed",
-  "--restart": "Started again",
+  "--restart": "Restarted",
   "--stop": "Stopped",
   "--cut": "Cut off",
   "--failure-timeout": "Failure timeout",
 };
 
-/** The same for people. */
+/** Formats the options as label and value pairs for a report. */
 export function experimentFacts(experiment: Experiment): (readonly [string, string])[] {
   const { peers, messages, order, interval, payloadBytes, log } = experiment;
   const { outstanding, senders, warmUp, seed, faults } = experiment;
@@ -76,8 +76,8 @@ export function experimentFacts(experiment: Experiment): (readonly [string, stri
     ...(outstanding === undefined ? [] : [["Outstanding messages", String(outstanding)]] as const),
     ...(warmUp > 0 ? [["Runs to warm up", String(warmUp)]] as const : []),
     ...(seed === undefined ? [] : [["Seed", String(seed)]] as const),
-    ...(log === "full" ? [] : [["Logs", "none: judged by counts and fingerprints"]] as const),
-    ...Object.entries(FAULT_NAMES).flatMap(([option, name]) => {
+    ...(log === "full" ? [] : [["Logs", "none: checked by counts and fingerprints"]] as const),
+    ...Object.entries(FAULT_LABELS).flatMap(([option, name]) => {
       const value = planned[option];
       return value === undefined ? [] : [[name, value.replaceAll(",", ", ")]] as const;
     }),

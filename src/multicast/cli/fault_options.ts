@@ -1,8 +1,4 @@
-/**
- * The options with which `compare` and `lab` plan what befalls the processes of a run.
- *
- * @module
- */
+/** The options with which `compare` and `lab` inject faults into a run. */
 
 import { text } from "@optique/core/message";
 import { map, multiple } from "@optique/core/modifiers";
@@ -24,47 +20,48 @@ import type { FaultPlan, PlannedFault } from "../../core/protocol/fault_plan.ts"
 import type { Millis, Order } from "../../core/protocol/process.ts";
 import { isPlanned, PATIENCE_MS, plannedMs } from "../host/fault_player.ts";
 
-/** A plan, and how long a process may be silent before the others go on without it. */
+/** A fault plan and the failure detector's timeout. */
 export interface FaultOptions extends FaultPlan {
   readonly patienceMs: Millis;
 }
 
-/** The options, new ones at each call: each parser owns its options. */
+/** Returns the fault options. Each parser needs its own instances. */
 export function faultOptions() {
   return {
     crashes: several(
       PLAN_OPTIONS.crashes,
       plannedMoments(),
-      "Kill a process, as by kill -9: 2@3s kills process 2 three seconds after the group has formed. " +
-        "This and the next three may be lists, or be given several times",
+      "Kill a process, as with kill -9: 2@3s kills process 2 three seconds after the group has " +
+        "formed. This and the next three options take lists, and may be repeated",
     ),
     restarts: several(
       PLAN_OPTIONS.restarts,
       plannedMoments(),
-      "Bring a killed process back, such as 2@6s. A lab starts it again. With compare alone, you do " +
-        "that, under the same name",
+      "Restart a killed process, such as 2@6s. A lab restarts it for you; with compare alone, " +
+        "restart it yourself under the same name",
     ),
     stops: several(
       PLAN_OPTIONS.stops,
       plannedSpells(),
-      "Make a process stand still, as by SIGSTOP, such as 2@3s-5s",
+      "Pause a process, as with SIGSTOP, such as 2@3s-5s",
     ),
     cuts: several(
       PLAN_OPTIONS.cuts,
       plannedCuts(),
-      "Cut processes off from each other: with 0,1/2,3,4@2s-8s, 0 and 1 reach none of the others",
+      "Partition the network: with 0,1/2,3,4@2s-8s, 0 and 1 reach none of the others",
     ),
     patienceMs: defaulted(
       renamed("--failure-timeout", "--patience"),
       duration({ minMs: 50, maxMs: 3_600_000 }),
       PATIENCE_MS,
-      "How long a process may be silent before the others go on without it. Less, and one on a busy " +
-        "machine is left out; more, and everybody waits longer for a machine that has vanished",
+      "How long a process may be silent before the others remove it. If it is too short, a " +
+        "process on a busy machine is removed; if it is too long, the group waits longer for a " +
+        "machine that has vanished",
     ),
   };
 }
 
-/** Lists of planned faults, as one in the order of their times. */
+/** A repeatable option whose lists of faults are merged and sorted by time. */
 export function several<T extends PlannedFault>(
   name: OptionName,
   value: ValueParser<"sync", readonly T[]>,
@@ -78,7 +75,7 @@ export function several<T extends PlannedFault>(
   );
 }
 
-/** What a plan depends on; undefined for what isn't known yet. */
+/** The options that a plan is validated against; undefined if not yet known. */
 interface PlannedRun extends FaultOptions {
   readonly order?: readonly Order[] | undefined;
   readonly messages?: number | undefined;
@@ -88,7 +85,7 @@ interface PlannedRun extends FaultOptions {
 }
 
 /**
- * Refuses what can't be played.
+ * Checks that the planned faults can be injected.
  *
  * @throws {UsageError} naming the option.
  */
@@ -100,17 +97,19 @@ export function checkFaults(run: PlannedRun, peers: number | undefined): void {
     throw new UsageError(`${option}: with the order none, members never change: use the others`);
   }
   if (log === "none") {
-    throw new UsageError(`${option}: with --log none, nothing would be known of those who crash`);
+    throw new UsageError(
+      `${option}: with --log none, nothing would be known about crashed processes`,
+    );
   }
   if (messages === undefined && interval.maxMs === 0) {
-    throw new UsageError(`${option}: with --interval 0ms, say how many --messages there are`);
+    throw new UsageError(`${option}: with --interval 0ms, --messages is required`);
   }
   const neededMs = plannedMs(run, run.patienceMs);
   if (neededMs >= timeoutMs) {
     const over = formatDuration(timeoutMs);
     const needed = formatDuration(neededMs);
     throw new UsageError(
-      `--timeout: after ${over} the run is over, before all has happened that is planned: allow ` +
+      `--timeout: the run would stop after ${over}, before all planned faults are over: allow ` +
         `more than ${needed}`,
     );
   }
@@ -124,51 +123,53 @@ export function refuseImpossible(plan: FaultPlan, peers: number): void {
   } catch (error) {
     throw inputError(error);
   }
-  // It is told to end itself.
-  const unheard = plan.crashes.find(({ process, atMs }) =>
+  // A process crashes by killing itself on request, which it can't do while paused.
+  const pausedCrash = plan.crashes.find(({ process, atMs }) =>
     plan.stops.some((stop) =>
       stop.process === process && stop.fromMs <= atMs && atMs < stop.untilMs
     )
   );
-  if (unheard === undefined) return;
-  const { process, atMs } = unheard;
+  if (pausedCrash === undefined) return;
+  const { process, atMs } = pausedCrash;
   throw new UsageError(
-    `--crash: process ${process} stands still at ${
-      formatDuration(atMs)
-    }: crash it before or after that`,
+    `--crash: process ${process} is paused at ${formatDuration(atMs)}: crash it before or after ` +
+      "that",
   );
 }
 
-/** The first option that plans something; null if none does. */
+/** Returns the first option that plans a fault, or null if there is no fault. */
 export function firstPlanned(plan: FaultPlan): string | null {
   const kinds = Object.keys(PLAN_OPTIONS) as (keyof FaultPlan)[];
   const kind = kinds.find((each) => plan[each].length > 0);
   return kind === undefined ? null : PLAN_OPTIONS[kind];
 }
 
-/** How many messages last until all is over that is planned; null if nothing is. */
+/**
+ * Returns the number of messages needed to outlast all planned faults, or null if there is no
+ * fault.
+ */
 export function messagesFor(run: FaultOptions & Pick<PlannedRun, "interval">): number | null {
   if (!isPlanned(run)) return null;
   const { minMs, maxMs } = run.interval;
   return Math.ceil(plannedMs(run, run.patienceMs) / ((minMs + maxMs) / 2));
 }
 
-/** The plan alone. */
+/** Extracts the plan from a larger set of options. */
 export function planOf({ crashes, restarts, stops, cuts }: FaultPlan): FaultPlan {
   return { crashes, restarts, stops, cuts };
 }
 
-/** The options as words of a command line, by their names; undefined for those without a value. */
+/** Formats the fault options' values, by option name; undefined for those that are unset. */
 export function faultWords(
   { crashes, restarts, stops, cuts, patienceMs }: FaultOptions,
 ): Readonly<Record<string, string | undefined>> {
-  const words = <T>(value: ValueParser<"sync", readonly T[]>, faults: readonly T[]) =>
+  const format = <T>(value: ValueParser<"sync", readonly T[]>, faults: readonly T[]) =>
     faults.length === 0 ? undefined : value.format(faults);
   return {
-    [PLAN_OPTIONS.crashes]: words(plannedMoments(), crashes),
-    [PLAN_OPTIONS.restarts]: words(plannedMoments(), restarts),
-    [PLAN_OPTIONS.stops]: words(plannedSpells(), stops),
-    [PLAN_OPTIONS.cuts]: words(plannedCuts(), cuts),
+    [PLAN_OPTIONS.crashes]: format(plannedMoments(), crashes),
+    [PLAN_OPTIONS.restarts]: format(plannedMoments(), restarts),
+    [PLAN_OPTIONS.stops]: format(plannedSpells(), stops),
+    [PLAN_OPTIONS.cuts]: format(plannedCuts(), cuts),
     "--failure-timeout": patienceMs === PATIENCE_MS ? undefined : formatDuration(patienceMs),
   };
 }

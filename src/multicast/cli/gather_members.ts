@@ -13,14 +13,16 @@ import type { Millis } from "../../core/protocol/process.ts";
 import { listMembers, type Member } from "../host/manager_client.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
 
-/** How often to ask the manager while processes are missing. */
+/** The polling interval while processes are missing. */
 const POLL_MS: Millis = 150;
 
-/** If nobody knows how many will come, the run begins when none has come for this long: people need a
- * few seconds to start each by hand. */
+/**
+ * If the number of processes is unknown, the run starts after this long without a new registration.
+ * Starting each process by hand takes a few seconds.
+ */
 const SETTLE_MS: Millis = 5000;
 
-/** The processes that a comparison server is to run. */
+/** Finds the registered processes that a comparison server should run. */
 export class Gathering {
   readonly #options: CompareRunOptions;
   readonly #door: Door;
@@ -28,7 +30,10 @@ export class Gathering {
   readonly #stop: AbortSignal;
   readonly #onMembers: (members: readonly Member[]) => void;
 
-  /** `onMembers` is called with those who have registered so far, and `stop` ends the wait. */
+  /**
+   * @param stop Cancels the wait.
+   * @param onMembers Called with the members that have registered so far.
+   */
   constructor(
     options: CompareRunOptions,
     door: Door,
@@ -48,18 +53,20 @@ export class Gathering {
     return this.#options.names?.length ?? this.#options.peers;
   }
 
-  /** Returns all members that can take part, at least as many as wanted; null if the time runs out
-   * first, or at a signal. */
+  /**
+   * Waits for the wanted number of members, and returns all eligible ones. Returns null on a
+   * timeout or a signal.
+   */
   async wait(): Promise<readonly Member[] | null> {
     const end = performance.now() + this.#options.timeoutMs;
     const { wanted } = this;
     let count = 0;
-    // Whoever is there at the first look needn't wait for others.
+    // If members are already registered at the first poll, don't wait for more.
     let settledAt = 0;
     for (let isFirst = true;; isFirst = false) {
       const registered = await this.#list();
       if (registered === null) return null;
-      const members = this.#chosen(registered);
+      const members = this.#eligible(registered);
       this.#onMembers(members);
       const now = performance.now();
       if (!isFirst && members.length !== count) settledAt = now + SETTLE_MS;
@@ -67,31 +74,31 @@ export class Gathering {
       const isSettled = wanted !== undefined || now >= Math.min(settledAt, end);
       if (count >= (wanted ?? 1) && isSettled) {
         this.#terminal.progress("");
-        this.#tellLeftOut(registered.filter((member) => !members.includes(member)));
+        this.#reportExcluded(registered.filter((member) => !members.includes(member)));
         return members;
       }
-      if (isFirst) this.#terminal.say(waitingFor(wanted));
+      if (isFirst) this.#terminal.say(describeWait(wanted));
       this.#terminal.progress(`${count}${wanted === undefined ? "" : ` of ${wanted}`} registered`);
       if (this.#stop.aborted) return null;
       if (now >= end) {
-        this.#giveUp(members);
+        this.#reportTimeout(members);
         return null;
       }
       await pause(POLL_MS, this.#stop);
     }
   }
 
-  /** The members that can take part now. */
+  /** Returns the members that are eligible now. */
   async now(): Promise<readonly Member[]> {
-    return this.#chosen(await listMembers(this.#options.manager, { door: this.#door }));
+    return this.#eligible(await listMembers(this.#options.manager, { door: this.#door }));
   }
 
-  #chosen(registered: readonly Member[]): readonly Member[] {
+  #eligible(registered: readonly Member[]): readonly Member[] {
     const { names } = this.#options;
     return registered.filter(({ name }) => names?.includes(name) ?? true);
   }
 
-  /** The members now; null if a signal came before the manager's answer. */
+  /** Lists the registered members, or returns null if a signal arrives first. */
   async #list(): Promise<readonly Member[] | null> {
     try {
       return await listMembers(this.#options.manager, { signal: this.#stop, door: this.#door });
@@ -101,12 +108,12 @@ export class Gathering {
     }
   }
 
-  #tellLeftOut(others: readonly Member[]): void {
+  #reportExcluded(others: readonly Member[]): void {
     if (others.length === 0) return;
-    this.#terminal.say(`Registered, but left out: ${nameList(others.map(({ name }) => name))}`);
+    this.#terminal.say(`Registered, but excluded: ${nameList(others.map(({ name }) => name))}`);
   }
 
-  #giveUp(members: readonly Member[]): void {
+  #reportTimeout(members: readonly Member[]): void {
     const { manager, names } = this.#options;
     const missing = names?.filter((name) => !members.some((member) => member.name === name));
     this.#terminal.error(
@@ -117,9 +124,11 @@ export class Gathering {
   }
 }
 
-function waitingFor(wanted: number | undefined): string {
+function describeWait(wanted: number | undefined): string {
   if (wanted === 1) return "Waiting for 1 process to register";
   if (wanted !== undefined) return `Waiting for ${wanted} processes to register`;
-  return `Waiting for processes to register: the run begins ${SETTLE_MS / 1000} s after the last ` +
-    "one, or with --peers N as soon as there are N";
+  return `Waiting for processes to register: the run starts ${
+    SETTLE_MS / 1000
+  } s after the last one, ` +
+    "or with --peers N as soon as there are N";
 }

@@ -1,15 +1,10 @@
-/**
- * The metrics of groups, the same for every command that takes part in one.
- *
- * @module
- */
+/** The metrics shared by all commands that join a group. */
 
 import { TRAFFIC_METRICS } from "../../core/cli/common_metrics.ts";
 import { counter, each, gauge, type Metrics } from "../../core/host/metrics.ts";
 import type { GroupTraffic } from "../host/group_network.ts";
 import type { GroupFigures } from "../protocol/views/group_figures.ts";
 
-/** What a process knows of its group, and has done in it. */
 export const GROUP_METRICS: Metrics<GroupFigures & GroupTraffic> = {
   ...TRAFFIC_METRICS,
   mpcomm_group_members: gauge(
@@ -18,7 +13,7 @@ export const GROUP_METRICS: Metrics<GroupFigures & GroupTraffic> = {
   ),
   mpcomm_group_view: gauge("The number of that view, or 0", ({ view }) => view),
   mpcomm_group_cut_off: gauge(
-    "1 while the process can't take part: it is left out, or too few members reach each other",
+    "1 while the process can't take part: it is excluded, or the group has no quorum",
     ({ isCutOff }) => Number(isCutOff),
   ),
   mpcomm_group_multicast_messages_total: counter(
@@ -30,11 +25,11 @@ export const GROUP_METRICS: Metrics<GroupFigures & GroupTraffic> = {
     ({ delivered }) => delivered,
   ),
   mpcomm_group_waiting_messages: gauge(
-    "Messages that are here, but can't be delivered yet",
+    "Messages that have been received, but can't be delivered yet",
     ({ waiting }) => waiting,
   ),
   mpcomm_group_resent_segments_total: counter(
-    "Messages, or parts of them, that it has sent again",
+    "Messages, or segments of them, that it has retransmitted",
     ({ resent }) => resent,
   ),
   mpcomm_group_round_trip_seconds: each(
@@ -49,7 +44,7 @@ export const GROUP_METRICS: Metrics<GroupFigures & GroupTraffic> = {
   mpcomm_group_lost_ratio: each(
     "to",
     "gauge",
-    "The share of what is sent to each other member that is lost, from 0 to 1",
+    "The loss rate to each other member, from 0 to 1",
     ({ paths }) => paths.map(({ to, path }) => [to.name, Math.min(1, path.lostRate)] as const),
   ),
 };

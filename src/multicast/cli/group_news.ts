@@ -1,8 +1,4 @@
-/**
- * Tells people and programs what befalls the group in a run.
- *
- * @module
- */
+/** Prints the faults and view changes of a run, as text and as JSON events. */
 
 import { nameList } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -12,16 +8,17 @@ import type { RunNews, ViewChange } from "../host/run_news.ts";
 
 const MS_PER_S = 1000;
 
-type Why = ViewChange["left"][number]["why"];
+type DepartureReason = ViewChange["left"][number]["why"];
 
-/** Why one or several are no longer there. */
-const WHY: Readonly<Record<Why, readonly [one: string, several: string]>> = {
+/** The reasons for a departure, in singular and plural. */
+const DEPARTURE_REASONS: Readonly<
+  Record<DepartureReason, readonly [one: string, several: string]>
+> = {
   left: ["has left", "have left"],
-  ended: ["has ended", "have ended"],
+  ended: ["has exited", "have exited"],
   silent: ["was silent", "were silent"],
 };
 
-/** Tells the news of one run. */
 export class GroupTeller {
   readonly #order: string;
   readonly #names: string[];
@@ -34,11 +31,11 @@ export class GroupTeller {
     this.#terminal = terminal;
   }
 
-  /** Tells what has happened, `atMs` after the group had formed. */
-  tell(news: RunNews, atMs: Millis): void {
-    if (news.type === "restart") this.#names[news.process] = this.#names[news.formerly]!;
-    const { type, ...facts } = news;
-    const name = "process" in news ? { name: this.#names[news.process] } : {};
+  /** Prints an event that happened `atMs` after the group formed. */
+  tell(event: RunNews, atMs: Millis): void {
+    if (event.type === "restart") this.#names[event.process] = this.#names[event.formerly]!;
+    const { type, ...facts } = event;
+    const name = "process" in event ? { name: this.#names[event.process] } : {};
     this.#terminal.event({
       event: type,
       order: this.#order,
@@ -46,60 +43,63 @@ export class GroupTeller {
       ...facts,
       ...name,
     });
-    const sentence = this.#describe(news);
+    const sentence = this.#describe(event);
     if (sentence === null) return;
     this.#terminal.say(`${this.#order}, ${(atMs / MS_PER_S).toFixed(1)} s: ${sentence}`);
   }
 
-  /** A sentence for people; null if they know already. */
-  #describe(news: RunNews): string | null {
-    switch (news.type) {
+  /** Returns a sentence for the event, or null if another event covers it. */
+  #describe(event: RunNews): string | null {
+    switch (event.type) {
       case "crash":
-        return `${this.#name(news.process)} is killed`;
+        return `${this.#name(event.process)} is killed`;
       case "gone":
-        return `${this.#name(news.process)} ${news.reason}`;
+        return `${this.#name(event.process)} ${event.reason}`;
       case "restart":
-        return `${this.#name(news.formerly)} is started again, as process ${news.process}`;
+        return `${this.#name(event.formerly)} is restarted, as process ${event.process}`;
       case "awaited":
-        return `waiting for process ${news.process} to be started again, with --name ${
-          this.#names[news.process]
-        }`;
+        return `waiting for process ${event.process} to be restarted, with --name ` +
+          `${this.#names[event.process]}`;
       case "outdated":
-        return `${this.#name(news.process)} was started again by an older version of mpcomm, ` +
-          "which can't join a run";
+        return `${
+          this.#name(event.process)
+        } was restarted with an older version of mpcomm, which ` +
+          "can't join a run";
       case "stop":
-        return `${this.#name(news.process)} stands still for ${formatDuration(news.ms)}`;
+        return `${this.#name(event.process)} is paused for ${formatDuration(event.ms)}`;
       case "cut": {
-        const parts = news.parts.map((part) => part.join(", ")).join(" | ");
-        return `the network is cut for ${formatDuration(news.ms)}: ${parts}`;
+        const parts = event.parts.map((part) => part.join(", ")).join(" | ");
+        return `the network is cut for ${formatDuration(event.ms)}: ${parts}`;
       }
       case "halted": {
-        if (news.processes.length === 0) return null; // The next view says so.
-        const stand = news.processes.length === 1 ? "stands" : "stand";
-        // If some of them miss each other, no single process is the reason.
-        const areApart = news.without.some((process) => news.processes.includes(process));
-        return `${this.#list(news.processes)} ${stand} still: too few ` +
-          (areApart ? "reach each other" : `are left without ${this.#list(news.without)}`);
+        if (event.processes.length === 0) return null; // The next view reports the recovery.
+        const verb = event.processes.length === 1 ? "is" : "are";
+        // If some of them suspect each other, no single process is the cause.
+        const isPartitioned = event.without.some((process) => event.processes.includes(process));
+        return `${this.#list(event.processes)} ${verb} blocked: too few ` +
+          (isPartitioned ? "reach each other" : `are left without ${this.#list(event.without)}`);
       }
       case "lost":
-        return `${news.processes.length === 0 ? "nobody is" : "too few are"} left: the run ends`;
+        return `${event.processes.length === 0 ? "nobody is" : "too few are"} left: the run ends`;
       case "view":
-        return this.#describeView(news);
+        return this.#describeView(event);
     }
   }
 
   #describeView({ number, left, joined, pauseMs }: ViewChange): string {
-    const changes = (Object.keys(WHY) as Why[]).flatMap((why) => {
+    const changes = (Object.keys(DEPARTURE_REASONS) as DepartureReason[]).flatMap((why) => {
       const processes = left.filter((each) => each.why === why).map(({ process }) => process);
       if (processes.length === 0) return [];
       return [
-        `without ${this.#list(processes)}, which ${WHY[why][processes.length === 1 ? 0 : 1]}`,
+        `without ${this.#list(processes)}, which ${
+          DEPARTURE_REASONS[why][processes.length === 1 ? 0 : 1]
+        }`,
       ];
     });
     if (joined.length > 0) changes.push(`with ${this.#list(joined)}`);
     if (changes.length === 0) changes.push("with the same members");
     const pause = pauseMs === null ? "" : `; the change took ${Math.round(pauseMs)} ms`;
-    return `view ${number}: the group goes on ${changes.join(", and ")}${pause}`;
+    return `view ${number}: the group continues ${changes.join(", and ")}${pause}`;
   }
 
   #name(process: ProcessId): string {

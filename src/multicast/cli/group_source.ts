@@ -1,7 +1,6 @@
 /**
- * Who may be in a group, from the options of a command that takes part in one.
- *
- * @module
+ * Start-up code shared by `chat` and `member`: finds the group named by the options, and checks the
+ * listen address.
  */
 
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
@@ -14,7 +13,7 @@ import type { Door } from "../../core/host/door.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { GroupSource } from "../host/standing_host.ts";
 
-/** A group whose members register. */
+/** Returns a group whose members register with a manager. */
 export function registeredGroup(
   { manager, advertise }: { readonly manager: Address; readonly advertise?: Address | undefined },
 ): GroupSource {
@@ -22,10 +21,10 @@ export function registeredGroup(
 }
 
 /**
- * A group whose members are in a file.
+ * Returns a group whose members are listed in a file.
  *
  * @param option The option that names the file.
- * @throws {UsageError} It can't be read, or `name` isn't in it.
+ * @throws {UsageError} if the file can't be read, or doesn't list `name`.
  */
 export async function listedGroup(
   option: string,

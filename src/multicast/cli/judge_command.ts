@@ -1,8 +1,4 @@
-/**
- * `mpcomm judge`: was a replicated store linearizable?
- *
- * @module
- */
+/** `mpcomm judge`: checks the history of a replicated store for linearizability. */
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -17,10 +13,10 @@ const parser = merge(
   object("Arguments", {
     files: multiple(
       argument(file(), {
-        description: [text("What clients noted; several files are one history")],
-        errors: { endOfInput: [text("FILE is missing: what the clients noted")] },
+        description: [text("The clients' operation logs; several files form one history")],
+        errors: { endOfInput: [text("FILE is missing: the clients' operation log")] },
       }),
-      { min: 1, errors: { tooFew: [text("FILE is missing: what the clients noted")] } },
+      { min: 1, errors: { tooFew: [text("FILE is missing: the clients' operation log")] } },
     ),
   }),
   outputOptions,
@@ -29,18 +25,17 @@ const parser = merge(
 export const command: Command<JudgeOptions> = {
   usage: ["judge FILE... [OPTIONS]"],
   description: [
-    "Says whether a replicated store or counter answered its clients as if there were one copy: " +
-    "did each read find the latest write? (It is then called linearizable.) If not, it names the " +
-    "operations that contradict each other.",
-    "Each client notes what it asked and what was answered, one JSON object a line, in any " +
-    "language:",
-    // With blanks, where lines may break.
+    "Checks the history of a replicated store or counter for linearizability: did it behave like " +
+    "a single copy, with each read seeing the latest write? If not, it names the operations that " +
+    "contradict each other.",
+    "Each client, in any language, logs its requests and their results, one JSON object per line:",
+    // The spaces let the help wrap this line.
     '{"client": "c1", "op": "put", "key": "x", "value": 1, "start": 12.001, "end": 12.004}',
     "op is get, put, delete, cas (with old, and result: true or false) or add. start and end are " +
-    "times by one clock, in any unit. Without an answer there is no end. What certainly didn't " +
-    'happen has "failed":true. docs/judge.md has the details.',
-    "Exit code 3: it wasn't linearizable. Exit code 1: the files aren't enough to tell, or it " +
-    "would take too long.",
+    "times on one clock, in any unit. Omit end if there was no answer. An operation that " +
+    'certainly had no effect has "failed":true. docs/judge.md has the details.',
+    "Exit code 3: the history isn't linearizable. Exit code 1: the files are insufficient, or " +
+    "the check would take too long.",
   ],
   parser,
   examples: {

@@ -1,8 +1,6 @@
 /**
- * Judges what a group made of a path: whether it found the rate, left the queue short, shared
- * fairly, and recovered soon.
- *
- * @module
+ * Checks congestion control in a path simulation: utilization, queueing delay, fairness and
+ * recovery time.
  */
 
 import { formatBitRate } from "../../core/cli/values/bit_rate.ts";
@@ -18,138 +16,155 @@ import {
   queueOf,
 } from "../simulator/path_options.ts";
 
-/** What must be used of the rate, if no more than this is lost by nature. */
-const USED_MIN = 0.85;
-const LOSS_MAX = 0.01;
+/** The minimum utilization, required while random loss is at most `MAX_LOSS_RATE`. */
+const MIN_UTILIZATION = 0.85;
+const MAX_LOSS_RATE = 0.01;
 
-/** The rate is reached within so many round trips, or this. */
+/** The full rate must be reached within this many round trips or this time, whichever is longer. */
 const START_ROUND_TRIPS = 15;
 const START_MS: Millis = 1000;
 
-/** Half of the time, the queue is shorter than this share of the round trip, than this time, or than so
- * many packets. */
+/**
+ * The median queueing delay must stay below the largest of: this share of the round trip, this
+ * time, and the time for this many packets.
+ */
 const QUEUE_SHARE = 1 / 4;
 const QUEUE_MS: Millis = 10;
 const QUEUE_PACKETS = 5;
 
-/** The same with jitter, which lets bursts arrive faster than the path is. */
+/** The share with jitter, which lets bursts arrive faster than the path's rate. */
 const QUEUE_SHARE_IF_JITTERY = 1;
 
-/** What each of two flows gets, at least. */
-const SHARE_MIN = 1 / 3;
+/** The minimum share of each of two competing flows. */
+const MIN_SHARE = 1 / 3;
 
-/** A TCP connection gets that if nothing is lost by nature, and the queue holds between one and so many
- * times what is on its way there and back: a shorter one is too short for TCP, and a longer one belongs
- * to it. */
-const QUEUE_MAX = 4;
+/**
+ * Fairness to TCP is only required without random loss, and with a buffer of one to this many
+ * bandwidth-delay products. TCP underuses a smaller buffer and dominates a larger one.
+ */
+const MAX_BUFFER_BDP = 4;
 
-/** It takes turns with the group that last half a minute, so shorter runs say nothing. */
-const SHARED_MS: Millis = 60_000;
+/** TCP and the group alternate in phases of about 30 s, so shorter runs are inconclusive. */
+const MIN_FAIRNESS_RUN_MS: Millis = 60_000;
 
-/** After a cut the speed is as before within so many round trips, or this. */
+/**
+ * After a cut, the rate must recover within this many round trips or this time, whichever is
+ * longer.
+ */
 const RECOVERY_ROUND_TRIPS = 10;
 const RECOVERY_MS: Millis = 3000;
 
-/** What a group says about a path may differ from what is by this share, or this time. */
-const MISSTATED = 0.25;
-const LATE_MS: Millis = 10;
+/** The tolerances for the group's reported rate (relative) and round-trip time (absolute). */
+const RATE_TOLERANCE = 0.25;
+const RTT_TOLERANCE_MS: Millis = 10;
 
-/** So much may come to a process that has no room for it. */
-const DROPPED_MAX = 0.01;
+/** The maximum share of datagrams dropped by a full receiver. */
+const MAX_DROPPED = 0.01;
 
-/** So much may come for nothing. */
-const REPEATED_MAX = 0.02;
+/** The maximum share of duplicate datagrams. */
+const MAX_DUPLICATES = 0.02;
 
-/** Everything that was wrong. */
+/** Returns all violations in a path simulation. */
 export function judgePath(options: PathOptions, measures: PathMeasures): FoundViolation[] {
   const { delayMs, faults: { lossRate }, beside } = options;
-  const { used, usedByOther, reachedMs, queueMs, repeated, recoveredMs, busy, dropped, told } =
-    measures;
+  const {
+    used,
+    usedByOther,
+    reachedMs,
+    queueMs,
+    repeated,
+    recoveredMs,
+    busy,
+    dropped,
+    told: reported,
+  } = measures;
   const roundTripMs = 2 * delayMs;
   const found: FoundViolation[] = [];
-  const demand = (property: string, isKept: boolean, witness: string) => {
-    if (!isKept) found.push({ property, witness });
+  const demand = (property: string, holds: boolean, witness: string) => {
+    if (!holds) found.push({ property, witness });
   };
   const isTcp = beside === "tcp";
-  // A slow receiver sets another pace.
-  if (lossRate <= LOSS_MAX && rounded(busy) < USED_MIN) {
+  // A slow receiver, not the path, limits the rate.
+  if (lossRate <= MAX_LOSS_RATE && rounded(busy) < MIN_UTILIZATION) {
     const all = rounded(used + usedByOther);
     const what = beside === "nothing" ? "was used" : "was used by both flows together";
     demand(
       "rate",
-      all >= USED_MIN,
-      `${percent(all)} of the rate ${what}, not ${percent(USED_MIN)}`,
+      all >= MIN_UTILIZATION,
+      `${percent(all)} of the rate ${what}, not ${percent(MIN_UTILIZATION)}`,
     );
     const startMs = Math.max(START_MS, START_ROUND_TRIPS * roundTripMs);
     demand("start", reachedMs <= startMs, `the rate was ${within(reachedMs, startMs, "reached")}`);
   }
-  // Two flows that look for the rate at the same time keep each other's queue filled.
+  // Two flows that probe for bandwidth at the same time keep the queue filled.
   if (beside === "nothing") {
     const limitMs = queueLimitMs(options);
-    const median = spell(queueMs.median);
+    const median = formatMs(queueMs.median);
     demand(
       "queue",
       queueMs.median <= limitMs,
-      `half of the time, datagrams had to wait for ${median} or longer, not ${spell(limitMs)}`,
+      `half of the time, datagrams had to wait for ${median} or longer, not ${formatMs(limitMs)}`,
     );
   }
-  const room = queueOf(options) / heldBytes(options);
-  const isFair = lossRate === 0 && room >= 1 && room <= QUEUE_MAX && options.lastsMs >= SHARED_MS;
+  const bufferBdp = queueOf(options) / heldBytes(options);
+  const isFair = lossRate === 0 && bufferBdp >= 1 && bufferBdp <= MAX_BUFFER_BDP &&
+    options.lastsMs >= MIN_FAIRNESS_RUN_MS;
   if (beside === "group" || (isTcp && isFair)) {
     const share = rounded(used / (used + usedByOther));
     const other = isTcp ? "TCP connection" : "other group";
     demand(
       "share",
-      share >= SHARE_MIN && share <= 1 - SHARE_MIN,
+      share >= MIN_SHARE && share <= 1 - MIN_SHARE,
       `the group got ${percent(share)}, and the ${other} ${percent(1 - share)}, not a third each`,
     );
   }
   demand(
     "receiver",
-    rounded(dropped) <= DROPPED_MAX,
-    `${percent(dropped)} of what came found no room at the second process, not ${
-      percent(DROPPED_MAX)
-    }`,
+    rounded(dropped) <= MAX_DROPPED,
+    `${percent(dropped)} of the datagrams were dropped at the second process, not ` +
+      `${percent(MAX_DROPPED)}`,
   );
   demand(
     "repeats",
-    rounded(repeated) <= REPEATED_MAX,
-    `${percent(repeated)} of what came had come before, not ${percent(REPEATED_MAX)}`,
+    rounded(repeated) <= MAX_DUPLICATES,
+    `${percent(repeated)} of the datagrams were duplicates, not ${percent(MAX_DUPLICATES)}`,
   );
   if (recoveredMs !== null) {
     const limitMs = Math.max(RECOVERY_MS, RECOVERY_ROUND_TRIPS * roundTripMs);
-    const words = within(recoveredMs, limitMs, "as before the cut");
-    demand("recovery", recoveredMs <= limitMs, `the speed was ${words}`);
+    const text = within(recoveredMs, limitMs, "as before the cut");
+    demand("recovery", recoveredMs <= limitMs, `the speed was ${text}`);
   }
-  const wrong = told === null ? "nothing" : misstated(options, measures, told);
-  demand("status", wrong === null, `the group says of its path: ${wrong}`);
+  const misreport = reported === null ? "nothing" : findMisreport(options, measures, reported);
+  demand("status", misreport === null, `the group misreports its path: ${misreport}`);
   return found;
 }
 
-/** What a process says about its path though it isn't so; null if all is right. */
-function misstated(
+/**
+ * Describes an error in the path state that a process reports, or returns null if it is accurate.
+ */
+function findMisreport(
   { delayMs, jitterMs, mtuBytes, beside, busyMs }: PathOptions,
   { used, busy, bytesPerSecond: rate }: PathMeasures,
-  told: PathState,
+  reported: PathState,
 ): string | null {
-  const { roundTripMs } = told;
-  if (roundTripMs === null) return "nothing is known of the path: no answer has come from there";
-  const longestMs = 2 * delayMs + busyMs + LATE_MS;
+  const { roundTripMs } = reported;
+  if (roundTripMs === null) return "nothing is known about the path: no reply has arrived";
+  const longestMs = 2 * delayMs + busyMs + RTT_TOLERANCE_MS;
   const isAlone = beside === "nothing";
-  // Others can keep the queue filled all the time.
+  // A competing flow can keep the queue filled all the time.
   if (roundTripMs < 2 * (delayMs - jitterMs) || (isAlone && roundTripMs > longestMs)) {
-    return `its round trip takes ${spell(roundTripMs)}, though it is ${spell(2 * delayMs)}`;
+    return `its round trip takes ${formatMs(roundTripMs)}, though it is ${formatMs(2 * delayMs)}`;
   }
-  const { datagramBytes, limitedBy } = told;
+  const { datagramBytes, limitedBy } = reported;
   if (datagramBytes < 1232 || datagramBytes + HEADER_BYTES > mtuBytes) {
     return `datagrams have ${datagramBytes} bytes there, though packets may have ${mtuBytes}`;
   }
-  // What a slow receiver gets is mostly not the stream.
-  if (busyMs === 0 && Math.abs(told.bytesPerSecond - rate) > MISSTATED * rate) {
-    return `${formatBitRate(told.bytesPerSecond)} arrive, though it is ${formatBitRate(rate)}`;
+  // Most of a slow receiver's traffic isn't the measured stream.
+  if (busyMs === 0 && Math.abs(reported.bytesPerSecond - rate) > RATE_TOLERANCE * rate) {
+    return `${formatBitRate(reported.bytesPerSecond)} arrive, though it is ${formatBitRate(rate)}`;
   }
-  // From far away, a slow receiver looks like a slow path.
-  const isFull = isAlone && Math.max(used, busy) >= USED_MIN;
+  // Over a long path, a slow receiver looks like a slow path.
+  const isFull = isAlone && Math.max(used, busy) >= MIN_UTILIZATION;
   return isFull && limitedBy === "sender"
     ? "the sender limits it, though it sends all it may"
     : null;
@@ -164,10 +179,10 @@ function queueLimitMs({ delayMs, jitterMs, mtuBytes, bytesPerSecond }: PathOptio
 function within(ms: Millis, limitMs: Millis, what: string): string {
   return ms === Infinity
     ? `never ${what}`
-    : `${what} after ${spell(ms)}, not within ${spell(limitMs)}`;
+    : `${what} after ${formatMs(ms)}, not within ${formatMs(limitMs)}`;
 }
 
-function spell(ms: Millis): string {
+function formatMs(ms: Millis): string {
   return formatDuration(Math.round(10 * ms) / 10);
 }
 
@@ -175,7 +190,7 @@ function percent(share: number): string {
   return formatPercentage(rounded(share));
 }
 
-/** As it is printed. */
+/** Rounds to the printed precision. */
 function rounded(share: number): number {
   return Math.round(1000 * share) / 1000;
 }

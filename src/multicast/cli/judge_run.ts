@@ -1,8 +1,4 @@
-/**
- * Judges runs, and formats the results.
- *
- * @module
- */
+/** Checks runs and formats the results. */
 
 import { nameList, printable } from "../../core/cli/quote.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
@@ -31,10 +27,10 @@ import { listKinds, type LoggedRun } from "../host/log_directory.ts";
 import { explainNameOnce } from "./message_names.ts";
 import { mostMulticast } from "../checkers/measures.ts";
 
-/** The judgement of a run, from its journals or from digests. */
+/** The result of checking a run, from its journals or from digests. */
 export type Judged = Judgement | DigestJudgement;
 
-/** The facts about a run besides its judgement. */
+/** The facts about a run other than its check results. */
 export interface RunDescription {
   readonly order: string;
   readonly peers: number;
@@ -45,23 +41,23 @@ export interface RunDescription {
   readonly log?: "full" | "none";
   readonly latencyOf: LatencyOf;
   readonly traffic?: { readonly datagrams: number; readonly bytes: number } | null;
-  /** The properties that the run is judged by, if they aren't those that the order promises. */
+  /** The properties to check, if they differ from those that the order promises. */
   readonly demanded?: readonly PromisedProperty[];
   /** Whether processes multicast as fast as they could, so that the rate is meaningful. */
   readonly measuresRate: boolean;
   /** How far a machine's clock jumped; null or absent if none did. */
   readonly clockJumpMs?: number | null;
-  /** Datagrams that processes were too busy to read; null or absent if none are known. */
+  /** Datagrams dropped because a process was too busy to read them; null or absent if unknown. */
   readonly overflowed?: number | null;
-  /** The paths between the processes; absent if none is known. */
+  /** The paths between the processes, if known. */
   readonly paths?: readonly RunPath[];
-  /** How busy the processes were, by number; absent if unknown. */
+  /** The load of each process, by number, if known. */
   readonly busyRates?: readonly (number | null)[];
   /** Whether nothing is known about what happened in the run. */
   readonly isUnknown?: boolean;
 }
 
-/** Adds corrupted payloads to a judgement. The logs don't show them, but they violate integrity. */
+/** Adds corrupted payloads to a result. The logs don't show them, but they violate integrity. */
 export function withCorruption(
   judgement: Judged,
   corrupted: ReadonlyMap<number, number>,
@@ -87,7 +83,7 @@ export function withCorruption(
   return { ...judgement, verdicts: { ...judgement.verdicts, integrity } };
 }
 
-/** The JSON object of a run. */
+/** Returns the JSON event of a run. */
 export function runEvent(description: RunDescription, judgement: Judged): RunEvent {
   const {
     verdicts,
@@ -102,8 +98,8 @@ export function runEvent(description: RunDescription, judgement: Judged): RunEve
   const hasViews = views !== null || rest.demanded?.includes("views");
   const promises = promised(order);
   const slowest = slowestOf(rest.paths ?? []);
-  // Any property would hold for an empty run.
-  const hasBegun = !isUnknown && (measures.messages !== 0 || rest.messagesPerPeer === 0);
+  // Every property holds trivially for an empty run.
+  const hasStarted = !isUnknown && (measures.messages !== 0 || rest.messagesPerPeer === 0);
   return {
     event: "run",
     order,
@@ -115,13 +111,13 @@ export function runEvent(description: RunDescription, judgement: Judged): RunEve
     rounds: measures.rounds,
     roundsOutOfOrder: measures.roundsOutOfOrder,
     lost: measures.lost,
-    // Without order, nothing is held back, and nothing is sent again.
+    // The order `none` neither holds back nor retransmits messages.
     ...(order !== "none" && measures.pending ? { undelivered: measures.pending } : {}),
     duplicated: measures.duplicated,
     properties: Object.fromEntries(
       (hasViews ? PROMISED_PROPERTIES : REPORTED_PROPERTIES).map((property) => [
         property,
-        hasBegun ? verdicts[property].outcome : "inconclusive",
+        hasStarted ? verdicts[property].outcome : "inconclusive",
       ]),
     ) as RunEvent["properties"],
     promised: REPORTED_PROPERTIES.filter((property) => promises.includes(property)),
@@ -145,10 +141,12 @@ export function runEvent(description: RunDescription, judgement: Judged): RunEve
   };
 }
 
-/** Explains each violated property, and why promised ones can't be judged. Lamport's clock condition
- * isn't a reported property, but a breach of it is a defect.
+/**
+ * Explains each violated property, and why any promised ones can't be checked. Lamport's clock
+ * condition isn't a reported property, but a violation of it is a bug.
  *
- * @param demanded Replaces what the order promises. */
+ * @param demanded Replaces the properties that the order promises.
+ */
 export function explainVerdicts(
   order: string,
   judgement: Judged,
@@ -159,31 +157,34 @@ export function explainVerdicts(
   } = {},
 ): void {
   const promises = demanded ?? promised(order);
-  const standing = demanded === undefined ? "promised" : "checked";
-  const open = new Map<string, Property[]>();
+  const status = demanded === undefined ? "promised" : "checked";
+  const inconclusive = new Map<string, Property[]>();
   for (const property of [...REPORTED_PROPERTIES, "clock", "views"] as const) {
     const { outcome, witness, reason } = judgement.verdicts[property];
     if (property === "views" && judgement.views === null) continue;
     const isPromised = promises.includes(property);
     if (outcome === "violated" && witness !== null) {
       const not = !isPromised
-        ? `not ${standing}`
+        ? `not ${status}`
         : demanded === undefined
         ? "although promised"
-        : standing;
+        : status;
       terminal.say(`${title}: ${property} was violated (${not}): ${witness.sentence}.`);
       explainNameOnce(witness.sentence, terminal);
     } else if (outcome === "inconclusive" && isPromised && reason !== null) {
-      open.set(reason, [...open.get(reason) ?? [], property]);
+      inconclusive.set(reason, [...inconclusive.get(reason) ?? [], property]);
     }
   }
-  for (const [reason, properties] of open) {
-    terminal.say(`${title}: ${nameList(properties)} can't be judged: ${reason}.`);
+  for (const [reason, properties] of inconclusive) {
+    terminal.say(`${title}: ${nameList(properties)} can't be checked: ${reason}.`);
     explainNameOnce(reason, terminal);
   }
 }
 
-/** The strongest violated property, for an order that didn't promise any of those violated. */
+/**
+ * Returns the witness of the strongest violated property, for a run in which no promised one was
+ * violated.
+ */
 function firstWitness({ verdicts }: Judged): Witness | null {
   for (const property of REPORTED_PROPERTIES.toReversed()) {
     if (verdicts[property].witness !== null) return verdicts[property].witness;
@@ -198,7 +199,7 @@ function rounded(latency: Percentiles | null, parts: number): Percentiles | null
   return { p50: round(latency.p50), p99: round(latency.p99), max: round(latency.max) };
 }
 
-/** A run that was read from logs, and its judgement. */
+/** A run that was read from logs, with its check results. */
 export interface JudgedLog {
   readonly logged: LoggedRun;
   readonly judgement: Judged;
@@ -206,15 +207,17 @@ export interface JudgedLog {
   readonly event: RunEvent;
 }
 
-/** Judges a run of a known order.
+/**
+ * Checks a logged run of a known order.
  *
- * @param demanded The properties to judge it by, in place of those that the order promises. */
+ * @param demanded The properties to check, instead of those that the order promises.
+ */
 export function judgeLogged(
   logged: LoggedRun,
   demanded?: readonly PromisedProperty[],
 ): JudgedLog {
   const { run, damaged, latencyOf, notes, unseen, logNames } = logged;
-  const judged = withCorruption(
+  const result = withCorruption(
     judge(run, {
       order: logged.order,
       latencyOf,
@@ -225,9 +228,9 @@ export function judgeLogged(
     new Map(notes.corrupted),
   );
   const verdicts = isMeaningless(logged)
-    ? allInconclusive("nothing can be judged")
-    : explainInLogWords(judged.verdicts, logNames);
-  const judgement = { ...judged, verdicts };
+    ? allInconclusive("nothing can be checked")
+    : explainInLogWords(result.verdicts, logNames);
+  const judgement = { ...result, verdicts };
   const event = loggedEvent(logged, judgement, {
     messagesPerPeer: mostMulticast(run),
     measuresRate: false,
@@ -236,12 +239,15 @@ export function judgeLogged(
   return { logged, judgement, event };
 }
 
-/** Whether nothing in the logs counts. (Those of mpcomm itself say at least who took part.) */
+/**
+ * Returns whether the logs contain nothing usable. mpcomm's own logs at least list the
+ * participants.
+ */
 export function isMeaningless({ nothing, notes }: LoggedRun): boolean {
   return nothing !== null && notes.version === null;
 }
 
-/** The event of a run that was read from logs. */
+/** Returns the JSON event of a run that was read from logs. */
 export function loggedEvent(
   logged: LoggedRun,
   judgement: Judged,
@@ -253,7 +259,7 @@ export function loggedEvent(
   const description = { order, peers: run.processes, latencyOf, ...facts, ...more };
   const event = runEvent({ ...description, isUnknown: nothing !== null }, judgement);
   const { witness } = event;
-  // Programs get the numbers that the logs have, or else the names to look up.
+  // The JSON uses the logs' own process numbers, or else includes the names to look up.
   const isNumbered = logNames?.every((name) => /^\d+$/.test(name)) ?? true;
   return {
     ...event,
@@ -271,10 +277,10 @@ export function loggedEvent(
 }
 
 /**
- * The runs of known orders. Warns of the others: nobody knows what was promised there.
+ * Returns the runs of known orders, and warns about the others, whose promises are unknown.
  *
- * @param dir The folder that has them all.
- * @throws {UsageError} There are none.
+ * @param dir The folder that contains the runs.
+ * @throws {UsageError} if no run has a known order.
  */
 export function ofKnownOrders(
   runs: readonly LoggedRun[],
@@ -286,52 +292,52 @@ export function ofKnownOrders(
   const known = runs.filter(isKnown);
   if (known.length === 0) {
     throw new UsageError(
-      `No folder in ${dir} is named after an order. To judge one of them alone, give its path, ` +
+      `No folder in ${dir} is named after an order. To check one of them alone, give its path, ` +
         `such as ${others[0]!.directory}`,
     );
   }
   for (const { directory, order } of others) {
     const why = `because there is no order ${JSON.stringify(order)}`;
-    terminal.event({ event: "problem", file: directory, line: 0, reason: `Not judged, ${why}` });
-    terminal.warn(`${directory}: not judged, ${why}`);
+    terminal.event({ event: "problem", file: directory, line: 0, reason: `Not checked, ${why}` });
+    terminal.warn(`${directory}: not checked, ${why}`);
   }
   return known;
 }
 
-const SHOWN_OF_FILE = 3;
-const SHOWN = 10;
+const MAX_SHOWN_PER_FILE = 3;
+const MAX_SHOWN = 10;
 
-/** Reports what could not be read. */
+/** Reports the lines and files that could not be read. */
 export function tellUnreadable(
   { problems, unreadable }: Pick<LoggedRun, "problems" | "unreadable">,
   terminal: Terminal,
 ): void {
   const shown = new Map<string, number>();
-  let told = 0;
+  let shownTotal = 0;
   for (const { file, line, reason } of problems) {
     terminal.event({ event: "problem", file, line, reason });
     const count = shown.get(file) ?? 0;
-    if (count === SHOWN_OF_FILE || told === SHOWN) continue;
+    if (count === MAX_SHOWN_PER_FILE || shownTotal === MAX_SHOWN) continue;
     shown.set(file, count + 1);
-    told++;
+    shownTotal++;
     terminal.warn(`${file}${line > 0 ? `:${line}` : ""}: ${reason}`);
   }
-  const left = unreadable - told;
+  const left = unreadable - shownTotal;
   if (left > 0) terminal.warn(`${left} more problem${left === 1 ? "" : "s"}`);
 }
 
-/** Reports what of a run's folder could not be read, and which events were ignored. */
+/** Reports the unreadable lines and the ignored events of a run's folder. */
 export function tellSkipped(logged: LoggedRun, terminal: Terminal): void {
   tellUnreadable(logged, terminal);
   const { ignored, nothing, directory } = logged;
-  // If nothing can be judged, the reason lists them.
+  // If nothing can be checked, the reason already lists the ignored events.
   if (ignored.size === 0 || nothing !== null) return;
   terminal.say(
     printable(`${directory}: events of other kinds are ignored: ${listKinds(ignored)}.`),
   );
 }
 
-/** Prints why nothing can be judged, if so; returns whether it did. */
+/** If nothing in the run can be checked, prints the reason and returns true. */
 export function tellNothing(
   { nothing, directory }: LoggedRun,
   title: string,
@@ -342,8 +348,8 @@ export function tellNothing(
     event: "problem",
     file: directory,
     line: 0,
-    reason: `Nothing can be judged: ${nothing}`,
+    reason: `Nothing can be checked: ${nothing}`,
   });
-  terminal.error(`${title}: nothing can be judged: ${nothing}`);
+  terminal.error(`${title}: nothing can be checked: ${nothing}`);
   return true;
 }

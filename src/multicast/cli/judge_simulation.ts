@@ -1,8 +1,6 @@
 /**
- * Finds what was wrong with a simulated run: violated promises, missing liveness, and defects that
- * no history shows.
- *
- * @module
+ * Checks a simulated run for violated promises, liveness failures, and internal errors that the
+ * history doesn't show.
  */
 
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
@@ -14,8 +12,11 @@ import { findPaxosViolation } from "../checkers/paxos.ts";
 import type { Property } from "../checkers/verdict.ts";
 import type { SimulationResult, Unfinished } from "../simulator/order_simulation_options.ts";
 
-/** Judges a run by the demanded properties. Liveness, the invariants of Paxos, the absence of defects
- * and Lamport's clock condition are always demanded: every protocol with a Lamport clock promises the latter. */
+/**
+ * Checks a run against the demanded properties. Liveness, the Paxos invariants, the absence of
+ * defects and Lamport's clock condition are always checked; every protocol with a Lamport clock
+ * promises the last.
+ */
 export function judgeSimulation(
   order: string,
   result: SimulationResult,
@@ -45,7 +46,7 @@ export function judgeSimulation(
   return { violations, notDemanded };
 }
 
-/** Everything that was wrong with a run of `order`; empty if nothing was. */
+/** Returns all violations in a run of `order`. */
 export function findViolations(order: string, result: SimulationResult): readonly FoundViolation[] {
   return judgeSimulation(order, result).violations;
 }

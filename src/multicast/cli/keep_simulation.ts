@@ -1,8 +1,4 @@
-/**
- * Saves the run that a campaign of ordered multicasts selects: its logs, and a report.
- *
- * @module
- */
+/** Saves the run that a campaign of ordered multicasts selects, as logs and a report. */
 
 import { commandLine } from "../../core/host/shell_quote.ts";
 import { nameList } from "../../core/cli/quote.ts";
@@ -56,43 +52,47 @@ export interface ShownSimulation {
   readonly run: OrderRun;
   readonly plan: SavedPlan;
   readonly tally: SimulationTally;
-  /** Whether the run was made smaller than those of the campaign. */
+  /** Whether the run was shrunk from the one that the campaign found. */
   readonly isShrunk: boolean;
-  /** Repeats the run. */
+  /** The command that replays the run. */
   readonly command: string;
 }
 
-/** What the network did in a run. */
+/** The network trace of a run. */
 type SimulationTrace = NonNullable<ReportableRun["trace"]>;
 
-/** Saves the run where the options say, and prints the place.
+/**
+ * Saves the run to the paths in the options, and prints them.
  *
- * @throws {Error} naming the file, if that isn't possible. */
+ * @throws {Error} naming the file, if it can't be written.
+ */
 export async function keepSimulation(
-  shown: ShownSimulation,
+  selected: ShownSimulation,
   { history, report }: Pick<CampaignOptions, "history" | "report">,
   terminal: Terminal,
 ): Promise<void> {
   if (history === undefined && report === undefined) return;
-  const trace = await record(shown.run, terminal);
-  if (history !== undefined) await writeLogs(history, shown, trace, terminal);
+  const trace = await record(selected.run, terminal);
+  if (history !== undefined) await writeLogs(history, selected, trace, terminal);
   if (report !== undefined) {
-    await writeReport(report, await orderDocument(shown, trace, report), terminal);
+    await writeReport(report, await orderDocument(selected, trace, report), terminal);
   }
 }
 
-/** Simulates the run again with a recorder. After an interrupted campaign, the user still wants its
- * results, so only a second signal ends this, with the whole program. */
+/**
+ * Replays the run with a network recorder. The user still wants the results of an interrupted
+ * campaign, so only a second signal, which exits the program, stops this.
+ */
 async function record(
   { options, result }: OrderRun,
   terminal: Terminal,
 ): Promise<SimulationTrace> {
   const recorder = new NetworkRecorder(options);
   const simulation = new OrderSimulation(options, recorder);
-  const nobody = new AbortController().signal;
+  const neverAborted = new AbortController().signal;
   await runInSlices(
     simulation,
-    new Turns(nobody, () => terminal.progress(`Recording seed ${options.seed}`)),
+    new Turns(neverAborted, () => terminal.progress(`Recording seed ${options.seed}`)),
   );
   terminal.progress("");
   assert(simulation.result().traceHash === result.traceHash, "a recorder changes nothing");
@@ -101,14 +101,14 @@ async function record(
 
 async function writeLogs(
   history: string,
-  shown: ShownSimulation,
+  selected: ShownSimulation,
   trace: SimulationTrace,
   terminal: Terminal,
 ): Promise<void> {
-  const { options, result } = shown.run;
+  const { options, result } = selected.run;
   const { run, traceHash } = result;
   const { order, seed } = options;
-  const { command, ...notes } = simulationNotes(shown);
+  const { command, ...notes } = simulationNotes(selected);
   const facts = {
     processes: run.processes,
     incomplete: run.incomplete,
@@ -120,15 +120,15 @@ async function writeLogs(
   terminal.say(`Logs of seed ${seed}: ${directory}`);
 }
 
-/** What is known about a run besides its journals. */
+/** Returns the facts about a run other than its journals. */
 export function simulationNotes(
-  shown: ShownSimulation,
+  selected: ShownSimulation,
 ): Omit<
   RunNotes,
   | ("senders" | "isUnpaced" | "clockJumpMs" | "overflowed" | "paths" | "busyRates")
   | ("corrupted" | "ended" | "problems")
 > {
-  const { run: { options, result }, plan, command } = shown;
+  const { run: { options, result }, plan, command } = selected;
   const { processes, messages } = options;
   const topology = plan.topologyOf(options);
   const all = Array.from({ length: processes }, (_, process) => process);
@@ -137,39 +137,39 @@ export function simulationNotes(
     names: all.map((process) => `p${process}`),
     regions: all.map((process) => topology === null ? null : regionOf(topology, process)),
     delaysMs: all.map((from) =>
-      all.map((to) => from === to ? null : leastDelay(options, from, to))
+      all.map((to) => from === to ? null : minDelayMs(options, from, to))
     ),
     datagrams: result.datagrams,
     bytes: result.bytes,
     version: BUILD,
     command,
-    facts: factsOf(shown),
+    facts: runFacts(selected),
   };
 }
 
-/** The shortest time that a datagram takes. */
-function leastDelay({ links, faults }: SimulationOptions, from: number, to: number): number {
+/** Returns the minimum one-way delay between two processes. */
+function minDelayMs({ links, faults }: SimulationOptions, from: number, to: number): number {
   return faults.delayMinMs + (links === null ? 0 : leastDelayMs(links(from, to)));
 }
 
-/** Makes the report for `file`. */
+/** Builds the report that will be written to `file`. */
 async function orderDocument(
-  shown: ShownSimulation,
+  selected: ShownSimulation,
   trace: SimulationTrace,
   file: string,
 ): Promise<ReportData> {
-  const notes = simulationNotes(shown);
+  const notes = simulationNotes(selected);
   const order = withSimulatedVerdicts(
-    await reportRun(reportableRun(shown, notes, trace)),
-    shown,
+    await reportRun(reportableRun(selected, notes, trace)),
+    selected,
   );
   const report = multicastReport([order], {
     version: BUILD,
     command: `${notes.command} ${commandLine(["--report", file])}`,
     facts: notes.facts,
   });
-  const title = `${report.title}, seed ${shown.run.options.seed}`;
-  return { ...report, title, story: [...campaignStory(shown, order), ...report.story] };
+  const title = `${report.title}, seed ${selected.run.options.seed}`;
+  return { ...report, title, story: [...campaignSummary(selected, order), ...report.story] };
 }
 
 function reportableRun(
@@ -193,7 +193,9 @@ function reportableRun(
   return { event, judgement, run, names, regions, delays: delaysMs, trace };
 }
 
-/** Adds the verdicts that only simulations have, and demands Lamport's clock condition as they do. */
+/**
+ * Adds the verdicts that only simulations have, and marks Lamport's clock condition as demanded.
+ */
 function withSimulatedVerdicts(
   order: OrderReport,
   { run: { verdict, result }, plan }: ShownSimulation,
@@ -218,7 +220,7 @@ function withSimulatedVerdicts(
   return { ...order, verdicts: [...verdicts, liveness(found("liveness"), result), ...defects] };
 }
 
-/** If the crashed ones are all that the others wait for, nothing shows that they would have finished. */
+/** Liveness is inconclusive if the unfinished processes are only waiting for crashed ones. */
 function liveness(
   found: ReportedVerdict,
   { crashed, unfinished }: OrderRun["result"],
@@ -229,24 +231,26 @@ function liveness(
   return { ...found, outcome: "inconclusive", reason };
 }
 
-/** Explains how the run was found, and whether it kept the demanded properties. */
-function campaignStory(
+/** Summarizes how the run was found, and whether it kept the demanded properties. */
+function campaignSummary(
   { run, plan, tally, isShrunk }: ShownSimulation,
   { verdicts }: OrderReport,
 ): string[] {
-  const isOpen = verdicts.some((verdict) =>
+  const isInconclusive = verdicts.some((verdict) =>
     verdict.outcome === "inconclusive" && isDemanded(verdict)
   );
   const { isChecked, demanded } = plan;
   const demand = isChecked ? `checked property (${demanded.join(", ")})` : "promised property";
   return [
     describeOutcome(tally, run, isShrunk, demand),
-    ...(plan.bug === null ? [] : [`The mistake: ${plan.bug.explanation}.`]),
-    ...(isOpen ? ["Some properties can't be judged, because a process didn't finish."] : []),
+    ...(plan.bug === null ? [] : [`The bug: ${plan.bug.explanation}.`]),
+    ...(isInconclusive
+      ? ["Some properties can't be checked, because a process didn't finish."]
+      : []),
   ];
 }
 
-function factsOf({ run: { options, result }, plan, tally }: ShownSimulation): RunNotes["facts"] {
+function runFacts({ run: { options, result }, plan, tally }: ShownSimulation): RunNotes["facts"] {
   const topology = plan.topologyOf(options);
   return [
     ["Processes", String(options.processes)],
@@ -268,11 +272,11 @@ function formatTime(ms: number): string {
   return ms < 1000 ? `${ms.toFixed(1)} ms` : `${(ms / 1000).toFixed(1)} s`;
 }
 
-const FAULT_NAMES: Readonly<Record<keyof OrderCounts, string>> = {
+const FAULT_LABELS: Readonly<Record<keyof OrderCounts, string>> = {
   lost: "Datagrams lost",
   duplicated: "Datagrams duplicated",
   reordered: "Datagrams reordered",
-  forged: "Datagrams that a stranger tried to use",
+  forged: "Datagrams forged by an attacker",
   cut: "Datagrams cut by partitions",
   clogged: "Datagrams delayed by blocked links",
   overflowed: "Datagrams lost to full buffers",
@@ -280,20 +284,20 @@ const FAULT_NAMES: Readonly<Record<keyof OrderCounts, string>> = {
   crashed: "Crashes",
   paused: "Pauses",
   partitions: "Partitions",
-  started: "Processes started later, or again",
+  started: "Processes started late or restarted",
   moved: "Processes back at a new address",
   refused: "Connections refused by firewalls",
   oneWay: "One-way faults that never healed",
-  excluded: "Processes left out though they lived",
-  views: "Changes of members",
+  excluded: "Live processes excluded",
+  views: "View changes",
   interrupted: "Phases of view changes interrupted",
   stale: "Messages from earlier ballots",
 };
 
-/** The faults that happened, and how often. */
+/** Lists the faults that occurred, with their counts. */
 function faultFacts(counts: OrderCounts): RunNotes["facts"] {
-  const kinds = Object.keys(FAULT_NAMES) as (keyof OrderCounts)[];
+  const kinds = Object.keys(FAULT_LABELS) as (keyof OrderCounts)[];
   const happened = kinds.filter((kind) => counts[kind] > 0);
   if (happened.length === 0) return [["Faults", "none"]];
-  return happened.map((kind) => [FAULT_NAMES[kind], grouped(counts[kind])]);
+  return happened.map((kind) => [FAULT_LABELS[kind], grouped(counts[kind])]);
 }

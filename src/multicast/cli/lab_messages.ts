@@ -1,38 +1,33 @@
 /**
- * What a lab and its comparison server tell each other: the server, that the processes may start; the
- * lab, what the server can't know but writes into its report.
- *
- * @module
+ * Communication between a lab and its comparison server. The server signals when the peers may
+ * start, and the lab supplies facts for the server's report.
  */
 
 import { isRelayed, tellLab } from "../../core/cli/lab_relay.ts";
 
-/** The variable with the port to ring. */
+/** The environment variable with the port for the start signal. */
 export const DOORBELL_VARIABLE = "MPCOMM_DOORBELL";
 
-/** The port on which the lab waits for the signal. */
+/** Waits for the start signal, which is a connection to a local port. */
 export class Doorbell implements Disposable {
   readonly #listener: Deno.TcpListener;
-  /** Resolves when somebody rings, or when the port is closed. */
+  /** Resolves when the signal arrives or the port is closed. */
   readonly rung: Promise<void>;
 
-  /** Opens a port that only this machine can reach. */
   constructor() {
     this.#listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     this.rung = this.#accept();
   }
 
-  /** The number of the port. */
   get port(): number {
     return this.#listener.addr.port;
   }
 
-  /** Closes the port. */
   [Symbol.dispose](): void {
     try {
       this.#listener.close();
     } catch {
-      // It was closed already.
+      // Already closed.
     }
   }
 
@@ -40,12 +35,12 @@ export class Doorbell implements Disposable {
     try {
       (await this.#listener.accept()).close();
     } catch {
-      // Closed before anybody rang.
+      // Closed before the signal arrived.
     }
   }
 }
 
-/** Tells the lab that started this process to continue, if there is one and it is waiting. */
+/** Sends the start signal to the lab that started this process, if there is one. */
 export async function letLabGoOn(): Promise<void> {
   if (isRelayed()) return tellLab({ type: "ring" });
   const port = Number(Deno.env.get(DOORBELL_VARIABLE));
@@ -53,11 +48,11 @@ export async function letLabGoOn(): Promise<void> {
   try {
     (await Deno.connect({ hostname: "127.0.0.1", port })).close();
   } catch {
-    // The lab is gone.
+    // The lab has exited.
   }
 }
 
-/** The variable with which a lab passes it on. */
+/** The environment variable with the lab's provenance. */
 export const PROVENANCE_VARIABLE = "MPCOMM_PROVENANCE";
 
 /** The lab's part of a report's provenance. */
@@ -68,21 +63,20 @@ export interface LabProvenance {
   readonly facts: readonly (readonly [name: string, value: string])[];
 }
 
-/** Formats the value of the variable. */
 export function formatLabProvenance(provenance: LabProvenance): string {
   return JSON.stringify(provenance);
 }
 
-/** Reads the variable; null if no lab started this process. */
+/** Reads the provenance from the environment, or returns null if no lab started this process. */
 export function readLabProvenance(): LabProvenance | null {
   const text = Deno.env.get(PROVENANCE_VARIABLE);
   if (text === undefined) return null;
   try {
     const { command, facts } = JSON.parse(text);
     const isFact = (fact: unknown) => Array.isArray(fact) && fact.length === 2;
-    const isRight = typeof command === "string" && Array.isArray(facts) && facts.every(isFact);
-    return isRight ? { command, facts } : null;
+    const isValid = typeof command === "string" && Array.isArray(facts) && facts.every(isFact);
+    return isValid ? { command, facts } : null;
   } catch {
-    return null; // No lab of ours wrote it.
+    return null; // The value wasn't written by a lab.
   }
 }

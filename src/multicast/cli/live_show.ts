@@ -1,8 +1,4 @@
-/**
- * Shows an experiment on a page while it runs.
- *
- * @module
- */
+/** Publishes a running experiment to the live page. */
 
 import { isInBackground, labEnter } from "../../core/cli/terminal/standard_input.ts";
 import { isRelayed, tellLab } from "../../core/cli/lab_relay.ts";
@@ -20,35 +16,34 @@ import type { RunViewer, SeenEvents } from "../host/peer_link.ts";
 import type { LiveOptions } from "./experiment_options.ts";
 import { tellViewers, warnIfExposed } from "../../core/cli/warnings.ts";
 
-/** The most events of a run that the live page shows. The report has more. */
-const EVENTS_MAX = 20_000;
+/** The maximum number of events per run on the live page. The report has more. */
+const MAX_EVENTS = 20_000;
 
-/** How often viewers get the progress of a run. */
+/** The interval between progress updates. */
 const PROGRESS_MS = 250;
 
-/** How long viewers have to receive the rest when the page closes. */
-const CLOSE_MS = 5000;
-const STOPPED_CLOSE_MS = 3000;
+/** How long viewers get to receive the remaining messages when the page closes. */
+const CLOSE_TIMEOUT_MS = 5000;
+const STOPPED_CLOSE_TIMEOUT_MS = 3000;
 
 /** A run that is about to be shown. */
 export interface FollowedRun {
   readonly order: string;
   readonly processes: readonly LiveMember[];
-  /** How many messages will be multicast, by all together. */
+  /** The total number of messages that will be multicast. */
   readonly messages: number;
-  /** Whether the processes keep logs; without these no events are shown. */
+  /** Whether the processes keep logs; without logs, no events are shown. */
   readonly log: boolean;
 }
 
-/** The live page and its content. */
 export class LiveShow {
   readonly #server: LiveServer;
   readonly #terminal: Terminal;
   readonly #waitMs: number;
-  /** Messages that matter until the experiment is over. */
-  #ofExperiment: number[] = [];
-  /** Messages that matter until the run is over. */
-  #ofRun: number[] = [];
+  /** The IDs of the messages that new viewers get until the experiment ends. */
+  #experimentMessages: number[] = [];
+  /** The IDs of the messages that new viewers get until the run ends. */
+  #runMessages: number[] = [];
   #lastMembers: number | null = null;
   /** The last published list of members. */
   #shownMembers = "";
@@ -60,7 +55,7 @@ export class LiveShow {
   /**
    * Serves the page and prints its address.
    *
-   * @throws {Error} in one line that names the address, if that isn't possible.
+   * @throws {Error} with a one-line message that names the address, if it can't be served.
    */
   static async open(
     { liveListen, liveWaitMs }: LiveOptions,
@@ -88,16 +83,18 @@ export class LiveShow {
     this.#waitMs = waitMs;
   }
 
-  /** Waits for the first viewer, until the time is over, Enter is pressed, or the signal is
-   * aborted; the end of the input doesn't count as Enter. Only the first call waits. */
+  /**
+   * Waits for the first viewer, the timeout, Enter or the signal; the end of input doesn't count as
+   * Enter. Only the first call waits.
+   */
   async waitForViewer(stop: AbortSignal): Promise<void> {
     if (this.#hasWaited || this.#waitMs === 0 || this.#server.feed.readers > 0) return;
     this.#hasWaited = true;
-    const isTyped = this.#terminal.typed && !await isInBackground();
+    const isInteractive = this.#terminal.typed && !await isInBackground();
     const over = new AbortController();
     const timeout = AbortSignal.timeout(this.#waitMs);
     const end = AbortSignal.any([stop, timeout, over.signal]);
-    const enter = labEnter() ?? (isTyped ? untilEnter(this.#terminal, end) : null);
+    const enter = labEnter() ?? (isInteractive ? untilEnter(this.#terminal, end) : null);
     this.#terminal.say(
       enter === null
         ? "Starting when somebody opens the page"
@@ -114,7 +111,7 @@ export class LiveShow {
     }
   }
 
-  /** Shows that an experiment begins. */
+  /** Publishes the start of an experiment. */
   begin(experiment: {
     readonly orders: readonly string[];
     readonly wanted: number | null;
@@ -122,10 +119,10 @@ export class LiveShow {
     readonly senders: number | null;
   }): void {
     this.#forgetExperiment();
-    this.#keep({ type: "begin", ...experiment });
+    this.#retain({ type: "begin", ...experiment });
   }
 
-  /** Shows the members that have registered so far. */
+  /** Publishes the members that have registered so far. */
   members(members: readonly LiveMember[]): void {
     const message = {
       type: "members",
@@ -137,41 +134,42 @@ export class LiveShow {
     this.#lastMembers = this.#replace(this.#lastMembers, message);
   }
 
-  /** Shows that a run begins; the result receives its events. */
+  /** Publishes the start of a run, and returns the receiver for its events. */
   order({ order, processes, messages, log }: FollowedRun): RunViewer {
     this.#forgetRun();
     const startAt = Date.now();
-    this.#keep({
+    this.#retain({
       type: "order",
       order,
       processes: processes.map(({ name, region }) => ({ name, region })),
       messages,
-      maxEvents: log ? EVENTS_MAX : 0,
+      maxEvents: log ? MAX_EVENTS : 0,
     });
     const machines: string[] = [];
     return {
-      maxEvents: EVENTS_MAX,
+      maxEvents: MAX_EVENTS,
       onJoined: (process, region, machine) => {
         if (!machines.includes(machine)) machines.push(machine);
         const clock = machines.indexOf(machine);
-        this.#ofRun.push(this.#publish({ type: "joined", process, region, clock }));
+        this.#runMessages.push(this.#publish({ type: "joined", process, region, clock }));
       },
       onReturned: (process, formerly, { name, region }) => {
-        this.#ofRun.push(this.#publish({ type: "returned", process, formerly, name, region }));
+        this.#runMessages.push(
+          this.#publish({ type: "returned", process, formerly, name, region }),
+        );
       },
       onEvents: (process, events) => this.#events(process, events, startAt),
       onView: (process, { after, restored, number, members, left, since, at }) => {
         const record = { after, restored, number, members, left };
         const times = {
-          since: toMicroseconds(since - startAt),
-          at: toMicroseconds(at - startAt),
+          since: roundToMicroseconds(since - startAt),
+          at: roundToMicroseconds(at - startAt),
         };
-        this.#ofRun.push(this.#publish({ type: "view", process, ...record, ...times }));
+        this.#runMessages.push(this.#publish({ type: "view", process, ...record, ...times }));
       },
     };
   }
 
-  /** Shows the progress of the run. */
   progress({ processes, slowest }: RunProgress): void {
     const now = performance.now();
     if (now < this.#nextProgressAt) return;
@@ -184,29 +182,29 @@ export class LiveShow {
     });
   }
 
-  /** Shows the verdict of a finished run. */
+  /** Publishes the verdict of a finished run. */
   verdict(run: RunEvent, problems: readonly string[]): void {
-    this.#keep({ type: "verdict", run, problems });
+    this.#retain({ type: "verdict", run, problems });
   }
 
-  /** Shows the report of a finished experiment; nothing follows the last one. */
+  /** Publishes the report of a finished experiment. The last report ends the feed. */
   report(report: ReportData, isLast: boolean): void {
     this.#forgetExperiment();
-    this.#keep({ type: "report", report });
+    this.#retain({ type: "report", report });
     if (!isLast) return;
     this.#end();
     // New viewers get the report as a file that they can save.
     this.#server.setPage(htmlReport(report));
   }
 
-  /** Shows that the experiment failed, unless the last report is already there. */
+  /** Publishes a failure, unless the last report has been published. */
   failure(reason: string): void {
     if (this.#hasEnded) return;
     this.#forgetExperiment();
-    this.#keep({ type: "failure", reason });
+    this.#retain({ type: "failure", reason });
   }
 
-  /** Keeps the page available until the signal, if a person can give it. */
+  /** Keeps the page available until the signal, if a user is attending the terminal. */
   async stay(stop: AbortSignal): Promise<void> {
     if (!this.#terminal.attended || stop.aborted) return;
     this.#terminal.request(`The report stays available at ${this.#server.url} until Ctrl-C`);
@@ -217,19 +215,19 @@ export class LiveShow {
    * Ctrl-C. */
   async close(stop: AbortSignal): Promise<void> {
     this.#end();
-    await this.#server.close(stop.aborted ? STOPPED_CLOSE_MS : CLOSE_MS);
+    await this.#server.close(stop.aborted ? STOPPED_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS);
   }
 
   #events(process: number, events: SeenEvents, startAt: number): void {
     const known = (value: number) => Number.isNaN(value) ? null : value;
-    this.#ofRun.push(this.#publish({
+    this.#runMessages.push(this.#publish({
       type: "events",
       process,
       kind: Array.from(events.kind),
       sender: Array.from(events.sender),
       seq: Array.from(events.seq),
       time: Array.from(events.time, known),
-      at: Array.from(events.at, (ms) => known(toMicroseconds(ms - startAt))),
+      at: Array.from(events.at, (ms) => known(roundToMicroseconds(ms - startAt))),
     }));
   }
 
@@ -244,9 +242,9 @@ export class LiveShow {
     return this.#server.feed.publish(message);
   }
 
-  /** Publishes a message that matters until the experiment is over. */
-  #keep(message: LiveMessage): void {
-    this.#ofExperiment.push(this.#publish(message));
+  /** Publishes a message that is retained until the experiment ends. */
+  #retain(message: LiveMessage): void {
+    this.#experimentMessages.push(this.#publish(message));
   }
 
   /** Publishes a message that replaces an earlier one. */
@@ -257,27 +255,27 @@ export class LiveShow {
 
   #forgetExperiment(): void {
     this.#forgetRun();
-    for (const id of this.#ofExperiment) this.#server.feed.withdraw(id);
+    for (const id of this.#experimentMessages) this.#server.feed.withdraw(id);
     if (this.#lastMembers !== null) this.#server.feed.withdraw(this.#lastMembers);
-    this.#ofExperiment = [];
+    this.#experimentMessages = [];
     this.#lastMembers = null;
   }
 
   #forgetRun(): void {
-    for (const id of this.#ofRun) this.#server.feed.withdraw(id);
+    for (const id of this.#runMessages) this.#server.feed.withdraw(id);
     if (this.#lastProgress !== null) this.#server.feed.withdraw(this.#lastProgress);
-    this.#ofRun = [];
+    this.#runMessages = [];
     this.#lastProgress = null;
     this.#nextProgressAt = 0;
   }
 }
 
-/** Resolves at Enter; never if it isn't pressed. */
+/** Resolves when the user presses Enter, and otherwise never. */
 async function untilEnter(terminal: Terminal, stop: AbortSignal): Promise<void> {
   if (await terminal.nextLine(stop) === null) await new Promise(() => {});
 }
 
-/** Rounds milliseconds to a thousandth. */
-function toMicroseconds(ms: number): number {
+/** Rounds milliseconds to microsecond precision. */
+function roundToMicroseconds(ms: number): number {
   return Math.round(ms * 1000) / 1000;
 }

@@ -1,8 +1,4 @@
-/**
- * A report on runs that were read from a folder.
- *
- * @module
- */
+/** Builds a report from runs that were read from a folder. */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { BUILD } from "../../core/cli/version.ts";
@@ -15,17 +11,19 @@ import { isMeaningless, type JudgedLog, loggedEvent } from "./judge_run.ts";
 import { multicastReport, reportRun } from "./multicast_report.ts";
 import { commandLine, optionWords } from "../../core/host/shell_quote.ts";
 
-/** Where the logs are, which order they belong to, and where to write the report. */
+/** The log folder, its order, and the path of the report. */
 export interface LogSource {
   readonly dir: string;
   readonly order?: string | undefined;
   readonly out?: string | undefined;
 }
 
-/** Makes the report that the original run would have made, as far as `run.json` has the data.
+/**
+ * Rebuilds the report of the original run, as far as `run.json` has the data.
  *
- * @param source The arguments with which `mpcomm report` makes it again.
- * @param onUnreadable Called if the report lacks a `network.json` because that can't be read. */
+ * @param source The arguments with which `mpcomm report` would build it.
+ * @param onUnreadable Called if a `network.json` can't be read and is omitted from the report.
+ */
 export async function loggedReport(
   runs: readonly JudgedLog[],
   terminal: Terminal,
@@ -34,8 +32,8 @@ export async function loggedReport(
 ): Promise<ReportData> {
   const orders: OrderReport[] = [];
   const origins: (string | null)[] = [];
-  for (const judged of runs) {
-    const { directory, run, damaged, latencyOf, notes, nothing, logNames } = judged.logged;
+  for (const checked of runs) {
+    const { directory, run, damaged, latencyOf, notes, nothing, logNames } = checked.logged;
     const trace = await readTrace(directory, run.processes).catch((error: Error) => {
       terminal.event({
         event: "problem",
@@ -51,17 +49,17 @@ export async function loggedReport(
     origins.push(origin);
     orders.push(
       await reportRun({
-        event: fullEvent(judged),
-        judgement: judged.judgement,
-        // Then nothing says who finished either.
-        ...(isMeaningless(judged.logged)
+        event: fullEvent(checked),
+        judgement: checked.judgement,
+        // Unusable logs don't show which processes finished either.
+        ...(isMeaningless(checked.logged)
           ? { run: { ...run, incomplete: new Set() }, damaged: new Set() }
           : { run, damaged }),
         names: notes.names,
         logNames,
         regions: notes.regions,
         problems: [
-          ...isMeaningless(judged.logged) ? [`nothing can be judged: ${nothing}`] : [],
+          ...isMeaningless(checked.logged) ? [`nothing can be checked: ${nothing}`] : [],
           ...notes.problems,
         ],
         delays,
@@ -77,7 +75,7 @@ export async function loggedReport(
   );
 }
 
-/** The run's event, completed with the notes in `run.json`. */
+/** Returns the run's event, completed with the notes in `run.json`. */
 function fullEvent({ logged, judgement, event }: JudgedLog): RunEvent {
   const { messagesPerPeer, senders, datagrams, bytes, isUnpaced } = logged.notes;
   return loggedEvent(logged, judgement, {
@@ -89,34 +87,31 @@ function fullEvent({ logged, judgement, event }: JudgedLog): RunEvent {
   });
 }
 
-/** The option `--report`, with its value as a shell reads it. */
+/** Matches `--report` and its shell-quoted value. */
 const REPORT_OPTION = / --report ([\w@%+=:,./-]+|('[^']*'|\\')+)/g;
 
-/**
- * Returns the provenance. If the command that made the logs makes exactly these runs, it also makes
- * the report again.
- */
+/** Returns the provenance. It names the original command if that produces exactly these runs. */
 function loggedProvenance(
   runs: readonly JudgedLog[],
   { dir, order, out }: LogSource,
 ): Provenance {
-  const noted = runs.map(({ logged }) => logged.notes);
+  const allNotes = runs.map(({ logged }) => logged.notes);
   const first = <Key extends keyof RunNotes>(key: Key) =>
-    noted.map((notes) => notes[key]).find((value) => value !== null) ?? null;
-  const [command, ...others] = new Set(noted.map((notes) => notes.command));
-  const facts = noted.find(({ facts }) => facts.length > 0)?.facts ?? [];
+    allNotes.map((notes) => notes[key]).find((value) => value !== null) ?? null;
+  const [command, ...others] = new Set(allNotes.map((notes) => notes.command));
+  const facts = allNotes.find(({ facts }) => facts.length > 0)?.facts ?? [];
   const version = first("version") ?? BUILD;
-  const makesAll = command !== null && command !== undefined && others.length === 0 &&
-    makesExactly(command, runs);
-  if (makesAll) return { version, command, facts };
+  const isReproducible = command !== null && command !== undefined && others.length === 0 &&
+    producesExactly(command, runs);
+  if (isReproducible) return { version, command, facts };
   const origins = [command, ...others].flatMap((each) => each ?? [])
     .map((each) => ["The logs were made by", each.replaceAll(REPORT_OPTION, "")] as const);
-  const words = ["mpcomm", "report", dir, ...optionWords({ "--order": order, "--out": out })];
-  return { version, command: commandLine(words), facts: [...facts, ...origins] };
+  const args = ["mpcomm", "report", dir, ...optionWords({ "--order": order, "--out": out })];
+  return { version, command: commandLine(args), facts: [...facts, ...origins] };
 }
 
-/** Whether the command makes runs of exactly these orders. */
-function makesExactly(command: string, runs: readonly JudgedLog[]): boolean {
+/** Returns whether the command produces runs of exactly these orders. */
+function producesExactly(command: string, runs: readonly JudgedLog[]): boolean {
   const orders = runs.map(({ logged }) => logged.order);
   if (runs.some(({ logged }) => logged.metadata.order !== logged.order)) return false;
   const made = / --order ([\w,-]+)/.exec(command)?.[1];

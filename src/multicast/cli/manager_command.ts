@@ -25,19 +25,18 @@ const parser = merge(
       "--advertise",
       listenAddress(),
       "The address where others reach the manager, behind NAT or in a cloud, which is printed " +
-        "for their --manager; port 0 stands for the port of --listen (default: the address of " +
-        "--listen)",
+        "for their --manager; port 0 means the port of --listen (default: the address of --listen)",
     ),
     state: maybe(
       "--state",
       file(),
-      "The file that stores who may be in each group of programs (default: below $XDG_STATE_HOME " +
-        "or ~/.local/state; none with port 0)",
+      "The file that stores the possible members of each group of programs (default: under " +
+        "$XDG_STATE_HOME or ~/.local/state; none with port 0)",
     ),
     fresh: toggle(
       ["--fresh"],
-      "Forget the stored groups of programs. If one still runs and can't reach the manager, a " +
-        "second one of its name may start",
+      "Forget the stored groups of programs. If one is still running and can't reach the " +
+        "manager, a second group with its name may start",
     ),
   }),
   secretOptions,
@@ -48,10 +47,10 @@ const parser = merge(
 export const command: Command<ManagerOptions> = {
   usage: ["manager [OPTIONS]"],
   description: [
-    "Runs the group manager, where peers register over TCP, and where anybody can ask for the " +
-    "list of peers. A peer that dies disappears from the list a little later.",
-    "A member of a group of programs stays listed while it may be alive, also after the manager's " +
-    "restart, so that no second group of its name starts.",
+    "Runs the group manager, a TCP registry where peers register and look up the other peers. A " +
+    "peer that dies is removed from the list shortly afterwards.",
+    "A member of a group of programs stays listed while it may be alive, even across a restart " +
+    "of the manager, so that no second group with its name starts.",
   ],
   parser,
   examples: {

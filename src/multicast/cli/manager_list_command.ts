@@ -1,8 +1,4 @@
-/**
- * `mpcomm manager list`: who is in the group.
- *
- * @module
- */
+/** `mpcomm manager list`: lists the registered processes. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../core/cli/command.ts";

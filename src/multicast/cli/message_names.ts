@@ -1,18 +1,17 @@
-/**
- * Explains how sentences name messages: 0:7 is the seventh message of process 0.
- *
- * @module
- */
+/** Explains the notation for messages in findings: 0:7 is the seventh message of process 0. */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 
-/** A sender, as logs call it, and the number of its message. */
+/** Matches a sender, as the logs name it, and a sequence number. */
 const NAME = /(?<!\S)([^\s:]+):(\d+)(?=[\s.,]|$)/;
 
-/** Terminals that have been told. */
-const told = new WeakSet<Terminal>();
+/** The terminals on which the notation has been explained. */
+const explainedOn = new WeakSet<Terminal>();
 
-/** Explains the first name in any of the texts, without a full stop; null if there is none. */
+/**
+ * Explains the first message name in the texts, without a full stop. Returns null if there is no
+ * name.
+ */
 export function explainName(...texts: readonly string[]): string | null {
   for (const text of texts) {
     const [name, sender, seq] = NAME.exec(text) ?? [];
@@ -23,11 +22,13 @@ export function explainName(...texts: readonly string[]): string | null {
   return null;
 }
 
-/** Does so below the first text with a name that a person sees. It isn't part of the results, so
- * scripts don't get it. */
+/**
+ * Prints the explanation once, after the first text that has a name. Only attended terminals get
+ * it, because it isn't part of the results.
+ */
 export function explainNameOnce(text: string, terminal: Terminal): void {
-  const explained = told.has(terminal) || !terminal.attended ? null : explainName(text);
+  const explained = explainedOn.has(terminal) || !terminal.attended ? null : explainName(text);
   if (explained === null) return;
-  told.add(terminal);
+  explainedOn.add(terminal);
   terminal.notice(`(${explained}.)`);
 }

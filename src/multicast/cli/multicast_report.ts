@@ -1,8 +1,4 @@
-/**
- * From judged runs of ordered multicast to a report.
- *
- * @module
- */
+/** Builds a report from the checked runs of ordered multicast. */
 
 import { tellClockJump, tellOverflow } from "../../report/run_table.ts";
 import { milliseconds } from "../../report/model/event_words.ts";
@@ -29,30 +25,34 @@ import type { Judged } from "./judge_run.ts";
 import { explainName } from "./message_names.ts";
 import { nameList } from "../../core/cli/quote.ts";
 
-/** The most processes that a sentence names. */
-const NAMED_MAX = 5;
+/** The maximum number of processes named in one sentence. */
+const MAX_NAMED = 5;
 /** Timestamps from one machine never differ by more than this. */
-const CLOCKS_DIFFER_MS = 1;
+const CLOCK_TOLERANCE_MS = 1;
 
-/** The problem of a run that a person interrupted. Stored logs contain it, so it must not
- * change. */
+/**
+ * The problem recorded for a run that the user interrupted. Stored logs contain it, so it must not
+ * change.
+ */
 export const CUT_SHORT = "interrupted before its end, so much of it may be missing";
 
-/** A run with its judgement, and everything else that a report shows about it. */
+/** A run with its check results and everything else that a report shows about it. */
 export interface ReportableRun extends Omit<OrderSource, "verdicts"> {
   readonly judgement: Judged;
 }
 
-/** Makes a run's part of a report. It is small, and the run itself isn't needed afterwards. */
+/**
+ * Builds a run's section of a report. The section is small, so the run can be released afterwards.
+ */
 export function reportRun(run: ReportableRun): Promise<OrderReport> {
   return orderReport({ ...run, verdicts: reportedVerdicts(run.event, run.judgement) });
 }
 
 /**
- * Puts runs side by side.
+ * Combines runs into one report.
  *
- * @param linksOrigin Where the delays of the links come from; null if they aren't known.
- * @param more `isPlanned`: whether it is known how many messages were to be multicast.
+ * @param linksOrigin The source of the link delays; null if they aren't known.
+ * @param more `isPlanned`: whether the intended number of messages is known.
  */
 export function multicastReport(
   runs: readonly OrderReport[],
@@ -74,15 +74,15 @@ export function multicastReport(
     story: [
       ...tellRuns(events, new Set(cutShort.map(({ event }) => event))),
       ...orders.flatMap((order) => [
-        ...tellProblems(order),
-        ...tellChanges(order),
-        ...tellUnfinished(order),
+        ...describeProblems(order),
+        ...describeViewChanges(order),
+        ...describeUnfinished(order),
         ...tellLimit(order.event),
         ...tellOverflow(order.event),
-        ...tellClocks(order),
+        ...describeClockErrors(order),
       ]),
-      ...tellMissingLogs(orders),
-      ...tellNames(orders),
+      ...describeMissingLogs(orders),
+      ...describeNotation(orders),
     ],
     orders,
     ring: null,
@@ -91,8 +91,8 @@ export function multicastReport(
   };
 }
 
-/** Explains how the findings name messages. */
-function tellNames(orders: readonly OrderReport[]): string[] {
+/** Explains the notation for messages in the findings. */
+function describeNotation(orders: readonly OrderReport[]): string[] {
   const findings = orders.flatMap(({ verdicts }) =>
     verdicts.flatMap(({ sentence, reason }) => sentence ?? reason ?? [])
   );
@@ -100,34 +100,35 @@ function tellNames(orders: readonly OrderReport[]): string[] {
   return explained === null ? [] : [`${explained}.`];
 }
 
-/** Reports problems with processes. */
-function tellProblems({ event, problems = [] }: OrderReport): string[] {
-  return problems.slice(0, NAMED_MAX).map((problem) => `${runTitle(event)}: ${problem}.`);
+function describeProblems({ event, problems = [] }: OrderReport): string[] {
+  return problems.slice(0, MAX_NAMED).map((problem) => `${runTitle(event)}: ${problem}.`);
 }
 
-/** Reports how the group's members changed, and what that cost. */
-function tellChanges({ event, views = [] }: OrderReport): string[] {
+/** Describes the view changes and their cost. */
+function describeViewChanges({ event, views = [] }: OrderReport): string[] {
   const costs = describeCosts(views);
-  return tellViews(event).map((told) => costs === null ? told : `${told} ${capital(costs)}.`);
+  return tellViews(event).map((summary) =>
+    costs === null ? summary : `${summary} ${capital(costs)}.`
+  );
 }
 
-/** Reports timestamps that can't be right. */
-function tellClocks({ event, latency }: OrderReport): string[] {
+/** Warns about impossible timestamps. */
+function describeClockErrors({ event, latency }: OrderReport): string[] {
   if (event.clockJumpMs !== undefined) return tellClockJump(event);
   const starts = [
     latency?.last,
     latency?.own,
     ...latency?.pairs.map((pair) => pair.quantiles) ?? [],
   ];
-  if (!starts.some((steps) => (steps?.[0] ?? 0) < -CLOCKS_DIFFER_MS)) return [];
+  if (!starts.some((steps) => (steps?.[0] ?? 0) < -CLOCK_TOLERANCE_MS)) return [];
   return [
     `${runTitle(event)}: according to the logs, messages were delivered before they were ` +
     "multicast. A clock was changed, or the clocks disagree, so these latencies mean little.",
   ];
 }
 
-/** Reports what can't be shown, and why. */
-function tellMissingLogs(orders: readonly OrderReport[]): string[] {
+/** Explains which runs have no diagrams, and why. */
+function describeMissingLogs(orders: readonly OrderReport[]): string[] {
   const missing = orders.filter(({ log }) => log === null);
   if (missing.length === 0) return [];
   const names = missing.length === orders.length
@@ -135,23 +136,27 @@ function tellMissingLogs(orders: readonly OrderReport[]): string[] {
     : missing.map(({ event }) => runTitle(event)).join(" and ");
   return [
     missing.every(({ event }) => event.log === "none")
-      ? `No logs were kept of ${names}: they are judged by counts and fingerprints of what ` +
-        "each process delivered, and there are no pictures."
-      : `There are no events of ${names}, so there are no pictures.`,
+      ? `No logs were kept of ${names}: they are checked by counts and fingerprints of what each ` +
+        "process delivered, and there are no diagrams."
+      : `There are no events of ${names}, so there are no diagrams.`,
   ];
 }
 
-/** Describes the runs if they are alike, or else counts them. */
+/** Returns the runs' common title, or their count if the titles differ. */
 function commonTitle(orders: readonly OrderReport[], isPlanned: boolean): string {
-  const [title = "No run", ...others] = new Set(orders.map((order) => titleOf(order, isPlanned)));
+  const [title = "No run", ...others] = new Set(
+    orders.map((order) => describeRun(order, isPlanned)),
+  );
   return others.length === 0 ? title : `${orders.length} runs`;
 }
 
-/** Describes the run in a few words.
+/**
+ * Returns a short description of the run.
  *
- * @param isPlanned Whether it is known how many messages each sender was to multicast. */
-function titleOf({ event, processes }: OrderReport, isPlanned: boolean): string {
-  // Whoever was started again counts once.
+ * @param isPlanned Whether the intended number of messages per sender is known.
+ */
+function describeRun({ event, processes }: OrderReport, isPlanned: boolean): string {
+  // A restarted process counts once.
   const peers = processes.filter(({ formerly }) => formerly === undefined).length;
   const { messagesPerPeer, senders = peers, messages: all } = event;
   if (!isPlanned && all !== null && all !== messagesPerPeer * senders) {
@@ -160,8 +165,10 @@ function titleOf({ event, processes }: OrderReport, isPlanned: boolean): string 
   return describeSize(peers, messagesPerPeer, senders);
 }
 
-/** The verdicts that a report shows: those that every run is reported with, that on the views if the
- * group's members changed, and Lamport's clock condition where it is violated, which is a defect. */
+/**
+ * Returns the verdicts that a report shows: the standard properties, `views` if the membership
+ * changed, and Lamport's clock condition if it is violated, which is a bug.
+ */
 function reportedVerdicts(event: RunEvent, { verdicts }: Judged): ReportedVerdict[] {
   const promises: readonly string[] = promised(event.order);
   const demanded: readonly string[] | undefined = event.demanded;
@@ -180,11 +187,11 @@ function reportedVerdicts(event: RunEvent, { verdicts }: Judged): ReportedVerdic
     ...(demanded === undefined ? {} : { isDemanded: demanded.includes(property) }),
     sentence: witness?.sentence ?? null,
     reason,
-    sightings: witness === null ? [] : sightingsOf(witness),
+    sightings: witness === null ? [] : toSightings(witness),
   }));
 }
 
-function sightingsOf({ processes, positions, messages }: Witness): ReportedSighting[] {
+function toSightings({ processes, positions, messages }: Witness): ReportedSighting[] {
   return messages.map((message, i) => ({
     process: processes[i]!,
     position: positions[i]!,
@@ -192,66 +199,69 @@ function sightingsOf({ processes, positions, messages }: Witness): ReportedSight
   }));
 }
 
-/** Whether no process finished, so that missing messages may only be late. */
+/** Returns whether no process finished, in which case missing messages may only be late. */
 function isUnfinished({ processes }: OrderReport): boolean {
   return processes.every(({ isComplete, hasHoles }) => !isComplete && !hasHoles);
 }
 
-/** Reports crashed processes, and those with incomplete logs. */
-function tellUnfinished(order: OrderReport): string[] {
+/** Describes crashed processes, and those with incomplete logs. */
+function describeUnfinished(order: OrderReport): string[] {
   const { event, processes, views } = order;
-  // Of whoever left the group for good, there is nothing more to know.
+  // A process that left the group permanently isn't expected to finish.
   const members = views?.at(-1)?.members;
   const incomplete = processes.filter(({ isComplete }, process) =>
     !isComplete && members?.includes(process) !== false
   );
-  const holed = incomplete.filter(({ hasHoles }) => hasHoles);
+  const withGaps = incomplete.filter(({ hasHoles }) => hasHoles);
   const ended = incomplete.filter(({ hasHoles }) => !hasHoles);
-  const crashes = crashesOf(order);
-  const told = crashes.slice(0, NAMED_MAX).map((crash) => tellCrash(crash, order));
+  const crashes = unrecoveredCrashes(order);
+  const sentences = crashes.slice(0, MAX_NAMED).map((crash) => describeCrash(crash, order));
   if (ended.length > 0 && ended.length === (members ?? processes).length) {
     const why = crashes.length > 0 && crashes.length < ended.length
       ? ", because the others waited for those that had crashed"
       : "";
-    told.push(`no process is known to have finished the run${why}`);
+    sentences.push(`no process is known to have finished the run${why}`);
   } else if (ended.length > 0) {
     const why = ended.length === 1
       ? "it didn't finish the run, or its log is missing"
       : "they didn't finish the run, or their logs are missing";
-    told.push(`what ${namesOf(ended)} did is only partly known: ${why}`);
+    sentences.push(`what ${listNames(ended)} did is only partly known: ${why}`);
   }
-  if (holed.length > 0) {
-    const why = holed.length === 1
+  if (withGaps.length > 0) {
+    const why = withGaps.length === 1
       ? "its log has lines that can't be read"
       : "their logs have lines that can't be read";
-    told.push(
-      `what ${namesOf(holed)} did is only partly known: ${why}, and messages that may have ` +
+    sentences.push(
+      `what ${listNames(withGaps)} did is only partly known: ${why}, and messages that may have ` +
         "been in them don't count as lost or out of order",
     );
   }
   if (ended.length > 0 && event.rounds === 0 && (event.messages ?? 0) > 0) {
-    told.push("nothing was delivered");
+    sentences.push("nothing was delivered");
   }
-  return told.map((sentence) => `${runTitle(event)}: ${sentence}.`);
+  return sentences.map((sentence) => `${runTitle(event)}: ${sentence}.`);
 }
 
 type TracedFault = NonNullable<OrderReport["trace"]>["faults"][number];
 
-/** The crashes after which the group didn't go on. The others are told with the changes of members. */
-function crashesOf({ trace, views }: OrderReport): readonly TracedFault[] {
+/**
+ * Returns the crashes that no view change followed. The others are described with the view changes.
+ */
+function unrecoveredCrashes({ trace, views }: OrderReport): readonly TracedFault[] {
   const members = views?.at(-1)?.members;
   return (trace?.faults ?? []).filter(({ kind, process }) =>
     kind === "crash" && members?.includes(process!) !== false
   );
 }
 
-/** Says who crashed and when. */
-function tellCrash({ process, at }: TracedFault, { log, processes }: OrderReport): string {
+function describeCrash({ process, at }: TracedFault, { log, processes }: OrderReport): string {
   const name = processes[process!]?.name ?? `process ${process}`;
   const after = at - (log?.startAt ?? 0);
-  return after > 0 ? `${name} crashed after ${milliseconds(after)}` : `${name} crashed at once`;
+  return after > 0
+    ? `${name} crashed after ${milliseconds(after)}`
+    : `${name} crashed at the start`;
 }
 
-function namesOf(processes: readonly ReportedProcess[]): string {
-  return nameList(processes.map(({ name }) => name), NAMED_MAX);
+function listNames(processes: readonly ReportedProcess[]): string {
+  return nameList(processes.map(({ name }) => name), MAX_NAMED);
 }

@@ -43,7 +43,7 @@ const parser = merge(
     log: maybe(
       "--log",
       file(),
-      "Append this process's log to a file as the run goes on, with one JSON object per line",
+      "Append this process's log to a file during the run, with one JSON object per line",
     ),
   }),
   object("Emulated network", {
@@ -56,7 +56,7 @@ const parser = merge(
     region: maybe(
       "--region",
       region(),
-      "Where this process is, for reports; with --topology, one of its regions (default: " +
+      "The region of this process, for reports; with --topology, one of its regions (default: " +
         "assigned in turn)",
     ),
   }),
@@ -71,9 +71,9 @@ export const command: Command<PeerOptions> = {
     "Runs one process of the group. It registers with the manager and waits for a comparison " +
     "server's start signal. Then it multicasts its messages over UDP, hands over its log, and " +
     "waits for the next run.",
-    "Multicasts use UDP; start signals and logs use TCP (the control port), on the same host. " +
-    "If --listen sets a port, the control port has the same number unless --control-port says " +
-    "otherwise. If not, both are any free ports.",
+    "Multicasts use UDP; start signals and logs use TCP (the control port), on the same host. If " +
+    "--listen sets a port, the control port has the same number unless --control-port overrides " +
+    "it. Otherwise both are any free ports.",
   ],
   parser,
   examples: {

@@ -6,23 +6,26 @@
 
 import type { RunProgress } from "../host/comparison.ts";
 
-/** Somebody is always waiting for somebody; the line says so only after this time without
- * progress. */
-const STANDSTILL_MS = 1000;
+/**
+ * Short waits are normal, so the line names awaited processes only after this long without
+ * progress.
+ */
+const STALL_MS = 1000;
 
-/** The most awaited processes that the line names. */
 const MAX_NAMED = 5;
 
-/** Describes one run. */
 export class ProgressLine {
   readonly #order: string;
   readonly #multicasts: number;
   readonly #deliveries: number;
   readonly #now: () => number;
   #delivered = -1;
-  #movedAt: number;
+  #lastProgressAt: number;
 
-  /** For `processes` that multicast `messages` in all; `now` is a clock in milliseconds. */
+  /**
+   * @param messages The total number of multicasts in the run.
+   * @param now A clock in milliseconds.
+   */
   constructor(
     order: string,
     processes: number,
@@ -33,18 +36,18 @@ export class ProgressLine {
     this.#multicasts = messages;
     this.#deliveries = processes * messages;
     this.#now = now;
-    this.#movedAt = now();
+    this.#lastProgressAt = now();
   }
 
-  /** The line for the present state. */
+  /** Returns the line for the current state. */
   describe({ multicast, delivered, awaited, slowest }: Omit<RunProgress, "processes">): string {
     if (delivered !== this.#delivered) {
       this.#delivered = delivered;
-      this.#movedAt = this.#now();
+      this.#lastProgressAt = this.#now();
     }
     const line = `${this.#order}: ${multicast} of ${this.#multicasts} multicast, ${delivered} of ` +
       `${this.#deliveries} delivered`;
-    if (this.#now() - this.#movedAt < STANDSTILL_MS || awaited.size === 0) {
+    if (this.#now() - this.#lastProgressAt < STALL_MS || awaited.size === 0) {
       return slowest === null ? line : `${line}, slowest: process ${slowest}`;
     }
     const most = [...awaited].sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(0, MAX_NAMED);

@@ -1,8 +1,4 @@
-/**
- * Keeps commands from overwriting logs: those that they read, and those of others.
- *
- * @module
- */
+/** Prevents commands from overwriting their own input logs, or logs that mpcomm didn't write. */
 
 import { isRunFile } from "../host/log_directory.ts";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
@@ -12,10 +8,10 @@ import { makeOutputFolder } from "../../report/cli/write_report.ts";
 import { checkRoom } from "../host/run_folder.ts";
 
 /**
- * Refuses a file that is part of a run, or would be taken for one.
+ * Rejects an output file that is part of a run, or would be read as one.
  *
- * @param folders Where the runs are.
- * @throws {UsageError} naming it.
+ * @param folders The folders of the runs.
+ * @throws {UsageError} naming the file.
  */
 export async function protectLogs(
   file: string,
@@ -31,10 +27,10 @@ export async function protectLogs(
 }
 
 /**
- * Makes sure that runs of these orders can be kept in the folder that an option names.
+ * Checks that runs of these orders can be saved in the folder.
  *
- * @throws {UsageError} if it can't be written to, or has logs that mpcomm hasn't written and that
- * would be judged with the new ones; it names the file.
+ * @throws {UsageError} naming the file, if the folder isn't writable or has foreign logs that would
+ * be checked together with the new ones.
  */
 export async function prepareFolder(
   folder: string,
@@ -50,13 +46,13 @@ export async function prepareFolder(
   }
 }
 
-/** A file's path without symbolic links, even if the file doesn't exist yet. */
+/** Returns a file's path without symbolic links, even if the file doesn't exist yet. */
 export async function placeOf(file: string): Promise<string> {
   try {
     return await Deno.realPath(file);
   } catch {
     const [folder, name] = splitPath(file);
-    // If the folder doesn't exist, writing fails later, with a message of its own.
+    // If the folder doesn't exist, the later write reports that.
     return `${await Deno.realPath(folder).catch(() => folder)}/${name}`;
   }
 }

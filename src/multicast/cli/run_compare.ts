@@ -1,8 +1,6 @@
 /**
- * Runs `mpcomm compare --manager`: runs the processes, judges them and prints the results;
- * repeatedly if it asks for the number of messages.
- *
- * @module
+ * Runs `mpcomm compare --manager`: runs the processes, checks their logs and prints the results.
+ * Without `--messages`, it prompts for one round after another.
  */
 
 import { openDoor } from "../../core/cli/secret_option.ts";
@@ -46,45 +44,42 @@ import { prepareFolder } from "./protect_logs.ts";
 import { ProgressLine } from "./progress_line.ts";
 import { placesOf, type RoundPlaces, SavedRuns, tellProblem } from "./saved_runs.ts";
 
-/** The reason for an experiment without results that a person stopped. */
+/** The failure reason of an experiment that the user stopped before it had results. */
 const INTERRUPTED = "it was interrupted";
 
-/** How far a comparison server is. */
-interface CompareFigures {
-  /** Processes that can take part, as far as is known. */
+interface CompareStats {
+  /** The number of eligible processes at the latest poll. */
   readonly registered: number;
   readonly isRunning: boolean;
-  /** How many runs there were: those that kept all promises, those that broke one, and those that
-   * can't be judged in full. */
+  /** The number of runs that kept all promises, violated one, or couldn't be checked in full. */
   readonly runs: Readonly<Record<"kept" | "violated" | "failed", number>>;
 }
 
-/** What a comparison server has seen. */
-const COMPARE_METRICS: Metrics<CompareFigures> = {
+const COMPARE_METRICS: Metrics<CompareStats> = {
   mpcomm_compare_processes: gauge(
-    "Registered processes that can take part in the next run, or do in this one",
+    "Registered processes that are in the current run or eligible for the next",
     ({ registered }) => registered,
   ),
   mpcomm_compare_running: gauge("1 during a run", ({ isRunning }) => Number(isRunning)),
   mpcomm_compare_runs_total: each(
     "outcome",
     "counter",
-    "Runs: all promises were kept, one was violated, or it failed and can't be judged in full",
+    "Runs by outcome: all promises kept, one violated, or failed and not fully checked",
     ({ runs }) => Object.entries(runs),
   ),
 };
 
-/** Runs the processes of the group and judges what they did; returns the exit code. */
+/** Runs the processes of the group, checks the results, and returns the exit code. */
 export async function runCompare(options: CompareRunOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
-  if (!isRelayed()) { // Otherwise the lab has checked them, on its own machine.
+  if (!isRelayed()) { // When relayed, the lab has checked the output paths on its own machine.
     if (options.out !== undefined) await prepareFolder(options.out, options.order, terminal);
     if (options.report !== undefined) await refuseUnwritableFile(options.report);
   }
-  // If the lab has been killed, nobody wants the results.
+  // If the lab has been killed, the results are no longer needed.
   void stopAtEndOfInput(() => signals.interrupt()).then(() => void terminal.exit(EXIT_FAILURE));
   const door = await openDoor(options, terminal);
-  const live = options.live ? await showLive(options, door, terminal) : null;
+  const live = options.live ? await openLivePage(options, door, terminal) : null;
   const server = new ComparisonServer(options, door, terminal, signals.stop, live);
   serve(terminal, door, COMPARE_METRICS, () => server.figures);
   try {
@@ -101,8 +96,8 @@ export async function runCompare(options: CompareRunOptions, terminal: Terminal)
   }
 }
 
-/** Loads the page only if it is wanted, because it is large. */
-async function showLive(
+/** Imports the live page lazily, because it is large. */
+async function openLivePage(
   options: CompareRunOptions,
   door: Door,
   terminal: Terminal,
@@ -111,8 +106,8 @@ async function showLive(
   return await LiveShow.open(options, door, terminal);
 }
 
-/** What a run's exit code says of it. */
-const OUTCOMES: Readonly<Record<number, keyof CompareFigures["runs"]>> = {
+/** The outcome label for a run's exit code. */
+const OUTCOMES: Readonly<Record<number, keyof CompareStats["runs"]>> = {
   [EXIT_SUCCESS]: "kept",
   [EXIT_VIOLATED]: "violated",
 };
@@ -122,13 +117,12 @@ class ComparisonServer {
   readonly #door: Door;
   readonly #terminal: Terminal;
   readonly #stop: AbortSignal;
-  /** The live page; null if there is none. */
   readonly #live: LiveShow | null;
-  readonly #gathering: Gathering;
+  readonly #peerWaiter: Gathering;
   #registered = 0;
   #isRunning = false;
   readonly #runs = { kept: 0, violated: 0, failed: 0 };
-  /** How many rounds there are results of. One without any leaves its place to the next. */
+  /** The number of rounds with results. A round without results doesn't use up a number. */
   #rounds = 0;
 
   constructor(
@@ -143,7 +137,7 @@ class ComparisonServer {
     this.#terminal = terminal;
     this.#stop = stop;
     this.#live = live;
-    this.#gathering = new Gathering(
+    this.#peerWaiter = new Gathering(
       options,
       door,
       terminal,
@@ -155,13 +149,14 @@ class ComparisonServer {
     );
   }
 
-  /** How far it is. */
-  get figures(): CompareFigures {
+  get figures(): CompareStats {
     return { registered: this.#registered, isRunning: this.#isRunning, runs: this.#runs };
   }
 
-  /** Asks for the number of messages and runs them, until the answer is 0. Then it ends the
-   * processes too; the end of the input leaves them running. */
+  /**
+   * Prompts for a number of messages and runs a round, repeatedly. The answer 0 also stops the
+   * peers; the end of input leaves them running.
+   */
   async runAsAsked(): Promise<number> {
     let code = 0;
     while (!this.#stop.aborted) {
@@ -193,26 +188,26 @@ class ComparisonServer {
   async runOnce(messages: number, { isLast }: { readonly isLast: boolean }): Promise<number> {
     this.#live?.begin({
       orders: this.#options.order,
-      wanted: this.#gathering.wanted ?? null,
+      wanted: this.#peerWaiter.wanted ?? null,
       messagesPerPeer: messages,
       senders: this.#options.senders ?? null,
     });
     await this.#live?.waitForViewer(this.#stop);
     await letLabGoOn();
-    const members = await this.#gathering.wait();
+    const members = await this.#peerWaiter.wait();
     if (members === null) {
       const isInterrupted = this.#stop.aborted;
       this.#live?.failure(isInterrupted ? INTERRUPTED : "too few processes registered");
       return EXIT_FAILURE;
     }
     const { names, seed = crypto.getRandomValues(new Uint32Array(1))[0]! } = this.#options;
-    const places = await placesOf(this.#options, this.#rounds + 1);
-    const wanted = this.#gathering.wanted ?? members.length;
+    const paths = await placesOf(this.#options, this.#rounds + 1);
+    const wanted = this.#peerWaiter.wanted ?? members.length;
     const comparison = await Comparison.connect(members, wanted, this.#stop, names, this.#door);
-    await this.#refuseUnplayable(comparison);
-    this.#introduce(comparison.size, messages, seed);
+    await this.#checkFaultPlan(comparison);
+    this.#announce(comparison.size, messages, seed);
     await warnIfApart(comparison.members, this.#options.manager, this.#terminal);
-    const saved = this.#savedRuns(comparison, messages, seed, places);
+    const saved = this.#savedRuns(comparison, messages, seed, paths);
     const events: RunEvent[] = [];
     let code = 0;
     let interruption: string | null = null;
@@ -224,20 +219,20 @@ class ComparisonServer {
           break;
         }
         const compared = await this.#run(comparison, order, messages, seed);
-        const { judgement, event } = this.#judge(compared, order, messages);
-        this.#explainHalt(compared, order, comparison);
+        const { judgement, event } = this.#check(compared, order, messages);
+        this.#warnIfOutdated(compared, order, comparison);
         const isCutShort = this.#stop.aborted && compared.run.incomplete.size > 0;
         if (isCutShort) interruption = "Interrupted: the last run was cut short";
         try {
           await saved.keep({ order, compared, judgement, event, isCutShort });
-        } catch (error) { // Those who can't have the logs still want the results.
+        } catch (error) { // Report the results even if the logs can't be saved.
           this.#terminal.error(`${order}: ${(error as Error).message}`);
           code = EXIT_FAILURE;
         }
         events.push(event);
         const problems = compared.problems.map(tellProblem);
         this.#live?.verdict(event, [...isCutShort ? [CUT_SHORT] : [], ...problems]);
-        const outcome = exitCodeOf(order, compared, judgement);
+        const outcome = runExitCode(order, compared, judgement);
         this.#runs[OUTCOMES[outcome] ?? "failed"]++;
         code = Math.max(code, outcome);
       }
@@ -245,13 +240,13 @@ class ComparisonServer {
       await comparison.close();
     }
     if (messages === 0 || events.some((event) => event.messages !== 0)) this.#rounds++;
-    await this.#conclude(events, saved, isLast, interruption);
-    if (places.out !== this.#options.out) this.#terminal.say(`Logs: ${places.out}`);
+    await this.#printResults(events, saved, isLast, interruption);
+    if (paths.out !== this.#options.out) this.#terminal.say(`Logs: ${paths.out}`);
     return code;
   }
 
   /** Prints the results of all orders, and writes the report. */
-  async #conclude(
+  async #printResults(
     events: readonly RunEvent[],
     saved: SavedRuns,
     isLast: boolean,
@@ -269,15 +264,15 @@ class ComparisonServer {
     await saved.finish(this.#terminal);
   }
 
-  /** @throws {UsageError} if the processes can't play what is planned. */
-  async #refuseUnplayable(comparison: Comparison): Promise<void> {
+  /** @throws {UsageError} if the processes can't carry out the fault plan. */
+  async #checkFaultPlan(comparison: Comparison): Promise<void> {
     const option = firstPlanned(this.#options);
     if (option === null) return;
     try {
       refuseImpossible(this.#options, comparison.size);
       const outdated = outdatedOf(comparison.members);
       if (outdated === null) return;
-      throw new UsageError(`${option}: ${needsAll(outdated)}`);
+      throw new UsageError(`${option}: ${describeOutdated(outdated)}`);
     } catch (error) {
       await comparison.close();
       throw error;
@@ -288,10 +283,10 @@ class ComparisonServer {
     comparison: Comparison,
     messages: number,
     seed: number,
-    places: RoundPlaces,
+    paths: RoundPlaces,
   ): SavedRuns {
     return new SavedRuns({
-      ...places,
+      ...paths,
       experiment: {
         ...this.#options,
         peers: comparison.size,
@@ -304,23 +299,26 @@ class ComparisonServer {
     });
   }
 
-  /** Says who multicasts how much. */
-  #introduce(size: number, messages: number, seed: number): void {
-    this.#terminal.say(`${describeSize(size, messages, this.#sendersOf(size))}, seed ${seed}`);
-    if (size === 1 && this.#gathering.wanted === undefined) {
+  /** Prints the size of the experiment. */
+  #announce(size: number, messages: number, seed: number): void {
+    this.#terminal.say(`${describeSize(size, messages, this.#countSenders(size))}, seed ${seed}`);
+    if (size === 1 && this.#peerWaiter.wanted === undefined) {
       this.#terminal.warn(
-        "only one process takes part, which proves nothing: it has nobody to disagree with. " +
+        "only one process takes part, which proves nothing: it has no others to disagree with. " +
           "Start more, or wait for them with --peers N",
       );
     }
   }
 
-  /** How many of the processes multicast. */
-  #sendersOf(size: number): number {
+  /** Returns the number of processes that multicast. */
+  #countSenders(size: number): number {
     return Math.min(this.#options.senders ?? size, size);
   }
 
-  /** Runs an order without faults, as often as is wanted and possible, and forgets what came out. */
+  /**
+   * Runs the warm-up rounds of an order without faults, and discards the results. Stops at the
+   * first problem.
+   */
   async #warmUp(
     comparison: Comparison,
     order: Order,
@@ -342,12 +340,12 @@ class ComparisonServer {
     order: Order,
     messages: number,
     seed: number,
-    /** What it is called if it doesn't count. */
+    /** The title of a warm-up run; null for a measured run. */
     warmUp: string | null = null,
   ): Promise<ComparedRun> {
     const { interval, payloadBytes, outstanding = null, log, timeoutMs, patienceMs } =
       this.#options;
-    const senders = this.#sendersOf(comparison.size);
+    const senders = this.#countSenders(comparison.size);
     const spec = {
       order,
       messages,
@@ -367,7 +365,7 @@ class ComparisonServer {
       this.#terminal.progress(progress.describe(state));
       this.#live?.progress(state);
     };
-    const teller = new GroupTeller(
+    const printer = new GroupTeller(
       order,
       comparison.members.map(({ name }) => name),
       this.#terminal,
@@ -383,7 +381,7 @@ class ComparisonServer {
       return await comparison.run(spec, {
         signal: this.#stop,
         onProgress,
-        ...(warmUp === null ? { onNews: (news, atMs) => teller.tell(news, atMs) } : {}),
+        ...(warmUp === null ? { onNews: (event, atMs) => printer.tell(event, atMs) } : {}),
         viewer,
         registered: () =>
           listMembers(this.#options.manager, { signal: this.#stop, door: this.#door }),
@@ -394,26 +392,26 @@ class ComparisonServer {
     }
   }
 
-  /** Says why a group that could have gone on without somebody didn't. */
-  #explainHalt({ problems }: ComparedRun, order: Order, { members }: Comparison): void {
+  /** Warns if a run failed because an outdated peer doesn't support view changes. */
+  #warnIfOutdated({ problems }: ComparedRun, order: Order, { members }: Comparison): void {
     const outdated = outdatedOf(members);
     if (outdated === null || order === "none" || this.#options.log === "none") return;
     if (problems.some(({ culprit }) => culprit)) {
-      this.#terminal.warn(`${order}: ${needsAll(outdated)}`);
+      this.#terminal.warn(`${order}: ${describeOutdated(outdated)}`);
     }
   }
 
-  /** Judges a run and prints the results. */
-  #judge(
+  /** Checks a run and prints the results. */
+  #check(
     compared: ComparedRun,
     order: Order,
     messages: number,
   ): { judgement: Judged; event: RunEvent } {
     const { run, digests, latencyOf, traffic, malformed, corrupted, problems } = compared;
     const { clockJumpMs, overflowed, paths, busyRates } = compared;
-    const senders = this.#sendersOf(run.processes);
+    const senders = this.#countSenders(run.processes);
     const some = senders === run.processes ? {} : { senders };
-    const judgement = withCorruption(judged(order, compared), corrupted);
+    const judgement = withCorruption(checkCompared(order, compared), corrupted);
     const event = runEvent({
       order,
       peers: run.processes,
@@ -440,17 +438,17 @@ class ComparisonServer {
       this.#terminal.warn(`${order}: ${nonsense(malformed)}`);
     }
     if ((digests ?? run.journals).size === 0) {
-      this.#terminal.say(`${order}: nothing can be judged: no process handed over its log.`);
+      this.#terminal.say(`${order}: nothing can be checked: no process handed over its log.`);
     } else if (event.messages === 0 && messages > 0) {
       this.#terminal.say(
-        `${order}: nothing can be judged: the run ended before anything was multicast.`,
+        `${order}: nothing can be checked: the run ended before anything was multicast.`,
       );
     } else explainVerdicts(order, judgement, this.#terminal);
     return { judgement, event };
   }
 
   async #quitAll(): Promise<void> {
-    const members = await this.#gathering.now();
+    const members = await this.#peerWaiter.now();
     const comparison = await Comparison.connect(
       members,
       members.length,
@@ -463,21 +461,20 @@ class ComparisonServer {
   }
 }
 
-/** Why a group can't outlive its members. */
-function needsAll(outdated: string): string {
+/** Explains why a group with an outdated peer can't survive a failure. */
+function describeOutdated(outdated: string): string {
   return `${outdated} runs an older version of mpcomm, whose groups need all their members`;
 }
 
-/** Judges a run by its digests, if it has them, or else by its journals. */
-function judged(order: Order, { run, digests, latencyOf, ended }: ComparedRun): Judged {
+/** Checks a run by its digests if it has them, and otherwise by its journals. */
+function checkCompared(order: Order, { run, digests, latencyOf, ended }: ComparedRun): Judged {
   if (digests !== null) return judgeDigests({ ...run, digests });
   return judge(run, { order, latencyOf, ended });
 }
 
-/** The exit code for a single run. */
-function exitCodeOf(order: Order, { run, problems }: ComparedRun, judgement: Judged): number {
+function runExitCode(order: Order, { run, problems }: ComparedRun, judgement: Judged): number {
   if (firstBroken(promised(order), judgement) !== null) return EXIT_VIOLATED;
-  // To crash as planned is no problem, but somebody has to come to the end.
-  const isLost = run.incomplete.size === run.processes;
-  return isLost || problems.length > 0 ? EXIT_FAILURE : 0;
+  // A planned crash isn't a failure, but at least one process has to finish.
+  const noneFinished = run.incomplete.size === run.processes;
+  return noneFinished || problems.length > 0 ? EXIT_FAILURE : 0;
 }

@@ -1,8 +1,4 @@
-/**
- * Runs `mpcomm compare --logs`: judges existing logs.
- *
- * @module
- */
+/** Runs `mpcomm compare --logs`: checks existing logs. */
 
 import { EXIT_FAILURE, EXIT_VIOLATED, inputError } from "../../core/cli/exit_codes.ts";
 import { firstBroken, promised } from "../checkers/judge.ts";
@@ -24,7 +20,7 @@ import {
   tellSkipped,
 } from "./judge_run.ts";
 
-/** Judges the logs of a folder; returns the exit code. */
+/** Checks the logs in a folder, and returns the exit code. */
 export async function runCompareLogs(
   options: CompareLogsOptions,
   terminal: Terminal,
@@ -36,32 +32,32 @@ export async function runCompareLogs(
     await protectLogs(report, "--report", read.map(({ directory }) => directory));
   }
   const runs = ofKnownOrders(read, options.logs, terminal);
-  const judged: JudgedLog[] = [];
+  const checked: JudgedLog[] = [];
   let code = 0;
   for (const logged of runs) {
     tellSkipped(logged, terminal);
     const log = judgeLogged(logged, check);
-    judged.push(log);
+    checked.push(log);
     const { judgement, event } = log;
     terminal.event({ ...event });
     const title = runTitle(event);
     if (tellNothing(logged, title, terminal)) code = Math.max(code, EXIT_FAILURE);
     else {
       explainVerdicts(logged.order, judgement, terminal, { title, demanded: check });
-      code = Math.max(code, exitCodeOf(check ?? promised(logged.order), judgement));
+      code = Math.max(code, runExitCode(check ?? promised(logged.order), judgement));
     }
   }
-  if (code === EXIT_FAILURE && check === undefined && judged.some(hasOnlyDeliveries)) {
+  if (code === EXIT_FAILURE && check === undefined && checked.some(hasOnlyDeliveries)) {
     terminal.say(
-      "These logs have only deliveries. --check agreement,fifo,total judges what they show.",
+      "These logs have only deliveries. Use --check agreement,fifo,total to check what they show.",
     );
   }
-  terminal.result(formatRuns(judged.map(({ event }) => event), terminal, terminal.tableWidth));
+  terminal.result(formatRuns(checked.map(({ event }) => event), terminal, terminal.tableWidth));
   if (report !== undefined) {
     const { loggedReport } = await import("./logged_report.ts");
     const { logs, order } = options;
     const source = { dir: logs, order: order?.[0], out: report };
-    const data = await loggedReport(judged, terminal, source, () => {
+    const data = await loggedReport(checked, terminal, source, () => {
       code = Math.max(code, EXIT_FAILURE);
     });
     await writeReport(report, data, terminal);
@@ -73,12 +69,12 @@ function hasOnlyDeliveries({ logged, event }: JudgedLog): boolean {
   return logged.nothing === null && event.rounds > 0 && event.messagesPerPeer === 0;
 }
 
-function exitCodeOf(demanded: readonly Property[], judgement: Judged): number {
+function runExitCode(demanded: readonly Property[], judgement: Judged): number {
   if (firstBroken(demanded, judgement) !== null) return EXIT_VIOLATED;
-  const isOpen = demanded.some((property) =>
+  const isInconclusive = demanded.some((property) =>
     judgement.verdicts[property].outcome === "inconclusive"
   );
-  return isOpen ? EXIT_FAILURE : 0;
+  return isInconclusive ? EXIT_FAILURE : 0;
 }
 
 async function readAll({ logs, order }: CompareLogsOptions): Promise<LoggedRun[]> {

@@ -1,8 +1,4 @@
-/**
- * Runs `mpcomm judge`: reads what clients noted, and says whether their store was linearizable.
- *
- * @module
- */
+/** Runs `mpcomm judge`: reads the clients' operation logs, and checks them for linearizability. */
 
 import {
   EXIT_FAILURE,
@@ -28,15 +24,15 @@ const EXIT_CODES: Readonly<Record<Outcome, number>> = {
   inconclusive: EXIT_FAILURE,
 };
 
-/** Judges the history in the files; returns the exit code. */
+/** Checks the history in the files, and returns the exit code. */
 export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Promise<number> {
   const history = await read(files, terminal);
   const { operations, cutLines } = history;
-  terminal.progress(`Judging ${plural(operations.length, "operation")}`);
+  terminal.progress(`Checking ${plural(operations.length, "operation")}`);
   const verdict = judgeLinearizability(operations);
   terminal.progress("");
   tellUnreadable(history, terminal);
-  const doubt = doubtOf(history, verdict);
+  const doubt = findDoubt(history, verdict);
   const outcome = doubt === null ? verdict.outcome : "inconclusive";
   const facts = {
     operations: operations.length,
@@ -55,7 +51,7 @@ export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Pro
     undecidedKeys: verdict.undecidedKeys.length,
     violations: verdict.violations.map((violation) => ({
       ...violation,
-      operations: violation.operations.map(asNoted),
+      operations: violation.operations.map(toLogged),
     })),
   });
   terminal.say(
@@ -82,8 +78,8 @@ async function read(files: readonly string[], terminal: Terminal): Promise<Opera
   }
 }
 
-/** Why the files aren't enough for a verdict; null if they are. */
-function doubtOf(
+/** Returns why the files are insufficient for a verdict, or null if they are sufficient. */
+function findDoubt(
   { operations, unreadable, cutLines }: OperationReader,
   { outcome, undecidedKeys }: LinearizabilityVerdict,
 ): string | null {
@@ -92,12 +88,12 @@ function doubtOf(
   }
   if (operations.length === 0) return "there are no operations";
   if (operations.every(({ end, failed }) => end === Infinity || failed)) {
-    return 'there is no answer to judge: every operation failed or has no "end"';
+    return 'there is no answer to check: every operation failed or has no "end"';
   }
   if (mixesEncodings(operations)) {
     return "some keys or values are in UTF-8 and others aren't: save all files in UTF-8";
   }
-  // What was never answered can explain an answer, but not contradict one.
+  // An operation without an answer can explain a result, but can't contradict one.
   const cut = cutLines.filter(({ mayExplain }) => mayExplain).length;
   if (cut > 0 && outcome === "violated") {
     return `${
@@ -110,11 +106,11 @@ function doubtOf(
   }allow too many orders to try them all`;
 }
 
-/** Whether the same text may be written in two ways, and so would count as two. */
+/** Returns whether the logs mix encodings, so that the same text could count as two values. */
 function mixesEncodings(operations: readonly Operation[]): boolean {
-  const hasText = (isSuch: (text: string) => boolean) =>
+  const hasText = (predicate: (text: string) => boolean) =>
     operations.some(({ key, value }) =>
-      isSuch(key) || (typeof value === "string" && isSuch(value))
+      predicate(key) || (typeof value === "string" && predicate(value))
     );
   // Bytes that aren't UTF-8 were read as lone surrogates.
   return hasText((text) => !text.isWellFormed()) &&
@@ -139,7 +135,7 @@ function describe(
   return sentences.length === 0 ? `${title}.` : [`${title}:`, ...sentences].join("\n");
 }
 
-/** An operation as its client noted it. */
-function asNoted({ end, failed, ...asked }: Operation): Readonly<Record<string, unknown>> {
-  return { ...asked, ...end < Infinity ? { end } : {}, ...failed ? { failed } : {} };
+/** Converts an operation back to the form in which its client logged it. */
+function toLogged({ end, failed, ...request }: Operation): Readonly<Record<string, unknown>> {
+  return { ...request, ...end < Infinity ? { end } : {}, ...failed ? { failed } : {} };
 }

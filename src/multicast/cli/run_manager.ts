@@ -41,10 +41,8 @@ export interface ManagerListOptions extends SecretOptions, OutputOptions {
   readonly manager: Address;
 }
 
-/** Where a manager listens unless told otherwise. */
-const PORT = 5678;
+const DEFAULT_PORT = 5678;
 
-/** What a manager knows of its group. */
 const MANAGER_METRICS: Metrics<ManagerFigures> = {
   ...SERVER_METRICS,
   mpcomm_manager_members: gauge("Registered processes", ({ members }) => members),
@@ -55,7 +53,7 @@ const MANAGER_METRICS: Metrics<ManagerFigures> = {
     ({ changes }) => Object.entries(changes),
   ),
   mpcomm_manager_lost: gauge(
-    "Members of groups of programs that aren't heard, but may be alive",
+    "Members of groups of programs that are silent, but may be alive",
     ({ lost }) => lost,
   ),
   mpcomm_manager_state_unsaved: gauge(
@@ -64,12 +62,12 @@ const MANAGER_METRICS: Metrics<ManagerFigures> = {
   ),
 };
 
-/** Runs the manager until a signal stops it; returns the exit code. */
+/** Runs the manager until a signal stops it, and returns the exit code. */
 export async function runManager(options: ManagerOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
   const door = await openDoor(options, terminal);
   const host = door.seal === null ? "127.0.0.1" : "0.0.0.0";
-  const wanted = options.listen ?? { host, port: PORT };
+  const wanted = options.listen ?? { host, port: DEFAULT_PORT };
   const manager = await listen(wanted, {
     door,
     store: await stateFile(wanted, options, terminal),
@@ -104,14 +102,17 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
   return signals.exitCode(0);
 }
 
-/** Nobody finds a manager with port 0 again after its restart, so by default it stores nothing. */
+/**
+ * Opens the state file. With port 0 there is none by default, since clients can't find the manager
+ * after a restart.
+ */
 async function stateFile(
   { host, port }: Address,
   { state, fresh }: ManagerOptions,
   terminal: Terminal,
 ): Promise<ManagerStateFile | undefined> {
   if (state === undefined && port === 0) return undefined;
-  // If the host doesn't resolve, listening fails and says so.
+  // If the host doesn't resolve, listening reports the error.
   const path = state ?? defaultStatePath({ host: await resolveHost(host).catch(() => host), port });
   return new ManagerStateFile({
     path,
@@ -121,7 +122,7 @@ async function stateFile(
   });
 }
 
-/** Opens the manager. If another one has the port, the error says so: peers can use that one. */
+/** Starts the manager. If another manager holds the port, the error suggests using that one. */
 async function listen(address: Address, options: ManagerServerOptions): Promise<ManagerServer> {
   try {
     return await ManagerServer.listen(address, options);
@@ -129,10 +130,10 @@ async function listen(address: Address, options: ManagerServerOptions): Promise<
     if (error instanceof StateFileError) throw inputError(error);
     if (!((error as Error).cause instanceof Deno.errors.AddrInUse)) throw error;
     const { host, port } = address;
-    const there = { host: isUnspecified(host) ? "127.0.0.1" : host, port };
-    const isThere = await listMembers(there, { timeoutMs: 1000, door: options.door })
+    const existing = { host: isUnspecified(host) ? "127.0.0.1" : host, port };
+    const isManager = await listMembers(existing, { timeoutMs: 1000, door: options.door })
       .then(() => true, () => false);
-    if (!isThere) throw error;
+    if (!isManager) throw error;
     throw new Error(
       `${
         (error as Error).message
@@ -149,7 +150,7 @@ const CHANGES = {
   replaced: "was replaced",
 } as const;
 
-/** Prints the group; returns the exit code. */
+/** Prints the registered processes, and returns the exit code. */
 export async function runManagerList(
   options: ManagerListOptions,
   terminal: Terminal,
@@ -180,9 +181,9 @@ export async function runManagerList(
       { styleHeader: (text) => terminal.bold(text) },
     ));
   }
-  // On stderr: programs count the lines of the list.
+  // Print these on stderr, because scripts count the lines of the list.
   for (const { name, udp } of await listLostInGroups(options.manager, { door })) {
-    terminal.warn(`${name} (${formatAddress(udp)}) isn't heard, but may still be alive`);
+    terminal.warn(`${name} (${formatAddress(udp)}) is silent, but may still be alive`);
   }
   return 0;
 }

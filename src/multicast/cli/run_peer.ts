@@ -48,12 +48,12 @@ const PEER_METRICS: Metrics<PeerFigures> = {
   ),
 };
 
-/** Runs a process of the group until it must stop; returns the exit code. */
+/** Runs a peer until it is stopped, and returns the exit code. */
 export async function runPeer(options: PeerOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
-  const topology = await topologyOf(options, terminal);
+  const topology = await readTopology(options, terminal);
   const door = await openDoor(options, terminal);
-  const log = await logOf(options, terminal);
+  const log = await openLog(options, terminal);
   const replaced = Promise.withResolvers<void>();
   let code = 0;
   const listen = options.listen ?? await usualAddress(options.manager, { door });
@@ -65,7 +65,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     link: options.link ?? null,
     door,
     onEvent: (event) => {
-      if (log !== null) keep(event, log, terminal);
+      if (log !== null) recordRun(event, log, terminal);
       report(event, terminal);
     },
   });
@@ -113,7 +113,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
   return log?.hasFailed ? 1 : signals.exitCode(code);
 }
 
-async function topologyOf(options: PeerOptions, terminal: Terminal): Promise<Topology | null> {
+async function readTopology(options: PeerOptions, terminal: Terminal): Promise<Topology | null> {
   if (options.topology === undefined) return null;
   try {
     const topology = await loadTopology(options.topology, (text) => terminal.warn(text));
@@ -125,7 +125,7 @@ async function topologyOf(options: PeerOptions, terminal: Terminal): Promise<Top
   }
 }
 
-async function logOf({ log }: PeerOptions, terminal: Terminal): Promise<JournalFile | null> {
+async function openLog({ log }: PeerOptions, terminal: Terminal): Promise<JournalFile | null> {
   if (log === undefined) return null;
   try {
     return await JournalFile.open(log, (reason) => terminal.error(`--log: ${reason}`));
@@ -146,8 +146,8 @@ function defaultName(port: number): string {
   return `${Deno.hostname().slice(0, 50)}-${port}`;
 }
 
-/** Has the process's own log follow its runs. */
-function keep(event: PeerEvent, log: JournalFile, terminal: Terminal): void {
+/** Records the start and end of each run in the `--log` file. */
+function recordRun(event: PeerEvent, log: JournalFile, terminal: Terminal): void {
   if (event.type !== "started" && event.type !== "ended") return;
   const { journal } = event;
   if (event.type === "ended") {
@@ -164,7 +164,7 @@ function report(event: PeerEvent, terminal: Terminal): void {
     case "started": {
       const { order, process, size, joins } = event;
       terminal.event({ event: "started", order, process, peers: size });
-      const group = joins ? "which asks to be let in" : `in a group of ${size}`;
+      const group = joins ? "which is asking to join" : `in a group of ${size}`;
       terminal.say(`Running order ${order} as process ${process}, ${group}`);
       return;
     }
@@ -177,14 +177,14 @@ function report(event: PeerEvent, terminal: Terminal): void {
       const { complete } = event;
       terminal.progress("");
       terminal.event({ event: "ended", complete });
-      terminal.say(complete ? completion(event.order) : "The run was cut short");
+      terminal.say(complete ? describeCompletion(event.order) : "The run was cut short");
       return;
     }
     case "view": {
       const { number, members, left } = event;
       terminal.event({ event: "view", number, members, left });
       const gone = left.map(({ name, why }) => ` without ${name}, ${DEPARTURES[why]}`);
-      terminal.say(`The group goes on${gone.join(" and")}: ${members.join(", ")}`);
+      terminal.say(`The group continues${gone.join(" and")}: ${members.join(", ")}`);
       return;
     }
     case "halted": {
@@ -195,7 +195,7 @@ function report(event: PeerEvent, terminal: Terminal): void {
     }
     case "outside":
       terminal.event({ event: "outside" });
-      terminal.say("The group has gone on without this process, which asks to be let in again");
+      terminal.say("The group has removed this process, which is trying to rejoin");
       return;
     case "refused":
       terminal.warn(`refused to take part in a run: ${event.reason}`);
@@ -203,15 +203,13 @@ function report(event: PeerEvent, terminal: Terminal): void {
   }
 }
 
-/** Why somebody is no longer in a group. */
 const DEPARTURES = {
   left: "which has left",
-  ended: "which has ended",
+  ended: "which has exited",
   silent: "which was silent",
 } as const;
 
-/** Describes the end of a complete run. */
-function completion(order: string): string {
+function describeCompletion(order: string): string {
   return order === "none" ? "The run has ended" : "Every process has delivered everything";
 }
 

@@ -1,8 +1,4 @@
-/**
- * Saves what the user wants from the runs of an experiment: logs, and a report.
- *
- * @module
- */
+/** Saves the logs and the report of an experiment. */
 
 import type { Journal } from "../../core/history/journal.ts";
 import type { NetworkTrace } from "../../core/history/network_trace.ts";
@@ -27,55 +23,53 @@ import type { Judged } from "./judge_run.ts";
 import { readLabProvenance } from "./lab_messages.ts";
 import { CUT_SHORT, multicastReport, reportRun } from "./multicast_report.ts";
 
-/** Where the runs of a round are saved. */
+/** The output paths of a round. */
 export interface RoundPlaces {
-  /** The folder for logs; undefined for none. */
+  /** The folder for logs, if any. */
   readonly out: string | undefined;
-  /** The file for a report; undefined for none. */
+  /** The path of the report, if any. */
   readonly report: string | undefined;
 }
 
-/** What to save, and from which experiment. */
 export interface SavedRunsOptions extends RoundPlaces {
   readonly experiment: Experiment;
   readonly manager: Address;
-  /** Whether a report is needed even without a file for it. */
+  /** Whether to build a report even without a path for it. */
   readonly isShown?: boolean;
 }
 
-/** A run and its judgement. */
+/** A run and its check results. */
 export interface KeptRun {
   readonly order: Order;
   readonly compared: ComparedRun;
   readonly judgement: Judged;
   readonly event: RunEvent;
-  /** Whether a person cut it short. */
+  /** Whether the user interrupted the run. */
   readonly isCutShort?: boolean;
 }
 
 /**
- * The places of a command's first, second or later round, none of which replaces an earlier one's:
- * `logs` and `r.html`, then `logs/round-2` and `r-2.html`.
+ * Returns the output paths of a round, so that rounds don't overwrite each other: `logs` and
+ * `r.html`, then `logs/round-2` and `r-2.html`.
  *
- * @throws {UsageError} if a later report can't be written there.
+ * @throws {UsageError} if a later report can't be written.
  */
 export async function placesOf({ out, report }: RoundPlaces, round: number): Promise<RoundPlaces> {
   if (round === 1) return { out, report };
   return {
     out: out && roundFolder(out, round),
-    report: report && await reportOfRound(report, round),
+    report: report && await roundReportPath(report, round),
   };
 }
 
-async function reportOfRound(first: string, round: number): Promise<string> {
+async function roundReportPath(first: string, round: number): Promise<string> {
   const info = await Deno.stat(first).catch(() => null);
-  if (info !== null && !info.isFile) return first; // A pipe or a device takes them all.
+  if (info !== null && !info.isFile) return first; // All reports go to the same pipe or device.
   const file = first.replace(/(?<=[^/])(\.[^./]*)?$/, `-${round}$1`);
   await refuseUnwritableFile(file);
   return file;
 }
 
-/** Keeps the runs of one experiment. */
 export class SavedRuns {
   readonly #options: SavedRunsOptions;
   readonly #date = formatDate(new Date());
@@ -86,13 +80,13 @@ export class SavedRuns {
     this.#options = options;
   }
 
-  /** Writes the logs of a run if they are wanted, and prepares its part of the report. */
-  async keep(kept: KeptRun): Promise<void> {
-    const { order, compared, isCutShort = false } = kept;
+  /** Writes the logs of a run if requested, and builds its section of the report. */
+  async keep(checked: KeptRun): Promise<void> {
+    const { order, compared, isCutShort = false } = checked;
     const { out, report, isShown = false } = this.#options;
     const { run, latencyOf, trace } = compared;
-    const problems = [...isCutShort ? [CUT_SHORT] : [], ...problemsOf(compared)];
-    if (report !== undefined || isShown) await this.#addToReport(kept, problems);
+    const problems = [...isCutShort ? [CUT_SHORT] : [], ...describeCulprits(compared)];
+    if (report !== undefined || isShown) await this.#addToReport(checked, problems);
     if (out === undefined) return;
     const { processes, incomplete, cut, returns } = run;
     const facts = { processes, incomplete, cut, returns, latencyOf };
@@ -121,21 +115,23 @@ export class SavedRuns {
     );
   }
 
-  /** The report on the runs so far. */
+  /** Returns the report on the runs so far. */
   data(): ReportData {
     const made = { version: BUILD, command: this.#command(), facts: this.#facts() };
     return multicastReport(this.#orders, made, this.#linksOrigin);
   }
 
-  /** Writes the report if one is wanted.
+  /**
+   * Writes the report if requested.
    *
-   * @throws {Error} naming the file, if that isn't possible. */
+   * @throws {Error} naming the file, if it can't be written.
+   */
   async finish(terminal: Terminal): Promise<void> {
     const { report } = this.#options;
     if (report !== undefined) await writeReport(report, this.data(), terminal);
   }
 
-  /** Options of the run, for programs that read its metadata. */
+  /** Returns the run's options for its metadata. */
   #settings(): Record<string, unknown> {
     const { outstanding, seed } = this.#options.experiment;
     return { outstanding, seed };
@@ -188,7 +184,7 @@ export class SavedRuns {
   }
 }
 
-/** Writes the logs of a run: here, or on the lab's machine. */
+/** Writes the logs of a run, locally or through the relay to the lab. */
 async function writeLogs(
   out: string,
   order: Order,
@@ -205,17 +201,16 @@ async function writeLogs(
   }
 }
 
-/** The problems of the processes that others waited for. */
-function problemsOf({ problems }: ComparedRun): string[] {
+/** Describes the problems of the processes that blocked the others. */
+function describeCulprits({ problems }: ComparedRun): string[] {
   return problems.filter(({ culprit }) => culprit).map(tellProblem);
 }
 
-/** Describes a process's problem for people. */
 export function tellProblem({ process, name, reason }: Problem): string {
   return `process ${process} (${name}) ${reason}`;
 }
 
-/** In UTC, to the second. */
+/** Formats a date in UTC, to the second. */
 function formatDate(date: Date): string {
   return date.toISOString().replace("T", " ").replace(/\.\d+Z$/, " UTC");
 }

@@ -1,10 +1,8 @@
 /**
- * Puts the logs of one run together, and finds out what they leave open.
+ * Assembles a run from its logs, and determines which parts of it are unknown.
  *
- * What a log doesn't say proves nothing. A process is incomplete if it left no log or an empty one,
- * if its log is cut off, or if it has lines or kinds of events that can't be read.
- *
- * @module
+ * The absence of an event proves nothing. A process is incomplete if its log is missing, empty or
+ * truncated, or has unreadable lines or unknown kinds of events.
  */
 
 import { DELIVER, Journal, MULTICAST } from "../../core/history/journal.ts";
@@ -23,48 +21,51 @@ import type { LogFolder, LoggedRun, OwnLog, RunLogs } from "./log_folder.ts";
 import { type GroupNumbers, numberProcesses } from "./process_numbers.ts";
 import { readRunNotes } from "./run_notes.ts";
 
-/** The order to judge by if nothing names one. */
-const ORDER = "lamport";
+/** The order to check if nothing names one. */
+const DEFAULT_ORDER = "lamport";
 
-/** The most views in a run. What a process is given when it joins is compared with all earlier ones. */
+/**
+ * The maximum number of views in a run. A joiner's state transfer is compared with all earlier
+ * views.
+ */
 export const MAX_VIEWS = 10_000;
 
 /**
  * Assembles a run.
  *
- * @param noted `run.json` if it is about this run; otherwise null.
- * @throws {Error} Two logs are of one process, or there are too many processes or views.
+ * @param runFile `run.json` if it describes this run; otherwise null.
+ * @throws {Error} if two logs belong to one process, or there are too many processes or views.
  */
 export function assembleRun(
   folder: LogFolder,
   own: RunLogs,
-  noted: LogFolder["facts"],
+  runFile: LogFolder["facts"],
 ): Omit<LoggedRun, "ignored"> {
-  refuseTwins(own.logs);
-  refuseManyViews(own.logs, folder.directory);
+  refuseDuplicateLogs(own.logs);
+  refuseTooManyViews(own.logs, folder.directory);
   const { mark, logs } = own;
   const problems: Problem[] = [];
-  const { group, facts } = readGroup(folder.keys, logs, mark?.peers ?? null, noted, problems);
-  if (noted !== null && facts.processes > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
+  const { group, facts } = readGroup(folder.keys, logs, mark?.peers ?? null, runFile, problems);
+  if (runFile !== null && facts.processes > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
   const { metadata, latencyOf } = facts;
   const { processes, names: logNames } = group;
   const notes = readRunNotes(metadata, processes);
   const read = readLogs(folder.keys, own, group, facts);
   const { journals, damaged, cut } = read;
-  // `run.json` may say that a process didn't finish, or that a payload was wrong.
+  // An unreadable `run.json` might have recorded an unfinished process or a corrupted payload.
   const unreadFacts = problems.length === 0 ? null : `${problems[0]!.file} can't be read`;
   const unseen = unreadFacts ?? read.unseen ??
     (notes.version === null ? findNoDelivery(journals) : null);
   const incomplete = unreadFacts === null
-    ? findIncomplete(processes, read, facts, noted === null && mark === null)
+    ? findIncomplete(processes, read, facts, runFile === null && mark === null)
     : new Set(Array(processes).keys());
   // If no messages were meant to be multicast, none are missing.
-  const isMeant = notes.messagesPerPeer === 0 || (mark !== null && incomplete.size === 0);
-  const nothing = own.doubt ?? (isMeant ? null : findNothing(folder, mark, journals));
-  // If nothing can be judged, the reason already says what was left out.
-  const leftOut = nothing === null ? read.leftOut : [];
+  const isEmptyByDesign = notes.messagesPerPeer === 0 || (mark !== null && incomplete.size === 0);
+  const nothing = own.doubt ?? (isEmptyByDesign ? null : findUncheckable(folder, mark, journals));
+  // If nothing can be checked, the reason already names the skipped events.
+  const skipped = nothing === null ? read.leftOut : [];
   return {
-    order: mark?.order ?? folder.order ?? notedOrder(metadata) ?? ORDER,
+    order: mark?.order ?? folder.order ?? recordedOrder(metadata) ?? DEFAULT_ORDER,
     number: null,
     directory: folder.directory,
     run: {
@@ -80,24 +81,24 @@ export function assembleRun(
     nothing,
     latencyOf,
     metadata,
-    notes: { ...notes, names: namesOf(group, logs, notes.names) },
-    problems: [...problems, ...read.missing, ...leftOut],
+    notes: { ...notes, names: processNames(group, logs, notes.names) },
+    problems: [...problems, ...read.missing, ...skipped],
     unreadable: 0,
   };
 }
 
-/** What the logs of a run say, and what they don't. */
+/** The contents of a run's logs, and their gaps. */
 interface ReadLogs {
   readonly journals: Map<ProcessId, Journal>;
-  /** Processes that didn't finish, by their own logs. */
+  /** The processes that didn't finish, according to their own logs. */
   readonly unfinished: Set<ProcessId>;
   readonly damaged: Set<ProcessId>;
   readonly cut: Set<ProcessId>;
   /** Logs with fewer events than were written. */
   readonly missing: Problem[];
-  /** What was found and isn't understood. */
+  /** The events and logs that were skipped as unrecognized. */
   readonly leftOut: Problem[];
-  /** What else may be missing, in a sentence; null if nothing is. */
+  /** A sentence about anything else that may be missing, or null. */
   unseen: string | null;
 }
 
@@ -116,7 +117,7 @@ function readLogs(
     leftOut: [],
     unseen: null,
   };
-  const isNoted = logs.some(({ journal }) => has(journal, MULTICAST));
+  const hasMulticasts = logs.some(({ journal }) => has(journal, MULTICAST));
   for (const { log: { file, others }, owner, journal, hasHoles, isComplete } of logs) {
     const process = group.numbers.get(owner)!;
     const written = facts.events?.[process] ?? null;
@@ -129,15 +130,15 @@ function readLogs(
       read.missing.push({ file, line: 0, reason });
     }
     const known = { multicasts: has(journal, MULTICAST), deliveries: has(journal, DELIVER) };
-    if (hidesMessages(others, known, isNoted)) {
+    if (hidesMessages(others, known, hasMulticasts)) {
       read.damaged.add(process);
       read.unseen ??= `${file} has events of unknown kinds`;
-      const reason = `Events called ${listKinds(others)} are left out: ${UNDERSTOOD}`;
+      const reason = `Events called ${listKinds(others)} are skipped: ${UNDERSTOOD}`;
       read.leftOut.push({ file, line: 0, reason });
     }
-    // An empty log proves that nothing happened only if `run.json` or a mark says so, too.
-    const isSilent = journal.length === 0 && mark === null && (written !== 0 || hasHoles);
-    if (!isSilent) read.journals.set(process, renumbered(journal, process, keys, group));
+    // An empty log proves that nothing happened only if `run.json` or a run mark confirms it.
+    const isUnconfirmed = journal.length === 0 && mark === null && (written !== 0 || hasHoles);
+    if (!isUnconfirmed) read.journals.set(process, renumbered(journal, process, keys, group));
   }
   for (const { file, unreadable } of strays) {
     if (unreadable === 0) {
@@ -148,28 +149,30 @@ function readLogs(
   return read;
 }
 
-/** Finds the processes whose silence proves nothing.
+/**
+ * Returns the processes whose logs may be missing events.
  *
- * @param isUntold Whether nothing says who finished. */
+ * @param hasNoEndInfo Whether neither `run.json` nor run marks record which processes finished.
+ */
 function findIncomplete(
   processes: number,
   { journals, unfinished, damaged }: ReadLogs,
   facts: RunFacts,
-  isUntold: boolean,
+  hasNoEndInfo: boolean,
 ): Set<ProcessId> {
   const all = Array.from({ length: processes }, (_, process) => process);
   const lost = all.filter((process) => !journals.has(process));
-  // Those who waited for a process that is missing may have been stopped.
-  if (isUntold && lost.some((process) => !damaged.has(process))) return new Set(all);
+  // Processes that were waiting for a missing one may have been stopped.
+  if (hasNoEndInfo && lost.some((process) => !damaged.has(process))) return new Set(all);
   return new Set([...facts.incomplete, ...unfinished, ...damaged, ...lost]);
 }
 
-/** The order in `run.json`. */
-function notedOrder({ order }: RunFacts["metadata"]): string | undefined {
+/** Returns the order that `run.json` names. */
+function recordedOrder({ order }: RunFacts["metadata"]): string | undefined {
   return ORDERS.find((known) => known === order);
 }
 
-function refuseManyViews(logs: readonly OwnLog[], directory: string): void {
+function refuseTooManyViews(logs: readonly OwnLog[], directory: string): void {
   const numbers = new Set(logs.flatMap(({ journal }) => journal.views.map(({ number }) => number)));
   if (numbers.size <= MAX_VIEWS) return;
   throw new Error(
@@ -179,27 +182,29 @@ function refuseManyViews(logs: readonly OwnLog[], directory: string): void {
   );
 }
 
-function refuseTwins(logs: readonly OwnLog[]): void {
+function refuseDuplicateLogs(logs: readonly OwnLog[]): void {
   const files = new Map<ProcessKey, string>();
   for (const { log: { file }, owner } of logs) {
     const other = files.get(owner);
     if (other !== undefined) {
       throw new Error(
-        `${other} and ${file} both belong to process ${owner}: if they are of different runs, put ` +
-          "each run in a folder of its own",
+        `${other} and ${file} both belong to process ${owner}: if they are from different runs, ` +
+          "put each run in a separate folder",
       );
     }
     files.set(owner, file);
   }
 }
 
-/** Finds out who took part, from `run.json` if it is valid; otherwise, or where it is silent, from
- * the logs. */
+/**
+ * Determines the processes of a run from `run.json`, and from the logs where that is missing or
+ * invalid.
+ */
 function readGroup(
   keys: ProcessKeys,
   logs: readonly OwnLog[],
   peers: number | null,
-  noted: LogFolder["facts"],
+  runFile: LogFolder["facts"],
   problems: Problem[],
 ): { group: GroupNumbers; facts: RunFacts } {
   const owners = new Set(logs.map(({ owner }) => owner));
@@ -218,8 +223,8 @@ function readGroup(
     latencyOf: "own-delivery",
     metadata: {},
   } as const;
-  if (noted === null) return { group: shown, facts: absent };
-  const { file, text } = noted;
+  if (runFile === null) return { group: shown, facts: absent };
+  const { file, text } = runFile;
   try {
     if (text instanceof Error) throw text;
     const facts = parseRunFacts(text, absent);
@@ -227,16 +232,18 @@ function readGroup(
     const { names } = readRunNotes(facts.metadata, processes);
     const group = numberProcesses(owners, mentioned, { processes, names });
     if (group !== null) return { group, facts };
-    const stranger = [...owners].find((owner) => typeof owner === "string" || owner >= processes);
-    throw new RangeError(`"processes" is ${processes}, but process ${stranger} has a log`);
+    const outsider = [...owners].find((owner) => typeof owner === "string" || owner >= processes);
+    throw new RangeError(`"processes" is ${processes}, but process ${outsider} has a log`);
   } catch (error) {
     problems.push({ file, line: 1, reason: (error as Error).message });
     return { group: shown, facts: absent };
   }
 }
 
-/** The senders of the messages that a process received or delivered, and those whom it was in a
- * group with. */
+/**
+ * Returns the processes that a journal mentions: the senders of its messages and the members of its
+ * views.
+ */
 export function othersIn(journal: Journal): ReadonlySet<number> {
   const { kind, sender } = journal.columns();
   const others = new Set<number>();
@@ -247,7 +254,7 @@ export function othersIn(journal: Journal): ReadonlySet<number> {
   return others;
 }
 
-/** A journal with the group's numbers. */
+/** Converts a journal to the group's process numbers. */
 function renumbered(
   journal: Journal,
   process: ProcessId,
@@ -269,8 +276,8 @@ function renumbered(
   return own;
 }
 
-/** What a report calls the processes. */
-function namesOf(
+/** Returns the names of the processes for a report. */
+function processNames(
   { processes, numbers, names }: GroupNumbers,
   logs: readonly OwnLog[],
   noted: readonly (string | null)[],
@@ -286,16 +293,18 @@ function has(journal: Journal, wanted: number): boolean {
   return journal.columns().kind.includes(wanted);
 }
 
-/** Any order would hold for messages that no process delivered. Views, like a `run.json` that mpcomm
- * wrote, may explain why there is no delivery. */
+/**
+ * Detects logs without any delivery, for which every order would hold trivially. Views, like a
+ * `run.json` that mpcomm wrote, may explain the missing deliveries.
+ */
 function findNoDelivery(journals: ReadonlyMap<ProcessId, Journal>): string | null {
   if (journals.values().some(({ views }) => views.length > 0)) return null;
   const have = (kind: number) => journals.values().some((journal) => has(journal, kind));
   return have(MULTICAST) && !have(DELIVER) ? "no log has a delivery" : null;
 }
 
-/** Says why nothing can be judged; null if something can. */
-function findNothing(
+/** Returns why nothing in the logs can be checked, or null if something can. */
+function findUncheckable(
   { logs, directory }: LogFolder,
   mark: RunMark | null,
   journals: ReadonlyMap<ProcessId, Journal>,

@@ -1,8 +1,4 @@
-/**
- * The Paxos messages of a run's view changes, as an observer outside the processes sees them.
- *
- * @module
- */
+/** The Paxos messages of a run's view changes, as seen by an external observer. */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import type { Member } from "../protocol/views/view.ts";
@@ -13,13 +9,11 @@ export type { Accepted } from "../protocol/views/view_messages.ts";
 
 const BALLOT_TYPES = ["freeze", "frozen", "propose", "accept", "outbid", "decided"] as const;
 
-/** The body of a Paxos message. */
 export type BallotNews = Extract<ViewNews, { readonly type: typeof BALLOT_TYPES[number] }>;
 
-/** A Paxos message. */
 export type BallotMessage = ViewMessage & { readonly news: BallotNews };
 
-/** Whether a message about views belongs to Paxos. */
+/** Returns whether a view message is a Paxos message. */
 export function isBallotMessage(message: ViewMessage): message is BallotMessage {
   return (BALLOT_TYPES as readonly string[]).includes(message.news.type);
 }

@@ -1,47 +1,51 @@
 /**
- * Unknown kinds of events in the logs of other programs. Most don't matter, but some may be
+ * Handles unknown kinds of events in other programs' logs. Most don't matter, but some may be
  * deliveries under another name.
- *
- * @module
  */
 
 import { EVENT_KINDS } from "../../core/history/journal.ts";
 
-/** What a delivery looks like. */
+/** An example of a delivery event. */
 export const EXAMPLE = '{"event":"deliver","process":1,"sender":0,"seq":1}';
 
-/** How to write events, for messages about logs without any. */
+/** Describes the expected format, for errors about logs without events. */
 export const EXPECTED = `each line has to be an event such as ${EXAMPLE}, or a row of a table ` +
   "that begins with process,sender,seq";
 
-/** Which events are read, for messages about logs with others. */
+/** Lists the supported kinds, for errors about logs with other kinds. */
 export const UNDERSTOOD = `only ${EVENT_KINDS.map((kind) => JSON.stringify(kind)).join(", ")} ` +
   `are read, as in ${EXAMPLE}`;
 
-const KINDS_SHOWN = 5;
-const KIND_LENGTH_MAX = 30;
+const MAX_KINDS_SHOWN = 5;
+const MAX_KIND_LENGTH = 30;
 
-/** How many events of each kind there are. */
 export type KindCounts = ReadonlyMap<string, number>;
 
-/** What a log's known events are. */
+/** Which kinds of known events a log has. */
 export interface KnownEvents {
   readonly multicasts: boolean;
   readonly deliveries: boolean;
 }
 
-/** Whether events of other kinds may be multicasts or deliveries that the log lacks.
+/**
+ * Returns whether a log's unknown events may be multicasts or deliveries under another name.
  *
- * @param isNoted Whether the other logs note multicasts. */
-export function hidesMessages(others: KindCounts, own: KnownEvents, isNoted: boolean): boolean {
+ * @param othersHaveMulticasts Whether the run's other logs record multicasts.
+ */
+export function hidesMessages(
+  others: KindCounts,
+  own: KnownEvents,
+  othersHaveMulticasts: boolean,
+): boolean {
   const kinds = [...others.keys()];
   if (kinds.length > 0 && !own.deliveries) return true;
   return kinds.some((kind) =>
-    /deliver/i.test(kind) || (isNoted && !own.multicasts && /cast|^sen[dt]/i.test(kind))
+    /deliver/i.test(kind) ||
+    (othersHaveMulticasts && !own.multicasts && /cast|^sen[dt]/i.test(kind))
   );
 }
 
-/** Adds up the events of other kinds in several logs. */
+/** Sums the counts of unknown events over several logs. */
 export function countOthers(logs: readonly { readonly others: KindCounts }[]): KindCounts {
   const counts = new Map<string, number>();
   for (const { others } of logs) {
@@ -50,10 +54,10 @@ export function countOthers(logs: readonly { readonly others: KindCounts }[]): K
   return counts;
 }
 
-/** Lists kinds with their numbers of events. */
+/** Formats the kinds with their counts. */
 export function listKinds(others: KindCounts): string {
-  const found = [...others].slice(0, KINDS_SHOWN).map(([kind, count]) =>
-    `${JSON.stringify(kind.slice(0, KIND_LENGTH_MAX))} (${count})`
+  const found = [...others].slice(0, MAX_KINDS_SHOWN).map(([kind, count]) =>
+    `${JSON.stringify(kind.slice(0, MAX_KIND_LENGTH))} (${count})`
   );
-  return `${found.join(", ")}${others.size > KINDS_SHOWN ? " and others" : ""}`;
+  return `${found.join(", ")}${others.size > MAX_KINDS_SHOWN ? " and others" : ""}`;
 }

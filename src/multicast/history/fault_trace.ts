@@ -1,18 +1,14 @@
-/**
- * What befell the processes and links of a run, where nothing is known of single messages.
- *
- * @module
- */
+/** Builds network traces that record only faults, not individual messages. */
 
 import type { NetworkTrace, TracedFault } from "../../core/history/network_trace.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
 
-/** The trace of a run of which only the faults are known; null if there were none. */
+/** Returns a trace with only these faults, or null if the list is empty. */
 export function faultTrace(faults: readonly TracedFault[]): NetworkTrace | null {
   return faults.length === 0 ? null : { flights: [], left: 0, faults, healedAt: null };
 }
 
-/** The links that a cut between these parts blocks, in both directions. */
+/** Returns the links that a partition into these parts blocks, in both directions. */
 export function linksBetween(parts: readonly (readonly ProcessId[])[]): TracedFault["links"] {
   return parts.flatMap((part) =>
     part.flatMap((from) =>
@@ -21,7 +17,7 @@ export function linksBetween(parts: readonly (readonly ProcessId[])[]): TracedFa
   );
 }
 
-/** The processes that crashed. */
+/** Returns the processes that crashed. */
 export function crashedIn(faults: readonly TracedFault[]): ReadonlySet<ProcessId> {
   return new Set(faults.flatMap(({ kind, process }) => kind === "crash" ? [process!] : []));
 }

@@ -1,10 +1,8 @@
 /**
- * Who was in a group from one view to the next, as far as the journals say.
+ * Reconstructs the sequence of views from the journals.
  *
- * A process is *left behind* in a view if it crashes there, or if the others go on without it. What
- * it did in the view then ends anywhere. If it comes back, it is given what it missed.
- *
- * @module
+ * A process is *left behind* in a view if it crashes there or the others exclude it, so its events
+ * in that view may stop at any point. If it rejoins, it gets the missed messages by state transfer.
  */
 
 import type { ViewChanges } from "../../core/history/view_changes.ts";
@@ -14,36 +12,37 @@ import type { Journal } from "../../core/history/journal.ts";
 import type { Run } from "../../core/history/run.ts";
 import { waitsFor } from "../../core/history/view_waits.ts";
 
-/** A view, put together from what its members noted. */
+/** A view, combined from its members' records. */
 export interface GroupView {
   readonly number: number;
-  /** What each process noted of it that began it. */
+  /** The record of each process that installed the view. */
   readonly records: ReadonlyMap<ProcessId, ViewRecord>;
-  /** In ascending order, as the first of them says. */
+  /** In ascending order, taken from the first record. */
   readonly members: readonly ProcessId[];
-  /** Who didn't follow from the view before, and why. One that has already come back is among the
-   * members too. */
+  /**
+   * The processes that departed since the previous view, with the reasons. One that has already
+   * rejoined is among the members too.
+   */
   readonly left: ReadonlyMap<ProcessId, Departure>;
 }
 
-/** What a process did in one view: its journal's events from `from` to before `to`. */
+/** The part of a process's journal that belongs to one view: the events in `[from, to)`. */
 export interface Stay {
   readonly number: number;
   readonly from: number;
   readonly to: number;
-  /** Whether it had been in the view before, too. Otherwise it was given what it had missed. */
+  /** Whether the process came from the previous view; otherwise it got a state transfer. */
   readonly isFollowing: boolean;
-  /** Whether it followed the group to the next view, and so has all that belongs to this one. */
+  /** Whether the process moved on to the next view, and so has all messages of this one. */
   readonly isFollowed: boolean;
-  /** Whether the group went on without it. */
+  /** Whether the group continued without the process. */
   readonly isLeftBehind: boolean;
 }
 
-/** The views of a run. */
 export class GroupViews {
-  /** By number. */
+  /** Sorted by number. */
   readonly all: readonly GroupView[];
-  readonly #stays = new Map<ProcessId, readonly Stay[]>();
+  readonly #spans = new Map<ProcessId, readonly Stay[]>();
   readonly #byNumber: ReadonlyMap<number, GroupView>;
   /** The number of the last view that each process is a member of. */
   readonly #lastViewOf = new Map<ProcessId, number>();
@@ -61,40 +60,44 @@ export class GroupViews {
         if (!ofView.has(process)) ofView.set(process, record);
       }
     }
-    this.all = [...records].sort(([a], [b]) => a - b).map(([number, own]) => join(number, own));
+    this.all = [...records].sort(([a], [b]) => a - b).map(([number, own]) =>
+      combineRecords(number, own)
+    );
     this.#byNumber = new Map(this.all.map((view) => [view.number, view]));
     for (const { number, members } of this.all) {
       for (const process of members) this.#lastViewOf.set(process, number);
     }
     for (const [process, journal] of run.journals) {
       const end = run.cut?.has(process) ? endOfLastView(journal) : journal.length;
-      this.#stays.set(process, this.#staysOf(process, journal.views, end));
+      this.#spans.set(process, this.#spansOf(process, journal.views, end));
     }
   }
 
-  /** The views of a run; null if nobody came or went. */
+  /** Returns the views of a run, or null if the membership never changed. */
   static of(run: Run): GroupViews | null {
     return haveChanged(run.journals.values(), run.processes) ? new GroupViews(run) : null;
   }
 
-  /** The view with this number, if anybody noted it. */
+  /** Returns the view with this number, if any process recorded it. */
   find(number: number): GroupView | undefined {
     return this.#byNumber.get(number);
   }
 
-  /** What a process did in each view that it was in, in order. */
+  /** Returns a process's span in each of its views, in order. */
   staysOf(process: ProcessId): readonly Stay[] {
-    return this.#stays.get(process) ?? [];
+    return this.#spans.get(process) ?? [];
   }
 
-  /** Whether the group has gone on without this process, to the end. */
+  /** Returns whether the process is missing from the final view. */
   isGone(process: ProcessId): boolean {
     return this.#lastViewOf.get(process) !== this.all.at(-1)!.number;
   }
 
-  /** All this in short.
+  /**
+   * Summarizes the view changes.
    *
-   * @param ended Whose processes are known to have ended: the others may only have missed them. */
+   * @param ended The processes known to have exited, which the others may only have seen as silent.
+   */
   changes(ended: ReadonlySet<ProcessId>): ViewChanges {
     const departures = this.all.flatMap(({ left, number }) =>
       [...left].map(([process, why]) => {
@@ -105,10 +108,10 @@ export class GroupViews {
     );
     let longestStandstillMs: Millis | null = null;
     let longestWaitMs: Millis | null = null;
-    for (const [process, stays] of this.#stays) {
+    for (const [process, spans] of this.#spans) {
       const waits = waitsFor(this.#journals.get(process)!);
-      for (const [i, { number, isFollowing }] of stays.entries()) {
-        if (!isFollowing) continue;
+      for (const [i, { number, isFollowing: continuesPrevious }] of spans.entries()) {
+        if (!continuesPrevious) continue;
         const { since, at } = this.find(number)!.records.get(process)!;
         longestStandstillMs = Math.max(longestStandstillMs ?? 0, at - since);
         longestWaitMs = Math.max(longestWaitMs ?? 0, waits[i]!.longestMs);
@@ -117,38 +120,40 @@ export class GroupViews {
     return { count: this.all.length, departures, longestStandstillMs, longestWaitMs };
   }
 
-  /** The number under which a process was in the group again, from this view on. */
+  /** Returns the process number under which a process rejoined in or after this view, or null. */
   #findReturn(process: ProcessId, number: number): ProcessId | null {
     const numbers = [process];
-    // Whoever was started again may have been killed before it was let in, and started once more.
+    // A restarted process may have been killed before it was admitted, and restarted again.
     for (const [successor, old] of this.#returns ?? []) {
       if (numbers.includes(old)) numbers.push(successor);
     }
     return numbers.find((p) => (this.#lastViewOf.get(p) ?? 0) >= number) ?? null;
   }
 
-  #staysOf(process: ProcessId, records: readonly ViewRecord[], end: number): Stay[] {
+  #spansOf(process: ProcessId, records: readonly ViewRecord[], end: number): Stay[] {
     const follows = records.map(({ number, restored }, i) =>
       number === records[i - 1]?.number! + 1 && restored === 0 &&
       !this.find(number)!.left.has(process)
     );
     return records.map(({ number, after }, i) => {
       const next = records[i + 1];
-      const isFollowed = follows[i + 1] ?? false;
+      const continuesToNext = follows[i + 1] ?? false;
       return {
         number,
         from: after,
         to: next === undefined ? Math.max(after, end) : next.after - next.restored,
         isFollowing: follows[i]!,
-        isFollowed,
-        isLeftBehind: !isFollowed && number < this.all.at(-1)!.number,
+        isFollowed: continuesToNext,
+        isLeftBehind: !continuesToNext && number < this.all.at(-1)!.number,
       };
     });
   }
 }
 
-/** Where the last view of a journal that lacks its end is over. A process may have been killed between
- * writing what it was given, which has no time, and the view that this belongs to. */
+/**
+ * Returns the end of the last view in a truncated journal. The process may have been killed between
+ * logging a state transfer, whose deliveries have no timestamps, and the view that it belongs to.
+ */
 function endOfLastView(journal: Journal): number {
   let end = journal.length;
   while (end > 0 && journal.kindAt(end - 1) === "deliver" && Number.isNaN(journal.atAt(end - 1))) {
@@ -157,18 +162,18 @@ function endOfLastView(journal: Journal): number {
   return end;
 }
 
-/** Whether the members of a group of this many processes changed, or were never all of them. */
+/** Returns whether the membership changed, or never included all `processes`. */
 export function haveChanged(journals: Iterable<Journal>, processes: number): boolean {
   return [...journals].some(({ views }) =>
     views.length > 1 || (views.length === 1 && views[0]!.members.length !== processes)
   );
 }
 
-/** Puts together what the members of a view noted. */
-function join(number: number, records: ReadonlyMap<ProcessId, ViewRecord>): GroupView {
+/** Combines the members' records of a view. */
+function combineRecords(number: number, records: ReadonlyMap<ProcessId, ViewRecord>): GroupView {
   const left = new Map<ProcessId, Departure>();
   for (const { process, why } of [...records.values()].flatMap((record) => record.left)) {
-    // Not everybody has heard how it went: silence is the least that is known.
+    // Some members only saw silence, so a more specific reason takes precedence.
     if (why !== "silent" || !left.has(process)) left.set(process, why);
   }
   const [first] = records.values();

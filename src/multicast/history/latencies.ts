@@ -1,8 +1,4 @@
-/**
- * How long messages took from multicast to delivery, and the delivery rate per second.
- *
- * @module
- */
+/** Measures the latency from multicast to delivery, and the delivery rate. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { LatencyOf } from "../../core/history/run.ts";
@@ -16,17 +12,20 @@ export interface Percentiles {
 }
 
 /**
- * Milliseconds from multicast to delivery, one value per message with both times.
+ * Returns the latency in milliseconds of each message that has both timestamps.
  *
- * `last-delivery` is to the last process's delivery, and needs clocks that agree: those of one
- * machine. A message that some process never delivered, although it finished the run, has no such
- * latency and is left out: otherwise an order that loses messages would look fast. If none
- * finished, all must have delivered it whom the group hasn't left behind. `own-delivery` is to the sender's own delivery, by the
- * sender's clock alone. A process's first delivery of a message counts. What a process was given when
- * it came, or came back, has no time, and takes none.
+ * `last-delivery` measures to the last process's delivery, and needs the shared clock of one
+ * machine. A message that a finished process never delivered is excluded; otherwise an order that
+ * loses messages would look fast. If no process finished, every process that the group hasn't left
+ * behind must have delivered it.
+ *
+ * `own-delivery` measures to the sender's own delivery, on the sender's clock.
+ *
+ * Only a process's first delivery of a message counts. Deliveries by state transfer have no
+ * timestamp and add no latency.
  */
 export function latencies(index: MessageIndex, of: LatencyOf): Float64Array {
-  const took = new Float64Array(index.size).fill(NaN);
+  const latencyMs = new Float64Array(index.size).fill(NaN);
   const deliveries = new Uint32Array(index.size);
   const complete = index.logs.filter((log) => log.complete);
   const counted = complete.length > 0 ? complete : index.logs.filter(({ gone }) => !gone);
@@ -36,11 +35,11 @@ export function latencies(index: MessageIndex, of: LatencyOf): Float64Array {
       if (of === "own-delivery" && index.senderOf(m) !== log.process) return;
       if (counts) deliveries[m]! += 1;
       // The comparison is false if a time is missing.
-      if (Number.isNaN(took[m]!) || ms > took[m]!) took[m] = ms;
+      if (Number.isNaN(latencyMs[m]!) || ms > latencyMs[m]!) latencyMs[m] = ms;
     });
   }
   const wanted = of === "last-delivery" ? counted.length : 0;
-  return took.filter((ms, m) => deliveries[m]! >= wanted && !Number.isNaN(ms));
+  return latencyMs.filter((ms, m) => deliveries[m]! >= wanted && !Number.isNaN(ms));
 }
 
 /** Visits a process's first deliveries, each with the milliseconds since its multicast; NaN if
@@ -63,32 +62,32 @@ export function eachDelivery(
   }
 }
 
-/** Percentiles by nearest rank: actual values, not interpolated. Null without values. */
+/** Returns nearest-rank percentiles, without interpolation, or null if there are no values. */
 export function percentiles(values: Float64Array): Percentiles | null {
   if (values.length === 0) return null;
   const sorted = values.toSorted();
   return { p50: atRank(sorted, 0.5), p99: atRank(sorted, 0.99), max: atRank(sorted, 1) };
 }
 
-/** The value below which this share of sorted values lies, by nearest rank. */
+/** Returns the nearest-rank quantile of sorted values. */
 export function atRank(sorted: Float64Array, share: number): number {
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)]!;
 }
 
 /**
- * The slowest process's deliveries per second, from its first delivery to its last: the first one
- * starts the clock and isn't counted. A process with a journal but no deliveries has rate 0; one
- * whose deliveries all have the same time, or none, can't be measured and is left out, and so is one
- * that the group left behind. Whoever came back is measured from there on. Null if none can be
- * measured.
+ * Returns the slowest process's deliveries per second, or null if no process can be measured.
+ *
+ * The interval runs from the first delivery, which isn't counted, to the last. A process with a
+ * journal but no deliveries has rate 0. A process is skipped if its deliveries have equal or no
+ * timestamps, or if the group left it behind. A process that rejoined is measured from its return.
  */
 export function deliveredPerSecond(index: MessageIndex): number | null {
   const logs = index.logs.filter(({ gone }) => !gone);
   if (logs.every(({ events }) => events.length === 0)) return null;
   let slowest: number | null = null;
   for (const { process, columns, events } of logs) {
-    const stays = index.views?.staysOf(process) ?? [];
-    const since = stays.findLast(({ isFollowing }) => !isFollowing)?.from ?? 0;
+    const spans = index.views?.staysOf(process) ?? [];
+    const since = spans.findLast(({ isFollowing }) => !isFollowing)?.from ?? 0;
     const own = since === 0 ? events : events.filter((event) => event >= since);
     const rate = events.length === 0 ? 0 : measureRate(columns.at, own);
     if (rate !== null && (slowest === null || rate < slowest)) slowest = rate;
@@ -96,12 +95,12 @@ export function deliveredPerSecond(index: MessageIndex): number | null {
   return slowest;
 }
 
-function measureRate(ats: Float64Array, events: Int32Array): number | null {
+function measureRate(timestamps: Float64Array, events: Int32Array): number | null {
   let first: Millis = Infinity;
   let last: Millis = -Infinity;
   let timed = 0;
   for (const event of events) {
-    const at = ats[event]!;
+    const at = timestamps[event]!;
     if (Number.isNaN(at)) continue;
     timed++;
     if (at < first) first = at;

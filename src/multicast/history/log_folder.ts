@@ -15,58 +15,58 @@ import type { RunNotes } from "./run_notes.ts";
 
 /** A run read from a folder. */
 export interface LoggedRun {
-  /** The order given or noted, or the subfolder's name: not necessarily an order that exists. */
+  /**
+   * The order that was given or recorded, or the subfolder's name. It need not be a known order.
+   */
   readonly order: string;
-  /** The number of the run, from 1, if there are several of this order; otherwise null. */
+  /** The number of the run, starting at 1, if the order has several; otherwise null. */
   readonly number: number | null;
-  /** The folder that holds the logs. */
   readonly directory: string;
   readonly run: Run;
-  /** What the logs call the processes, by number; null if by the same numbers. */
+  /** The logs' names for the processes, by number; null if the logs use the same numbers. */
   readonly logNames: readonly string[] | null;
-  /** Processes whose logs may have holes: some lines are unreadable or missing. */
+  /** The processes whose logs may have gaps, because lines are unreadable or missing. */
   readonly damaged: ReadonlySet<ProcessId>;
-  /** What else may be missing, in a sentence without a full stop; null if nothing is. */
+  /** A sentence, without a full stop, about anything else that may be missing; or null. */
   readonly unseen: string | null;
-  /** Why nothing can be judged, in the same form; null if something can. */
+  /** A sentence that explains why nothing can be checked; or null. */
   readonly nothing: string | null;
   readonly latencyOf: LatencyOf;
-  /** What else `run.json` says. */
+  /** The remaining fields of `run.json`. */
   readonly metadata: Readonly<Record<string, unknown>>;
-  /** The part of it that reports use. */
+  /** The part of the metadata that reports use. */
   readonly notes: RunNotes;
-  /** What could not be read: at most the first 100 per file. */
+  /** The unreadable lines: at most the first 100 per file. */
   readonly problems: readonly Problem[];
   /** The total number of problems, including those not kept. */
   readonly unreadable: number;
-  /** The events of other kinds in the folder; only its first run has them. */
+  /** The counts of unknown events in the folder. Only the folder's first run has them. */
   readonly ignored: KindCounts;
 }
 
-/** A log that was read. */
 export interface LogFile extends ParsedLog {
   readonly file: string;
-  /** Its name without its ending. */
+  /** The file name without its extension. */
   readonly name: string;
 }
 
-/** All that a folder holds. */
+/** The contents of a log folder. */
 export interface LogFolder {
   readonly directory: string;
-  /** The order to judge by if the logs don't mark theirs; null for that in `run.json`. */
+  /** The order to check if the logs don't mark theirs; null to use the one in `run.json`. */
   readonly order: string | null;
   readonly logs: readonly LogFile[];
-  /** Number the processes in the journals of the logs. */
+  /** Maps the logs' process names to the numbers in their journals. */
   readonly keys: ProcessKeys;
-  /** `run.json`, or why it can't be read; null if there is none. */
+  /** The text of `run.json`, or the error from reading it; null if the file doesn't exist. */
   readonly facts: { readonly file: string; readonly text: string | Error } | null;
 }
 
-/** What one process did in one run. */
+/** One process's log of one run. */
 export interface OwnLog {
   readonly log: LogFile;
   readonly owner: ProcessKey;
-  /** The name that it gives itself; null if none. */
+  /** The name that the process gives itself, if any. */
   readonly name: string | null;
   readonly journal: Journal;
   readonly hasHoles: boolean;
@@ -76,11 +76,11 @@ export interface OwnLog {
 
 /** The logs of one run. */
 export interface RunLogs {
-  /** What they say about the run; null if they don't mark it. */
+  /** The run mark in the logs, if any. */
   readonly mark: RunMark | null;
   readonly logs: readonly OwnLog[];
-  /** Logs without events whose names don't say whose they are. */
+  /** Logs without events whose file names don't identify a process. */
   readonly strays: readonly LogFile[];
-  /** Why they can't be told from those of another run; null if they can. */
+  /** Why these logs can't be separated from those of another run; null if they can. */
   readonly doubt: string | null;
 }

@@ -15,23 +15,25 @@ import { ownerFinder } from "./log_owner.ts";
 import type { LogFile, LogFolder, LoggedRun, OwnLog, RunLogs } from "./log_folder.ts";
 import { splitRuns } from "./repeated_runs.ts";
 
-/** The most processes in all marked runs of a folder together. One short line can begin a run of
- * thousands, and each takes memory. */
+/**
+ * The maximum total number of processes in a folder's marked runs. One short line can declare a run
+ * of thousands of processes, and each takes memory.
+ */
 export const MAX_PROCESSES_OF_RUNS = 200_000;
 
 /**
  * Finds the runs in a folder's logs.
  *
- * @throws {Error} No log can be read, two are of one process, nothing tells whose one is, or there
- * are too many processes; the message says so in one line.
+ * @throws {Error} with a one-line message, if no log is readable, two logs belong to one process, a
+ * log's process is unknown, or there are too many processes.
  */
 export function findRuns(folder: LogFolder): LoggedRun[] {
   const { logs } = folder;
-  refuseUnclear(folder);
+  refuseUnattributable(folder);
   const marked = separateMarked(folder);
   const unmarked = separateUnmarked(folder);
   const isMarked = marked.length > 0;
-  // A file of which nothing can be read may belong to any run.
+  // A completely unreadable file may belong to any run.
   const strays = unmarked[0]!.strays.filter(({ unreadable }) => unreadable > 0).slice(0, 1);
   const all = isMarked && unmarked.every((run) => run.logs.length === 0)
     ? marked.map((run) => ({ ...run, strays }))
@@ -49,12 +51,12 @@ export function findRuns(folder: LogFolder): LoggedRun[] {
   }));
 }
 
-/** Refuses logs that don't say what happened, or to whom. */
-function refuseUnclear({ logs, directory, facts }: LogFolder): void {
+/** Throws if no log is readable, or if events can't be attributed to a process. */
+function refuseUnattributable({ logs, directory, facts }: LogFolder): void {
   const [problem] = logs.flatMap(({ problems }) => problems);
-  const isStrange = logs.every(({ parts, others }) => parts.length + others.size === 0);
-  // With `run.json`, they are damaged logs of mpcomm, and other runs may be readable.
-  if (isStrange && problem !== undefined && facts === null) {
+  const isUnrecognized = logs.every(({ parts, others }) => parts.length + others.size === 0);
+  // If `run.json` exists, these are damaged mpcomm logs, and other runs may still be readable.
+  if (isUnrecognized && problem !== undefined && facts === null) {
     const { file, line, reason } = problem;
     throw new Error(
       `No log in ${directory} can be read: ${file}:${line}: ${reason} (${EXPECTED})`,
@@ -68,8 +70,10 @@ function refuseUnclear({ logs, directory, facts }: LogFolder): void {
   }
 }
 
-/** Whether events that name no process may be of another one than the rest. Some programs leave out
- * zeros, and some people write a name only once. */
+/**
+ * Returns whether the events without a process may belong to a different process than the rest.
+ * Some programs omit zero values, and some logs name the process only once.
+ */
 function isAmbiguous({ isMixed, parts }: LogFile): boolean {
   return isMixed &&
     parts.some(({ journals }) => journals.length > 1 || journals.some(repeatsDelivery));
@@ -87,7 +91,7 @@ function repeatsDelivery(journal: Journal): boolean {
   });
 }
 
-/** The runs that the logs mark, in sequence. */
+/** Returns the runs that the logs mark explicitly, in order. */
 function separateMarked({ logs, keys, directory }: LogFolder): RunLogs[] {
   const runs = new Map<string, { mark: RunMark; logs: OwnLog[] }>();
   const parts = logs.map((log) => log.parts.filter(({ mark }) => mark !== null));
@@ -95,7 +99,7 @@ function separateMarked({ logs, keys, directory }: LogFolder): RunLogs[] {
   if (new Set(unnamed.map(({ length }) => length)).size > 1) {
     throw new Error(
       `The logs in ${directory} have different numbers of runs, and nothing says which belong ` +
-        "together: put the lines of each run in a folder of its own",
+        "together: put the lines of each run in a separate folder",
     );
   }
   const longest = parts.reduce((most, { length }) => Math.max(most, length), 0);
@@ -106,10 +110,10 @@ function separateMarked({ logs, keys, directory }: LogFolder): RunLogs[] {
       const { mark, journals, hasHoles, isComplete } = part;
       const id = mark!.run ?? `#${i}`;
       const run = runs.get(id) ?? { mark: mark!, logs: [] };
-      // Whoever came later knows of more processes.
+      // A process that joined later has a higher process count in its mark.
       if (mark!.peers > run.mark.peers) run.mark = mark!;
       runs.set(id, run);
-      // A run that has only just begun has no events yet.
+      // A run that has only just started has no events yet.
       const owned = journals.length > 0 ? journals : [new Journal(keys.add(mark!.process))];
       for (const journal of owned) {
         const owner = keys.keyOf(journal.process);
@@ -127,7 +131,7 @@ function separateMarked({ logs, keys, directory }: LogFolder): RunLogs[] {
   return [...runs.values()].map((run) => ({ ...run, strays: [], doubt: null }));
 }
 
-/** The runs in what the logs don't mark: usually one. */
+/** Returns the runs in the unmarked parts of the logs, usually one. */
 function separateUnmarked({ logs, keys }: LogFolder): RunLogs[] {
   const parts = logs.flatMap((log) =>
     log.parts.flatMap(({ mark, journals, ...part }) =>
@@ -140,7 +144,7 @@ function separateUnmarked({ logs, keys }: LogFolder): RunLogs[] {
     for (const sender of othersIn(journal)) known.add(keys.keyOf(sender));
   }
   if (known.size > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
-  refuseAlike(known);
+  refuseCaseVariants(known);
   const findOwner = ownerFinder(known);
   const own = parts.map((part): OwnLog => {
     const { log, journal } = part;
@@ -170,9 +174,9 @@ function separateUnmarked({ logs, keys }: LogFolder): RunLogs[] {
     const { log } = own.find(({ journal }) => journal === runs)!;
     const doubt = log.isAnonymous
       ? `${log.file} has the same messages again, so it may hold several processes or runs: add ` +
-        '"process" to each event, and put each run in a folder of its own'
+        '"process" to each event, and put each run in a separate folder'
       : `${log.file} has the same messages again, so it may hold several runs: put the lines of ` +
-        "each run in a folder of its own";
+        "each run in a separate folder";
     return [{ mark: null, logs: own, strays, doubt }];
   }
   return runs.map((journals) => ({
@@ -183,8 +187,8 @@ function separateUnmarked({ logs, keys }: LogFolder): RunLogs[] {
   }));
 }
 
-/** Refuses names that differ only in upper and lower case, and so may be one process's. */
-function refuseAlike(known: ReadonlySet<ProcessKey>): void {
+/** Throws if two names differ only in case, since they may be the same process. */
+function refuseCaseVariants(known: ReadonlySet<ProcessKey>): void {
   const names = new Map<string, ProcessKey>();
   for (const name of known) {
     const other = names.get(`${name}`.toLowerCase());
@@ -198,9 +202,11 @@ function refuseAlike(known: ReadonlySet<ProcessKey>): void {
 }
 
 /**
- * Whether the numbers in these journals count deliveries.
+ * Returns whether each process numbers its own deliveries, so that one message has different
+ * numbers in different logs.
  *
- * If the n-th message has the same sender everywhere, they may be numbers that the group agreed on.
+ * If the n-th message has the same sender everywhere, the numbers may instead be ones that the
+ * group agreed on.
  */
 function countsDeliveries(journals: readonly Journal[]): boolean {
   const senders: number[] = [];

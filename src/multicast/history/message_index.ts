@@ -1,21 +1,19 @@
 /**
- * A run, prepared for the checkers: its messages numbered, its delivery logs as arrays of them.
+ * An index of a run for the checkers: messages get dense numbers, and delivery logs become arrays
+ * of those numbers. Otherwise every checker would look up the same million messages by name.
  *
- * Every checker would otherwise look up the same million messages by name.
+ * **Three kinds of journals.** A *complete* journal records everything that happened at its
+ * process, so a missing event did not happen. An *incomplete* journal (the process crashed, hung or
+ * was interrupted) is a true prefix: it is in order and has no gaps, but more events may have
+ * followed. A *damaged* journal (some lines were unreadable) may have gaps too, so only its
+ * recorded events count.
  *
- * **Three kinds of journals.** A *complete* process's says all that happened there: anything
- * missing did not happen. An *incomplete* one's (crashed, hung, cut short) is a true beginning:
- * what it says counts, in that order and without holes, but more may follow. A *damaged* one (some
- * lines were unreadable) may have holes too: only what it says counts.
+ * **Membership changes.** A process that was permanently excluded has no obligations, and its
+ * missing events don't make a verdict inconclusive. Its deliveries still count, unless the order
+ * isn't uniform: then the remaining members need not deliver those messages.
  *
- * **Members that come and go.** Whoever the group has left behind for good owes nothing, and what its
- * journal lacks leaves nothing open. What it delivered still counts, except where an order isn't
- * uniform: then nobody who stays can be expected to have it.
- *
- * **Duplicates.** Delivering twice breaks integrity and nothing else: all other checkers look at a
- * process's first delivery of a message. (Prefix and the rounds compare whole logs.)
- *
- * @module
+ * **Duplicates.** A duplicate delivery violates only integrity; all other checkers use a process's
+ * first delivery of a message. (Prefix and the rounds compare whole logs.)
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -24,7 +22,7 @@ import { MessageNumbers } from "../../core/history/message_numbers.ts";
 import type { Run } from "../../core/history/run.ts";
 import { GroupViews } from "./group_views.ts";
 
-/** A message's position in a delivery log; -1: nowhere. */
+/** A message's position in a delivery log; -1 if it is absent. */
 export interface Sighting {
   process: ProcessId;
   position: number;
@@ -34,19 +32,18 @@ export interface Sighting {
 /** One process's journal, in message numbers. */
 export interface DeliveryLog {
   readonly process: ProcessId;
-  /** The group went on without this process, to the end: it owes nothing. */
+  /** The process was permanently excluded from the group, so it has no obligations. */
   readonly gone: boolean;
-  /** What the journal doesn't say didn't happen. */
+  /** Any event missing from the journal didn't happen. */
   readonly complete: boolean;
-  /** The journal may have holes. A damaged journal is never complete. */
+  /** The journal may have gaps. A damaged journal is never complete. */
   readonly damaged: boolean;
-  /** The journal itself. */
   readonly columns: JournalColumns;
-  /** What it delivered, in order, duplicates included. */
+  /** The delivered messages in order, including duplicates. */
   readonly messages: Int32Array;
   /** The journal event of each delivery. */
   readonly events: Int32Array;
-  /** What it delivered, in order, each message once. */
+  /** The delivered messages in order, without duplicates. */
   readonly firsts: Int32Array;
   /** First deliveries (m) and first multicasts (~m), in order of occurrence. */
   readonly actions: Int32Array;
@@ -55,17 +52,20 @@ export interface DeliveryLog {
 /** The messages and delivery logs of one run. */
 export class MessageIndex {
   readonly run: Run;
-  /** Who was in the group when; null if the journals don't say, since nobody comes or goes. */
+  /** The run's views; null if the membership never changed. */
   readonly views: GroupViews | null;
-  /** Whether all who stay must deliver what anybody delivered, even somebody who is left behind. */
+  /**
+   * Whether the remaining members must deliver every message that any process delivered, even an
+   * excluded one.
+   */
   readonly isUniform: boolean;
   /** The available journals, by process number. */
   readonly logs: readonly DeliveryLog[];
-  /** Upper bound of message numbers. */
+  /** The exclusive upper bound of message numbers. */
   readonly size: number;
-  /** Message number to the sender's multicast event; -1 if no journal has one. */
+  /** Maps a message number to the sender's multicast event; -1 if no journal has one. */
   readonly multicastEvents: Int32Array;
-  /** Whether any journal has a multicast event: logs from elsewhere may have deliveries only. */
+  /** Whether any journal has a multicast event. Other programs' logs may have only deliveries. */
   readonly multicastsNoted: boolean;
   readonly #numbers: MessageNumbers;
   readonly #senders: Uint32Array;
@@ -74,14 +74,14 @@ export class MessageIndex {
   /** All -1 except for messages in `#positioned`. */
   #positions: Int32Array | null = null;
   #positioned: DeliveryLog | null = null;
-  /** How many processes delivered each message, once that is known. */
+  /** The cached number of processes that delivered each message. */
   #deliveredBy: Uint32Array | null = null;
   #sequences: SenderSequences | null = null;
   /** The journal event of each first delivery, for logs with duplicates. */
   readonly #firstEvents = new Map<DeliveryLog, Int32Array>();
   #viewOf: Float64Array | null = null;
 
-  /** @param damaged The processes whose journals may have holes. */
+  /** @param damaged The processes whose journals may have gaps. */
   constructor(run: Run, damaged: ReadonlySet<ProcessId> = new Set(), isUniform = true) {
     this.run = run;
     this.views = GroupViews.of(run);
@@ -107,37 +107,37 @@ export class MessageIndex {
     this.multicastsNoted = this.multicastEvents.some((event) => event >= 0);
   }
 
-  /** Who multicast message m. */
   senderOf(m: number): ProcessId {
     return this.#senders[m]!;
   }
 
-  /** A sender's messages are counted from 1. */
+  /** Returns the sender's sequence number for message m, starting at 1. */
   seqOf(m: number): number {
     return this.#seqs[m]!;
   }
 
-  /** How reports name message m: "0:17". */
+  /** Formats message m as in reports: "0:17". */
   nameOf(m: number): string {
     return `${this.#senders[m]}:${this.#seqs[m]}`;
   }
 
-  /** The number of a message that was multicast or delivered; -1 if it was neither. */
+  /** Returns the number of a message, or -1 if it was neither multicast nor delivered. */
   find(sender: ProcessId, seq: number): number {
     return this.#numbers.find(sender, seq);
   }
 
-  /** The journal of a process, if it left one. */
   logOf(process: ProcessId): DeliveryLog | undefined {
     return this.#logOf.get(process);
   }
 
-  /** Whether the group went on without this process, to the end. */
+  /** Returns whether the process was permanently excluded from the group. */
   isGone(process: ProcessId): boolean {
     return this.views?.isGone(process) ?? false;
   }
 
-  /** A process that left no journal and isn't gone, if possible one that others have heard from. */
+  /**
+   * Returns a member that has no journal, preferring one whose messages appear in other journals.
+   */
   withoutJournal(): ProcessId | undefined {
     const { processes, journals } = this.run;
     if (journals.size >= processes) return undefined;
@@ -149,23 +149,24 @@ export class MessageIndex {
     return undefined;
   }
 
-  /** What happened in the run that no journal shows, in a sentence; null if they show everything. */
+  /** Returns a sentence about any part of the run that no journal covers, or null. */
   unseen(): string | null {
     const missing = this.withoutJournal();
     if (missing !== undefined) return `there are no events of process ${missing}`;
     const damaged = this.logs.find((log) => log.damaged);
     if (damaged !== undefined) return `process ${damaged.process}'s log is damaged`;
     const cut = this.logs.find(({ process, gone }) => !gone && this.run.cut?.has(process));
-    return cut === undefined ? null : `process ${cut.process}'s log lacks its end`;
+    return cut === undefined ? null : `process ${cut.process}'s log is truncated`;
   }
 
-  /** Each sender's messages in sequence. */
   get sequences(): SenderSequences {
     return this.#sequences ??= new SenderSequences(this);
   }
 
-  /** Whether m was certainly never multicast: its sender's journal is complete and lacks it, or
-   * the group has no such process. */
+  /**
+   * Returns whether m was certainly never multicast: it is missing from its sender's complete
+   * journal, or the group has no such sender.
+   */
   neverMulticast(m: number): boolean {
     if (!this.multicastsNoted || this.multicastEvents[m]! >= 0) return false;
     const sender = this.senderOf(m);
@@ -174,9 +175,9 @@ export class MessageIndex {
   }
 
   /**
-   * Message number to position in `log.firsts`, -1 if it was not delivered.
+   * Maps each message number to its position in `log.firsts`, or -1 if it was not delivered.
    *
-   * The array is reused: it is valid until the next call for another log.
+   * The array is reused, so it is only valid until the next call for another log.
    */
   positionsIn(log: DeliveryLog): Int32Array {
     const positions = this.#positions ??= new Int32Array(this.size).fill(-1);
@@ -190,7 +191,7 @@ export class MessageIndex {
     return positions;
   }
 
-  /** How many of these processes, given by their logs here, delivered each message. */
+  /** Counts how many of these logs delivered each message. */
   countDeliveries(logs: readonly DeliveryLog[]): Readonly<Uint32Array> {
     const areAll = logs.length === this.logs.length;
     if (areAll && this.#deliveredBy !== null) return this.#deliveredBy;
@@ -202,12 +203,12 @@ export class MessageIndex {
     return deliveredBy;
   }
 
-  /** What a process first delivered in a part of its journal: from one event to before another. */
+  /** Returns a process's first deliveries among the journal events in `[from, to)`. */
   firstsBetween(log: DeliveryLog, from: number, to: number): Int32Array {
     const { messages, events, firsts } = log;
     let own = messages.length === firsts.length ? events : this.#firstEvents.get(log);
     if (own === undefined) {
-      // A message that has come before isn't the next first one.
+      // A duplicate never equals the next first delivery.
       let next = 0;
       own = events.filter((_, i) => messages[i] === firsts[next] && ++next > 0);
       this.#firstEvents.set(log, own);
@@ -215,15 +216,19 @@ export class MessageIndex {
     return firsts.subarray(countBelow(own, from), countBelow(own, to));
   }
 
-  /** Whether only processes that were left behind delivered message m, in an order that allows it:
-   * then nobody who stays can have it. */
+  /**
+   * Returns whether only excluded processes delivered m, under a non-uniform order. The remaining
+   * members then can't have it.
+   */
   isStray(m: number): boolean {
     if (this.isUniform || this.views === null) return false;
     return (this.#viewOf ??= this.#findViews(this.views))[m] === Infinity;
   }
 
-  /** What a process delivered where it was left behind, and the group only in a later view, or never:
-   * an order that isn't uniform allows it. */
+  /**
+   * Returns the messages that a process delivered in a view where it was left behind, and that the
+   * group delivered later or never. Non-uniform orders allow that.
+   */
   aheadOf(log: DeliveryLog): ReadonlySet<number> {
     const ahead = new Set<number>();
     if (this.isUniform || this.views === null) return ahead;
@@ -245,7 +250,7 @@ export class MessageIndex {
       };
       let last = 0;
       for (const { number, from, to, isLeftBehind } of views.staysOf(log.process)) {
-        note(last, from, number - 1); // It was given these, from earlier views.
+        note(last, from, number - 1); // These came by state transfer, from earlier views.
         if (!isLeftBehind) note(from, to, number);
         last = to;
       }
@@ -254,13 +259,13 @@ export class MessageIndex {
     return viewOf;
   }
 
-  /** Where a process first delivered message m, for a witness. */
+  /** Returns the position of a process's first delivery of m, for a witness. */
   sight(log: DeliveryLog, m: number): Sighting {
     return { process: log.process, position: log.messages.indexOf(m), message: this.nameOf(m) };
   }
 }
 
-/** How many of these ascending numbers are below a limit. */
+/** Counts the sorted numbers that are below `limit`, by binary search. */
 function countBelow(numbers: Int32Array, limit: number): number {
   let low = 0;
   let high = numbers.length;
@@ -322,7 +327,7 @@ function readActions(
 ): Pick<DeliveryLog, "messages" | "events" | "firsts" | "actions"> {
   const messages = new Int32Array(kind.length);
   const events = new Int32Array(kind.length);
-  // Null until the first duplicate: before that, all deliveries are first.
+  // Null until the first duplicate, because until then it equals `messages`.
   let firsts: Int32Array | null = null;
   const actions = new Int32Array(kind.length);
   let deliveries = 0;
@@ -349,7 +354,8 @@ function readActions(
     }
   }
   for (let i = 0; i < done; i++) seen[actions[i]! < 0 ? ~actions[i]! : actions[i]!] = 0;
-  // Views, not copies: memory never written to takes no space, and a copy doubles the rest.
+  // Return views rather than copies: untouched pages take no memory, and a copy would double the
+  // rest.
   return {
     messages: messages.subarray(0, deliveries),
     events: events.subarray(0, deliveries),
@@ -358,11 +364,11 @@ function readActions(
   };
 }
 
-/** What is known of one sender. */
+/** The known part of one sender's sequence. */
 interface Sequence {
-  /** In the sequence in which it multicast them; what may come later isn't included. */
+  /** The messages in multicast order, without those whose position is uncertain. */
   readonly messages: readonly number[];
-  /** Why there may be more, in a sentence; null if there is nothing else that was delivered. */
+  /** A sentence on why the sequence may be longer; null if no other message was delivered. */
   readonly doubt: string | null;
 }
 
@@ -375,7 +381,7 @@ interface Sequence {
 export class SenderSequences {
   readonly #ranks: Int32Array;
   readonly #sequences = new Map<ProcessId, Sequence>();
-  /** Why not all sequences are certain, in a sentence; null if they are. */
+  /** A sentence on why some sequence is uncertain, or null. */
   readonly doubt: string | null = null;
 
   constructor(index: MessageIndex) {
@@ -400,19 +406,23 @@ export class SenderSequences {
     }
   }
 
-  /** How many messages its sender multicast before message m; -1 if that isn't certain, or if m was
-   * never multicast. */
+  /**
+   * Returns the number of messages that m's sender multicast before it; -1 if that is uncertain or
+   * m was never multicast.
+   */
   rankOf(m: number): number {
     return this.#ranks[m]!;
   }
 
-  /** A sender's message with this rank. */
+  /** Returns a sender's message with this rank. */
   at(sender: ProcessId, rank: number): number {
     return this.#sequences.get(sender)!.messages[rank]!;
   }
 }
 
-/** Finds the sequence of a sender's messages, given them by number. */
+/**
+ * Determines the multicast order of a sender's messages, which are given sorted by sequence number.
+ */
 function findSequence(
   index: MessageIndex,
   sender: ProcessId,
@@ -423,31 +433,31 @@ function findSequence(
   const { multicastEvents } = index;
   const log = index.multicastsNoted ? index.logOf(sender) : undefined;
   if (log?.damaged === false && areInSequence(messages, multicastEvents)) {
-    return { messages, doubt: null }; // The usual case.
+    return { messages, doubt: null }; // The common case.
   }
-  const noted = log === undefined ? [] : messages.filter((m) => multicastEvents[m]! >= 0);
-  const isNumbered = noted.every((m, i) =>
-    i === 0 || multicastEvents[m]! > multicastEvents[noted[i - 1]!]!
+  const logged = log === undefined ? [] : messages.filter((m) => multicastEvents[m]! >= 0);
+  const isNumbered = logged.every((m, i) =>
+    i === 0 || multicastEvents[m]! > multicastEvents[logged[i - 1]!]!
   );
-  // A log without holes is a true beginning, and others' numbers continue it.
-  const isBeginning = log !== undefined && !log.damaged;
-  const sequence = isBeginning
-    ? isNumbered ? noted : noted.toSorted((a, b) => multicastEvents[a]! - multicastEvents[b]!)
+  // A log without gaps is a true prefix; the numbers in other logs continue it.
+  const isPrefix = log !== undefined && !log.damaged;
+  const sequence = isPrefix
+    ? isNumbered ? logged : logged.toSorted((a, b) => multicastEvents[a]! - multicastEvents[b]!)
     : [];
-  const others = isBeginning ? messages.filter((m) => multicastEvents[m]! < 0) : messages;
+  const others = isPrefix ? messages.filter((m) => multicastEvents[m]! < 0) : messages;
   if (others.length === 0) return { messages: sequence, doubt: null };
   let next = sequence.length === 0 ? first : index.seqOf(sequence.at(-1)!) + 1;
   const known: number[] = [];
-  let isOpen = false;
+  let isUncertain = false;
   for (const m of others) {
     if (isNumbered && index.seqOf(m) === next) {
       known.push(m);
       next++;
-    } else isOpen ||= deliveredBy[m]! > 0;
+    } else isUncertain ||= deliveredBy[m]! > 0;
   }
   return {
     messages: [...sequence, ...known],
-    doubt: !isOpen
+    doubt: !isUncertain
       ? null
       : isNumbered
       ? `nobody delivered ${sender}:${next}, and no log says whether process ${sender} multicast it`
@@ -455,7 +465,7 @@ function findSequence(
   };
 }
 
-/** Whether the sender's log has all these messages, in this sequence. */
+/** Returns whether the sender's log has all these messages, in this order. */
 function areInSequence(messages: readonly number[], multicastEvents: Int32Array): boolean {
   let last = -1;
   for (const m of messages) {

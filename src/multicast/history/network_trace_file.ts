@@ -1,5 +1,5 @@
 /**
- * What a network did, as a file: one JSON object, with a line per fault and per flight.
+ * The file format of a network trace: one JSON object, with a line per fault and per flight.
  *
  * ```json
  * {"healedAt":5000,"left":0,"faults":[
@@ -14,8 +14,6 @@
  *
  * Defaults are omitted: `sender` if it is `from`, `fate` if a flight arrived, `isRetransmission`
  * and `isDuplicate` if false, `end` if a fault is permanent.
- *
- * @module
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -36,15 +34,14 @@ import {
   type TracedFault,
 } from "../../core/history/network_trace.ts";
 
-/** The most faults that are read. */
 const MAX_FAULTS = 10_000;
-/** The most links in all faults together. */
+/** The maximum total number of links in all faults. */
 const MAX_LINKS = 2_000_000;
 const MAX_SEQ = 2 ** 32 - 1;
 
 const CHUNK_LENGTH = 65_536;
 
-/** Writes a trace, in chunks of many lines. */
+/** Formats a trace, in chunks of many lines. */
 export function* formatNetworkTrace(trace: NetworkTrace): Generator<string> {
   const { healedAt, left, faults, flights } = trace;
   yield `{"healedAt":${JSON.stringify(healedAt)},"left":${left},"faults":[`;
@@ -93,15 +90,15 @@ function shortFlight(flight: Flight): object {
 }
 
 /**
- * Reads a trace of a group of `processes`, wherever it comes from.
+ * Parses and validates the trace of a group of `processes`.
  *
- * @throws {SyntaxError} The text is not JSON, or not an object.
- * @throws {RangeError} Something in it is missing, invalid or too much; the message is one line.
+ * @throws {SyntaxError} if the text is not a JSON object.
+ * @throws {RangeError} with a one-line message, if a field is missing, invalid or too large.
  */
 export function readNetworkTrace(text: string, processes: number = MAX_PROCESSES): NetworkTrace {
   const { healedAt = null, left = 0, faults = [], flights } = parseObject(text);
-  if (healedAt !== null && !isTime(healedAt)) throw wrong("The trace", "healedAt", A_TIME);
-  if (!isWhole(left, 0, Number.MAX_SAFE_INTEGER)) throw wrong("The trace", "left", "a count");
+  if (healedAt !== null && !isTime(healedAt)) throw invalid("The trace", "healedAt", A_TIME);
+  if (!isWhole(left, 0, Number.MAX_SAFE_INTEGER)) throw invalid("The trace", "left", "a count");
   const reader = new TraceReader(processes);
   return {
     flights: reader.list("flights", flights, MAX_FLIGHTS, reader.flight)
@@ -126,29 +123,31 @@ class TraceReader {
     name: string,
     values: unknown,
     max: number,
-    read: (fields: JsonObject, place: string) => Item,
+    read: (fields: JsonObject, location: string) => Item,
   ): Item[] {
-    if (!Array.isArray(values)) throw wrong("The trace", name, "a list");
+    if (!Array.isArray(values)) throw invalid("The trace", name, "a list");
     if (values.length > max) throw new RangeError(`"${name}" has more than ${max} entries`);
     return values.map((value: unknown, i) => {
-      const place = `Entry ${i + 1} of "${name}"`;
-      if (!isObject(value)) throw new RangeError(`${place} is not an object`);
-      return read(value, place);
+      const location = `Entry ${i + 1} of "${name}"`;
+      if (!isObject(value)) throw new RangeError(`${location} is not an object`);
+      return read(value, location);
     });
   }
 
-  readonly flight = (fields: JsonObject, place: string): Flight => {
+  readonly flight = (fields: JsonObject, location: string): Flight => {
     const { from, to, sender = from, seq, sentAt, arrivedAt = null, fate = "arrived" } = fields;
     for (const [name, value] of Object.entries({ from, to, sender })) {
-      if (!this.#isProcess(value)) throw this.#wrongProcess(place, name);
+      if (!this.#isProcess(value)) throw this.#invalidProcess(location, name);
     }
-    if (!isWhole(seq, 1, MAX_SEQ)) throw wrong(place, "seq", `a whole number from 1 to ${MAX_SEQ}`);
-    if (!isTime(sentAt)) throw wrong(place, "sentAt", A_TIME);
+    if (!isWhole(seq, 1, MAX_SEQ)) {
+      throw invalid(location, "seq", `a whole number from 1 to ${MAX_SEQ}`);
+    }
+    if (!isTime(sentAt)) throw invalid(location, "sentAt", A_TIME);
     const known = FLIGHT_FATES.find((each) => each === fate);
-    if (known === undefined) throw wrong(place, "fate", `one of ${FLIGHT_FATES.join(", ")}`);
-    const hasCome = known === "arrived" || known === "unheard";
-    if (hasCome ? !(isTime(arrivedAt) && arrivedAt >= sentAt) : arrivedAt !== null) {
-      throw new RangeError(`${place}: "arrivedAt" doesn't fit "sentAt" and "fate"`);
+    if (known === undefined) throw invalid(location, "fate", `one of ${FLIGHT_FATES.join(", ")}`);
+    const hasArrived = known === "arrived" || known === "unheard";
+    if (hasArrived ? !(isTime(arrivedAt) && arrivedAt >= sentAt) : arrivedAt !== null) {
+      throw new RangeError(`${location}: "arrivedAt" doesn't fit "sentAt" and "fate"`);
     }
     return {
       from: from as ProcessId,
@@ -163,30 +162,35 @@ class TraceReader {
     };
   };
 
-  readonly fault = (fields: JsonObject, place: string): TracedFault => {
+  readonly fault = (fields: JsonObject, location: string): TracedFault => {
     const { kind, process = null, at, end = null } = fields;
     const known = TRACED_FAULTS.find((each) => each === kind);
-    if (known === undefined) throw wrong(place, "kind", `one of ${TRACED_FAULTS.join(", ")}`);
-    if (!isTime(at)) throw wrong(place, "at", A_TIME);
+    if (known === undefined) throw invalid(location, "kind", `one of ${TRACED_FAULTS.join(", ")}`);
+    if (!isTime(at)) throw invalid(location, "at", A_TIME);
     if (end !== null && !(isTime(end) && end >= at)) {
-      throw wrong(place, "end", `a time >= "at"`);
+      throw invalid(location, "end", `a time >= "at"`);
     }
     const span = { at, end };
     if (known === "clog" || known === "partition") {
-      return { kind: known, process: null, links: this.#readLinks(fields.links, place), ...span };
+      return {
+        kind: known,
+        process: null,
+        links: this.#readLinks(fields.links, location),
+        ...span,
+      };
     }
-    if (!this.#isProcess(process)) throw this.#wrongProcess(place, "process");
+    if (!this.#isProcess(process)) throw this.#invalidProcess(location, "process");
     return { kind: known, process, links: [], ...span };
   };
 
-  #readLinks(links: unknown, place: string): TracedFault["links"] {
-    if (!Array.isArray(links)) throw wrong(place, "links", "a list");
+  #readLinks(links: unknown, location: string): TracedFault["links"] {
+    if (!Array.isArray(links)) throw invalid(location, "links", "a list");
     this.#links += links.length;
     if (this.#links > MAX_LINKS) throw new RangeError(`There are more than ${MAX_LINKS} links`);
     return links.map((link: unknown) => {
       const [from, to, more] = Array.isArray(link) ? link as unknown[] : [];
       if (!this.#isProcess(from) || !this.#isProcess(to) || more !== undefined) {
-        throw wrong(place, "links", `a list of pairs of processes below ${this.#processes}`);
+        throw invalid(location, "links", `a list of pairs of processes below ${this.#processes}`);
       }
       return { from, to };
     });
@@ -196,11 +200,11 @@ class TraceReader {
     return isWhole(value, 0, this.#processes - 1);
   }
 
-  #wrongProcess(place: string, name: string): RangeError {
-    return wrong(place, name, `the number of a process below ${this.#processes}`);
+  #invalidProcess(location: string, name: string): RangeError {
+    return invalid(location, name, `the number of a process below ${this.#processes}`);
   }
 }
 
-function wrong(place: string, name: string, expected: string): RangeError {
-  return new RangeError(`${place}: "${name}" is not ${expected}`);
+function invalid(location: string, name: string, expected: string): RangeError {
+  return new RangeError(`${location}: "${name}" is not ${expected}`);
 }

@@ -1,25 +1,25 @@
-/**
- * How long the network of a run lets things take.
- *
- * @module
- */
+/** The time bounds within which a run must make progress, given its network. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** A time in which every datagram arrived and every process ran. */
+/** A fault-free period, in which every datagram arrived and every process ran. */
 export interface Calm {
   readonly from: Millis;
   readonly to: Millis;
 }
 
-/** What a run's network allows. */
 export interface PaceBounds {
-  /** In order of time. */
+  /** In chronological order. */
   readonly calms: readonly Calm[];
-  /** The longest time from a multicast, or from the beginning of a calm, to a delivery. */
+  /** The maximum time from a multicast, or from the start of a fault-free period, to a delivery. */
   readonly longestMs: Millis;
-  /** The longest time from the beginning of the run, or of a calm, to each first multicast. */
+  /**
+   * The maximum time from the start of the run, or of a fault-free period, to each first multicast.
+   */
   readonly startMs: Millis;
-  /** The same to the end of the run, from the last multicast. */
+  /**
+   * The maximum time from the last multicast, or from the start of a fault-free period, to the end
+   * of the run.
+   */
   readonly endMs: Millis;
 }

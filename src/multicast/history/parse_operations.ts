@@ -1,5 +1,5 @@
 /**
- * Reads what the clients of a store noted: JSON lines, one operation a line.
+ * Parses the operation logs of a store's clients: one JSON object per line.
  *
  * ```json
  * {"client":"c1","op":"put","key":"x","value":1,"start":12.001,"end":12.004}
@@ -8,10 +8,8 @@
  * {"client":"c3","op":"add","key":"hits","value":1,"start":12.03}
  * ```
  *
- * A client may write a line when it asks, without `end`, and the whole again when it is answered. So what
- * it asked last is known even if it is killed.
- *
- * @module
+ * A client may log a request without `end`, and log it again in full when the response arrives.
+ * Then its last request is known even if it is killed.
  */
 
 import { MAX_PROBLEMS, type Problem, readLines } from "../../core/history/json_lines.ts";
@@ -20,39 +18,42 @@ import { isWhole, type JsonObject } from "../../core/history/json_values.ts";
 import { parseCutRecord, parseRecord } from "../../core/history/line_fields.ts";
 import { type Operation, OPERATION_KINDS, type OperationKind } from "./operation.ts";
 
-/** Sums of millions of numbers up to this are exact. */
-const AMOUNT_MAX = 2 ** 31;
-/** Values that are nested deeper than this aren't compared. */
-const DEPTH_MAX = 100;
-/** Valid values for the fields that a line may lack because it is cut off. */
+/** The limit for `add`, which keeps sums of millions of amounts exact. */
+const MAX_AMOUNT = 2 ** 31;
+/** Values nested more deeply than this aren't compared. */
+const MAX_DEPTH = 100;
+/** Placeholder values for the fields that are missing from a truncated line. */
 const ANY_OPERATION = { client: "", op: "delete", key: "", value: 0, old: 0, start: 0 };
-/** What clients may write in place of `end`. */
+/** Field names that clients may use by accident instead of `end`. */
 const MISNAMED_END =
   /^(?:end|finish|stop|done|complete?|return)(?:ed)?[_ -]?(?:at|time|ts|[mun]s)?$/i;
 
-/** A last line that is the beginning of an operation: its writer was killed, or is still writing. */
+/** A truncated last line: its writer was killed, or is still writing. */
 export interface CutLine {
   readonly file: string;
   readonly line: number;
-  /** Whether the missing part could explain an answer that seems wrong. */
+  /** Whether the missing part could explain an apparent violation. */
   readonly mayExplain: boolean;
 }
 
 /** Reads the files of one history, one after the other. */
 export class OperationReader {
   readonly operations: Operation[] = [];
-  /** The first lines that could not be read, ... */
+  /** The first unreadable lines. */
   readonly problems: Problem[] = [];
-  /** ... and how many there were. */
+  /** The total number of unreadable lines. */
   unreadable = 0;
   /** At most one for each file. */
   readonly cutLines: CutLine[] = [];
-  /** Where operations are that have no answer so far. */
-  readonly #open = new Map<string, number>();
-  /** Those of them that have a result, by position. It is a placeholder if the answer follows. */
+  /** Maps each request that has no response yet to its index in `operations`. */
+  readonly #pending = new Map<string, number>();
+  /**
+   * The pending requests that already have a result, by index. That is an error unless the response
+   * follows.
+   */
   readonly #contradictory = new Map<number, Problem>();
 
-  /** Reads a file from its bytes in UTF-8; `file` is its name in problems. */
+  /** Reads a UTF-8 file; `file` is its name in error reports. */
   async read(bytes: AsyncIterable<Uint8Array>, file: string): Promise<void> {
     let line = 0;
     for await (const { lines, isTerminated } of readLines(bytes)) {
@@ -61,8 +62,8 @@ export class OperationReader {
         if (text !== null && text.trim() === "") continue;
         const reason = this.#readLine(text, file, line);
         if (reason === null) continue;
-        const isCut = !isTerminated && text !== null && this.#readCut(text, file, line);
-        if (!isCut) this.#refuse({ file, line, reason });
+        const isTruncated = !isTerminated && text !== null && this.#readTruncated(text, file, line);
+        if (!isTruncated) this.#refuse({ file, line, reason });
       }
     }
     for (const problem of this.#contradictory.values()) this.#refuse(problem);
@@ -74,14 +75,14 @@ export class OperationReader {
     if (this.problems.length < MAX_PROBLEMS) this.problems.push(problem);
   }
 
-  /** Reads a line, null if it was too long. Returns why it can't be read, or null. */
+  /** Parses a line, which is null if it was too long. Returns the error, or null on success. */
   #readLine(text: string | null, file: string, line: number): string | null {
     if (text === null) return "Line too long: put each operation on its own line";
     try {
       const fields = parseRecord(text, "operation");
       const duplicate = findDuplicateKey(text, fields);
       if (duplicate !== null) {
-        return `${JSON.stringify(duplicate.slice(0, SHOWN_LENGTH))} comes twice: write it once`;
+        return `${JSON.stringify(duplicate.slice(0, SHOWN_LENGTH))} occurs twice: write it once`;
       }
       const operation = toOperation(fields);
       this.#add(operation);
@@ -100,35 +101,39 @@ export class OperationReader {
 
   #add(operation: Operation): void {
     const { client, op, key, value, old, start, end, failed } = operation;
-    const isOpen = end === Infinity && !failed;
-    if (isOpen || this.#open.size > 0) {
+    const isPending = end === Infinity && !failed;
+    if (isPending || this.#pending.size > 0) {
       const asked = JSON.stringify([client, op, key, op === "get" ? null : value, old, start]);
-      const place = this.#open.get(asked);
-      if (place !== undefined && !isOpen) {
-        this.operations[place] = operation;
-        this.#open.delete(asked);
-        this.#contradictory.delete(place);
+      const index = this.#pending.get(asked);
+      if (index !== undefined && !isPending) {
+        this.operations[index] = operation;
+        this.#pending.delete(asked);
+        this.#contradictory.delete(index);
         return;
       }
-      if (isOpen) this.#open.set(asked, this.operations.length);
+      if (isPending) this.#pending.set(asked, this.operations.length);
     }
     this.operations.push(operation);
   }
 
-  /** Reads what there is of a line that is cut off. Returns false if no operation begins like this. */
-  #readCut(text: string, file: string, line: number): boolean {
+  /**
+   * Salvages what it can from a truncated line. Returns false if the line isn't the prefix of an
+   * operation.
+   */
+  #readTruncated(text: string, file: string, line: number): boolean {
     const fields = parseCutRecord(text);
     if (fields === null) return false;
     const { end: _end, result: _result, ...request } = fields;
     if (tryOperation({ ...ANY_OPERATION, ...request }) === null) return false;
     const answered = isNumber(fields.end) ? tryOperation(fields) : null;
     const asked = tryOperation({ start: 0, ...request });
-    const isRead = fields.op === "get"; // Without an answer, it says nothing.
+    const isRead = fields.op === "get"; // A read without a response carries no information.
     if (answered !== null) this.#add(answered);
     else if (asked !== null && !isRead) {
       this.#add("start" in request ? asked : { ...asked, start: -Infinity });
     }
-    // An answer may be followed by `"failed":true`, and an unknown request may be any write.
+    // A response may have been followed by `"failed":true`, and an unknown request may be any
+    // write.
     this.cutLines.push({
       file,
       line,
@@ -138,7 +143,7 @@ export class OperationReader {
   }
 }
 
-/** The field that holds an answer although the operation has no end; null if there is none. */
+/** Returns the field that holds a result although the operation has no `end`, or null. */
 function answerWithoutEnd({ op, value, result, end, failed }: Operation): string | null {
   if (end !== Infinity || failed) return null;
   if (op === "get") return (value ?? null) === null ? null : "value";
@@ -146,7 +151,7 @@ function answerWithoutEnd({ op, value, result, end, failed }: Operation): string
   return hasResult ? "result" : null;
 }
 
-/** The operation with these fields; null if they aren't those of one. */
+/** Like `toOperation`, but returns null for invalid fields. */
 function tryOperation(fields: JsonObject): Operation | null {
   try {
     return toOperation(fields);
@@ -156,11 +161,7 @@ function tryOperation(fields: JsonObject): Operation | null {
   }
 }
 
-/**
- * Reads an operation.
- *
- * @throws {SyntaxError} It isn't one; the message names the field.
- */
+/** @throws {SyntaxError} naming the field, if the fields aren't a valid operation. */
 function toOperation(fields: JsonObject): Operation {
   const { op, value, old, result, start, end = null, failed = false } = fields;
   if (!isKind(op)) refuse("op", fields, `not one of ${OPERATION_KINDS.join(", ")}`);
@@ -178,8 +179,8 @@ function toOperation(fields: JsonObject): Operation {
   }
   const isAnswered = end !== null && !failed;
   if (op === "add") {
-    if (!isWhole(value, -AMOUNT_MAX, AMOUNT_MAX)) {
-      refuse("value", fields, `not a whole number up to ${AMOUNT_MAX}`);
+    if (!isWhole(value, -MAX_AMOUNT, MAX_AMOUNT)) {
+      refuse("value", fields, `not a whole number up to ${MAX_AMOUNT}`);
     }
     if (result !== undefined) checkValue("result", fields);
   } else if (op !== "delete" && (op !== "get" || isAnswered)) checkValue("value", fields);
@@ -193,19 +194,21 @@ function toOperation(fields: JsonObject): Operation {
     client,
     op,
     key,
-    value: kept(value),
-    old: kept(old),
-    result: kept(result),
+    value: exactOrUndefined(value),
+    old: exactOrUndefined(old),
+    result: exactOrUndefined(result),
     start,
     end: end ?? Infinity,
     failed,
   };
 }
 
-/** The value of a field; undefined if it can't be shown: then it has no use here, or it would have been
- * refused. */
-function kept(value: unknown): unknown {
-  return isExact(value, DEPTH_MAX) ? value : undefined;
+/**
+ * Drops a value that can't be represented exactly. Any field that matters has already been
+ * validated.
+ */
+function exactOrUndefined(value: unknown): unknown {
+  return isExact(value, MAX_DEPTH) ? value : undefined;
 }
 
 function isKind(op: unknown): op is OperationKind {
@@ -223,13 +226,13 @@ function toName(name: "client" | "key", fields: JsonObject): string {
   refuse(name, fields, "neither a text nor a number");
 }
 
-/** Refuses a value that can't be compared with others. */
+/** Throws if a value is missing or can't be compared exactly. */
 function checkValue(name: string, fields: JsonObject): void {
   const value = fields[name];
   if (value === undefined) {
     throw new SyntaxError(`"${name}" is missing: write null if there was no value`);
   }
-  if (isExact(value, DEPTH_MAX)) return;
+  if (isExact(value, MAX_DEPTH)) return;
   refuse(name, fields, "a number beyond 2^53 or nested too deeply: write it as a text");
 }
 
@@ -241,7 +244,7 @@ function isExact(value: unknown, depth: number): boolean {
 
 const SHOWN_LENGTH = 40;
 
-/** Says what a field is, and what is wrong with that. */
+/** Throws an error that shows a field's value and what is wrong with it. */
 function refuse(name: string, fields: JsonObject, fault: string): never {
   const value = fields[name];
   if (value === undefined) throw new SyntaxError(`"${name}" is missing`);

@@ -1,46 +1,44 @@
 /**
- * Numbers the processes of other programs' logs from 0, as all other code expects.
+ * Maps the processes in other programs' logs to numbers from 0, which all other code expects.
  *
- * Logs may number processes from 0 or from 1, or call them by names, ports or anything else.
- *
- * @module
+ * Logs may number processes from 0 or from 1, or identify them by name, port or anything else.
  */
 
 import type { ProcessKey } from "../../core/history/process_keys.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
 
-/** The group as its logs have it. */
+/** The numbering of a group's processes. */
 export interface GroupNumbers {
-  /** How many processes it has. */
   readonly processes: number;
   /** The number of each process that a log mentions. */
   readonly numbers: ReadonlyMap<ProcessKey, ProcessId>;
-  /** What the logs call the processes, by number; null if by the same numbers. */
+  /** The logs' names for the processes, by number; null if the logs use the same numbers. */
   readonly names: readonly string[] | null;
 }
 
-/** What is known besides the logs. */
+/** What is known about the group from sources other than the logs. */
 export interface KnownGroup {
-  /** How many processes there are. */
   readonly processes: number;
-  /** Their names, by number. */
+  /** Indexed by process number. */
   readonly names: readonly (string | null)[];
 }
 
 /** Names with numbers in them sort naturally: p2 before p10. */
 const COLLATOR = new Intl.Collator("en", { numeric: true });
 
-/** Numbers up to this many times the processes seen are positions, so that those in between are
- * missing; others are ports or the like. */
+/**
+ * Numbers up to this multiple of the process count are indexes, and gaps are missing processes.
+ * Larger numbers are identifiers, such as ports.
+ */
 const SPREAD = 2;
 const SPREAD_EXTRA = 8;
 
 /**
  * Numbers the processes that the logs mention.
  *
- * @param owners Those with a log.
- * @param mentioned All, owners included.
- * @returns null if there is no such known group.
+ * @param owners The processes that have a log.
+ * @param mentioned All processes, including the owners.
+ * @returns null if the logs don't fit `known`.
  */
 export function numberProcesses(
   owners: ReadonlySet<ProcessKey>,
@@ -49,7 +47,7 @@ export function numberProcesses(
 ): GroupNumbers | null {
   const keys = [...mentioned].sort((a, b) => COLLATOR.compare(`${a}`, `${b}`));
   if (keys.every((key) => typeof key === "number")) {
-    const byNumber = numberNumbers(owners as ReadonlySet<number>, keys, known?.processes ?? null);
+    const byNumber = numberByIndex(owners as ReadonlySet<number>, keys, known?.processes ?? null);
     if (byNumber !== null) return byNumber;
   } else if (known !== null && keys.every((key) => known.names.includes(`${key}`))) {
     const numbers = new Map(keys.map((key) => [key, known.names.indexOf(`${key}`)]));
@@ -63,8 +61,8 @@ export function numberProcesses(
   return { processes, numbers, names };
 }
 
-/** Takes numbers for positions from 0 or 1; null if they can't be that. */
-function numberNumbers(
+/** Interprets the numbers as indexes from 0 or 1, or returns null if they don't fit. */
+function numberByIndex(
   owners: ReadonlySet<number>,
   keys: readonly number[],
   known: number | null,
@@ -73,14 +71,14 @@ function numberNumbers(
   const first = keys.length === 0 || keys[0] === 0 ? 0 : 1;
   if (known === null) {
     if (highest >= SPREAD * keys.length + SPREAD_EXTRA) return null;
-    return count(first, highest + 1 - first, keys);
+    return offsetNumbering(first, highest + 1 - first, keys);
   }
-  if (first === 1 && highest === known) return count(1, known, keys);
-  // Senders may be outside the group: integrity reports their messages.
-  return Math.max(-1, ...owners) < known ? count(0, known, keys) : null;
+  if (first === 1 && highest === known) return offsetNumbering(1, known, keys);
+  // A sender may be outside the group; the integrity check reports its messages.
+  return Math.max(-1, ...owners) < known ? offsetNumbering(0, known, keys) : null;
 }
 
-function count(first: number, processes: number, keys: readonly number[]): GroupNumbers {
+function offsetNumbering(first: number, processes: number, keys: readonly number[]): GroupNumbers {
   return {
     processes,
     numbers: new Map(keys.map((key) => [key, key - first])),

@@ -1,23 +1,21 @@
 /**
- * Several runs in one log without marks between them, as `peer --log` wrote them until version 0.1:
- * recognized by a process that counts its messages from the beginning again, with a clock that
- * starts again too. Where there is no clock, nothing tells runs from messages that were duplicated.
- *
- * @module
+ * Splits logs that hold several runs without marks, as `peer --log` wrote them up to version 0.1. A
+ * new run shows as a process whose sequence numbers and clock both restart. Without a clock, runs
+ * can't be distinguished from duplicated messages.
  */
 
 import { DELIVER, Journal, MULTICAST } from "../../core/history/journal.ts";
 
 /**
- * Splits the journals of a folder into their runs.
+ * Splits the journals of a folder into runs.
  *
- * @returns One list of journals per run; or a journal that seems to have several runs, if nothing
- * says where each begins.
+ * @returns One list of journals per run; or, if the boundaries can't be found, a journal that seems
+ * to hold several runs.
  */
 export function splitRuns(journals: readonly Journal[]): Journal[][] | Journal {
-  // Processes that come and go are of today's versions, which mark their runs.
+  // Versions that record views also mark their runs.
   if (journals.some(({ views }) => views.length > 0)) return [[...journals]];
-  const repeated = journals.find((journal) => !isRising(journal) && isRepeated(journal)) ??
+  const repeated = journals.find((journal) => !isIncreasing(journal) && isRepeated(journal)) ??
     findRepeatedDeliveries(journals);
   if (repeated === undefined) return [[...journals]];
   const parts = journals.map(splitAtRestarts);
@@ -28,8 +26,8 @@ export function splitRuns(journals: readonly Journal[]): Journal[][] | Journal {
   return repeated;
 }
 
-/** Whether the numbers of a process's own messages only rise, so that none is repeated. */
-function isRising(journal: Journal): boolean {
+/** Returns whether a process's own sequence numbers strictly increase. */
+function isIncreasing(journal: Journal): boolean {
   const { kind, sender, seq } = journal.columns();
   const highest = [-1, -1, -1];
   for (let i = 0; i < kind.length; i++) {
@@ -40,22 +38,24 @@ function isRising(journal: Journal): boolean {
   return true;
 }
 
-/** Has the process multicast, and delivered, one of its messages again? */
+/** Returns whether the process both multicast and delivered one of its own messages twice. */
 function isRepeated(journal: Journal): boolean {
   const { kind, sender, seq } = journal.columns();
   const done = [new Set<number>(), new Set<number>()];
-  const isAgain = [false, false];
+  const hasRepeat = [false, false];
   for (let i = 0; i < kind.length; i++) {
     if (sender[i] !== journal.process || (kind[i] !== MULTICAST && kind[i] !== DELIVER)) continue;
     const which = kind[i] === MULTICAST ? 0 : 1;
-    if (done[which]!.has(seq[i]!)) isAgain[which] = true;
+    if (done[which]!.has(seq[i]!)) hasRepeat[which] = true;
     done[which]!.add(seq[i]!);
   }
-  return isAgain[0]! && isAgain[1]!;
+  return hasRepeat[0]! && hasRepeat[1]!;
 }
 
-/** Finds a journal that may have several runs, in logs that have only deliveries. If a single process
- * delivers something twice, or does so at once, that is a fault and no other run. */
+/**
+ * Finds a journal that may hold several runs, in logs that have only deliveries. A duplicate at
+ * only one process, or an immediate duplicate, is a fault rather than another run.
+ */
 function findRepeatedDeliveries(journals: readonly Journal[]): Journal | undefined {
   if (journals.some((journal) => journal.columns().kind.includes(MULTICAST))) return undefined;
   const counts = journals.map(countRuns);
@@ -63,8 +63,10 @@ function findRepeatedDeliveries(journals: readonly Journal[]): Journal | undefin
   return isAlike ? journals[0] : undefined;
 }
 
-/** How many runs a process's deliveries may be of, if it delivered nothing twice in any of them; 1 if
- * they can't be of several. */
+/**
+ * Returns the number of duplicate-free runs into which a process's deliveries split, or 1 if they
+ * don't.
+ */
 function countRuns(journal: Journal): number {
   const { kind, sender, seq } = journal.columns();
   const times = new Map<number, number>();
@@ -84,7 +86,7 @@ function countRuns(journal: Journal): number {
   return runs === most ? runs : 1;
 }
 
-/** Splits a journal before each event that its clock counts at a time no later than the last one. */
+/** Splits a journal wherever its logical clock fails to advance. */
 function splitAtRestarts(journal: Journal): Journal[] {
   const columns = journal.columns();
   const { kind, time } = columns;

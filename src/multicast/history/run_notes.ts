@@ -1,63 +1,59 @@
 /**
- * What `run.json` keeps of a run for later readers, besides what the checkers need: who the
- * processes were, what the run cost, and what made it.
+ * The metadata in `run.json` that the checkers don't need: the processes' names, the run's cost,
+ * and its provenance.
  *
- * The file may come from anywhere. Anything invalid is treated as absent.
- *
- * @module
+ * The file is untrusted. Invalid fields are treated as absent.
  */
 
 import { isObject, isTime, isWhole, type JsonObject } from "../../core/history/json_values.ts";
 import { PATH_LIMITS, type PathLimit, type RunPath } from "../../core/protocol/path_state.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 
-const MESSAGES_MAX = 10_000_000;
-const NAME_LENGTH_MAX = 128;
-const FACTS_MAX = 64;
-const FACT_LENGTH_MAX = 1000;
-const COMMAND_LENGTH_MAX = 10_000;
-const PATHS_MAX = 50 * 49;
+const MAX_MESSAGES = 10_000_000;
+const MAX_NAME_LENGTH = 128;
+const MAX_FACTS = 64;
+const MAX_FACT_LENGTH = 1000;
+const MAX_COMMAND_LENGTH = 10_000;
+const MAX_PATHS = 50 * 49;
 
-/** What is kept. */
 export interface RunNotes {
-  /** How many messages each sender was to send; null if unknown. */
+  /** The intended number of messages per sender; null if unknown. */
   readonly messagesPerPeer: number | null;
-  /** How many processes multicast, the first ones; null for all. */
+  /** The number of senders, which are the first processes; null for all. */
   readonly senders: number | null;
   /** Whether processes multicast as fast as they could. */
   readonly isUnpaced: boolean;
-  /** By number; null if a process has none. */
+  /** Indexed by process number; null where unknown. */
   readonly names: readonly (string | null)[];
-  /** By number; null if a process has none. */
+  /** Indexed by process number; null where unknown. */
   readonly regions: readonly (string | null)[];
-  /** The least delays of emulated links; null if none is known. */
+  /** The minimum delays of emulated links; null if unknown. */
   readonly delaysMs: LinkDelays | null;
-  /** Datagrams sent, and bytes in them; null if unknown. */
+  /** The datagrams and bytes sent; null if unknown. */
   readonly datagrams: number | null;
   readonly bytes: number | null;
   /** The largest jump of a machine's clock during the run; null if there was none. */
   readonly clockJumpMs: Millis | null;
-  /** Datagrams that processes were too busy to read; null if none are known. */
+  /** Datagrams dropped because a process was too busy to read them; null if unknown. */
   readonly overflowed: number | null;
-  /** The paths between the processes; empty if none is known. */
+  /** Empty if unknown. */
   readonly paths: readonly RunPath[];
-  /** How busy the processes were, by number; empty if unknown. */
+  /** The load of each process, by number; empty if unknown. */
   readonly busyRates: readonly (number | null)[];
-  /** How many deliveries of each process had a payload that no one had multicast, if any: the logs
-   * don't show it. */
+  /** The number of corrupted deliveries per process, which the logs don't show. */
   readonly corrupted: readonly (readonly [process: ProcessId, count: number])[];
-  /** Whose processes ended during the run. */
+  /** The processes that exited during the run. */
   readonly ended: readonly ProcessId[];
   /** The processes' problems, in sentences without a full stop. */
   readonly problems: readonly string[];
-  /** What made the run: the version of mpcomm, and the command to repeat it. */
+  /** The version of mpcomm that produced the run, and the command to repeat it. */
   readonly version: string | null;
   readonly command: string | null;
-  /** Options, seed and anything else known, each with its name. */
+  /** Labeled facts for reports, such as the options and the seed. */
   readonly facts: readonly (readonly [name: string, value: string])[];
 }
 
-/** Reads the notes on a run of this many processes from its facts' metadata. */
+/** Extracts the notes from the metadata of a run of `processes`. */
 export function readRunNotes(
   metadata: JsonObject,
   processes: number,
@@ -65,7 +61,7 @@ export function readRunNotes(
   const { command = metadata.replay, datagrams, bytes, isUnpaced } = metadata;
   const senders = whole(metadata.senders, processes - 1);
   return {
-    messagesPerPeer: whole(metadata.messagesPerPeer, MESSAGES_MAX),
+    messagesPerPeer: whole(metadata.messagesPerPeer, MAX_MESSAGES),
     senders: senders === 0 ? null : senders,
     isUnpaced: isUnpaced === true,
     names: texts(metadata.names, processes),
@@ -81,8 +77,8 @@ export function readRunNotes(
     ended: list(metadata.ended, processes)
       .flatMap((process) => whole(process, processes - 1) ?? []),
     problems: list(metadata.problems, processes)
-      .flatMap((problem) => text(problem, FACT_LENGTH_MAX) ?? []),
-    version: text(metadata.version, NAME_LENGTH_MAX),
+      .flatMap((problem) => text(problem, MAX_FACT_LENGTH) ?? []),
+    version: text(metadata.version, MAX_NAME_LENGTH),
     command: isCommand(command) ? command : null,
     facts: facts(metadata.facts),
   };
@@ -92,7 +88,7 @@ function whole(value: unknown, max: number): number | null {
   return isWhole(value, 0, max) ? value : null;
 }
 
-/** A text without line breaks or other control characters. */
+/** Accepts a string without line breaks or other control characters. */
 function text(value: unknown, maxLength: number): string | null {
   return typeof value === "string" && value !== "" && value.length <= maxLength &&
       !/[\p{Cc}\u2028\u2029]/u.test(value)
@@ -100,10 +96,10 @@ function text(value: unknown, maxLength: number): string | null {
     : null;
 }
 
-/** Texts, one a process. */
+/** Accepts one string per process. */
 function texts(value: unknown, processes: number): (string | null)[] {
   const list: readonly unknown[] = Array.isArray(value) && value.length === processes ? value : [];
-  return list.map((name) => text(name, NAME_LENGTH_MAX));
+  return list.map((name) => text(name, MAX_NAME_LENGTH));
 }
 
 function delays(value: unknown, processes: number): LinkDelays | null {
@@ -114,7 +110,7 @@ function delays(value: unknown, processes: number): LinkDelays | null {
 }
 
 function paths(value: unknown, processes: number): RunPath[] {
-  return list(value, PATHS_MAX).flatMap((path) => {
+  return list(value, MAX_PATHS).flatMap((path) => {
     if (!isObject(path)) return [];
     const { from, to, roundTripMs, bytesPerSecond, lostRate, datagramBytes, limitedBy } = path;
     const isPath = isWhole(from, 0, processes - 1) && isWhole(to, 0, processes - 1) &&
@@ -138,7 +134,7 @@ function busyRates(value: unknown, processes: number): (number | null)[] {
   return rates.length === processes ? rates.map((rate) => isRate(rate) ? rate : null) : [];
 }
 
-/** The first elements of a list; none if it isn't one. */
+/** Returns the first `max` elements, or an empty list if the value isn't an array. */
 function list(value: unknown, max: number): unknown[] {
   return Array.isArray(value) ? value.slice(0, max) : [];
 }
@@ -152,21 +148,23 @@ function corrupted(value: unknown, processes: number): (readonly [ProcessId, num
   });
 }
 
-/** People will run it: so it must be this program alone, with words that no shell interprets. */
+/** Users will run this command, so accept only a single mpcomm invocation without shell syntax. */
 function isCommand(value: unknown): value is string {
-  return text(value, COMMAND_LENGTH_MAX) !== null &&
+  return text(value, MAX_COMMAND_LENGTH) !== null &&
     /^mpcomm( ([\w@%+=:,./-]+|('[^']*'|\\')+))*$/.test(value as string);
 }
 
 function facts(value: unknown): (readonly [string, string])[] {
-  return list(value, FACTS_MAX).flatMap((fact) => {
+  return list(value, MAX_FACTS).flatMap((fact) => {
     if (!Array.isArray(fact) || fact.length !== 2) return [];
-    const name = text(fact[0], NAME_LENGTH_MAX);
-    const content = text(fact[1], FACT_LENGTH_MAX);
+    const name = text(fact[0], MAX_NAME_LENGTH);
+    const content = text(fact[1], MAX_FACT_LENGTH);
     return name === null || content === null ? [] : [[name, content] as const];
   });
 }
 
-/** The least one-way delays in milliseconds: `delays[from][to]`; null from a process to itself,
- * and if unknown. */
+/**
+ * The minimum one-way delays in milliseconds: `delays[from][to]`; null on the diagonal and where
+ * unknown.
+ */
 export type LinkDelays = readonly (readonly (Millis | null)[])[];

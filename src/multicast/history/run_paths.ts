@@ -1,8 +1,4 @@
-/**
- * The paths of a run, put together from what both ends know.
- *
- * @module
- */
+/** Combines the senders' and receivers' measurements into the paths of a run. */
 
 import {
   BUSY_RATE,
@@ -14,32 +10,32 @@ import {
 import type { ProcessId } from "../../core/protocol/process.ts";
 import { sumBy } from "../../core/protocol/sum.ts";
 
-/** What a process says of its part in the run. */
+/** One process's measurements. */
 export interface PathEnd {
   readonly process: ProcessId;
-  /** Datagrams that it sent, to all others together. */
+  /** The total number of datagrams that the process sent. */
   readonly datagrams: number;
-  /** Its paths to the others; undefined if unknown, like the rest. */
+  /** The paths to the other processes. This and the following fields are undefined if unknown. */
   readonly paths?: readonly Omit<RunPath, "from">[];
-  /** Datagrams that it was too busy to read. */
+  /** Datagrams dropped because the process was too busy to read them. */
   readonly dropped?: number;
-  /** The share of the time in which it had something to do. */
+  /** The share of the time in which the process was busy. */
   readonly busyRate?: number;
 }
 
-/** How well a process kept up with what came. */
+/** How well a process kept up with incoming traffic. */
 export interface Receiver {
   readonly busyRate: number;
-  /** The share of arriving datagrams that it had no room for. */
+  /** The share of arriving datagrams that overflowed its buffer. */
   readonly droppedRate: number;
-  /** The share of segments that were lost on the way to it, or there. */
+  /** The share of segments lost on the way to the process or in its buffer. */
   readonly lostRate: number;
 }
 
 /**
- * What limited a path. Its sender can't tell a slow network from a slow receiver: both lose or delay
- * what is sent. So a limit in between was really the receiver's if that one was busy all the time, or
- * had no room for at least half of what was lost.
+ * Determines a path's bottleneck. A sender can't distinguish a slow network from a slow receiver,
+ * since both cause loss and delay. So the receiver is blamed if it was busy all the time, or its
+ * buffer caused at least half of the loss.
  */
 export function limitOf(
   limitedBy: PathLimit,
@@ -50,16 +46,15 @@ export function limitOf(
   return busyRate >= BUSY_RATE || isFull ? "receiver" : "path";
 }
 
-/** The most paths that are reported: all those of 50 processes. */
-const PATHS_MAX = 50 * 49;
+/** The maximum number of reported paths: a full mesh of 50 processes. */
+const MAX_PATHS = 50 * 49;
 
-/** Whoever only listens sends less than this share of what others do. */
-const USED = 1 / 100;
+/** A path with less than this share of the highest rate comes from a process that only listens. */
+const MIN_RATE_SHARE = 1 / 100;
 
-/** The paths between so many processes on which something was multicast, those that were in the way
- * first. */
+/** Returns the paths that carried multicasts, bottlenecks first. */
 export function pathsOf(ends: readonly PathEnd[], processes: number): RunPath[] {
-  const receivers = new Map(ends.map((end) => [end.process, receiverOf(end, ends)]));
+  const receivers = new Map(ends.map((end) => [end.process, estimateReceiver(end, ends)]));
   const paths = ends.flatMap(({ process: from, paths = [] }) =>
     paths.filter(({ to }) => to !== from && to < processes).map((path): RunPath => {
       const receiver = receivers.get(path.to);
@@ -68,21 +63,24 @@ export function pathsOf(ends: readonly PathEnd[], processes: number): RunPath[] 
     })
   );
   const most = Math.max(...paths.map(({ bytesPerSecond }) => bytesPerSecond));
-  return paths.filter(({ bytesPerSecond }) => bytesPerSecond >= USED * most).sort((a, b) =>
+  return paths.filter(({ bytesPerSecond }) => bytesPerSecond >= MIN_RATE_SHARE * most).sort((
+    a,
+    b,
+  ) =>
     Number(isHeldUp(b)) - Number(isHeldUp(a)) || a.bytesPerSecond - b.bytesPerSecond ||
     (b.roundTripMs ?? 0) - (a.roundTripMs ?? 0)
-  ).slice(0, PATHS_MAX);
+  ).slice(0, MAX_PATHS);
 }
 
-/** Everybody sends about equally much to each of the others. */
-function receiverOf(
+/** Estimates a receiver's load, assuming that each process sends about equally to all others. */
+function estimateReceiver(
   { process, dropped = 0, busyRate = 0 }: PathEnd,
   ends: readonly PathEnd[],
 ): Receiver {
   const others = ends.filter((end) => end.process !== process);
   const sent = sumBy(others, ({ datagrams }) => datagrams);
-  const came = Math.max(1, dropped, sent / Math.max(1, others.length));
+  const arrivals = Math.max(1, dropped, sent / Math.max(1, others.length));
   const paths = others.flatMap((end) => end.paths?.filter(({ to }) => to === process) ?? []);
   const lost = sumBy(paths, ({ lostRate }) => lostRate);
-  return { busyRate, droppedRate: dropped / came, lostRate: lost / Math.max(1, paths.length) };
+  return { busyRate, droppedRate: dropped / arrivals, lostRate: lost / Math.max(1, paths.length) };
 }

@@ -1,8 +1,4 @@
-/**
- * The outcome of a run, put together from what the processes handed over.
- *
- * @module
- */
+/** Combines the processes' results into the outcome of a run. */
 
 import type { DigestSummary } from "../../core/history/delivery_digest.ts";
 import type { NetworkTrace } from "../../core/history/network_trace.ts";
@@ -17,49 +13,48 @@ import type { End } from "../wire/control_messages.ts";
 import type { GroupRun } from "./group_run.ts";
 import type { PeerLink, Problem } from "./peer_link.ts";
 
-/** The outcome of a run. */
 export interface ComparedRun {
   /** Has no journals if no logs were kept. */
   readonly run: Run;
-  /** The processes' names, by number. Whoever was started again has the same one as before. */
+  /** The processes' names, by number. A restarted process keeps its name. */
   readonly names: readonly string[];
-  /** Replace the journals if no logs were kept; otherwise null. */
+  /** Digests replace the journals if no logs were kept; otherwise null. */
   readonly digests: ReadonlyMap<ProcessId, DigestSummary> | null;
   readonly latencyOf: LatencyOf;
   /** The region each process reports, by number; null if it has none. */
   readonly regions: readonly (string | null)[];
   /** The delays of emulated links; null if there are none. */
   readonly delays: LinkDelays | null;
-  /** What all sent together; null if nobody has said. */
+  /** The total traffic; null if no process reported any. */
   readonly traffic: { readonly datagrams: number; readonly bytes: number } | null;
   readonly malformed: number;
   /** The largest jump of a machine's clock during the run; 0 if there was none. */
   readonly clockJumpMs: Millis;
-  /** Datagrams that processes were too busy to read. */
+  /** Datagrams dropped because a process was too busy to read them. */
   readonly overflowed: number;
-  /** The paths between the processes, as far as they know them. */
+  /** The paths between the processes, as they measured them. */
   readonly paths: readonly RunPath[];
-  /** The share of the run in which each process had something to do, by number; null if unknown. */
+  /** The share of the run in which each process was busy, by number; null if unknown. */
   readonly busyRates: readonly (number | null)[];
-  /** How many deliveries of each process had a wrong payload; only processes with any. */
+  /** The number of corrupted deliveries, for each process that had any. */
   readonly corrupted: ReadonlyMap<ProcessId, number>;
   readonly retransmitted: number;
-  /** Whose processes ended during the run. */
+  /** The processes that exited during the run. */
   readonly ended: ReadonlySet<ProcessId>;
-  /** Who crashed, stood still or was cut off, and when; null if nobody. */
+  /** The crashes, pauses and partitions, with their times; null if there were none. */
   readonly trace: NetworkTrace | null;
   readonly problems: readonly Problem[];
 }
 
-/** Puts the results of a run together. Whoever crashed counts with what it had reported. */
+/** Combines the results of a run. A crashed process contributes what it had reported. */
 export function collectRun(group: GroupRun, log: boolean): ComparedRun {
   const { links, returns, faults } = group;
   const members = links.map(({ contact }) => contact.member);
   const ends = links.flatMap(({ process, end }) => end === null ? [] : [{ process, ...end }]);
   const sum = (of: (end: End) => number) => sumBy(ends, of);
-  // One that never took part has no clock to compare.
+  // A process that never took part has no clock to compare.
   const machines = new Set(links.flatMap(({ machine }) => machine === "" ? [] : [machine]));
-  // Whoever crashes as planned has handed over all that it had done.
+  // A process that crashes as planned has handed over its whole journal first.
   const cut = links.filter(({ end, hasJournal, hasToCrash }) =>
     log && end === null && hasJournal && !hasToCrash
   );
@@ -104,7 +99,7 @@ export function collectRun(group: GroupRun, log: boolean): ComparedRun {
   };
 }
 
-/** The rows of those that emulate their links; null if none does. */
+/** Returns the delay matrix of the emulated links, or null if no process emulates any. */
 function emulatedDelays(links: readonly PeerLink[]): LinkDelays | null {
   if (links.every(({ delaysMs }) => delaysMs === null)) return null;
   return links.map(({ delaysMs }) => links.map((_, to) => delaysMs?.[to] ?? null));

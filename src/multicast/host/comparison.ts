@@ -1,10 +1,8 @@
 /**
- * The comparison server: starts runs at all processes of a group, and collects the journals.
+ * The comparison server: starts runs at all processes of a group, and collects their journals.
  *
- * Nothing here waits forever. A run that hasn't finished when its time is up is cut short: every
- * process is asked for what it has, and one that stays silent for a while is given up and named.
- *
- * @module
+ * Every wait is bounded. When a run times out, every process is asked for its partial results, and
+ * a process that then stays silent is abandoned and reported.
  */
 
 import type { Door } from "../../core/host/door.ts";
@@ -19,14 +17,14 @@ import type { RunFollower, RunProgress, RunSpec } from "./run_spec.ts";
 
 export type { ComparedRun, RunProgress, RunSpec };
 
-/** How often to ask who has been started again. */
+/** The interval for polling the manager for restarted processes. */
 const POLL_MS: Millis = 150;
 
-/** The processes of a group, and connections to all of them. */
+/** The processes of a group, with a control connection to each. */
 export class Comparison {
   #contacts: readonly Contact[];
   readonly #door: Door | undefined;
-  /** The names of those that crashed as planned: they are expected to be back for the next run. */
+  /** The names of the processes that crashed as planned, and are expected back for the next run. */
   #expected: ReadonlySet<string> = new Set();
 
   private constructor(contacts: readonly Contact[], door: Door | undefined) {
@@ -35,11 +33,11 @@ export class Comparison {
   }
 
   /**
-   * Connects to members, at most `wanted`: reachable ones first, then those that registered
-   * earlier. They are numbered in the order of `names`, or else by name, so that the same names get
-   * the same numbers in each run. An unreachable one is reported as a problem of each run.
+   * Connects to at most `wanted` members, preferring reachable ones and then earlier registrations.
+   * They are numbered in the order of `names`, or else by name, so that a name gets the same number
+   * in each run. An unreachable member is reported as a problem of each run.
    *
-   * @throws {RangeError} if there are more than a group may have.
+   * @throws {RangeError} if that exceeds the maximum group size.
    */
   static async connect(
     members: readonly Member[],
@@ -58,14 +56,11 @@ export class Comparison {
     const others = contacts.filter(({ connection }) => connection === null);
     const chosen = [...reachable, ...others].slice(0, wanted);
     for (const { connection } of reachable.slice(wanted)) connection!.close();
-    const placeOf = ({ member }: Contact) => names.indexOf(member.name);
-    chosen.sort((a, b) =>
-      placeOf(a) - placeOf(b) || COLLATOR.compare(a.member.name, b.member.name)
-    );
+    const rank = ({ member }: Contact) => names.indexOf(member.name);
+    chosen.sort((a, b) => rank(a) - rank(b) || COLLATOR.compare(a.member.name, b.member.name));
     return new Comparison(chosen, door);
   }
 
-  /** How many processes take part. */
   get size(): number {
     return this.#contacts.length;
   }
@@ -75,9 +70,9 @@ export class Comparison {
     return this.#contacts.map(({ member }) => member);
   }
 
-  /** Runs one order and collects what happened. */
+  /** Runs one order and collects the results. */
   async run(spec: RunSpec, follow: RunFollower): Promise<ComparedRun> {
-    await this.#bringBack(spec.timeoutMs, follow);
+    await this.#reconnect(spec.timeoutMs, follow);
     const run = new GroupRun(this.#contacts, spec, { ...follow, door: this.#door });
     await run.run();
     this.#contacts = run.contacts;
@@ -86,40 +81,41 @@ export class Comparison {
     return collectRun(run, spec.log);
   }
 
-  /** Connects again to those that were started again after the last run. Waits only for those that
-   * crashed as planned. */
-  async #bringBack(timeoutMs: Millis, { registered, signal }: RunFollower): Promise<void> {
+  /**
+   * Reconnects to processes that were restarted since the last run. Waits only for those that
+   * crashed as planned.
+   */
+  async #reconnect(timeoutMs: Millis, { registered, signal }: RunFollower): Promise<void> {
     const end = performance.now() + timeoutMs;
-    while (registered !== undefined && !signal.aborted && this.#contacts.some(isGone)) {
+    while (registered !== undefined && !signal.aborted && this.#contacts.some(isDisconnected)) {
       const members = await registered().catch(() => []);
       this.#contacts = await Promise.all(this.#contacts.map(async (old) => {
         const member = members.find(({ name }) => name === old.member.name);
-        if (!isGone(old) || member === undefined) return old;
+        if (!isDisconnected(old) || member === undefined) return old;
         const found = await contact(member, signal, this.#door);
         return found.connection === null ? old : found;
       }));
       const isExpected = this.#contacts.some((each) =>
-        isGone(each) && this.#expected.has(each.member.name)
+        isDisconnected(each) && this.#expected.has(each.member.name)
       );
       if (!isExpected || performance.now() >= end) return;
       await pause(POLL_MS, signal);
     }
   }
 
-  /** Ends all processes. */
+  /** Asks all processes to exit. */
   async quit(): Promise<void> {
     for (const { connection } of this.#contacts) void connection?.send({ type: "quit" });
     await this.close();
   }
 
-  /** Disconnects, leaving processes up. */
+  /** Disconnects, leaving the processes running. */
   async close(): Promise<void> {
     await Promise.all(this.#contacts.map(({ connection }) => connection?.finish()));
   }
 }
 
-/** Whether the connection to a process has ended. */
-function isGone({ connection }: Contact): boolean {
+function isDisconnected({ connection }: Contact): boolean {
   return connection !== null && connection.ending !== null;
 }
 

@@ -1,22 +1,17 @@
-/**
- * Connections to the processes of a group, on their control addresses.
- *
- * @module
- */
+/** Opens control connections to the processes of a group. */
 
 import type { Door } from "../../core/host/door.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import type { Member } from "../wire/manager_messages.ts";
 
-/** A member, and either a connection to it or the reason there is none. */
+/** A member, and either a connection to it or the connection error. */
 export interface Contact {
   readonly member: Member;
   readonly connection: TcpConnection | null;
   readonly failure: string | null;
 }
 
-/** Connects to a member. */
 export async function contact(
   member: Member,
   signal: AbortSignal,

@@ -1,8 +1,6 @@
 /**
- * Tells the other processes of a group about deaths that only this one knows of: those that its kernel
- * proves, and that of the predecessor which it was told to replace.
- *
- * @module
+ * Notifies the other processes of a group about deaths that only this process knows of: exits that
+ * its kernel proves, and the predecessor that it was told to replace.
  */
 
 import type { Door } from "../../core/host/door.ts";
@@ -12,29 +10,28 @@ import type { Contact } from "../protocol/standing/standing_news.ts";
 import type { MemberRequest } from "../wire/member_requests.ts";
 import { askMember, type MemberAnswer } from "./member_client.ts";
 
-/** Short, because a late notice might meet a new process with the same name and address. */
+/** Short, because a late notice might apply to a new process with the same name and address. */
 const TIMEOUT_MS: Millis = 1000;
 
-/** Options of {@linkcode DeathNotices}. */
 export interface DeathNoticesOptions {
   /** The hash of the group's title and settings. */
   readonly terms: number;
   readonly door: Door | undefined;
-  /** Ends all requests. */
+  /** Cancels all requests. */
   readonly signal: AbortSignal;
 }
 
-/** The notices of one process. Each call makes one attempt, so callers repeat it with fresh facts. */
+/** Sends death notices. Each call makes one attempt, so callers retry with up-to-date facts. */
 export class DeathNotices {
   readonly #options: DeathNoticesOptions;
-  /** The requests in progress, by type and address. */
+  /** The requests in flight, by type and address. */
   readonly #pending = new Map<string, Promise<MemberAnswer>>();
 
   constructor(options: DeathNoticesOptions) {
     this.#options = options;
   }
 
-  /** Tells these that the local kernel has proved the exit of the `dead`. */
+  /** Notifies `to` that the local kernel has proved the exit of the `dead` processes. */
   sendProofs(dead: readonly Contact[], to: readonly Contact[]): void {
     if (dead.length === 0) return;
     const processes = dead.map(({ name, host, port, id }) => ({
@@ -46,18 +43,18 @@ export class DeathNotices {
     for (const contact of to) this.#send(contact, request);
   }
 
-  /** Asks these to declare the unreachable process of this name dead. */
+  /** Asks `to` to declare the unreachable process of this name dead. */
   sendRemoval(name: string, to: readonly Contact[]): void {
     const request = { type: "remove", terms: this.#options.terms, name } as const;
     for (const contact of to) this.#send(contact, request);
   }
 
-  /** Resolves when no request is in progress. */
+  /** Resolves when no request is in flight. */
   async settled(): Promise<void> {
     await Promise.all(this.#pending.values());
   }
 
-  /** Does nothing if such a request to this address is still in progress. */
+  /** Does nothing if a request of this type to this address is still in flight. */
   #send({ host, port }: Contact, request: MemberRequest): void {
     const key = `${request.type} ${formatAddress({ host, port })}`;
     if (this.#pending.has(key)) return;

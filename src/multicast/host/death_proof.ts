@@ -1,8 +1,6 @@
 /**
- * Proof from this machine's kernel that a process in the manager's list has exited. A refused
+ * Uses the local kernel to prove that a process in the manager's list has exited. A refused
  * connection is no proof: a firewall, NAT or proxy can produce it.
- *
- * @module
  */
 
 import { isOwnHost } from "../../core/host/own_addresses.ts";
@@ -12,10 +10,10 @@ import { type Address, isLoopback } from "../../core/protocol/address.ts";
 import type { LostMember } from "../wire/manager_messages.ts";
 
 /**
- * Whether the process has certainly exited.
+ * Returns whether the process has certainly exited.
  *
- * @param isManagerLocal Whether the manager runs on this machine. Otherwise a loopback address in its
- *   list may be another machine's.
+ * @param isManagerLocal Whether the manager runs on this machine. Otherwise a loopback address in
+ * its list may be another machine's.
  */
 export function isProvenDead(entry: LostMember, isManagerLocal: boolean): boolean {
   const { udp, control, identity, isAddressForwarded } = entry;

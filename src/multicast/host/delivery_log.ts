@@ -1,11 +1,9 @@
 /**
- * What a process of an experiment has made of its messages: the list of its deliveries, which whoever
- * joins is given.
+ * The replicated state of an experiment's process: the list of its deliveries, which joiners get by
+ * state transfer.
  *
- * Each sender's messages are delivered in sequence, so the senders tell it all: one byte for a delivery,
- * or two for process numbers from 128.
- *
- * @module
+ * Each sender's messages are delivered in order, so the list of senders is enough: one byte per
+ * delivery, or two for process numbers from 128.
  */
 
 import { DELIVER, type Journal } from "../../core/history/journal.ts";
@@ -13,9 +11,9 @@ import type { ProcessId } from "../../core/protocol/process.ts";
 import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
 
 /** The first process number that takes two bytes. */
-const LONG = 0x80;
+const TWO_BYTE_FLAG = 0x80;
 
-/** All that a process has delivered. */
+/** Encodes all deliveries in a journal. */
 export function saveDeliveries(journal: Journal): Uint8Array {
   const { kind, sender } = journal.columns();
   const state = new Uint8Array(2 * kind.length);
@@ -23,13 +21,13 @@ export function saveDeliveries(journal: Journal): Uint8Array {
   for (let i = 0; i < kind.length; i++) {
     if (kind[i] !== DELIVER) continue;
     const process = sender[i]!;
-    if (process >= LONG) state[at++] = LONG | (process >>> 7);
+    if (process >= TWO_BYTE_FLAG) state[at++] = TWO_BYTE_FLAG | (process >>> 7);
     state[at++] = process & 0x7f;
   }
   return state.slice(0, at);
 }
 
-/** Adds the deliveries that a process has missed, and returns how many of each sender. */
+/** Appends the deliveries that the journal is missing, and returns their count per sender. */
 export function restoreDeliveries(journal: Journal, state: Uint8Array): readonly number[] {
   const { kind, sender } = journal.columns();
   const own = new Array<number>(MAX_GROUP_SIZE).fill(0);
@@ -37,8 +35,10 @@ export function restoreDeliveries(journal: Journal, state: Uint8Array): readonly
   const counts = new Array<number>(MAX_GROUP_SIZE).fill(0);
   for (let at = 0; at < state.length; at++) {
     const first = state[at]!;
-    const process: ProcessId = first < LONG ? first : (first & 0x7f) << 7 | (state[++at] ?? 0);
-    if (process >= MAX_GROUP_SIZE) break; // No process of an experiment says that.
+    const process: ProcessId = first < TWO_BYTE_FLAG
+      ? first
+      : (first & 0x7f) << 7 | (state[++at] ?? 0);
+    if (process >= MAX_GROUP_SIZE) break; // A valid state never has such a number.
     const seq = ++counts[process]!;
     if (seq > own[process]!) journal.deliver(process, seq, NaN, NaN);
   }

@@ -1,8 +1,4 @@
-/**
- * Plays a plan of faults to a group of real processes, beginning when it is ready.
- *
- * @module
- */
+/** Injects a plan of faults into a group of real processes, starting when the group is ready. */
 
 import type { FaultPlan } from "../../core/protocol/fault_plan.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -10,28 +6,27 @@ import { PATIENCE_MS } from "../protocol/views/member_watch.ts";
 
 export { PATIENCE_MS };
 
-/** What can be done to the processes. They are meant by the numbers that they began with. */
+/** The faults that can be injected. Processes are identified by their original numbers. */
 export interface FaultTargets {
-  /** Kills it. */
   crash(process: ProcessId): void;
-  /** It may be started again from now on. */
+  /** Allows a crashed process to rejoin from now on. */
   restart(process: ProcessId): void;
-  /** Makes it stand still. */
+  /** Pauses a process. */
   stop(process: ProcessId, ms: Millis): void;
-  /** Cuts the parts off from each other. */
+  /** Partitions the network. */
   cut(parts: readonly (readonly ProcessId[])[], ms: Millis): void;
 }
 
-/** After the last planned fault, a group has its patience and this time to get over it. */
+/** After the last planned fault, a group gets its failure timeout plus this time to recover. */
 const SETTLE_MS: Millis = 1000;
 
-/** How long a run lasts at least, from when the group is ready; 0 if nothing is planned. */
+/** Returns the minimum duration of a run from when the group is ready; 0 without faults. */
 export function plannedMs(plan: FaultPlan, patienceMs: Millis): Millis {
-  return isPlanned(plan) ? lastsMs(plan) + patienceMs + SETTLE_MS : 0;
+  return isPlanned(plan) ? planEndMs(plan) + patienceMs + SETTLE_MS : 0;
 }
 
-/** When the last fault of a plan is over; 0 if there is none. */
-function lastsMs({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
+/** Returns the time at which the last fault ends; 0 without faults. */
+function planEndMs({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
   return Math.max(
     0,
     ...[...crashes, ...restarts].map(({ atMs }) => atMs),
@@ -39,45 +34,44 @@ function lastsMs({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
   );
 }
 
-/** Whether anything is planned. */
 export function isPlanned(plan: FaultPlan): boolean {
   const { crashes, restarts, stops, cuts } = plan;
   return [crashes, restarts, stops, cuts].some(({ length }) => length > 0);
 }
 
-/** Plays one plan once. */
+/** Plays a plan once. */
 export class FaultPlayer {
   readonly #plan: FaultPlan;
   readonly #targets: FaultTargets;
   readonly #timers: ReturnType<typeof setTimeout>[] = [];
-  #beganAt: Millis = Infinity;
+  #startedAt: Millis = Infinity;
 
   constructor(plan: FaultPlan, targets: FaultTargets) {
     this.#plan = plan;
     this.#targets = targets;
   }
 
-  /** How long ago the plan began; -Infinity before that. */
+  /** The time since the plan started; -Infinity before that. */
   get sinceBeginMs(): Millis {
-    return performance.now() - this.#beganAt;
+    return performance.now() - this.#startedAt;
   }
 
-  /** Whether it has begun and isn't over. */
+  /** Whether the plan has started and isn't over. */
   get isOn(): boolean {
-    return this.sinceBeginMs >= 0 && this.sinceBeginMs < lastsMs(this.#plan);
+    return this.sinceBeginMs >= 0 && this.sinceBeginMs < planEndMs(this.#plan);
   }
 
-  /** What is cut off now, and for how long. */
+  /** The current partitions, with their remaining durations. */
   get cuts(): { readonly parts: readonly (readonly ProcessId[])[]; readonly ms: Millis }[] {
     const now = this.sinceBeginMs;
     return this.#plan.cuts.filter(({ fromMs, untilMs }) => fromMs <= now && now < untilMs)
       .map(({ parts, untilMs }) => ({ parts, ms: untilMs - now }));
   }
 
-  /** The group is ready. Further calls change nothing. */
+  /** Starts the plan. Further calls have no effect. */
   begin(): void {
-    if (this.#beganAt < Infinity) return;
-    this.#beganAt = performance.now();
+    if (this.#startedAt < Infinity) return;
+    this.#startedAt = performance.now();
     const { crashes, restarts, stops, cuts } = this.#plan;
     const targets = this.#targets;
     for (const { process, atMs } of crashes) this.#at(atMs, () => targets.crash(process));
@@ -90,7 +84,7 @@ export class FaultPlayer {
     }
   }
 
-  /** Plays nothing more. */
+  /** Cancels the remaining faults. */
   stop(): void {
     for (const timer of this.#timers) clearTimeout(timer);
   }
