@@ -1,8 +1,6 @@
 /**
- * Whether each step of anti-entropy does its job. The outcome alone can't show that: rumor mongering
- * and later exchanges make up for an exchange that fails.
- *
- * @module
+ * Checks each step of anti-entropy. The final state isn't enough, since rumor mongering and later
+ * exchanges make up for a failed exchange.
  */
 
 import { formatTime } from "../../core/history/breach_place.ts";
@@ -19,30 +17,30 @@ import { HeardRumors } from "../history/heard_rumors.ts";
 import type { GossipViolation } from "./verdict.ts";
 
 /**
- * Checks that a digest lists exactly what its sender has heard; that it is answered with the oldest
- * rumors that it lacks, as many as fit; and that a process sends a digest back exactly when it has more
- * to get.
+ * Checks that a digest lists exactly the rumors that its sender has seen; that it is answered with
+ * as many of the oldest missing rumors as fit; and that a process sends a digest back exactly when
+ * its partner has more for it.
  */
 export function checkExchanges({ exchanges, limits }: GossipHistory): GossipViolation | null {
   for (const { node, steps } of exchanges) {
     const heard = new HeardRumors(limits.maxPieces);
     for (const step of steps) {
       if (step.step === "heard") heard.add({ origin: 0, run: step.rumor.run, seq: step.rumor.seq });
-      const wrong = findWrong(step, heard, limits.exchange);
-      if (wrong === null) continue;
+      const problem = checkStep(step, heard, limits.exchange);
+      if (problem === null) continue;
       const { at } = step;
-      const witness = `at ${formatTime(at)}, node ${node} ${wrong}`;
+      const witness = `at ${formatTime(at)}, node ${node} ${problem}`;
       return { property: "exchanges", witness, place: { message: null, processes: [node], at } };
     }
   }
   return null;
 }
 
-function findWrong(step: ExchangeStep, heard: HeardRumors, limits: ExchangeLimits): string | null {
+function checkStep(step: ExchangeStep, heard: HeardRumors, limits: ExchangeLimits): string | null {
   switch (step.step) {
     case "opened": {
       const { message } = step.sent;
-      if (message.type === "digest" && message.isQuestion) return findWrongDigest(message, heard);
+      if (message.type === "digest" && message.isQuestion) return checkDigest(message, heard);
       return "started an exchange with something other than a question";
     }
     case "digest": {
@@ -50,24 +48,24 @@ function findWrong(step: ExchangeStep, heard: HeardRumors, limits: ExchangeLimit
       if (first?.message.type !== "supply" || first.to !== step.from) {
         return "didn't answer a digest with a supply";
       }
-      const lacking = step.kept.filter((rumor) => !isListed(step.message, rumor));
+      const missing = step.kept.filter((rumor) => !isListed(step.message, rumor));
       const hasMoreToGet = step.message.isQuestion && !hasAll(heard, step.message);
-      return findWrongSupply(first.message, lacking, limits) ??
-        findWrongReply(rest, hasMoreToGet ? step.from : null, heard);
+      return checkSupply(first.message, missing, limits) ??
+        checkReply(rest, hasMoreToGet ? step.from : null, heard);
     }
     case "supply": {
-      if (!step.message.rumors.every(({ run, seq }) => heard.has(keyOf(run, seq)))) {
+      if (!step.message.rumors.every(({ run, seq }) => heard.has(runRumorKey(run, seq)))) {
         return "ignored a rumor in a supply";
       }
       const hasMoreToGet = step.message.isMore && step.isAnyNew;
-      return findWrongReply(step.sent, hasMoreToGet ? step.from : null, heard);
+      return checkReply(step.sent, hasMoreToGet ? step.from : null, heard);
     }
     default:
       return null; // The other steps only matter for the schedule.
   }
 }
 
-function findWrongDigest(digest: Digest, heard: HeardRumors): string | null {
+function checkDigest(digest: Digest, heard: HeardRumors): string | null {
   if (!hasAll(heard, digest)) return "sent a digest with a rumor that it hadn't heard";
   let listed = 0;
   for (const { pieces } of digest.entries) {
@@ -76,31 +74,31 @@ function findWrongDigest(digest: Digest, heard: HeardRumors): string | null {
   return listed === heard.size ? null : `listed ${listed} of its ${heard.size} rumors in a digest`;
 }
 
-/** @param lacking What the supplier keeps and the digest lacks, oldest first. */
-function findWrongSupply(
+/** @param missing The rumors that the supplier stores and the digest doesn't list, oldest first. */
+function checkSupply(
   { rumors, isMore }: Supply,
-  lacking: readonly Rumor[],
+  missing: readonly Rumor[],
   { supplyRumors, supplyUnits }: ExchangeLimits,
 ): string | null {
   let units = 0;
-  const fitting = lacking.filter(({ text }, i) => {
+  const fitting = missing.filter(({ text }, i) => {
     units += text.length;
     return i === 0 || (i < supplyRumors && units <= supplyUnits);
   });
   if (rumors.length !== fitting.length) {
-    return `supplied ${rumors.length} rumors instead of ${fitting.length}, ` +
-      `where ${lacking.length} were lacking`;
+    return `supplied ${rumors.length} rumors instead of ${fitting.length}, where ${missing.length} ` +
+      "were missing";
   }
   const isSame = ({ run, seq, hops }: Rumor, i: number) =>
     run === fitting[i]!.run && seq === fitting[i]!.seq && hops === fitting[i]!.hops + 1;
-  if (!rumors.every(isSame)) return "didn't supply the oldest lacking rumors, with one more hop";
-  if (isMore === fitting.length < lacking.length) return null;
-  return `supplied ${rumors.length} of ${lacking.length} rumors, and said that there ` +
+  if (!rumors.every(isSame)) return "didn't supply the oldest missing rumors, with one more hop";
+  if (isMore === fitting.length < missing.length) return null;
+  return `supplied ${rumors.length} of ${missing.length} rumors, and said that there ` +
     (isMore ? "are more" : "are no more");
 }
 
-/** @param partner Who has more for this process; null if no digest is due. */
-function findWrongReply(
+/** @param partner The node that has more rumors for this process; null if no digest is due. */
+function checkReply(
   sent: readonly ExchangeMessage[],
   partner: string | null,
   heard: HeardRumors,
@@ -108,10 +106,10 @@ function findWrongReply(
   if (partner === null) return sent.length === 0 ? null : "prolonged an exchange without need";
   const [reply] = sent;
   if (sent.length !== 1 || reply?.message.type !== "digest" || reply.to !== partner) {
-    return "didn't ask for the rumors that its partner had and it lacked";
+    return "didn't ask its partner for the rumors that it was missing";
   }
-  if (reply.message.isQuestion) return "replied with a question, which may go on for ever";
-  return findWrongDigest(reply.message, heard);
+  if (reply.message.isQuestion) return "replied with a question, which may go on forever";
+  return checkDigest(reply.message, heard);
 }
 
 function isListed({ entries }: Digest, { run, seq }: Rumor): boolean {
@@ -123,13 +121,13 @@ function isListed({ entries }: Digest, { run, seq }: Rumor): boolean {
 function hasAll(heard: HeardRumors, { entries }: Digest): boolean {
   for (const { run, pieces } of entries) {
     for (const [first, last] of pieces) {
-      for (let seq = first; seq <= last; seq++) if (!heard.has(keyOf(run, seq))) return false;
+      for (let seq = first; seq <= last; seq++) if (!heard.has(runRumorKey(run, seq))) return false;
     }
   }
   return true;
 }
 
 /** Runs are unique in a simulation, so the origin isn't needed. */
-function keyOf(run: number, seq: number): string {
+function runRumorKey(run: number, seq: number): string {
   return rumorKey({ origin: 0, run, seq });
 }

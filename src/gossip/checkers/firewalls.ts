@@ -1,15 +1,14 @@
-/**
- * Whether nodes that others still reach stay up while a firewall blocks some links.
- *
- * @module
- */
+/** Checks that reachable nodes stay up while a firewall blocks some links. */
 
 import { formatTime } from "../../core/history/breach_place.ts";
 import type { GossipHistory } from "../history/gossip_history.ts";
 import type { GossipViolation } from "./verdict.ts";
 
-/** Checks that from the start of a long-lived firewall until the network has recovered, no node is
- * reported down, except by or of a node that it cuts off from all others, and then only once. */
+/**
+ * Checks that no node is reported down between the start of a long-lived firewall and the network's
+ * recovery. If the firewall isolates a node completely, each report by or about that node is
+ * allowed once.
+ */
 export function checkFirewalls({ events, firewalls }: GossipHistory): GossipViolation | null {
   for (const { description, isolated, at: since, recoveredAt } of firewalls) {
     const reported = new Set<string>();

@@ -1,8 +1,4 @@
-/**
- * Judges a gossip network by its history.
- *
- * @module
- */
+/** Checks the history of a gossip network. */
 
 import type { GossipHistory } from "../history/gossip_history.ts";
 import { checkExchanges } from "./exchanges.ts";
@@ -31,7 +27,7 @@ const CHECKS = [
   checkSchedule,
 ];
 
-/** Returns at most one violation per property, in their order; none if all held. */
+/** Returns at most one violation per property, in the order of the properties. */
 export function judgeGossip(history: GossipHistory): GossipViolation[] {
   return CHECKS.flatMap((check) => check(history) ?? []);
 }

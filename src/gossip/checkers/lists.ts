@@ -1,8 +1,4 @@
-/**
- * Whether lists keep what they should and no more, and all nodes have everything in the end.
- *
- * @module
- */
+/** Checks the contents of the rumor stores, and that all nodes eventually get all rumors. */
 
 import { HeardRumors } from "../history/heard_rumors.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -16,16 +12,18 @@ import {
 } from "../history/gossip_history.ts";
 import { formatRumor, type GossipViolation, placeOf } from "./verdict.ts";
 
-/** The most bytes that a rumor counts for, besides two per unit of its text. */
-const AROUND_BYTES_MAX = 1000;
+/** An upper bound on a stored rumor's overhead, besides two bytes per UTF-16 unit of text. */
+const MAX_OVERHEAD_BYTES = 1000;
 
-/** Checks that each list has what its process heard last, in that order, and is as long as allowed;
- * and that no process remembers more gaps in what it heard. */
+/**
+ * Checks that each store holds its process's latest rumors, in order and up to its limits, and that
+ * no process tracks more gaps than allowed.
+ */
 export function checkKept(history: GossipHistory): GossipViolation | null {
-  return findWrongList(history) ?? findOldGap(history);
+  return findStoreError(history) ?? findOldGap(history);
 }
 
-/** Finds a rumor that was heard though its gap was to be given up. */
+/** Finds a rumor that was delivered although its gap should have been skipped. */
 function findOldGap({ events, limits: { maxPieces } }: GossipHistory): GossipViolation | null {
   if (maxPieces === Infinity) return null;
   const heard = new Map<number, HeardRumors>();
@@ -35,8 +33,8 @@ function findOldGap({ events, limits: { maxPieces } }: GossipHistory): GossipVio
     const before = heard.getOrInsertComputed(run, () => new HeardRumors(maxPieces));
     if (before.has(rumorKey(rumor))) {
       const witness =
-        `node ${node} heard ${formatRumor(rumor)}, though it had to give up the gap ` +
-        `where that was missing: it may tell only ${maxPieces} ranges apart`;
+        `node ${node} heard ${formatRumor(rumor)}, though it should have skipped the gap that ` +
+        `contained it: it may track only ${maxPieces} ranges`;
       return { property: "kept", witness, place: placeOf(rumor, [node], at) };
     }
     before.add(rumor);
@@ -44,37 +42,42 @@ function findOldGap({ events, limits: { maxPieces } }: GossipHistory): GossipVio
   return null;
 }
 
-function findWrongList(history: GossipHistory): GossipViolation | null {
+function findStoreError(history: GossipHistory): GossipViolation | null {
   const heard = heardByRun(history);
-  for (const [node, known] of history.knowledge.entries()) {
-    if (known === null) continue;
-    const wrong = findWrong(node, known, [...heard.get(known.run)?.values() ?? []], history.limits);
-    if (wrong === null) continue;
-    const message = wrong.rumor === null ? null : rumorKey(wrong.rumor);
+  for (const [node, state] of history.knowledge.entries()) {
+    if (state === null) continue;
+    const error = checkStore(
+      node,
+      state,
+      [...heard.get(state.run)?.values() ?? []],
+      history.limits,
+    );
+    if (error === null) continue;
+    const message = error.rumor === null ? null : rumorKey(error.rumor);
     const place = { message, processes: [node], at: history.endAt };
-    return { property: "kept", witness: wrong.witness, place };
+    return { property: "kept", witness: error.witness, place };
   }
   return null;
 }
 
-/** What is wrong with a list, and with which rumor. */
-interface WrongList {
+/** An error in a store, and the rumor concerned. */
+interface StoreError {
   readonly witness: string;
   readonly rumor: SaidRumor | null;
 }
 
-function findWrong(
+function checkStore(
   node: ProcessId,
   { kept }: GossipNodeKnowledge,
   heard: readonly RumorHeard[],
   { keepRumors, keepBytes }: GossipLimits,
-): WrongList | null {
+): StoreError | null {
   const dropped = heard.length - kept.length;
   const list = `at the end, the list of node ${node}`;
   for (const [place, rumor] of kept.entries()) {
     const expected = heard[dropped + place];
     if (expected !== undefined && rumorKey(expected.rumor) === rumorKey(rumor)) continue;
-    const witness = `${list} had ${formatRumor(rumor)} in place ${place + 1}, where ` +
+    const witness = `${list} had ${formatRumor(rumor)} at position ${place + 1}, where ` +
       (expected === undefined ? "nothing" : formatRumor(expected.rumor)) + " should be";
     return { witness, rumor };
   }
@@ -85,23 +88,23 @@ function findWrong(
   }
   const next = heard[dropped - 1];
   if (next === undefined || kept.length === keepRumors) return null;
-  const most = bytes + 2 * next.text.length + AROUND_BYTES_MAX * (kept.length + 1);
-  if (most > keepBytes) return null;
-  const witness = `${list} lacked ${formatRumor(next.rumor)}, though there was room for it`;
+  const maxBytes = bytes + 2 * next.text.length + MAX_OVERHEAD_BYTES * (kept.length + 1);
+  if (maxBytes > keepBytes) return null;
+  const witness = `${list} was missing ${formatRumor(next.rumor)}, though there was room for it`;
   return { witness, rumor: next.rumor };
 }
 
 /**
- * Checks that each process up at the end has heard every rumor in the list of any of them. A
- * process's own rumors are in its list, as `kept` checks, unless the list was too short. A run that
- * ended before the network settled shows nothing.
+ * Checks that each process that is up at the end has seen every rumor in any of their stores. A
+ * process's own rumors are in its store, as `kept` checks, unless the store was too small. Skips a
+ * run that ended before the network settled.
  */
 export function checkEverywhere(history: GossipHistory): GossipViolation | null {
   if (history.settledAt === Infinity) return null;
   const heard = countedByRun(history);
   const up = [...history.knowledge.entries()].filter(isUp);
   const missing: { readonly rumor: SaidRumor; readonly at: ProcessId[] }[] = [];
-  const rumors = listed(up.map(([, known]) => known));
+  const rumors = storedRumors(up.map(([, state]) => state));
   let misses = 0;
   for (const [key, rumor] of rumors) {
     const at = up.filter(([, { run }]) => !heard.get(run)?.has(key)).map(([node]) => node);
@@ -125,12 +128,12 @@ function isUp(
   return entry[1] !== null;
 }
 
-/** All rumors in any list. */
-function listed(up: readonly GossipNodeKnowledge[]): Map<string, SaidRumor> {
+/** Returns the rumors in all the stores. */
+function storedRumors(up: readonly GossipNodeKnowledge[]): Map<string, SaidRumor> {
   return new Map(up.flatMap(({ kept }) => kept.map((rumor) => [rumorKey(rumor), rumor] as const)));
 }
 
-/** What counts as heard at each process. */
+/** Returns the rumors that count as seen at each process. */
 function countedByRun({ events, limits }: GossipHistory): Map<number, HeardRumors> {
   const heard = new Map<number, HeardRumors>();
   for (const event of events) {
@@ -140,7 +143,7 @@ function countedByRun({ events, limits }: GossipHistory): Map<number, HeardRumor
   return heard;
 }
 
-/** What each process has heard, by rumor, in the order first heard. */
+/** Returns each process's deliveries by rumor, in order of first delivery. */
 function heardByRun({ events }: GossipHistory): Map<number, Map<string, RumorHeard>> {
   const heard = new Map<number, Map<string, RumorHeard>>();
   for (const event of events) {

@@ -1,8 +1,4 @@
-/**
- * Whether nodes know how far their own rumors have spread.
- *
- * @module
- */
+/** Checks the nodes' measures of how far their own rumors have spread. */
 
 import {
   type GossipHistory,
@@ -13,48 +9,51 @@ import {
 import type { ProcessId } from "../../core/protocol/process.ts";
 import { formatRumor, type GossipViolation, placeOf } from "./verdict.ts";
 
-/** Checks that no process claims to have reached more nodes than it has, and that it counts all that
- * heard a rumor while all was well, unless receipts may still be lost. */
+/**
+ * Checks that no process counts more nodes than a rumor has reached. Without faults and lost
+ * receipts, it must count all of them.
+ */
 export function checkMeasured(history: GossipHistory): GossipViolation | null {
   const { knowledge, events, endAt, limits } = history;
-  const heardAt = listenersOf(history);
-  const steady = steadyOf(history);
-  for (const [node, known] of knowledge.entries()) {
-    if (known === null || known.reached.length === 0) continue;
+  const heardAt = receiversByRumor(history);
+  const stable = stableNodes(history);
+  for (const [node, state] of knowledge.entries()) {
+    if (state === null || state.reached.length === 0) continue;
     const said = events.filter((event): event is RumorSaid =>
-      event.event === "said" && event.run === known.run
-    ).slice(-known.reached.length);
+      event.event === "said" && event.run === state.run
+    ).slice(-state.reached.length);
     for (const [i, { seq, at }] of said.entries()) {
-      const rumor: SaidRumor = { origin: node, run: known.run, seq };
-      const listeners = heardAt.get(rumorKey(rumor)) ?? new Set();
-      const reached = known.reached[i]!;
-      // A process that has just begun doesn't know yet who is there.
-      const isSure = limits.areReceiptsSure && at >= history.settledAt && steady.has(node);
-      const least = isSure ? listeners.intersection(steady).size : 0;
-      if (reached >= least && reached <= listeners.size) continue;
-      const witness = `at the end, node ${node} took ${formatRumor(rumor)} to have reached ` +
-        `${reached} other nodes, but it was heard by ${listeners.size}`;
+      const rumor: SaidRumor = { origin: node, run: state.run, seq };
+      const receivers = heardAt.get(rumorKey(rumor)) ?? new Set();
+      const reached = state.reached[i]!;
+      // A process that has just started doesn't have the membership list yet.
+      const isReliable = limits.areReceiptsSure && at >= history.settledAt && stable.has(node);
+      const minReached = isReliable ? receivers.intersection(stable).size : 0;
+      if (reached >= minReached && reached <= receivers.size) continue;
+      const witness =
+        `at the end, node ${node} counted ${formatRumor(rumor)} as having reached ${reached} ` +
+        `other nodes, but it was heard by ${receivers.size}`;
       return { property: "measured", witness, place: placeOf(rumor, [node], endAt) };
     }
   }
   return null;
 }
 
-/** The other nodes that heard each rumor. */
-function listenersOf({ events }: GossipHistory): Map<string, Set<ProcessId>> {
-  const listeners = new Map<string, Set<ProcessId>>();
+/** Returns the other nodes that received each rumor. */
+function receiversByRumor({ events }: GossipHistory): Map<string, Set<ProcessId>> {
+  const receivers = new Map<string, Set<ProcessId>>();
   for (const event of events) {
     if (event.event !== "heard" || event.by === "self") continue;
-    listeners.getOrInsertComputed(rumorKey(event.rumor), () => new Set()).add(event.node);
+    receivers.getOrInsertComputed(rumorKey(event.rumor), () => new Set()).add(event.node);
   }
-  return listeners;
+  return receivers;
 }
 
-/** The nodes that were up from when the network settled to the end. */
-function steadyOf({ events, knowledge, settledAt }: GossipHistory): Set<ProcessId> {
-  const steady = new Set([...knowledge.keys()].filter((node) => knowledge[node] !== null));
+/** Returns the nodes that stayed up after the network settled. */
+function stableNodes({ events, knowledge, settledAt }: GossipHistory): Set<ProcessId> {
+  const stable = new Set([...knowledge.keys()].filter((node) => knowledge[node] !== null));
   for (const { event, node, at } of events) {
-    if (event === "began" && at >= settledAt) steady.delete(node);
+    if (event === "began" && at >= settledAt) stable.delete(node);
   }
-  return steady;
+  return stable;
 }

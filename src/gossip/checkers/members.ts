@@ -1,7 +1,6 @@
 /**
- * Whether nodes know one another after the faults, and see others come and go in turns.
- *
- * @module
+ * Checks that the membership lists converge after the faults, and that up and down events
+ * alternate.
  */
 
 import type { GossipHistory } from "../history/gossip_history.ts";
@@ -9,17 +8,19 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { formatTime } from "../../core/history/breach_place.ts";
 import { type GossipViolation, processKey } from "./verdict.ts";
 
-/** Checks that at the end each node sees exactly those that are up, and that since the network
- * settled none was seen to come or go that didn't. A run that ended before shows nothing. */
+/**
+ * Checks that each node's final membership list has exactly the nodes that are up, and that no
+ * false up or down event occurred after the network settled. Skips a run that ended before that.
+ */
 export function checkMembers(history: GossipHistory): GossipViolation | null {
   if (history.settledAt === Infinity) return null;
-  return findChange(history) ?? findDifference(history);
+  return findFalseEvent(history) ?? findDifference(history);
 }
 
-/** Finds one that has come or gone in the eyes of another, though neither has begun or ended. */
-function findChange({ events, settledAt }: GossipHistory): GossipViolation | null {
+/** Finds an up or down event that no start or exit of either node explains. */
+function findFalseEvent({ events, settledAt }: GossipHistory): GossipViolation | null {
   const since = events.filter(({ at }) => at >= settledAt);
-  const begun = new Set<ProcessId>();
+  const started = new Set<ProcessId>();
   const ending = new Map<ProcessId, number>();
   for (const { event, node } of since) {
     if (event === "ended") ending.set(node, (ending.get(node) ?? 0) + 1);
@@ -28,21 +29,21 @@ function findChange({ events, settledAt }: GossipHistory): GossipViolation | nul
   for (const event of since) {
     const { node, at } = event;
     if (event.event === "began") {
-      begun.add(node);
+      started.add(node);
       away.delete(node);
     } else if (event.event === "ended") {
       away.add(node);
       ending.set(node, ending.get(node)! - 1);
     } else if (event.event === "peer") {
       const { other, isUp } = event;
-      // Whoever says goodbye is known to go before it ends.
-      const isRight = isUp
-        ? begun.has(other) || begun.has(node)
+      // A node that leaves gracefully is reported down before it exits.
+      const isExplained = isUp
+        ? started.has(other) || started.has(node)
         : away.has(other) || (ending.get(other) ?? 0) > 0;
-      if (isRight) continue;
+      if (isExplained) continue;
       const witness = `although there had been no faults since ${formatTime(settledAt)}, ` +
         `node ${node} reported node ${other} as ${isUp ? "up" : "down"} at ${formatTime(at)}`;
-      return wrongAt(node, at, witness);
+      return violationAt(node, at, witness);
     }
   }
   return null;
@@ -50,27 +51,29 @@ function findChange({ events, settledAt }: GossipHistory): GossipViolation | nul
 
 function findDifference({ knowledge, endAt }: GossipHistory): GossipViolation | null {
   const up = [...knowledge.keys()].filter((node) => knowledge[node] !== null);
-  for (const [node, known] of knowledge.entries()) {
-    if (known === null) continue;
-    const missing = up.filter((other) => !known.up.includes(other));
-    const tooMany = known.up.filter((other) => !up.includes(other));
+  for (const [node, state] of knowledge.entries()) {
+    if (state === null) continue;
+    const missing = up.filter((other) => !state.up.includes(other));
+    const tooMany = state.up.filter((other) => !up.includes(other));
     const seen = `at the end, node ${node}`;
     if (missing.length > 0) {
-      return wrongAt(node, endAt, `${seen} did not see node ${missing.join(", ")}`);
+      return violationAt(node, endAt, `${seen} did not see node ${missing.join(", ")}`);
     }
     if (tooMany.length > 0) {
-      return wrongAt(node, endAt, `${seen} saw node ${tooMany.join(", ")}, which was not up`);
+      return violationAt(node, endAt, `${seen} saw node ${tooMany.join(", ")}, which was not up`);
     }
   }
   return null;
 }
 
-function wrongAt(node: ProcessId, at: Millis, witness: string): GossipViolation {
+function violationAt(node: ProcessId, at: Millis, witness: string): GossipViolation {
   return { property: "members", witness, place: { message: null, processes: [node], at } };
 }
 
-/** Checks that each process is told alternately that another node has come and has gone, starting
- * with come; and nothing of itself. */
+/**
+ * Checks that each process gets alternating up and down events for each other node, starting with
+ * up, and no event about itself.
+ */
 export function checkPeers({ events }: GossipHistory): GossipViolation | null {
   const up = new Set<string>();
   for (const event of events) {
@@ -84,7 +87,7 @@ export function checkPeers({ events }: GossipHistory): GossipViolation | null {
     }
     const what = node === other ? "itself" : `node ${other}`;
     const again = node === other ? "" : ", as it already was";
-    const witness = `node ${node} was told at ${formatTime(at)} that ${what} is ` +
+    const witness = `node ${node} was notified at ${formatTime(at)} that ${what} is ` +
       `${isUp ? "up" : "down"}${again}`;
     return { property: "peers", witness, place: { message: null, processes: [node], at } };
   }

@@ -1,30 +1,26 @@
-/**
- * Whether all nodes know soon enough of rumors, and of nodes that come and go, while all is well.
- *
- * @module
- */
+/** Checks that rumors and membership changes reach all nodes in time while there are no faults. */
 
 import { formatTime } from "../../core/history/breach_place.ts";
 import type { GossipHistory } from "../history/gossip_history.ts";
 import { type Tidings, tidingsOf } from "../history/gossip_pace.ts";
 import { formatRumor, type GossipViolation, placeOf } from "./verdict.ts";
 
-/** Checks everything since the network settled against the time that it may take at most. */
+/** Checks the propagation of each event after the network settled against its time limit. */
 export function checkPace(history: GossipHistory): GossipViolation | null {
   const { limits, endAt } = history;
-  for (const tidings of tidingsOf(history)) {
-    const { what, node, rumor, at, knownAt, missing, isLost } = tidings;
-    const mostMs = limits.paceMs[what];
-    const isLate = Math.min(knownAt, endAt) - at > mostMs;
-    if (!isLate && !(isLost && mostMs < Infinity)) continue;
+  for (const propagation of tidingsOf(history)) {
+    const { what, node, rumor, at, knownAt, missing, isLost } = propagation;
+    const limitMs = limits.paceMs[what];
+    const isLate = Math.min(knownAt, endAt) - at > limitMs;
+    if (!isLate && !(isLost && limitMs < Infinity)) continue;
     const late = [...missing.values()];
     const outcome = isLost
       ? "its node left before any other had it"
       : (knownAt === Infinity
-        ? `node ${late.join(", ")} still didn't know at ${formatTime(endAt)}`
-        : `the last node knew only at ${formatTime(knownAt)}`) +
-        `, though ${formatTime(mostMs)} are enough`;
-    const witness = `${describe(tidings)} at ${formatTime(at)}, and ${outcome}`;
+        ? `node ${late.join(", ")} still hadn't learned of it at ${formatTime(endAt)}`
+        : `the last node learned of it only at ${formatTime(knownAt)}`) +
+        `, though the limit is ${formatTime(limitMs)}`;
+    const witness = `${describe(propagation)} at ${formatTime(at)}, and ${outcome}`;
     const place = rumor === null
       ? { message: null, processes: [node, ...late], at }
       : placeOf(rumor, late, at);
@@ -35,5 +31,5 @@ export function checkPace(history: GossipHistory): GossipViolation | null {
 
 function describe({ what, node, rumor }: Tidings): string {
   if (rumor !== null) return `${formatRumor(rumor)} was said`;
-  return what === "up" ? `node ${node} started` : `node ${node} ended`;
+  return what === "up" ? `node ${node} started` : `node ${node} exited`;
 }

@@ -1,8 +1,4 @@
-/**
- * Whether a process starts anti-entropy when it is due, and no more often.
- *
- * @module
- */
+/** Checks that a process starts anti-entropy when it is due, and no more often. */
 
 import { formatTime } from "../../core/history/breach_place.ts";
 import type { Millis } from "../../core/protocol/process.ts";
@@ -13,27 +9,27 @@ import type { GossipViolation } from "./verdict.ts";
 /** How many early exchanges follow new rumors. */
 const EARLY_EXCHANGES = 2;
 
-/** Pauses are drawn between these multiples of their mean. */
-const SHORTEST = 0.5;
-const LONGEST = 1.5;
+/** Intervals are drawn between these multiples of their mean. */
+const MIN_FACTOR = 0.5;
+const MAX_FACTOR = 1.5;
 
 /** Allows for rounding between clocks. */
 const ROUNDING_MS: Millis = 0.01;
 
 /**
- * Checks that a process with peers starts an exchange at every interval, soon with a peer that came up,
- * twice soon after rumors have cooled or were supplied, and again if a digest isn't answered; and that
- * it starts none without one of these causes.
+ * Checks that a process with peers starts an exchange at every interval, early with a peer that
+ * came up, twice early after rumors have cooled or were supplied, and again if a digest isn't
+ * answered; and that it starts no exchange without one of these causes.
  */
 export function checkSchedule({ exchanges, limits }: GossipHistory): GossipViolation | null {
   for (const { node, steps } of exchanges) {
     const deadlines = new Deadlines(limits.exchange);
     const causes = new Causes(limits.exchange);
     for (const step of steps) {
-      const wrong = deadlines.follow(step) ?? causes.follow(step);
-      if (wrong !== null) {
+      const problem = deadlines.follow(step) ?? causes.follow(step);
+      if (problem !== null) {
         const { at } = step;
-        const witness = `at ${formatTime(at)}, node ${node} ${wrong}`;
+        const witness = `at ${formatTime(at)}, node ${node} ${problem}`;
         return { property: "schedule", witness, place: { message: null, processes: [node], at } };
       }
       if (step.step === "stopped") break;
@@ -43,20 +39,20 @@ export function checkSchedule({ exchanges, limits }: GossipHistory): GossipViola
 }
 
 /** An exchange that must start. */
-interface Due {
+interface DueExchange {
   readonly why: string;
   readonly by: Millis;
   /** How many exchanges must start by then. */
   count: number;
-  /** Only one with a peer that came up since then counts; null if any does. */
+  /** Only an exchange with a peer that came up since then counts; null if any exchange does. */
   readonly upSince: Millis | null;
 }
 
-/** The exchanges that one process owes. */
+/** Tracks the exchanges that one process must start. */
 class Deadlines {
   readonly #limits: ExchangeLimits;
-  #due: Due[] = [];
-  #retry: Due | null = null;
+  #due: DueExchange[] = [];
+  #retry: DueExchange | null = null;
   /** When the peer at each address last came up. */
   readonly #upAt = new Map<string, Millis>();
   #peers = 0;
@@ -69,7 +65,7 @@ class Deadlines {
     this.#limits = limits;
   }
 
-  /** Returns what was overdue at this step. */
+  /** Describes the exchange that is overdue at this step, if any. */
   follow(step: ExchangeStep): string | null {
     const { intervalMs, soonMs, lateMs } = this.#limits;
     if (intervalMs === null) return null;
@@ -79,7 +75,8 @@ class Deadlines {
       this.#waive();
     }
     // A retry and an exchange that are due together take two timers.
-    const isOverdue = ({ by, count }: Due) => now > by + 2 * (lateMs + ROUNDING_MS) && count > 0;
+    const isOverdue = ({ by, count }: DueExchange) =>
+      now > by + 2 * (lateMs + ROUNDING_MS) && count > 0;
     const overdue = this.#due.find(isOverdue) ?? this.#retry;
     if (overdue !== null && isOverdue(overdue)) {
       return `hadn't started the exchange that was due ${formatTime(now - overdue.by)} earlier, ` +
@@ -88,16 +85,16 @@ class Deadlines {
     switch (step.step) {
       case "opened":
         this.#opened(step.sent.to, now);
-        this.#expect("at its interval", now + LONGEST * Math.max(intervalMs, soonMs));
+        this.#expect("at its interval", now + MAX_FACTOR * Math.max(intervalMs, soonMs));
         break;
       case "supply":
         this.#unanswered = 0;
         this.#retry = null;
         if (step.isAnyNew) this.#expectEarly("after a supply of new rumors", now);
-        if (step.sent.length > 0) this.#asked(now);
+        if (step.sent.length > 0) this.#digestSent(now);
         break;
       case "digest":
-        if (step.sent.length > 1) this.#asked(now);
+        if (step.sent.length > 1) this.#digestSent(now);
         break;
       case "cooled":
         this.#expectEarly("after its rumors had cooled", now);
@@ -105,12 +102,12 @@ class Deadlines {
       case "peer":
         this.#peers += step.isUp ? 1 : -1;
         if (this.#peers === 0) this.#waive();
-        if (step.isUp) this.#met(step.address, now);
+        if (step.isUp) this.#peerUp(step.address, now);
     }
     return null;
   }
 
-  #met(address: string, now: Millis): void {
+  #peerUp(address: string, now: Millis): void {
     const { soonMs, lateMs } = this.#limits;
     this.#upAt.set(address, now);
     // One exchange serves all peers that come up while it is pending.
@@ -123,24 +120,24 @@ class Deadlines {
     const upAt = this.#upAt.get(address) ?? -Infinity;
     for (const due of this.#due) if (due.upSince === null || upAt >= due.upSince) due.count--;
     this.#due = this.#due.filter(({ count }) => count > 0);
-    this.#asked(now);
+    this.#digestSent(now);
   }
 
-  #asked(now: Millis): void {
+  #digestSent(now: Millis): void {
     const { answerMs, retries } = this.#limits;
-    const why = "because its digest got no answer";
+    const reason = "because its digest got no answer";
     const isRetried = ++this.#unanswered <= retries && this.#peers > 0;
-    this.#retry = isRetried ? { why, by: now + answerMs, count: 1, upSince: null } : null;
+    this.#retry = isRetried ? { why: reason, by: now + answerMs, count: 1, upSince: null } : null;
   }
 
-  #expectEarly(why: string, now: Millis): void {
+  #expectEarly(reason: string, now: Millis): void {
     const { soonMs, lateMs } = this.#limits;
-    this.#expect(why, now + soonMs);
-    this.#expect(why, now + soonMs + LONGEST * soonMs + 2 * lateMs, EARLY_EXCHANGES);
+    this.#expect(reason, now + soonMs);
+    this.#expect(reason, now + soonMs + MAX_FACTOR * soonMs + 2 * lateMs, EARLY_EXCHANGES);
   }
 
-  #expect(why: string, by: Millis, count = 1): void {
-    if (this.#peers > 0) this.#due.push({ why, by, count, upSince: null });
+  #expect(reason: string, by: Millis, count = 1): void {
+    if (this.#peers > 0) this.#due.push({ why: reason, by, count, upSince: null });
   }
 
   /** A process that is paused or has no peers can't start an exchange. */
@@ -151,7 +148,7 @@ class Deadlines {
   }
 }
 
-/** The exchanges that one process may start. */
+/** Tracks the exchanges that one process may start. */
 class Causes {
   readonly #limits: ExchangeLimits;
   /** How many early exchanges it may still start. */
@@ -167,7 +164,7 @@ class Causes {
     this.#limits = limits;
   }
 
-  /** Returns what is wrong if this step starts an exchange without a cause. */
+  /** Describes the error if this step starts an exchange without a cause. */
   follow(step: ExchangeStep): string | null {
     const now = step.localAt;
     switch (step.step) {
@@ -175,12 +172,12 @@ class Causes {
         return this.#opened(now);
       case "supply":
         this.#retryAt = Infinity;
-        if (step.sent.length > 0) this.#asked(now);
+        if (step.sent.length > 0) this.#digestSent(now);
         break;
       case "digest":
-        if (step.sent.length > 1) this.#asked(now);
+        if (step.sent.length > 1) this.#digestSent(now);
         break;
-      // A rumor may cool in the turn in which another is heard, which the observer doesn't see.
+      // The observer misses a rumor that cools in the same turn in which another arrives.
       case "heard":
       case "cooled":
         this.#early = Math.max(this.#early, EARLY_EXCHANGES);
@@ -204,15 +201,15 @@ class Causes {
     }
     const pauseMs = now - this.#startedAt;
     this.#startedAt = now;
-    this.#asked(now);
+    this.#digestSent(now);
     if (this.#early > 0) this.#early--;
-    else if (pauseMs + ROUNDING_MS < SHORTEST * intervalMs) {
+    else if (pauseMs + ROUNDING_MS < MIN_FACTOR * intervalMs) {
       return `started an exchange without a cause, ${formatTime(pauseMs)} after the last one`;
     }
     return null;
   }
 
-  #asked(now: Millis): void {
+  #digestSent(now: Millis): void {
     this.#retries = this.#limits.retries;
     this.#retryAt = now + this.#limits.answerMs;
   }

@@ -1,8 +1,4 @@
-/**
- * How to report that a gossip network broke a promise.
- *
- * @module
- */
+/** The result type shared by the gossip checkers. */
 
 import type { BreachPlace } from "../../core/history/breach_place.ts";
 import {
@@ -13,26 +9,26 @@ import {
 } from "../history/gossip_history.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 
-/** A breach. */
 export interface GossipViolation {
   readonly property: GossipProperty;
   /** One sentence without a full stop. */
   readonly witness: string;
-  /** Where to see it. */
+  /** Where in the run to look. */
   readonly place: BreachPlace;
 }
 
-/** A readable rumor. */
 export function formatRumor({ origin, run, seq }: SaidRumor): string {
   return `rumor ${seq} of node ${origin} (process ${run})`;
 }
 
-/** Identifies a process. */
 export function processKey({ node, run }: NodeRun): string {
   return `${node}.${run}`;
 }
 
-/** Where something is wrong with a rumor: at these nodes and time; null for when it was said. */
+/**
+ * Returns the location of a violation that concerns a rumor. A null `at` means when the rumor was
+ * created.
+ */
 export function placeOf(
   rumor: SaidRumor,
   processes: readonly ProcessId[],

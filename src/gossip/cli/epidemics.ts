@@ -1,7 +1,6 @@
 /**
- * Runs epidemics, each in many trials, and prints what comes out: events for programs, and a report.
- *
- * @module
+ * Runs simulated epidemics, each in many trials, and outputs the results as JSON events and a
+ * report.
  */
 
 import { commandLine } from "../../core/host/shell_quote.ts";
@@ -30,13 +29,12 @@ import {
 import type { EpidemicOptions } from "../simulator/epidemic.ts";
 import { type EpidemicMeasure, EpidemicTrials } from "../simulator/epidemic_trials.ts";
 
-/** A row of a paper's table, and how far ours is from it. */
-interface ComparedFigures {
+/** A row of the paper's table, and our deviations from it. */
+interface PaperComparison {
   readonly paper: PaperRow;
   readonly deviations: Readonly<Record<PaperMeasure, Deviation>>;
 }
 
-/** Runs one epidemic after the other. */
 export class Epidemics {
   /** The seed of all trials. */
   readonly seed: number;
@@ -44,7 +42,7 @@ export class Epidemics {
   readonly #terminal: Terminal;
   readonly #stop: AbortSignal;
 
-  /** Draws a seed if none is given; `stop` interrupts. */
+  /** Picks a random seed unless one is given. `stop` interrupts the run. */
   constructor(
     { seed, report }: Pick<CampaignOptions, "seed" | "report">,
     terminal: Terminal,
@@ -56,13 +54,16 @@ export class Epidemics {
     this.#stop = stop;
   }
 
-  /** Runs the trials of each k and prints an event for each, with a comparison if there is a paper's table.
+  /**
+   * Runs the trials for each k and emits an event for each, compared with the paper's table if one
+   * is given.
    *
-   * @returns The rows that came to their end. */
+   * @returns The completed rows.
+   */
   async run(
     epidemic: Omit<EpidemicOptions, "k">,
     ks: NumberRange,
-    trialsOf: (k: number) => number,
+    trialCount: (k: number) => number,
     paper: PaperTable | null = null,
   ): Promise<EpidemicTable> {
     const { mode, reaction, stop } = epidemic;
@@ -71,7 +72,7 @@ export class Epidemics {
     const rows: EpidemicRow[] = [];
     for (let k = ks.first; k <= ks.last; k++) {
       const progress = paper === null ? `k = ${k}` : `${title}, k = ${k}`;
-      const run = await this.#runTrials({ ...epidemic, k }, trialsOf(k), progress);
+      const run = await this.#runTrials({ ...epidemic, k }, trialCount(k), progress);
       if (run === null) break;
       const { trials, means, standardErrors } = run.statistics;
       const event = { event: "gossip", k, ...means, ...epidemic, trials, seed: this.seed };
@@ -87,7 +88,7 @@ export class Epidemics {
     return { title, rows };
   }
 
-  /** Runs the trials of one k; null if they were interrupted. */
+  /** Runs the trials for one k. Returns null if they were interrupted. */
   async #runTrials(
     options: EpidemicOptions,
     trials: number,
@@ -104,18 +105,20 @@ export class Epidemics {
     return tookMs === null ? null : running;
   }
 
-  /** Writes the report, if there is to be one.
+  /**
+   * Writes the report, if one was requested.
    *
-   * @param words What follows `mpcomm simulate gossip` in the command that makes it again. */
+   * @param args The arguments after `mpcomm simulate gossip` that reproduce it.
+   */
   async report(
     title: string,
     epidemic: EpidemicReport,
-    words: readonly string[],
+    args: readonly string[],
     facts: Provenance["facts"],
   ): Promise<void> {
     if (this.#file === undefined) return;
-    const last = ["--seed", String(this.seed), "--report", this.#file];
-    const command = commandLine(["mpcomm", "simulate", "gossip", ...words, ...last]);
+    const commonArgs = ["--seed", String(this.seed), "--report", this.#file];
+    const command = commandLine(["mpcomm", "simulate", "gossip", ...args, ...commonArgs]);
     const data = reportData({
       title,
       made: { version: BUILD, command, facts: [...facts, ["Seed", String(this.seed)]] },
@@ -126,15 +129,15 @@ export class Epidemics {
   }
 }
 
-/** A row of the report: the trials of one k, beside the paper's figures if there are any. */
+/** Returns a report row: the results for one k, and the paper's values if there are any. */
 export function epidemicRow(
   k: number,
   nodes: number,
   { statistics, curve }: EpidemicTrials,
-  compared: ComparedFigures | null,
+  compared: PaperComparison | null,
 ): EpidemicRow {
   const { trials, means, standardErrors } = statistics;
-  const figure = (measure: EpidemicMeasure) => ({
+  const toStat = (measure: EpidemicMeasure) => ({
     mean: means[measure],
     standardError: standardErrors[measure],
     paper: measure === "tAverage" || compared === null
@@ -144,17 +147,17 @@ export function epidemicRow(
   return {
     k,
     trials,
-    residue: figure("residue"),
-    traffic: figure("traffic"),
-    tLast: figure("tLast"),
-    tAverage: figure("tAverage"),
+    residue: toStat("residue"),
+    traffic: toStat("traffic"),
+    tLast: toStat("tLast"),
+    tAverage: toStat("tAverage"),
     curve: epidemicCourse(curve.points(), nodes, curve.trials),
   };
 }
 
-/** The fields of an event that compares with a paper's table. */
+/** Returns the event fields for a comparison with the paper's table. */
 function comparisonFields(
-  { table, paper, deviations }: ComparedFigures & { readonly table: number },
+  { table, paper, deviations }: PaperComparison & { readonly table: number },
 ) {
   const each = (field: keyof Deviation) =>
     Object.fromEntries(PAPER_MEASURES.map((measure) => [measure, deviations[measure][field]]));

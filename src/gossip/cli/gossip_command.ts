@@ -1,32 +1,28 @@
-/**
- * `mpcomm gossip`: rumors that spread from node to node until everybody has them.
- *
- * @module
- */
+/** `mpcomm gossip`: spreads rumors from node to node until all nodes have them. */
 
 import { object } from "@optique/core/constructs";
 import type { Command } from "../../core/cli/command.ts";
 import { checkReaction } from "./mongering_options.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { file } from "../../core/cli/values/path.ts";
-import { parser, type GossipOptions } from "./gossip_command_options.ts";
+import { type GossipOptions, parser } from "./gossip_command_options.ts";
 
 export const command: Command<GossipOptions> = {
   usage: ["gossip --machines FILE [OPTIONS]"],
   description: [
-    "Spreads rumors from node to node until everyone has them. A node that hears a rumor " +
-    "tells it to a few others, chosen at random, until too many of them already know it. " +
-    "Nodes that a rumor missed, or that were cut off or late, get it by anti-entropy: two " +
-    "nodes compare everything that they have heard.",
+    "Spreads rumors from node to node until all nodes have them. A node that hears a rumor sends " +
+    "it to a few others, chosen at random, until too many of them already know it. Nodes that a " +
+    "rumor missed, or that were cut off or late, get it by anti-entropy: two nodes compare " +
+    "everything that they have heard.",
     'The file has lines of NAME HOST:PORT (# begins a comment), or is a JSON object {"NAME": ' +
     '"HOST:PORT"}. It can differ between machines: to join a network, it is enough to add one ' +
-    "node that is in it. Nodes tell each other about all other nodes, and about those that " +
-    "are gone. A node reads the file again when it changes, and seeks missing nodes at their new " +
+    "node that is in it. Nodes learn from each other which nodes are up and which are down. A " +
+    "node reads the file again when it changes, and looks for missing nodes at their new " +
     "addresses.",
-    "Commands, one per line: add NAME (connect to this node from the file), say TEXT, list " +
-    "(show the rumors that are kept), status, help, quit. quit, Ctrl-C, and Ctrl-D in a " +
-    "terminal say goodbye to the others and exit. When a script's input on stdin ends, the " +
-    "node keeps running until it is told to stop.",
+    "Commands, one per line: add NAME (connect to this node from the file), say TEXT, list (show " +
+    "the rumors that are kept), status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal " +
+    "notify the other nodes and exit. When a script's input on stdin ends, the node keeps " +
+    "running until it is stopped.",
     "Each new rumor is printed once, with the node that said it and the number of hops that " +
     "it took to get here.",
     "With --json, stdout has the events listening, rumor, peer, ok, error and, at the end, " +

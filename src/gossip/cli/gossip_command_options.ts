@@ -74,15 +74,14 @@ export const parser = merge(
       "--fanout",
       wholeNumber("N", FANOUT),
       3,
-      `How many nodes to tell at a time, from ${FANOUT.min} to ${FANOUT.max}. More is faster, ` +
-        "but more of what is sent is already known",
+      `How many nodes to contact per round, from ${FANOUT.min} to ${FANOUT.max}. A larger N is ` +
+        "faster, but sends more duplicates",
     ),
     interval: defaulted(
       "--interval",
       duration(INTERVAL),
       200,
-      `Time between two rounds of telling others, from ${formatBounds(INTERVAL)}. A new rumor ` +
-        "is passed on at once",
+      `Time between rounds, from ${formatBounds(INTERVAL)}. A new rumor is passed on immediately`,
     ),
     antiEntropy: defaulted(
       "--anti-entropy",
@@ -99,4 +98,3 @@ export const parser = merge(
 );
 
 export type GossipOptions = InferValue<typeof parser>;
-

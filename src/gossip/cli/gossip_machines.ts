@@ -1,8 +1,6 @@
 /**
- * The machines file of a gossip network: who a node is in it, and whom it adds, told by options or asked
- * for on a terminal.
- *
- * @module
+ * Loads the machines file of a gossip network, and determines a node's name and initial peers from
+ * the options or by prompting.
  */
 
 import { type GroupMember, loadMembers } from "../../core/cli/members_file.ts";
@@ -18,15 +16,12 @@ import type { GossipOptions } from "./gossip_command_options.ts";
 
 /** A machines file, and the node's own name in it. */
 export interface GossipMachines {
-  /** What stands in the file. */
   readonly machines: readonly GroupMember[];
-  /** The file's name. */
   readonly path: string;
-  /** The node's own name. */
   readonly self: string;
 }
 
-/** A node, and those that it adds at the start. */
+/** A node, and the peers that it adds at start-up. */
 export interface GossipPlace {
   readonly self: GroupMember;
   readonly peers: readonly string[];
@@ -35,7 +30,7 @@ export interface GossipPlace {
 /**
  * Reads the file.
  *
- * @throws {UsageError} naming file and line, if it is none, or has too many machines.
+ * @throws {UsageError} naming the file and line, if it is invalid or has too many machines.
  */
 export async function loadGossipMachines(
   path: string,
@@ -47,10 +42,10 @@ export async function loadGossipMachines(
 }
 
 /**
- * Refuses a node that can't be added.
+ * Checks that a node can be added.
  *
  * @param added The nodes that have been added so far.
- * @throws {UsageError} that says why.
+ * @throws {UsageError} with the reason, if it can't.
  */
 export function refuseToAdd(
   name: string,
@@ -64,20 +59,21 @@ export function refuseToAdd(
   }
   if (added.includes(name)) throw new UsageError(`${name} has already been added`);
   const ipVersion = (node: string) =>
-isIP(machines.find((machine) => machine.name === node)?.address.host ?? "");
-const own = ipVersion(self);
-const its = ipVersion(name);
-  if (own === its || own === 0 || its === 0) return;
+    isIP(machines.find((machine) => machine.name === node)?.address.host ?? "");
+  const ownVersion = ipVersion(self);
+  const peerVersion = ipVersion(name);
+  if (ownVersion === peerVersion || ownVersion === 0 || peerVersion === 0) return;
   throw new UsageError(
-    `${name} has an IPv${its} address, and ${self} an IPv${own} address: they can't reach ` +
+    `${name} has an IPv${peerVersion} address, and ${self} an IPv${ownVersion} address: they can't reach ` +
       "each other",
   );
 }
 
 /**
- * Who the node is; null if the input ends, or a signal comes, while it is asked for.
+ * Determines the node and its initial peers. Returns null if the input ends or a signal arrives
+ * during a prompt.
  *
- * @throws {UsageError} naming the option that is wrong or missing.
+ * @throws {UsageError} naming the invalid or missing option.
  */
 export async function placeInGossip(
   machines: readonly GroupMember[],
@@ -97,11 +93,11 @@ export async function placeInGossip(
   }
   const self = name === undefined
     ? await prompt.ask("Your name?", find)
-    : inContext("--name", () => find(name));
+    : withOptionName("--name", () => find(name));
   if (self === null) return null;
   const file = { machines, path, self: self.name };
   if (peers !== undefined) {
-    inContext("--peers", () => peers.forEach((peer) => refuseToAdd(peer, file, [])));
+    withOptionName("--peers", () => peers.forEach((peer) => refuseToAdd(peer, file, [])));
     return { self, peers };
   }
   if (!terminal.interactive || machines.length === 1) return { self, peers: [] };
@@ -128,8 +124,8 @@ async function askForPeers(prompt: Prompt, file: GossipMachines): Promise<string
   return peers;
 }
 
-/** Puts the option's name before what is wrong with it. */
-function inContext<T>(option: string, read: () => T): T {
+/** Prefixes a usage error with the option's name. */
+function withOptionName<T>(option: string, read: () => T): T {
   try {
     return read();
   } catch (error) {

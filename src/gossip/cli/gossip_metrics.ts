@@ -8,13 +8,12 @@ import { TRAFFIC_METRICS } from "../../core/cli/common_metrics.ts";
 import { counter, each, gauge, type Metrics } from "../../core/host/metrics.ts";
 import type { GossipReport } from "../host/gossip_host.ts";
 
-/** What a node knows of the others, and of their rumors. */
 export const GOSSIP_METRICS: Metrics<GossipReport> = {
   ...TRAFFIC_METRICS,
   mpcomm_gossip_nodes: each(
     "state",
     "gauge",
-    "Other nodes: up, lost without a goodbye, left, or sought because they have never answered",
+    "Other nodes: up, lost (declared dead), left, or sought (contacts that have never answered)",
     ({ up, peers, sought }) => [
       ["up", up],
       ["lost", peers.filter(({ state }) => state === "dead").length],
@@ -23,21 +22,21 @@ export const GOSSIP_METRICS: Metrics<GossipReport> = {
     ],
   ),
   mpcomm_gossip_heard_rumors_total: counter(
-    "Rumors that the node has heard, its own included",
+    "Rumors that the node has heard, including its own",
     ({ heard }) => heard,
   ),
   mpcomm_gossip_duplicate_rumors_total: counter(
-    "Rumors that it was told although it had heard them",
+    "Rumors received that the node already had",
     ({ duplicates }) => duplicates,
   ),
   mpcomm_gossip_sent_rumors_total: counter(
-    "How often it has told somebody a rumor",
+    "Rumors sent by rumor mongering",
     ({ rumorsSent }) => rumorsSent,
   ),
-  mpcomm_gossip_kept_rumors: gauge("Rumors that it keeps for others", ({ kept }) => kept),
-  mpcomm_gossip_hot_rumors: gauge("Rumors that it is telling others", ({ hot }) => hot),
+  mpcomm_gossip_kept_rumors: gauge("Rumors stored for other nodes", ({ kept }) => kept),
+  mpcomm_gossip_hot_rumors: gauge("Rumors that the node is still spreading", ({ hot }) => hot),
   mpcomm_gossip_unheard_rumors: gauge(
-    "Its own rumors that nobody is known to have heard",
+    "The node's own rumors that no other node has confirmed",
     ({ unheard }) => unheard,
   ),
 };

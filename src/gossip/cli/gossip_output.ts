@@ -1,8 +1,6 @@
 /**
- * What a node of a gossip network prints: rumors as they are heard, who comes and goes, an answer to
- * each command, and measures at the end.
- *
- * @module
+ * The output of a gossip node: rumors as they arrive, membership changes, an answer to each
+ * command, and a final summary.
  */
 
 import { describeRefusals } from "../../core/cli/warnings.ts";
@@ -19,30 +17,28 @@ import { nameList, printable } from "../../core/cli/quote.ts";
 import { SessionOutput } from "../../core/cli/terminal/session_output.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 
-/** On a screen, more of a text than this is left out, in UTF-16 units. */
-const SHOWN_UNITS = 4000;
+/** On a terminal, a text is truncated to this many UTF-16 units. */
+const MAX_SHOWN_UNITS = 4000;
 
-/** Prints for one node. */
 export class GossipOutput extends SessionOutput {
   constructor(terminal: Terminal, self: string) {
     super(terminal, self);
     this.colors.meet([self]);
   }
 
-  /** Says where the node listens, and what to do next. */
+  /** Prints the node's address, and what to do next. */
   listening(address: Address, added: readonly string[]): void {
-    const place = formatAddress(address);
-    this.event({ event: "listening", address: place, name: this.self });
+    const formatted = formatAddress(address);
+    this.event({ event: "listening", address: formatted, name: this.self });
     const hint = added.length === 0
       ? "add another node, or wait until one adds this one"
       : `looking for ${nameList(added)}`;
-    this.notice(`${this.self} at ${place}: ${hint}`);
+    this.notice(`${this.self} at ${formatted}: ${hint}`);
   }
 
-  /** Reports an event. */
   report(event: GossipEvent): void {
     if (event.type === "rumor") {
-      this.event({ event: "rumor", ...rumorObject(event.rumor) });
+      this.event({ event: "rumor", ...rumorToJson(event.rumor) });
       return this.#rumor(event.rumor);
     }
     const { name, isUp } = event;
@@ -55,7 +51,7 @@ export class GossipOutput extends SessionOutput {
   /** Answers `list`. */
   list(rumors: readonly Rumor[]): void {
     this.ok("list", rumors.length === 0 ? "there are no rumors" : "", {
-      rumors: rumors.map(rumorObject),
+      rumors: rumors.map(rumorToJson),
     });
     for (const rumor of rumors) this.#rumor(rumor);
   }
@@ -81,21 +77,21 @@ export class GossipOutput extends SessionOutput {
       malformed,
       refused,
     });
-    const there = peers.filter(isUp).map(({ name }) => name);
-    const gone = peers.filter((peer) => !isUp(peer)).map(({ name }) => name);
-    this.#answer(`Up: ${nameList([this.self, ...there])}`);
-    if (gone.length > 0) this.#answer(`Down: ${nameList(gone)}`);
-    if (sought.length > 0) this.#answer(`No answer: ${placeList(sought)}`);
-    const turnedAway = describeRefusals(refused);
-    if (turnedAway !== null) this.#answer(`Messages ${turnedAway}`);
+    const upNames = peers.filter(isUp).map(({ name }) => name);
+    const downNames = peers.filter((peer) => !isUp(peer)).map(({ name }) => name);
+    this.#answer(`Up: ${nameList([this.self, ...upNames])}`);
+    if (downNames.length > 0) this.#answer(`Down: ${nameList(downNames)}`);
+    if (sought.length > 0) this.#answer(`No answer: ${formatContacts(sought)}`);
+    const rejections = describeRefusals(refused);
+    if (rejections !== null) this.#answer(`Messages ${rejections}`);
     this.#answer(`Kept: ${kept}, of which ${hot} are still spreading`);
     for (const line of describeSummary(summarize(report))) this.#answer(line);
     const lost = unsent === 0 ? "" : `, ${unsent} couldn't be sent`;
-    const nonsense = malformed === 0 ? "" : `; malformed messages received: ${malformed}`;
-    this.#answer(`Messages: ${messagesSent}, ${bytes} bytes${lost}${nonsense}`);
+    const malformedNote = malformed === 0 ? "" : `; malformed messages received: ${malformed}`;
+    this.#answer(`Messages: ${messagesSent}, ${bytes} bytes${lost}${malformedNote}`);
   }
 
-  /** Prints the measures at the end. */
+  /** Prints the final summary. */
   summary(report: GossipReport): void {
     const summary = summarize(report);
     this.event({ event: "summary", ...summary, unheard: report.unheard });
@@ -105,33 +101,32 @@ export class GossipOutput extends SessionOutput {
   #rumor(rumor: Rumor): void {
     const { origin, hops } = rumor;
     this.colors.meet([origin]);
-    const line = this.spoken(origin, this.#shown(rumor.text));
+    const line = this.spoken(origin, this.#truncate(rumor.text));
     this.terminal.result(`${line} ${this.terminal.dim(`(hops ${hops})`)}`);
   }
 
-  #shown(text: string): string {
-    if (!this.interactive || text.length <= SHOWN_UNITS) return text;
-    return `${text.slice(0, SHOWN_UNITS).toWellFormed()}… (${text.length} characters)`;
+  #truncate(text: string): string {
+    if (!this.interactive || text.length <= MAX_SHOWN_UNITS) return text;
+    return `${text.slice(0, MAX_SHOWN_UNITS).toWellFormed()}… (${text.length} characters)`;
   }
 
-  /** What somebody has asked for. */
+  /** Prints one line of a command's answer. */
   #answer(text: string): void {
     this.terminal.result(this.wrapped(text));
   }
 }
 
-/** Whether a node is considered up. */
 export function isUp({ state }: MemberRecord): boolean {
   return state === "alive" || state === "suspect";
 }
 
-/** Names with their addresses. */
-function placeList(places: GossipReport["sought"]): string {
-  return nameList(places.map(({ name, address }) => `${name} (${address})`));
+/** Formats names with their addresses. */
+function formatContacts(contacts: GossipReport["sought"]): string {
+  return nameList(contacts.map(({ name, address }) => `${name} (${address})`));
 }
 
-/** A rumor for programs. */
-function rumorObject(rumor: Rumor): Readonly<Record<string, unknown>> {
+/** Returns a rumor's JSON form. */
+function rumorToJson(rumor: Rumor): Readonly<Record<string, unknown>> {
   const { text, origin, hops } = rumor;
   return { id: rumorName(rumor), text, from: origin, hops };
 }

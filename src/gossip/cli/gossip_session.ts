@@ -1,7 +1,6 @@
 /**
- * The user of a node of a gossip network: does what is typed or read, and answers each command once.
- *
- * @module
+ * The command session of a gossip node. It runs the commands typed or read from stdin, and answers
+ * each once.
  */
 
 import { type GossipEvent, type GossipHost, rumorName } from "../host/gossip_host.ts";
@@ -12,10 +11,9 @@ import type { GroupMember } from "../../core/cli/members_file.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 
-/** What a session needs of a node. */
+/** The part of a node that a session uses. */
 export type GossipPort = Pick<GossipHost, "join" | "say" | "rumors" | "report">;
 
-/** What people and scripts tell a node to do. */
 export const GOSSIP_COMMANDS: SessionCommands<GossipSession> = new SessionCommands({
   add: {
     takes: "NAME",
@@ -24,7 +22,7 @@ export const GOSSIP_COMMANDS: SessionCommands<GossipSession> = new SessionComman
   },
   say: {
     takes: "TEXT",
-    does: "tell everybody",
+    does: "spread a rumor to all nodes",
     run: (session, rest) => session.say(rest.slice(1)),
   },
   list: {
@@ -36,16 +34,15 @@ export const GOSSIP_COMMANDS: SessionCommands<GossipSession> = new SessionComman
     run: (session) => session.status(),
   },
   help: { does: "show the commands", run: ({ output }) => output.help(GOSSIP_COMMANDS) },
-  quit: { does: "say goodbye and exit", run: (session) => session.goodbye() },
+  quit: { does: "notify the other nodes and exit", run: (session) => session.goodbye() },
 }, { ignoresCase: true });
 
-/** Does commands. */
 export class GossipSession {
   readonly output: GossipOutput;
   #file: GossipMachines;
   readonly #node: GossipPort;
   readonly #added = new Set<string>();
-  /** Nodes whose address in the file has changed, and that haven't been sought there yet. */
+  /** Nodes whose address in the file has changed, and that haven't been contacted there yet. */
   readonly #moved = new Map<string, GroupMember["address"]>();
   readonly #quit = Promise.withResolvers<void>();
   #hasQuit = false;
@@ -61,28 +58,30 @@ export class GossipSession {
     return this.#quit.promise;
   }
 
-  /** Follows what happens to the node. */
+  /** Prints an event of the node. */
   follow(event: GossipEvent): void {
     this.output.report(event);
   }
 
-  /** Adds nodes that are known to be in the file. */
+  /** Adds the initial peers, which have already been validated. */
   begin(names: readonly string[]): void {
     for (const name of names) this.#join(name);
   }
 
-  /** Takes the file's current content. Added nodes, and known ones once they are down, are sought at
-   * their new addresses. */
+  /**
+   * Applies the file's current contents. Added nodes are contacted at their new addresses, and so
+   * are other known nodes once they are down.
+   */
   updateMachines(machines: readonly GroupMember[]): void {
     if (machines !== this.#file.machines) this.#noteMoves(machines);
     if (this.#moved.size === 0) return;
     const { peers } = this.#node.report;
     for (const [name, address] of this.#moved) {
       const known = peers.find((peer) => peer.name === name);
-      const isThere = known !== undefined && isUp(known);
-      if (this.#added.has(name) || (known !== undefined && !isThere)) {
+      const isPeerUp = known !== undefined && isUp(known);
+      if (this.#added.has(name) || (known !== undefined && !isPeerUp)) {
         this.#node.join(name, address);
-      } else if (isThere && known.address !== formatAddress(address)) continue; // It may move soon.
+      } else if (isPeerUp && known.address !== formatAddress(address)) continue; // It may move soon.
       this.#moved.delete(name);
     }
   }
@@ -97,12 +96,12 @@ export class GossipSession {
     this.#file = { ...this.#file, machines };
   }
 
-  /** Does what a line says, until one says `quit`. */
+  /** Runs a line of input. Ignores all lines after `quit`. */
   async feed(line: string): Promise<void> {
     if (!this.#hasQuit) await GOSSIP_COMMANDS.obey(line, this);
   }
 
-  /** Tells everybody a text, unchanged. */
+  /** Spreads a text as a rumor, unchanged. */
   say(text: string): void {
     if (text.trim() === "") throw new UsageError("there is nothing to say: say TEXT");
     try {
@@ -114,26 +113,24 @@ export class GossipSession {
     }
   }
 
-  /** Adds the node of the file that is named. */
-  add(words: string): void {
-    const [name = "", ...others] = words.trim().split(/\s+/);
+  /** Adds the named node from the file. */
+  add(args: string): void {
+    const [name = "", ...others] = args.trim().split(/\s+/);
     if (name === "") throw new UsageError("which node? add NAME");
     if (others.length > 0) throw new UsageError("one name at a time");
     const known = this.#node.report.peers.find((peer) => peer.name === name);
-    // A node that said goodbye is no longer looked for, so it can be added again.
+    // A node that has left can be added again.
     const added = known?.state === "left" ? [] : [...this.#added];
     refuseToAdd(name, this.#file, added);
     this.#join(name);
-    const isThere = known !== undefined && isUp(known);
-    this.output.ok("add", isThere ? `${name} is already up` : `looking for ${name}`, { name });
+    const isPeerUp = known !== undefined && isUp(known);
+    this.output.ok("add", isPeerUp ? `${name} is already up` : `looking for ${name}`, { name });
   }
 
-  /** Shows the rumors that the node keeps. */
   list(): void {
     this.output.list(this.#node.rumors);
   }
 
-  /** Shows the node's status. */
   status(): void {
     this.output.status(this.#node.report);
   }

@@ -1,54 +1,52 @@
-/**
- * What tells settings of a gossip network apart, from one node's point of view.
- *
- * @module
- */
+/** The measures for comparing gossip settings, from one node's point of view. */
 
 import type { GossipReport } from "../host/gossip_host.ts";
 
-/** Of several numbers. */
 export interface MeanAndMax {
   readonly mean: number;
   readonly max: number;
 }
 
-/** A node's measures. What there is nothing to measure of is null. */
+/** A node's measures. A measure without data is null. */
 export interface GossipSummary {
-  /** That it heard, its own included. */
+  /** Rumors seen, including the node's own. */
   readonly rumors: number;
-  /** Rumors that it sent to somebody, known there or not. */
+  /** Rumors sent, including those that the receiver already had. */
   readonly sent: number;
-  /** That came to it though they were known. */
+  /** Rumors received that the node already had. */
   readonly duplicates: number;
-  /** That came to it first by anti-entropy. */
+  /** Rumors first received by anti-entropy. */
   readonly supplied: number;
-  /** Rumors sent, for each rumor heard: what the network's traffic is for each node. */
+  /** Rumors sent per rumor seen, which estimates the network's traffic per node. */
   readonly traffic: number | null;
-  /** Messages of all kinds sent, for each rumor heard. */
+  /** Messages of all kinds sent per rumor seen. */
   readonly messagesPerRumor: number | null;
-  /** That others' rumors took to here. */
+  /** The hop counts of the rumors received from other nodes. */
   readonly hops: MeanAndMax | null;
-  /** So many of its own rumors are followed, the latest: the rest is about them. */
+  /**
+   * How many of the node's latest rumors are tracked. The remaining fields describe those rumors.
+   */
   readonly followed: number;
-  /** The share of others, of those that were up, whom telling missed: they have it by anti-entropy, or
-   * not yet. */
+  /**
+   * The share of the other live nodes that rumor mongering missed. They got the rumor by
+   * anti-entropy, or not yet.
+   */
   readonly residue: number | null;
-  /** The share of others, of those that were up, that haven't got it so far. */
+  /** The share of the other live nodes that haven't confirmed the rumor yet. */
   readonly missing: number | null;
-  /** How long a rumor took to the last that has it, and its receipt back, in milliseconds. */
+  /** How long a rumor took to reach its last node, including the receipt's latency. */
   readonly lastMs: MeanAndMax | null;
-  /** The most hops that a rumor took to anybody. */
+  /** The most hops that a rumor took to any node. */
   readonly lastHops: MeanAndMax | null;
 }
 
-/** The measures of a node. */
 export function summarize(report: GossipReport): GossipSummary {
   const { heard, rumorsSent, duplicates, supplied, messagesSent, meanHops, maxHops, measures } =
     report;
-  const asked = measures.filter(({ others }) => others > 0);
-  const others = sum(asked.map(({ others }) => others));
-  const times = asked.flatMap(({ lastMs }) => lastMs === null ? [] : [lastMs]);
-  const hops = asked.flatMap(({ reached, lastHops }) => reached === 0 ? [] : [lastHops]);
+  const tracked = measures.filter(({ others }) => others > 0);
+  const others = sum(tracked.map(({ others }) => others));
+  const times = tracked.flatMap(({ lastMs }) => lastMs === null ? [] : [lastMs]);
+  const hops = tracked.flatMap(({ reached, lastHops }) => reached === 0 ? [] : [lastHops]);
   return {
     rumors: heard,
     sent: rumorsSent,
@@ -57,35 +55,35 @@ export function summarize(report: GossipReport): GossipSummary {
     traffic: share(rumorsSent, heard),
     messagesPerRumor: share(messagesSent, heard),
     hops: maxHops === 0 ? null : { mean: rounded(meanHops), max: maxHops },
-    followed: asked.length,
-    residue: share(sum(asked.map(({ missed }) => missed)), others),
-    missing: share(sum(asked.map(({ others, reached }) => others - reached)), others),
+    followed: tracked.length,
+    residue: share(sum(tracked.map(({ missed }) => missed)), others),
+    missing: share(sum(tracked.map(({ others, reached }) => others - reached)), others),
     lastMs: meanAndMax(times),
     lastHops: meanAndMax(hops),
   };
 }
 
-/** The measures for people, a line each. */
+/** Formats the measures as lines of text. */
 export function describeSummary(summary: GossipSummary): string[] {
   const { rumors, sent, duplicates, supplied, traffic, messagesPerRumor, hops } = summary;
   const { followed, residue, missing, lastMs, lastHops } = summary;
   if (rumors === 0) return ["No rumors"];
   const lines = [
-    `Rumors: ${rumors}, sent ${sent} times (${traffic} per rumor); ${duplicates} arrived ` +
-    `though they were known, ${supplied} arrived by anti-entropy; ${messagesPerRumor} ` +
-    "messages per rumor in total",
+    `Rumors: ${rumors}, sent ${sent} times (${traffic} per rumor); ${duplicates} duplicates ` +
+    `received, ${supplied} arrived by anti-entropy; ${messagesPerRumor} messages per rumor in ` +
+    "total",
   ];
   if (hops !== null) lines.push(`Hops to this node: ${hops.mean} on average, ${hops.max} at most`);
   if (residue === null || missing === null) return lines;
-  const whose = followed === 1 ? "The latest one said here" : `The latest ${followed} said here`;
+  const subject = followed === 1 ? "The latest one said here" : `The latest ${followed} said here`;
   const missed =
-    `telling missed ${percent(residue)} of the other nodes, and ${percent(missing)} haven't ` +
-    "sent a receipt";
+    `rumor mongering missed ${percent(residue)} of the other nodes, and ${percent(missing)} ` +
+    "haven't sent a receipt";
   const last = lastMs === null || lastHops === null
     ? ""
     : `; the last node had it after ${lastMs.mean} ms (hops ${lastHops.mean}) on average, ` +
       `${lastMs.max} ms (hops ${lastHops.max}) at most`;
-  return [...lines, `${whose}: ${missed}${last}`];
+  return [...lines, `${subject}: ${missed}${last}`];
 }
 
 function percent(share: number): string {
@@ -106,7 +104,7 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, number) => total + number, 0);
 }
 
-/** To four digits. */
+/** Rounds to four significant digits. */
 function rounded(number: number): number {
   return Number(number.toPrecision(4));
 }

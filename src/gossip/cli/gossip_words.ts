@@ -1,17 +1,12 @@
-/**
- * The words that a node of a gossip network says by itself.
- *
- * @module
- */
+/** The word list for `--generate`. */
 
 import { linesOf, trim, unquoted } from "../../core/cli/typed_files/rows.ts";
 import { readTextFile } from "../../core/host/files.ts";
 
-/** The longest file of words that is read, in bytes. */
-const LONGEST_FILE_BYTES = 8 * 1024 * 1024;
+const MAX_FILE_BYTES = 8 * 1024 * 1024;
 
-/** The longest word, in UTF-16 units: many a saying is one. */
-const LONGEST_WORD = 1000;
+/** The maximum length of an entry, in UTF-16 units. An entry may be a whole phrase. */
+const MAX_WORD_LENGTH = 1000;
 
 const ENGLISH = (
   "able acorn actor adventure afternoon airport album almond alphabet anchor animal ankle " +
@@ -44,26 +39,26 @@ const ENGLISH = (
 ).split(" ");
 
 /**
- * The words of a file, or some that are built in.
+ * Returns the words in a file, or the built-in list.
  *
- * @throws {Error} in one line with file and line, if it can't be read or has none.
+ * @throws {Error} naming the file and line, if the file is unreadable or has no words.
  */
 export async function loadWords(path: string | undefined): Promise<readonly string[]> {
   if (path === undefined) return ENGLISH;
-  return parseWords(await readTextFile(path, LONGEST_FILE_BYTES), path);
+  return parseWords(await readTextFile(path, MAX_FILE_BYTES), path);
 }
 
 /**
- * The words of a text, one a line. There are no comments. Blanks around the words and empty lines don't
- * count, and neither does what a spreadsheet adds: empty columns, and quotes.
+ * Parses one word per line; the format has no comments. Ignores surrounding whitespace, empty
+ * lines, and the empty columns and quotes that spreadsheets add.
  *
- * @throws {Error} in one line with file and line, if a word is too long or there is none.
+ * @throws {Error} naming the file and line, if a word is too long or there are no words.
  */
 export function parseWords(text: string, path: string): readonly string[] {
   const lines = linesOf(text).map(trim);
-  const long = lines.findIndex(({ length }) => length > LONGEST_WORD);
+  const long = lines.findIndex(({ length }) => length > MAX_WORD_LENGTH);
   if (long >= 0) {
-    throw new Error(`${path}:${long + 1}: a word has at most ${LONGEST_WORD} characters`);
+    throw new Error(`${path}:${long + 1}: a word has at most ${MAX_WORD_LENGTH} characters`);
   }
   const words = withoutQuotes(withoutEmptyColumns(lines.filter((line) => line !== "")));
   if (words.length === 0) throw new Error(`${path}: the file has no words`);

@@ -1,8 +1,6 @@
 /**
- * Reads the machines file of a running node again when it changes. A node that comes back at a new
- * address and knows nobody can only be found this way.
- *
- * @module
+ * Reloads the machines file of a running node when it changes. This is the only way to find a node
+ * that restarts at a new address without any contacts.
  */
 
 import type { GroupMember } from "../../core/cli/members_file.ts";
@@ -11,14 +9,15 @@ import { pause } from "../../core/host/pause.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { loadGossipMachines } from "./gossip_machines.ts";
 
-/** Polling also notices a file that is replaced through a symbolic link, as Kubernetes does it. */
+/** Polling also detects a file that is replaced through a symbolic link, as Kubernetes does. */
 const POLL_MS: Millis = 1000;
 
 /**
- * Calls `onPoll` with the file's latest valid content after each poll, until it is disposed of.
+ * Calls `onPoll` with the file's latest valid contents after each poll, until the watcher is
+ * disposed of.
  *
- * @param machines What was read at the start.
- * @param warn Told once of each version of the file that can't be used.
+ * @param machines The initial contents.
+ * @param warn Called once for each invalid version of the file.
  */
 export function watchMachines(
   path: string,
@@ -40,12 +39,12 @@ export function watchMachines(
     let seen: string | null = null;
     let read: string | null = null;
     for (await pause(pollMs, stop.signal); !stop.signal.aborted; await pause(pollMs, stop.signal)) {
-      const version = await versionOf(path);
+      const version = await fileVersion(path);
       // A file that has just changed may be half written.
       if (version !== null && version === seen && version !== read) {
         read = version;
         try {
-          machines = await loadGossipMachines(path, () => {}); // Its warnings came at the start.
+          machines = await loadGossipMachines(path, () => {}); // Warnings were printed at start-up.
         } catch (error) {
           warn(`${(error as Error).message}; keeping the addresses that were read before`);
         }
@@ -56,8 +55,11 @@ export function watchMachines(
   }
 }
 
-/** Changes whenever the file does; null if it is gone, or is a pipe, which can't be read twice. */
-async function versionOf(path: string): Promise<string | null> {
+/**
+ * Returns a string that changes with the file; null if the file is missing, or is a pipe, which
+ * can't be read twice.
+ */
+async function fileVersion(path: string): Promise<string | null> {
   const info = await Deno.stat(path).catch(() => null);
   return info?.isFile ? `${info.ino} ${info.size} ${info.mtime?.getTime()}` : null;
 }

@@ -1,7 +1,6 @@
 /**
- * What `mpcomm simulate gossip` does without `--swarm`: epidemics, alone or beside those of a paper.
- *
- * @module
+ * Runs `mpcomm simulate gossip` without `--swarm`: simulated epidemics, optionally compared with
+ * the tables of Demers et al.
  */
 
 import { catchSignals } from "../../core/cli/signals.ts";
@@ -29,7 +28,8 @@ interface CommonOptions {
 }
 
 /** The options of `mpcomm simulate gossip` without `--against` and `--swarm`. */
-export interface EpidemicRunOptions extends CommonOptions, Pick<EpidemicOptions, "nodes" | "mode" | "stop" | "fanout"> {
+export interface EpidemicRunOptions
+  extends CommonOptions, Pick<EpidemicOptions, "nodes" | "mode" | "stop" | "fanout"> {
   readonly blind: boolean;
   readonly k: NumberRange;
   readonly trials: number;
@@ -67,9 +67,19 @@ export async function runEpidemics(
     `A rumor among ${grouped(nodes)} nodes (${table.title})`,
     { nodes, tables: [table], summary: null },
     [
-      "--nodes", String(nodes), "--mode", mode, `--${reaction}`, "--stop", stop,
-      "--k", formatNumberRange(options.k), "--fanout", String(fanout),
-      "--trials", String(trials),
+      "--nodes",
+      String(nodes),
+      "--mode",
+      mode,
+      `--${reaction}`,
+      "--stop",
+      stop,
+      "--k",
+      formatNumberRange(options.k),
+      "--fanout",
+      String(fanout),
+      "--trials",
+      String(trials),
     ],
     [
       ["Nodes", grouped(nodes)],
@@ -127,19 +137,21 @@ export async function compareEpidemics(
     terminal.result(formatComparison(table, terminal));
     tables.push(table);
   }
-  const figures = tables.flatMap(({ rows }) => rows.flatMap(figuresOf));
+  const figures = tables.flatMap(({ rows }) => rows.flatMap(comparedMeasures));
   const counts = { within: 0, beyond: 0, undecided: 0 };
   for (const { paper } of figures) counts[paper.verdict]++;
-  const isCut = signals.caught !== null;
-  if (!isCut) {
+  const isInterrupted = signals.caught !== null;
+  if (!isInterrupted) {
     terminal.event({ event: "against", paper: against, figures: figures.length, ...counts });
   }
-  const told = `${isCut ? "Stopped before the end. " : ""}${summary(figures.length, counts)}`;
-  terminal.result(`\n${told}`);
+  const summaryText = `${isInterrupted ? "Stopped before the end. " : ""}${
+    summary(figures.length, counts)
+  }`;
+  terminal.result(`\n${summaryText}`);
   if (tables.length > 0) {
     await epidemics.report(
       "Epidemics compared with the tables of Demers et al. 1987",
-      { nodes: PAPER_NODES, tables, summary: told },
+      { nodes: PAPER_NODES, tables, summary: summaryText },
       ["--against", against, ...(trials === undefined ? [] : ["--trials", String(trials)])],
       [
         ["Paper", "Epidemic Algorithms for Replicated Database Maintenance, section 1.4"],
@@ -150,8 +162,8 @@ export async function compareEpidemics(
   return signals.exitCode(0);
 }
 
-/** Our figures in a row that the paper has too. */
-function figuresOf(row: EpidemicRow) {
+/** Returns a row's measures that the paper has too. */
+function comparedMeasures(row: EpidemicRow) {
   return PAPER_MEASURES.map((measure) => ({
     measure,
     mean: row[measure].mean,
@@ -163,7 +175,7 @@ function formatComparison({ title, rows }: EpidemicTable, terminal: Terminal): s
   const header = ["k", ..."residue paper  traffic paper  last paper ".split(" ")];
   const cells = rows.map((row) => [
     String(row.k),
-    ...figuresOf(row).flatMap(({ measure, mean, paper }) => [
+    ...comparedMeasures(row).flatMap(({ measure, mean, paper }) => [
       measure === "tLast" ? mean.toFixed(1) : formatSmall(mean),
       String(paper.value),
       formatDeviation(paper, measure, terminal),
@@ -176,7 +188,7 @@ function formatComparison({ title, rows }: EpidemicTable, terminal: Terminal): s
   return `\n${terminal.bold(title)}\n${body}`;
 }
 
-/** Cycles as they are, other measures in percent. */
+/** Formats a deviation: in cycles for `tLast`, and in percent for the other measures. */
 function formatDeviation(
   { deviation, verdict }: PaperFigure,
   measure: PaperMeasure,
@@ -189,7 +201,7 @@ function formatDeviation(
   return verdict === "beyond" ? terminal.red(`${text} !`) : `${text} ?`;
 }
 
-const MARKS =
+const TOLERANCES =
   "Tolerances: residue 10 % (20 % from k = 4 on), traffic 3 %, last heard 0.5 cycles (1 for " +
   "blind with a coin).";
 
@@ -207,10 +219,10 @@ function summary(
       ? []
       : [`${undecided} outside by no more than twice our standard error, marked with "?".`]),
   ];
-  return [some, ...others, MARKS].join(" ");
+  return [some, ...others, TOLERANCES].join(" ");
 }
 
-/** Writes a number with three significant digits. */
+/** Formats a number with three significant digits. */
 function formatSmall(value: number): string {
   return value === 0 ? "0" : value.toPrecision(3);
 }

@@ -1,8 +1,4 @@
-/**
- * What `mpcomm gossip` does: a node with a user.
- *
- * @module
- */
+/** Runs `mpcomm gossip`: an interactive gossip node. */
 
 import { openDoor } from "../../core/cli/secret_option.ts";
 import { serve } from "../../core/cli/service.ts";
@@ -24,7 +20,7 @@ import { watchMachines } from "./machines_watcher.ts";
 import { reactionOf } from "./mongering_options.ts";
 import { hintIfAlone, nonsense, warnIfExposed, warnIfHidden } from "../../core/cli/warnings.ts";
 
-/** Takes part until it is told to stop; returns the exit code. */
+/** Runs a node until it is stopped. Returns the exit code. */
 export async function runGossip(options: GossipOptions, terminal: Terminal): Promise<number> {
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
@@ -34,15 +30,15 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     throw inputError(error, "--words");
   });
   const door = await openDoor(options, terminal);
-  const place = await placeInGossip(machines, options, terminal, prompt);
-  if (place === null) return signals.exitCode(0);
-  const { name: self } = place.self;
+  const start = await placeInGossip(machines, options, terminal, prompt);
+  if (start === null) return signals.exitCode(0);
+  const { name: self } = start.self;
   const output = new GossipOutput(terminal, self);
   let session: GossipSession | null = null;
-  const node = await openNode(options, place, door, (event) => session?.follow(event));
+  const node = await openNode(options, start, door, (event) => session?.follow(event));
   session = new GossipSession({ machines, path, self }, node, output);
-  const generator = generatorOf(words, (word) => void node.say(word));
-  const { peers } = place;
+  const generator = createGenerator(words, (word) => void node.say(word));
+  const { peers } = start;
   using _hint = hintIfAlone(
     machines,
     () => peers.length > 0 && node.report.up + node.report.down === 0,
@@ -57,10 +53,10 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
   try {
     warnIfExposed(node.address.host, door, terminal);
     const isAsInFile = options.listen === undefined && options.advertise === undefined;
-    if (isAsInFile) warnIfHidden(node.address.host, place.self, machines, terminal);
-    output.listening(node.address, place.peers);
+    if (isAsInFile) warnIfHidden(node.address.host, start.self, machines, terminal);
+    output.listening(node.address, start.peers);
     serve(terminal, door, GOSSIP_METRICS, () => node.report);
-    session.begin(place.peers);
+    session.begin(start.peers);
     if (options.generate !== undefined) generator.start(1000 / options.generate);
     await prompt.open({ output, feed: (line) => session.feed(line) });
     await Promise.race([signals.untilStopped(), session.quit, node.failed]);
@@ -70,17 +66,17 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     generator.stop();
     prompt.close();
     await node.close();
-    // A node that has to give way to a namesake prints its summary, too.
-    sumUp(node, output, terminal);
+    // A node that loses a name conflict prints its summary too.
+    printSummary(node, output, terminal);
   }
   return signals.exitCode(0);
 }
 
-function sumUp(node: GossipHost, output: GossipOutput, terminal: Terminal): void {
+function printSummary(node: GossipHost, output: GossipOutput, terminal: Terminal): void {
   output.summary(node.report);
   const { malformed, unheard } = node.report;
   if (unheard > 0) {
-    terminal.warn(`Nobody is known to have heard ${unheard} of the rumors said here`);
+    terminal.warn(`No other node has confirmed ${unheard} of the rumors said here`);
   }
   if (malformed > 0) terminal.warn(nonsense(malformed));
 }
@@ -108,7 +104,7 @@ function openNode(
   });
 }
 
-function generatorOf(words: readonly string[], say: (word: string) => void): ChatGenerator {
+function createGenerator(words: readonly string[], say: (word: string) => void): ChatGenerator {
   const random = new Random([...crypto.getRandomValues(new Uint32Array(2))]);
   return new ChatGenerator(random, say, SYSTEM_CLOCK, (random) => {
     return words[random.below(words.length)]!;

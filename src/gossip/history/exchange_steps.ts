@@ -1,8 +1,6 @@
 /**
- * What an observer sees of anti-entropy at one process: its digests and supplies, and the events that
- * should cause them.
- *
- * @module
+ * The recorded anti-entropy steps of one process: its digests and supplies, and the events that
+ * should trigger them.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -16,11 +14,10 @@ export interface ExchangeMessage {
   readonly message: Digest | Supply;
 }
 
-/** What happened in a step. */
 export type ExchangeAction =
   /** The process sent a digest without having received anything. */
   | { readonly step: "opened"; readonly sent: ExchangeMessage }
-  /** It received a digest while it kept these rumors, oldest first. */
+  /** The process received a digest. `kept` is its store at that time, oldest first. */
   | {
     readonly step: "digest";
     readonly from: string;
@@ -32,21 +29,23 @@ export type ExchangeAction =
     readonly step: "supply";
     readonly from: string;
     readonly message: Supply;
-    /** Whether it heard any of the rumors for the first time. */
+    /** Whether any of the rumors was new. */
     readonly isAnyNew: boolean;
     readonly sent: readonly ExchangeMessage[];
   }
-  /** It heard a rumor; one of a supply comes before that supply's step. */
+  /** The process delivered a rumor. The rumors of a supply precede that supply's step. */
   | { readonly step: "heard"; readonly rumor: Rumor }
   | { readonly step: "peer"; readonly address: string; readonly isUp: boolean }
-  /** Its last hot rumor cooled. */
+  /** The process's last hot rumor cooled. */
   | { readonly step: "cooled" }
   /** A pause has ended. */
   | { readonly step: "resumed" }
-  /** It crashed or began to leave, or the run ended. A paused process is first `resumed`. */
+  /**
+   * The process crashed or started to leave, or the run ended. A paused process is first `resumed`.
+   */
   | { readonly step: "stopped" };
 
-/** A step, at the observer's time and by the process's own clock. */
+/** A step, with the observer's time and the process's own. */
 export type ExchangeStep = ExchangeAction & { readonly at: Millis; readonly localAt: Millis };
 
 /** The steps of one process, in order. */
@@ -55,13 +54,13 @@ export interface ExchangeLog {
   readonly steps: readonly ExchangeStep[];
 }
 
-/** What anti-entropy must keep to. */
+/** The limits that anti-entropy must respect. */
 export interface ExchangeLimits {
   /** The mean time between two exchanges; null if anti-entropy is off. */
   readonly intervalMs: Millis | null;
-  /** The most rumors in a supply. */
+  /** The maximum number of rumors in a supply. */
   readonly supplyRumors: number;
-  /** The most UTF-16 units in a supply of several rumors. */
+  /** The maximum number of UTF-16 units in a supply of several rumors. */
   readonly supplyUnits: number;
   /** An early exchange starts within this time. */
   readonly soonMs: Millis;

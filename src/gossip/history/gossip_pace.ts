@@ -1,98 +1,98 @@
 /**
- * How soon all nodes knew of what happened while all was well: rumors, and nodes that came and went.
- *
- * @module
+ * Measures how long rumors, joins and departures took to reach all nodes while there were no
+ * faults.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { type GossipHistory, type NodeRun, rumorKey, type SaidRumor } from "./gossip_history.ts";
 
-/** Something that all should know. */
+/** The spread of one rumor or membership change. */
 export interface Tidings {
   readonly what: "rumor" | "down" | "up";
-  /** The node that said it, went or came. */
+  /** The node that created the rumor, went down or came up. */
   readonly node: ProcessId;
-  /** Null if it isn't about one. */
+  /** Null for a membership change. */
   readonly rumor: SaidRumor | null;
   readonly at: Millis;
-  /** When the last node knew; Infinity if one didn't at the end. */
+  /** When the last node learned of it; Infinity if some node never did. */
   knownAt: Millis;
-  /** The processes that don't know yet, and their nodes. */
+  /** The processes that haven't learned of it yet, and their nodes. */
   readonly missing: Map<number, ProcessId>;
-  /** Whether any other process has heard of it. */
+  /** Whether any other process has received it. */
   isOut: boolean;
-  /** Whether its origin left before anybody else had heard it. */
+  /** Whether its origin left before any other node had received it. */
   isLost: boolean;
 }
 
-/** A process that is up, and the nodes that it takes for up. */
-interface Viewer {
+/** A process that is up, and the nodes that it considers up. */
+interface Observer {
   readonly node: ProcessId;
   readonly run: number;
   readonly sees: Set<ProcessId>;
 }
 
-/** What happened after the faults, in its order, and when all knew. Rumors that nobody else had
- * heard when their origin crashed are left out. */
+/**
+ * Returns the spread of each event after the faults have ended, in order. Excludes rumors whose
+ * origin crashed before another node had received them.
+ */
 export function tidingsOf({ events, settledAt }: GossipHistory): Tidings[] {
-  const follower = new Follower();
-  for (const event of events) follower.follow(event, event.at >= settledAt);
-  return follower.tidings;
+  const tracker = new PropagationTracker();
+  for (const event of events) tracker.follow(event, event.at >= settledAt);
+  return tracker.tidings;
 }
 
-class Follower {
+class PropagationTracker {
   readonly #all = new Set<Tidings>();
-  readonly #up = new Map<number, Viewer>();
+  readonly #up = new Map<number, Observer>();
   /** By rumor. */
   readonly #rumors = new Map<string, Tidings>();
-  /** The latest coming or going of each node. */
+  /** The latest membership change of each node. */
   readonly #changes = new Map<ProcessId, Tidings>();
 
-  /** Those so far, in their order. */
   get tidings(): Tidings[] {
     return [...this.#all];
   }
 
-  follow(event: GossipHistory["events"][number], isWell: boolean): void {
+  follow(event: GossipHistory["events"][number], isSettled: boolean): void {
     const { node, run, at } = event;
     switch (event.event) {
       case "began":
         this.#up.set(run, { node, run, sees: new Set() });
-        return isWell ? this.#came(node, run, at) : undefined;
+        return isSettled ? this.#cameUp(node, run, at) : undefined;
       case "ended":
         this.#up.delete(run);
-        for (const tidings of this.#all) this.#forget(tidings, event, event.isGoodbye);
-        return isWell ? this.#went(node, at) : undefined;
+        for (const propagations of this.#all) this.#forget(propagations, event, event.isGoodbye);
+        return isSettled ? this.#wentDown(node, at) : undefined;
       case "said":
-        return isWell ? this.#said({ origin: node, run, seq: event.seq }, at) : undefined;
+        return isSettled ? this.#said({ origin: node, run, seq: event.seq }, at) : undefined;
       case "heard": {
-        const tidings = this.#rumors.get(rumorKey(event.rumor));
-        if (tidings === undefined) return;
-        tidings.isOut ||= event.by !== "self";
-        return this.#knows(tidings, run, at);
+        const propagations = this.#rumors.get(rumorKey(event.rumor));
+        if (propagations === undefined) return;
+        propagations.isOut ||= event.by !== "self";
+        return this.#markInformed(propagations, run, at);
       }
       case "peer":
-        return this.#saw(run, event.other, event.isUp, at);
+        return this.#observePeer(run, event.other, event.isUp, at);
     }
   }
 
   #said(rumor: SaidRumor, at: Millis): void {
-    const tidings = this.#add("rumor", rumor.origin, rumor, at, [...this.#up.values()]);
-    this.#rumors.set(rumorKey(rumor), tidings);
+    const propagations = this.#add("rumor", rumor.origin, rumor, at, [...this.#up.values()]);
+    this.#rumors.set(rumorKey(rumor), propagations);
   }
 
-  #came(node: ProcessId, run: number, at: Millis): void {
-    // It was away too shortly to be missed.
+  #cameUp(node: ProcessId, run: number, at: Millis): void {
+    // The node was away too briefly to be reported as down.
     const before = this.#changes.get(node);
     if (before?.knownAt === Infinity) this.#all.delete(before);
-    const others = [...this.#up.values()].filter((viewer) => viewer.run !== run);
+    const others = [...this.#up.values()].filter((observer) => observer.run !== run);
     const unaware = others.filter(({ sees }) => !sees.has(node));
-    // It must get to know them as well.
+    // The new process must also learn of the others.
     const self = others.length > 0 ? [this.#up.get(run)!] : [];
     this.#changes.set(node, this.#add("up", node, null, at, [...unaware, ...self]));
   }
 
-  #went(node: ProcessId, at: Millis): void {
+  #wentDown(node: ProcessId, at: Millis): void {
     const others = [...this.#up.values()];
     this.#changes.set(
       node,
@@ -100,18 +100,20 @@ class Follower {
     );
   }
 
-  #saw(run: number, other: ProcessId, isUp: boolean, at: Millis): void {
-    const viewer = this.#up.get(run);
-    if (viewer === undefined) return;
-    if (isUp) viewer.sees.add(other);
-    else viewer.sees.delete(other);
+  #observePeer(run: number, other: ProcessId, isUp: boolean, at: Millis): void {
+    const observer = this.#up.get(run);
+    if (observer === undefined) return;
+    if (isUp) observer.sees.add(other);
+    else observer.sees.delete(other);
     const change = this.#changes.get(other);
-    if (change !== undefined && (change.what === "up") === isUp) this.#knows(change, run, at);
-    const own = this.#changes.get(viewer.node);
-    if (own?.what === "up" && this.#seesAll(viewer)) this.#knows(own, run, at);
+    if (change !== undefined && (change.what === "up") === isUp) {
+      this.#markInformed(change, run, at);
+    }
+    const own = this.#changes.get(observer.node);
+    if (own?.what === "up" && this.#seesAll(observer)) this.#markInformed(own, run, at);
   }
 
-  #seesAll({ node, sees }: Viewer): boolean {
+  #seesAll({ node, sees }: Observer): boolean {
     return this.#up.values().every((other) => other.node === node || sees.has(other.node));
   }
 
@@ -120,11 +122,11 @@ class Follower {
     node: ProcessId,
     rumor: SaidRumor | null,
     at: Millis,
-    unaware: readonly Viewer[],
+    unaware: readonly Observer[],
   ): Tidings {
-    const missing = new Map(unaware.map((viewer) => [viewer.run, viewer.node]));
+    const missing = new Map(unaware.map((observer) => [observer.run, observer.node]));
     const knownAt = missing.size === 0 ? at : Infinity;
-    const tidings = {
+    const propagations = {
       what,
       node,
       rumor,
@@ -134,19 +136,21 @@ class Follower {
       isOut: rumor === null,
       isLost: false,
     };
-    this.#all.add(tidings);
-    return tidings;
+    this.#all.add(propagations);
+    return propagations;
   }
 
-  #knows(tidings: Tidings, run: number, at: Millis): void {
-    if (tidings.missing.delete(run) && tidings.missing.size === 0) tidings.knownAt = at;
+  #markInformed(propagations: Tidings, run: number, at: Millis): void {
+    if (propagations.missing.delete(run) && propagations.missing.size === 0) {
+      propagations.knownAt = at;
+    }
   }
 
-  /** A process has ended, and needn't know any more. */
-  #forget(tidings: Tidings, { run, at }: NodeRun & { at: Millis }, isGoodbye: boolean): void {
-    const isLost = !tidings.isOut && tidings.rumor?.run === run;
-    if (isLost && !isGoodbye) this.#all.delete(tidings);
-    this.#knows(tidings, run, at);
-    tidings.isLost ||= isLost && tidings.missing.size > 0;
+  /** Stops waiting for a process that has exited. */
+  #forget(propagations: Tidings, { run, at }: NodeRun & { at: Millis }, isGoodbye: boolean): void {
+    const isLost = !propagations.isOut && propagations.rumor?.run === run;
+    if (isLost && !isGoodbye) this.#all.delete(propagations);
+    this.#markInformed(propagations, run, at);
+    propagations.isLost ||= isLost && propagations.missing.size > 0;
   }
 }

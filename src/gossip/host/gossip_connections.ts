@@ -1,10 +1,9 @@
 /**
- * Persistent TCP connections to other gossip nodes, for messages that don't fit a datagram.
+ * A pool of persistent TCP connections to other gossip nodes, for messages that don't fit into a
+ * datagram.
  *
- * Nobody waits for a message: what can't be sent is lost, like a datagram, and the protocol repeats
- * it.
- *
- * @module
+ * Sending never blocks. A message that can't be sent is dropped like a lost datagram, and the
+ * protocol recovers.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -23,111 +22,110 @@ const IDLE_MS: Millis = 10_000;
 /** How long the other side may take to accept each message. */
 export const GOSSIP_DEADLINE_MS: Millis = 30_000;
 
-/** The most connections to keep. One more closes the one that has been idle longest. */
+/** The maximum number of connections. Opening another closes the least recently used idle one. */
 const MAX_CONNECTIONS = 64;
 
-/** The most that may wait for one node: anything beyond is lost. */
+/** The queue limit for one node. Messages beyond it are dropped. */
 const MAX_QUEUED_BYTES = 2 * MAX_GOSSIP_BYTES;
 
-/** The most that may wait for all nodes together. */
-const MAX_QUEUED_BYTES_IN_ALL = 4 * MAX_QUEUED_BYTES;
+/** The queue limit for all nodes together. */
+const MAX_TOTAL_QUEUED_BYTES = 4 * MAX_QUEUED_BYTES;
 
-/** The connections this node has opened. */
 export class GossipConnections {
   /** Least recently used first. */
-  readonly #lines = new Map<string, Line>();
-  /** The highest incarnation heard from each address. */
+  readonly #pool = new Map<string, PooledConnection>();
+  /** The highest incarnation seen from each address. */
   readonly #incarnations = new Map<string, number>();
   readonly #door: Door | undefined;
   #isClosed = false;
 
-  /** @param door Seals them, if the group is closed. */
+  /** @param door Encrypts the connections, if the group is closed. */
   constructor(door?: Door) {
     this.#door = door;
   }
 
-  /** Open connections. */
   get size(): number {
-    return this.#lines.size;
+    return this.#pool.size;
   }
 
   /**
-   * Sends a message after earlier ones. Returns false if it is already lost.
+   * Queues a message. Returns false if it was dropped.
    *
-   * @param topic The rumors it carries. While a message with the same waits, it isn't sent: on a
-   * slow line, a node asking again would get them twice. Null for other messages.
+   * @param topic Identifies the rumors in the message; null for other messages. The message is
+   * dropped while another with the same topic is queued, since on a slow link a node that asks
+   * again would get them twice.
    */
   send(to: Address, message: Uint8Array, topic: string | null): boolean {
     if (this.#isClosed || message.length > MAX_GOSSIP_BYTES) return false;
     const key = formatAddress(to);
-    const line = this.#lines.get(key) ?? this.#open(key, to);
-    if (line === null || !this.#hasRoom(line, message.length) || line.isWaiting(topic)) {
+    const entry = this.#pool.get(key) ?? this.#open(key, to);
+    if (entry === null || !this.#hasRoom(entry, message.length) || entry.isWaiting(topic)) {
       return false;
     }
-    this.#lines.delete(key);
-    this.#lines.set(key, line);
-    line.send(frameOf(message), topic);
+    this.#pool.delete(key);
+    this.#pool.set(key, entry);
+    entry.send(frameOf(message), topic);
     return true;
   }
 
   /**
-   * A message came from the node at this `HOST:PORT`. If its incarnation has grown, it may be a new
-   * process at a new IP address, and writes to the old one would succeed for minutes without arriving.
-   * So the connection is replaced, unless it is busy: then its deadline ends it if it is dead.
+   * Records a message from the node at this `HOST:PORT`. A higher incarnation may be a new process
+   * at a new IP address, and writes to the old one would succeed for minutes without arriving. So
+   * an idle connection is replaced; a busy one that is dead is closed by its deadline.
    */
   heard(address: string, incarnation: number): void {
     if (incarnation <= (this.#incarnations.get(address) ?? -1)) return;
-    const line = this.#lines.get(address);
-    if (line !== undefined && line.queuedBytes > 0) return;
-    line?.close();
+    const entry = this.#pool.get(address);
+    if (entry !== undefined && entry.queuedBytes > 0) return;
+    entry?.close();
     this.#incarnations.set(address, incarnation);
     if (this.#incarnations.size > MAX_MEMBERS) {
       this.#incarnations.delete(this.#incarnations.keys().next().value!);
     }
   }
 
-  /** Closes all, losing the queue. */
+  /** Closes all connections, and drops the queued messages. */
   close(): void {
     this.#isClosed = true;
-    for (const line of this.#lines.values()) line.close();
+    for (const entry of this.#pool.values()) entry.close();
   }
 
-  /** Sends what is queued, as far as receivers take it in this time, then closes. */
+  /** Sends the queued messages for at most `withinMs`, and then closes. */
   async finish(withinMs: Millis): Promise<void> {
-    const lines = [...this.#lines.values()];
-    await waitAtMost(withinMs, Promise.all(lines.map((line) => line.finish())));
+    const pool = [...this.#pool.values()];
+    await waitAtMost(withinMs, Promise.all(pool.map((entry) => entry.finish())));
     this.close();
   }
 
-  #open(key: string, to: Address): Line | null {
-    if (this.#lines.size >= MAX_CONNECTIONS) {
-      const idle = [...this.#lines.values()].find((line) => line.queuedBytes === 0);
+  #open(key: string, to: Address): PooledConnection | null {
+    if (this.#pool.size >= MAX_CONNECTIONS) {
+      const idle = [...this.#pool.values()].find((entry) => entry.queuedBytes === 0);
       if (idle === undefined) return null;
       idle.close();
     }
-    const line: Line = new Line(to, this.#door, () => {
-      if (this.#lines.get(key) === line) this.#lines.delete(key);
+    const entry: PooledConnection = new PooledConnection(to, this.#door, () => {
+      if (this.#pool.get(key) === entry) this.#pool.delete(key);
     });
-    this.#lines.set(key, line);
-    return line;
+    this.#pool.set(key, entry);
+    return entry;
   }
 
-  #hasRoom(line: Line, bytes: number): boolean {
-    let inAll = bytes;
-    for (const { queuedBytes } of this.#lines.values()) inAll += queuedBytes;
-    return inAll <= MAX_QUEUED_BYTES_IN_ALL && line.queuedBytes + bytes <= MAX_QUEUED_BYTES;
+  #hasRoom(entry: PooledConnection, bytes: number): boolean {
+    let total = bytes;
+    for (const { queuedBytes } of this.#pool.values()) total += queuedBytes;
+    return total <= MAX_TOTAL_QUEUED_BYTES && entry.queuedBytes + bytes <= MAX_QUEUED_BYTES;
   }
 }
 
-/** One connection, from first attempt to end. */
-class Line {
-  readonly #giveUp = new AbortController();
+/** One connection, including the attempt to open it. */
+class PooledConnection {
+  readonly #abort = new AbortController();
   readonly #onEnd: () => void;
   readonly #opened: Promise<TcpConnection | null>;
   /** The latest write. */
-  #last: Promise<unknown> = Promise.resolve();
+  #lastWrite: Promise<unknown> = Promise.resolve();
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
-  /** Bytes given to `send`, yet unwritten. */
+  /** Bytes passed to `send` and not yet written. */
   queuedBytes = 0;
   readonly #topics = new Set<string>();
 
@@ -144,33 +142,33 @@ class Line {
     clearTimeout(this.#idleTimer);
     this.queuedBytes += frame.length;
     if (topic !== null) this.#topics.add(topic);
-    this.#last = this.#opened.then((connection) => connection?.sendFrame(frame)).then(() => {
+    this.#lastWrite = this.#opened.then((connection) => connection?.sendFrame(frame)).then(() => {
       this.queuedBytes -= frame.length;
       if (topic !== null) this.#topics.delete(topic);
-      if (this.queuedBytes === 0) this.#rest();
+      if (this.queuedBytes === 0) this.#startIdleTimer();
     });
   }
 
-  /** Resolves when all is written, or can't be. */
+  /** Resolves when all queued messages have been written or dropped. */
   async finish(): Promise<void> {
-    await this.#last;
+    await this.#lastWrite;
   }
 
   close(): void {
-    if (this.#giveUp.signal.aborted) return;
-    this.#giveUp.abort();
+    if (this.#abort.signal.aborted) return;
+    this.#abort.abort();
     clearTimeout(this.#idleTimer);
     void this.#opened.then((connection) => connection?.close());
     this.#onEnd();
   }
 
-  #rest(): void {
-    if (this.#giveUp.signal.aborted) return;
+  #startIdleTimer(): void {
+    if (this.#abort.signal.aborted) return;
     this.#idleTimer = setTimeout(() => this.close(), IDLE_MS);
   }
 
   async #open(to: Address, door: Door | undefined): Promise<TcpConnection | null> {
-    const { signal } = this.#giveUp;
+    const { signal } = this.#abort;
     try {
       const connection = await connectTcp("node", to, {
         signal,
@@ -179,12 +177,13 @@ class Line {
         maxFrameBytes: MAX_GOSSIP_BYTES,
         maxQueuedBytes: 2 * MAX_QUEUED_BYTES,
       });
-      // Only the end comes back: answers go to the address that messages name.
+      // Nothing is received here, because replies go to the address in the message. This waits for
+      // the close.
       const end = () => this.close();
       void connection.receiveAll(end).then(end);
       return connection;
     } catch {
-      this.close(); // Nothing is there: the queue is lost.
+      this.close(); // The node is unreachable, so the queue is dropped.
       return null;
     }
   }

@@ -37,72 +37,73 @@ import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 export { MAX_MEMBERS, MAX_RUMOR_BYTES } from "../protocol/messages.ts";
 export type { MemberRecord, Rumor } from "../protocol/messages.ts";
 
-/** How many bytes of rumors to keep for others by default: the oldest go first. */
+/** The default number of bytes of rumors kept for other nodes. */
 export const KEEP_BYTES = 64 * 1024 * 1024;
 
-/** How many rumors to keep for others by default. */
+/** The default number of rumors kept for other nodes. */
 export const KEEP_RUMORS = 100_000;
 
-/** A leaving node ends when nobody has taken any of its last words for this time. */
-const LEAVE_WITHIN_MS: Millis = 10_000;
+/** A leaving node stops once none of its unconfirmed rumors has been confirmed for this long. */
+const LEAVE_TIMEOUT_MS: Millis = 10_000;
 
-/** A node's options. */
 export interface GossipHostOptions
   extends
     MongeringOptions,
     Pick<GossipOptions, "name" | "fanout" | "intervalMs" | "antiEntropyMs"> {
-  /** Its address in the machines file. */
+  /** The node's address in the machines file. */
   readonly address: Address;
-  /** Where it listens, on UDP and TCP, if not at `address`. */
+  /** Where the node listens, on UDP and TCP, if not at `address`. */
   readonly listen?: Address | undefined;
-  /** Where others reach it, if not where it listens. Port 0 means the socket's. */
+  /**
+   * Where other nodes reach it, if not at the listening address. Port 0 means the socket's port.
+   */
   readonly advertise?: Address | undefined;
   /** @default {KEEP_BYTES} */
   readonly keepBytes?: number;
   /** @default {KEEP_RUMORS} */
   readonly keepRumors?: number;
-  /** The emulated link to all others: affects datagrams.
+  /**
+   * The emulated link for outgoing datagrams.
    *
-   * @default {{}} */
+   * @default {{}}
+   */
   readonly link?: Partial<LinkSpec>;
-  /** Lets in who may take part; everybody by default. */
+  /** Authenticates peers; by default all are admitted. */
   readonly door?: Door | undefined;
   /** Called with each event, once the node has handled it. */
   readonly onEvent: (event: GossipEvent) => void;
 }
 
-/** An event at a node. */
 export type GossipEvent =
-  /** A rumor new to this node, its own included. */
+  /** A rumor that is new to this node, including its own. */
   | { readonly type: "rumor"; readonly rumor: Rumor }
-  /** A node has joined, returned or gone. */
+  /** A node has come up or gone down. */
   | { readonly type: "peer"; readonly name: NodeName; readonly isUp: boolean };
 
-/** A node's status and costs. */
+/** A node's status and traffic. */
 export interface GossipReport extends GossipStatus, GossipTraffic {
-  /** The other nodes it knows, by name. */
+  /** The other known nodes, sorted by name. */
   readonly peers: readonly MemberRecord[];
-  /** Nodes it was told to join that don't answer. */
+  /** The contacts named by the user that don't answer. */
   readonly sought: readonly Contact[];
-  /** What it hasn't let in. */
+  /** Counts of what the authenticator has rejected. */
   readonly refused: Refusals;
 }
 
-/** A node that takes part until it leaves. */
 export class GossipHost implements GossipOutbox {
   readonly #options: GossipHostOptions;
   readonly #transport: GossipTransport;
   readonly #node: GossipNode;
-  readonly #news = new NewsQueue();
+  readonly #events = new NewsQueue();
   readonly #left = Promise.withResolvers<void>();
   readonly #failed = Promise.withResolvers<never>();
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   #isClosed = false;
 
   /**
-   * Binds the node's address and starts; it knows nobody yet.
+   * Binds the node's address and starts the node, with no members yet.
    *
-   * @throws {Error} in one line that names the address, if it is taken.
+   * @throws {Error} with one line that names the address, if it is taken.
    */
   static async open(options: GossipHostOptions): Promise<GossipHost> {
     let host: GossipHost | null = null;
@@ -125,38 +126,36 @@ export class GossipHost implements GossipOutbox {
 
   private constructor(options: GossipHostOptions, transport: GossipTransport) {
     const { onEvent: _, link: _link, ...others } = options;
-    const run = drawNumber();
+    const run = randomNonZero();
     this.#options = options;
     this.#transport = transport;
-    this.#failed.promise.catch(() => {}); // Awaiting it still rejects.
+    this.#failed.promise.catch(() => {}); // Callers that await `failed` still get the error.
     this.#node = new GossipNode(
       {
         ...DEFAULT_MEMBERSHIP,
         keepBytes: KEEP_BYTES,
         keepRumors: KEEP_RUMORS,
         ...others,
-        address: formatAddress(reachedAt(options, transport.address)),
+        address: formatAddress(chooseAdvertisedAddress(options, transport.address)),
         run,
         incarnation: Date.now(),
         wantsReceipts: true,
       },
       this,
-      new Random([run, drawNumber()]),
+      new Random([run, randomNonZero()]),
       performance.now(),
     );
   }
 
-  /** Where it listens. */
   get address(): Address {
     return this.#transport.address;
   }
 
-  /** Rejects when the node can't go on because another process has its name. */
+  /** Rejects if the node has to stop because another process has its name. */
   get failed(): Promise<never> {
     return this.#failed.promise;
   }
 
-  /** Status. */
   get report(): GossipReport {
     const peers = this.#node.members.filter(({ name }) => name !== this.#options.name)
       .sort((a, b) => a.name < b.name ? -1 : 1);
@@ -169,33 +168,32 @@ export class GossipHost implements GossipOutbox {
     };
   }
 
-  /** The rumors it keeps, in the order they were heard. */
+  /** The stored rumors, in order of arrival. */
   get rumors(): readonly Rumor[] {
     return this.#node.rumors;
   }
 
   /**
-   * Says something to all.
+   * Creates a rumor and starts spreading it.
    *
-   * @returns The rumor.
    * @throws {RangeError} if the text is longer than {@linkcode MAX_RUMOR_BYTES}.
    */
   say(text: string): Rumor {
-    return this.#do((now) => this.#node.say(text.toWellFormed(), now));
+    return this.#feed((now) => this.#node.say(text.toWellFormed(), now));
   }
 
-  /** Joins this node's network, now or as soon as it is there. */
+  /** Joins the given node's network, as soon as that node is reachable. */
   join(name: NodeName, address: Address): void {
-    this.#do((now) => this.#node.join({ name, address: formatAddress(address) }, now));
+    this.#feed((now) => this.#node.join({ name, address: formatAddress(address) }, now));
   }
 
-  /** Says goodbye to others, then closes. */
+  /** Leaves gracefully, and then closes. */
   async leave(): Promise<void> {
     if (!this.#isClosed) {
-      this.#do((now) => this.#node.leave(now));
+      this.#feed((now) => this.#node.leave(now));
       await this.#untilLeft();
-      this.#end();
-      await this.#transport.finish(LEAVE_WITHIN_MS);
+      this.#stop();
+      await this.#transport.finish(LEAVE_TIMEOUT_MS);
     }
     await this.close();
   }
@@ -207,47 +205,46 @@ export class GossipHost implements GossipOutbox {
       const { unheard } = this.#node.status;
       if (unheard >= before) return;
       before = unheard;
-      await Promise.race([left, pause(LEAVE_WITHIN_MS, done.signal)]);
+      await Promise.race([left, pause(LEAVE_TIMEOUT_MS, done.signal)]);
     }
   }
 
-  /** Stops at once, as if killed. */
+  /** Stops immediately, as if killed. */
   async close(): Promise<void> {
-    this.#end();
+    this.#stop();
     await this.#transport.close();
   }
 
   // --- from the transport
 
-  /** Takes in a message. */
   receive(message: GossipMessage): void {
     if (this.#isClosed) return;
     this.#node.receive(message, performance.now());
-    this.#news.tellAll();
+    this.#events.tellAll();
   }
 
-  /** A check's connection was accepted. */
+  /** A port check's connection was accepted. */
   accepted(address: string): void {
-    this.#do((now) => this.#node.accepted(address, now));
+    this.#feed((now) => this.#node.accepted(address, now));
   }
 
-  /** A check's connection was refused. */
+  /** A port check's connection was refused. */
   refused(address: string): void {
-    this.#do((now) => this.#node.refused(address, now));
+    this.#feed((now) => this.#node.refused(address, now));
   }
 
-  /** Whether the timer would be too late. */
+  /** Returns whether the protocol's deadline is earlier than the timer. */
   needsTurn(): boolean {
     return this.#node.deadline < this.#timer.at;
   }
 
-  /** Does what is due, and sets the timer for the rest. */
+  /** Runs the work that is due, and sets the timer for the next deadline. */
   endTurn(): void {
     if (this.#isClosed) return;
     const now = performance.now();
     if (this.#node.deadline <= now) {
       this.#node.tick(now);
-      this.#news.tellAll();
+      this.#events.tellAll();
     }
     this.#schedule(now);
   }
@@ -263,18 +260,18 @@ export class GossipHost implements GossipOutbox {
   }
 
   heard(rumor: Rumor): void {
-    this.#news.add(() => this.#options.onEvent({ type: "rumor", rumor }));
+    this.#events.add(() => this.#options.onEvent({ type: "rumor", rumor }));
   }
 
   peer(name: NodeName, isUp: boolean): void {
-    this.#news.add(() => this.#options.onEvent({ type: "peer", name, isUp }));
+    this.#events.add(() => this.#options.onEvent({ type: "peer", name, isUp }));
   }
 
   displaced(address: string): void {
     const reason =
       `another node, at ${address}, is also called ${this.#options.name}, and was started ` +
       "later: names must differ";
-    this.#news.add(() => this.#failed.reject(new Error(reason)));
+    this.#events.add(() => this.#failed.reject(new Error(reason)));
   }
 
   left(): void {
@@ -283,41 +280,47 @@ export class GossipHost implements GossipOutbox {
 
   // --- turns
 
-  /** Gives the protocol an input other than a message. */
-  #do<T>(input: (now: Millis) => T): T {
+  /** Feeds the protocol an input other than a message. */
+  #feed<T>(input: (now: Millis) => T): T {
     const result = input(performance.now());
     if (!this.#isClosed) this.#transport.scheduleTurn();
-    this.#news.tellAll();
+    this.#events.tellAll();
     return result;
   }
 
-  /** One timer for all. If it fires early, it is just set again. */
+  /** Sets the node's only timer. If it fires early, it is simply set again. */
   #schedule(now: Millis): void {
     const at = this.#node.deadline;
     if (at <= now) this.#transport.scheduleTurn();
     else this.#timer.set(at, now);
   }
 
-  #end(): void {
+  #stop(): void {
     this.#isClosed = true;
     this.#timer.stop();
   }
 }
 
-/** A rumor's name for people and programs. */
+/** Formats a rumor's ID for text and JSON output. */
 export function rumorName({ origin, run, seq }: RumorId): string {
   return `${origin}/${run.toString(16)}/${seq}`;
 }
 
-/** The address that a node gives to others. Host names stay names: their IP addresses may change. */
-function reachedAt({ address, listen, advertise }: GossipHostOptions, bound: Address): Address {
+/**
+ * Returns the address that a node advertises. Host names aren't resolved, since their IP addresses
+ * may change.
+ */
+function chooseAdvertisedAddress(
+  { address, listen, advertise }: GossipHostOptions,
+  bound: Address,
+): Address {
   const { host, port } = advertisedAddress({ ...listen ?? address, port: bound.port }, advertise);
   if (!isUnspecified(host)) return { host, port };
-  // The file may have the port that is forwarded to a fixed one.
+  // The file may have a public port that is forwarded to the fixed listening port.
   return advertise === undefined && listen?.port !== 0 ? address : { host: address.host, port };
 }
 
-/** 1 to 2^32 - 1. */
-function drawNumber(): number {
+/** Returns a random integer from 1 to 2^32 - 1. */
+function randomNonZero(): number {
   return crypto.getRandomValues(new Uint32Array(1))[0]! || 1;
 }

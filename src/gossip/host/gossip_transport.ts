@@ -1,8 +1,6 @@
 /**
- * Carries gossip messages: small ones by UDP, large ones by TCP at the same port. Either way a
- * message may be lost.
- *
- * @module
+ * Carries gossip messages: small ones by UDP, large ones by TCP on the same port. Either may be
+ * lost.
  */
 
 import type { GossipMessage } from "../protocol/messages.ts";
@@ -28,26 +26,25 @@ import { TcpServer } from "../../core/host/tcp_server.ts";
 /** Larger messages go by TCP. Datagrams of this size pass every internet path unfragmented. */
 export const MAX_UDP_BYTES = 1200;
 
-/** The most incoming connections to serve at a time. */
+/** The maximum number of concurrent incoming connections. */
 const MAX_CONNECTIONS = 128;
 
-/** A connection that brings nothing within this time is closed, lest it keep out others. */
+/**
+ * A new connection that sends nothing within this time is closed, so that it doesn't hold a slot.
+ */
 const FIRST_MESSAGE_MS: Millis = 2000;
 
-/** How many free UDP ports to try, if any port will do. */
+/** How many free UDP ports to try when the port is 0. */
 const BIND_ATTEMPTS = 5;
 
-/** What a transport reports. */
 export interface GossipHandler extends CheckHandler {
-  /** A message came. */
   receive(message: GossipMessage): void;
-  /** All input has been handed over: time to answer. */
+  /** Called after all pending input has been delivered. */
   endTurn(): void;
-  /** Whether the end of the turn has any work. */
+  /** Returns whether `endTurn` has any work. */
   needsTurn(): boolean;
 }
 
-/** A transport's traffic. */
 export interface GossipTraffic {
   /** Messages sent as datagrams. */
   readonly datagrams: number;
@@ -55,13 +52,12 @@ export interface GossipTraffic {
   readonly frames: number;
   /** Bytes of both, without the headers of UDP and TCP. */
   readonly bytes: number;
-  /** Messages lost here: invalid address, or too much waiting. */
+  /** Messages dropped before sending, because of an invalid address or a full queue. */
   readonly unsent: number;
   /** Malformed messages received. */
   readonly malformed: number;
 }
 
-/** Sends and receives until it is closed. */
 export class GossipTransport {
   readonly #handler: GossipHandler;
   readonly #socket: DatagramSocket;
@@ -78,8 +74,8 @@ export class GossipTransport {
   /**
    * Binds an address, for UDP and TCP.
    *
-   * @param link What happens to outgoing datagrams; connections aren't affected.
-   * @throws {Error} in one line that names the address, if it is unavailable.
+   * @param link The emulated link for outgoing datagrams. TCP is unaffected.
+   * @throws {Error} with one line that names the address, if it is unavailable.
    */
   static async open(
     address: Address,
@@ -145,12 +141,10 @@ export class GossipTransport {
     this.#checks = new RefusalChecks(handler);
   }
 
-  /** Its address. */
   get address(): Address {
     return this.#socket.address;
   }
 
-  /** Traffic so far. */
   get traffic(): GossipTraffic {
     const { datagrams, bytes, unsent } = this.#socket.counts;
     return {
@@ -162,21 +156,23 @@ export class GossipTransport {
     };
   }
 
-  /** How many connections it has opened and keeps. */
+  /** The number of open outgoing connections. */
   get connections(): number {
     return this.#connections.size;
   }
 
-  /** Sends a message to `HOST:PORT`, or loses it. */
+  /** Sends a message to `HOST:PORT`, best effort. */
   send(address: string, message: GossipMessage): void {
     const to = readAddress(address);
     const bytes = encodeGossip(message);
     if (to === null) this.#unsent++;
-    else if (bytes.length > this.#maxUdpBytes) this.#sendFrame(to, bytes, topicOf(message));
+    else if (bytes.length > this.#maxUdpBytes) this.#sendFrame(to, bytes, messageTopic(message));
     else if (!this.#sender.send(to, bytes)) this.#unsent++;
   }
 
-  /** Tries a TCP connection to `HOST:PORT`, and tells the handler if there is an answer. */
+  /**
+   * Tries a TCP connection to `HOST:PORT`, and reports to the handler if it is accepted or refused.
+   */
   check(address: string): void {
     const to = readAddress(address);
     if (to !== null) this.#checks.check(to);
@@ -187,14 +183,14 @@ export class GossipTransport {
     this.#socket.scheduleTurn();
   }
 
-  /** Sends the queue, for a bounded time, then closes. */
+  /** Sends the queued messages for at most `withinMs`, and then closes. */
   async finish(withinMs: Millis): Promise<void> {
     const sent = waitAtMost(withinMs, this.#sender.drained());
     await Promise.all([sent, this.#connections.finish(withinMs)]);
     await this.close();
   }
 
-  /** Closes now. */
+  /** Closes immediately. */
   async close(): Promise<void> {
     this.#checks.close();
     this.#sender.close();
@@ -236,8 +232,11 @@ export class GossipTransport {
   }
 }
 
-/** Identifies the rumors in a message, if another may carry the same; null for other messages. */
-function topicOf(message: GossipMessage): string | null {
+/**
+ * Returns a key for the rumors in a message, to detect duplicates in a send queue; null for other
+ * messages.
+ */
+function messageTopic(message: GossipMessage): string | null {
   if (message.type === "supply") return "supply";
   if (message.type !== "push") return null;
   return message.rumors.map(({ origin, run, seq }) => `${origin} ${run} ${seq}`).join();

@@ -1,54 +1,50 @@
 /**
- * Tries TCP connections to other nodes' ports.
+ * Checks whether other nodes' TCP ports accept connections.
  *
- * The machine of a killed process refuses them, and that of a busy or stopped one accepts them. A
- * firewall may refuse them too, so `protocol/refusals.ts` decides what a refusal means.
- *
- * @module
+ * The machine of a killed process refuses them, while that of a busy or stopped process accepts
+ * them. A firewall may refuse them too, so `protocol/refusals.ts` decides what a refusal means.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import { openTcp } from "../../core/host/tcp_client.ts";
 
-/** The most checks at a time; any beyond are skipped. */
+/** The maximum number of concurrent checks. Further ones are skipped. */
 const MAX_CHECKS = 64;
 
-/** After this time, no answer is expected any more. */
 const TIMEOUT_MS: Millis = 2000;
 
-/** Gets the results. A check without an answer has none. */
+/** Receives the results. A check that times out reports nothing. */
 export interface CheckHandler {
   accepted(address: string): void;
   refused(address: string): void;
 }
 
-/** Checks of addresses. */
 export class RefusalChecks {
   readonly #handler: CheckHandler;
-  readonly #underWay = new Map<string, AbortController>();
+  readonly #inFlight = new Map<string, AbortController>();
 
   constructor(handler: CheckHandler) {
     this.#handler = handler;
   }
 
-  /** Checks an address, unless a check is running. */
+  /** Checks an address, unless a check of it is in flight. */
   check(address: Address): void {
     const key = formatAddress(address);
-    if (this.#underWay.has(key) || this.#underWay.size >= MAX_CHECKS) return;
-    const giveUp = new AbortController();
-    this.#underWay.set(key, giveUp);
-    void this.#check(key, address, giveUp.signal);
+    if (this.#inFlight.has(key) || this.#inFlight.size >= MAX_CHECKS) return;
+    const abort = new AbortController();
+    this.#inFlight.set(key, abort);
+    void this.#check(key, address, abort.signal);
   }
 
-  /** Aborts all. */
+  /** Aborts all checks. */
   close(): void {
-    for (const giveUp of this.#underWay.values()) giveUp.abort();
+    for (const abort of this.#inFlight.values()) abort.abort();
   }
 
   async #check(key: string, address: Address, signal: AbortSignal): Promise<void> {
     const result = await this.#connect(address, signal);
-    this.#underWay.delete(key);
+    this.#inFlight.delete(key);
     if (result !== null && !signal.aborted) this.#handler[result](key);
   }
 

@@ -1,12 +1,10 @@
 /**
- * The safety net of gossip: two nodes compare everything they have had, and each gives the other
- * what it lacks (Demers et al. 1987, sections 1.3 and 1.5).
+ * Anti-entropy (Demers et al. 1987, sections 1.3 and 1.5), the backstop for rumor mongering: two
+ * nodes compare all the rumors they have seen, and each sends what the other is missing.
  *
- * One asks with a digest. The other supplies what the digest lacks, and asks back if it lacks
- * something itself. An incomplete supply is followed by another digest and another supply. A node
- * that gets no supply soon asks another.
- *
- * @module
+ * The initiator sends a digest. The partner supplies the missing rumors, and sends its own digest
+ * if it is missing some too. An incomplete supply is followed by another digest and another supply.
+ * If no supply arrives in time, the initiator tries another partner.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -16,46 +14,50 @@ import type { RumorStore } from "./rumor_store.ts";
 import { DigestIndex, type SeenRumors } from "./seen_rumors.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** The most text (in UTF-16 units) and rumors in one supply; a single rumor may be larger. */
+/**
+ * The limits of one supply, in UTF-16 units of text and in rumors. A single rumor may be larger.
+ */
 const SUPPLY_UNITS = 128 * 1024;
 const SUPPLY_RUMORS = 500;
 
-/** Exchanges with (re)joining nodes, and after rumors, are spread over this time. */
-const SOON_MS: Millis = 1000;
+/** Early exchanges, with joining nodes or after rumors have cooled, are spread over this time. */
+const EARLY_EXCHANGE_MS: Millis = 1000;
 
-/** Number of early exchanges after rumors settle. If one node of many was missed, with c exchanges
- * per node, all of them miss it too with probability e^-c, and it waits for the interval. */
-const AFTER_RUMORS = 2;
+/**
+ * The number of early exchanges after rumors have cooled. If one node of many was missed, and each
+ * node starts c exchanges, they all miss it with probability e^-c, and it has to wait for the
+ * regular interval.
+ */
+const EARLY_EXCHANGES = 2;
 
-/** After this time the digest or its answer counts as lost, and another node is asked. */
-const ANSWER_MS: Millis = 1000;
+/** After this time the digest or its answer counts as lost, and another partner is tried. */
+const ANSWER_TIMEOUT_MS: Millis = 1000;
 
-/** The most attempts; after them, the next exchange comes as scheduled. */
-const TRIES = 4;
+/** The maximum number of attempts. After that, the node waits for the next regular exchange. */
+const MAX_ATTEMPTS = 4;
 
 /** Sends to the partner. */
 export type Say = (message: RumorMessage) => void;
 
-/** One node's exchanges. */
 export class AntiEntropy {
   readonly #seen: SeenRumors;
   readonly #store: RumorStore;
   readonly #random: Random;
   readonly #intervalMs: Millis | null;
   readonly #supplyRumors: number;
-  /** The next exchange. */
+  /** When the next exchange is due. */
   #at: Millis;
-  /** Its partner; null for any. */
+  /** The partner for that exchange; null for a random one. */
   #address: string | null = null;
-  /** When the answer to a digest is overdue; Infinity if none is awaited. */
+  /** When the answer to a digest is overdue; Infinity if no answer is awaited. */
   #answerBy: Millis = Infinity;
   #tries = 0;
-  /** Early exchanges still to come. */
-  #extra = 0;
+  /** The remaining early exchanges. */
+  #earlyExchanges = 0;
 
   /**
-   * @param intervalMs Between exchanges; null for none.
-   * @param supplyRumors The most rumors in one supply.
+   * @param intervalMs The mean time between exchanges; null to disable them.
+   * @param supplyRumors The maximum number of rumors in one supply.
    */
   constructor(
     seen: SeenRumors,
@@ -70,32 +72,40 @@ export class AntiEntropy {
     this.#store = store;
     this.#random = random;
     this.#intervalMs = intervalMs;
-    this.#at = this.#next(now);
+    this.#at = this.#nextExchangeAt(now);
   }
 
-  /** When the next exchange is due; Infinity if none ever is. */
+  /** When the next exchange or retry is due; Infinity if never. */
   get deadline(): Millis {
     return Math.min(this.#at, this.#answerBy);
   }
 
-  /** A node has joined or returned: it may have what is missing here. */
+  /**
+   * Schedules an early exchange with a node that has come up, since it may have rumors that are
+   * missing here.
+   */
   met(address: string, now: Millis): void {
     if (this.#intervalMs === null || this.#address !== null) return;
     this.#address = address;
-    this.#at = Math.min(this.#at, now + this.#random.float() * SOON_MS);
+    this.#at = Math.min(this.#at, now + this.#random.float() * EARLY_EXCHANGE_MS);
   }
 
-  /** Rumors have settled here, or an exchange brought some: exchange early to find nodes they
-   * missed. */
+  /**
+   * Schedules early exchanges to find the nodes that rumors have missed. Called when all rumors
+   * have cooled, or an exchange brought new ones.
+   */
   settled(now: Millis): void {
     if (this.#intervalMs === null) return;
-    this.#extra = AFTER_RUMORS;
-    this.#at = Math.min(this.#at, now + this.#random.float() * SOON_MS);
+    this.#earlyExchanges = EARLY_EXCHANGES;
+    this.#at = Math.min(this.#at, now + this.#random.float() * EARLY_EXCHANGE_MS);
   }
 
-  /** The partner due: an address, "anybody", or null if none is. Call once for each. */
+  /**
+   * Returns the partner for an exchange that is due, and counts it as started: an address,
+   * "anybody" for a random member, or null if no exchange is due.
+   */
   due(now: Millis): string | "anybody" | null {
-    if (now >= this.#answerBy && this.#tries < TRIES) {
+    if (now >= this.#answerBy && this.#tries < MAX_ATTEMPTS) {
       GOSSIP_LANDMARKS.askedAnother.pass();
       this.#expectAnswer(now);
       return "anybody";
@@ -104,50 +114,52 @@ export class AntiEntropy {
     if (now < this.#at) return null;
     const address = this.#address;
     this.#address = null;
-    this.#extra = Math.max(0, this.#extra - 1);
-    this.#at = this.#extra > 0 ? now + SOON_MS * (0.5 + this.#random.float()) : this.#next(now);
+    this.#earlyExchanges = Math.max(0, this.#earlyExchanges - 1);
+    this.#at = this.#earlyExchanges > 0
+      ? now + EARLY_EXCHANGE_MS * (0.5 + this.#random.float())
+      : this.#nextExchangeAt(now);
     this.#tries = 0;
     this.#expectAnswer(now);
     return address ?? "anybody";
   }
 
-  /** The opening digest. */
+  /** Returns the digest that opens an exchange. */
   question(): Digest {
     return { type: "digest", entries: this.#seen.digest(), isQuestion: true };
   }
 
   /** Answers a digest, even if there is nothing to supply. */
-  answer({ entries, isQuestion }: Digest, now: Millis, say: Say): void {
-    say(this.#supplyFor(new DigestIndex(entries)));
+  answer({ entries, isQuestion }: Digest, now: Millis, send: Say): void {
+    send(this.#supplyFor(new DigestIndex(entries)));
     if (!isQuestion || !this.#seen.lacksAnyOf(entries)) return;
     GOSSIP_LANDMARKS.askedBack.pass();
-    this.#askBack(now, say);
+    this.#sendOwnDigest(now, send);
   }
 
-  /** A supply was taken in; `isAnyNew` of it. */
-  supplied({ isMore }: Supply, isAnyNew: boolean, now: Millis, say: Say): void {
+  /** Handles a supply whose rumors have been stored. `isAnyNew` is whether any of them was new. */
+  supplied({ isMore }: Supply, isAnyNew: boolean, now: Millis, send: Say): void {
     this.#answerBy = Infinity;
-    // Where something was missing, more may be, as after a partition.
+    // If some rumors were missing, more may be, as after a partition.
     if (isAnyNew) this.settled(now);
-    if (isMore && isAnyNew) this.#askBack(now, say);
+    if (isMore && isAnyNew) this.#sendOwnDigest(now, send);
   }
 
-  #askBack(now: Millis, say: Say): void {
+  #sendOwnDigest(now: Millis, send: Say): void {
     this.#tries = 0;
     this.#expectAnswer(now);
-    say(this.#reply());
+    send(this.#replyDigest());
   }
 
   #expectAnswer(now: Millis): void {
     this.#tries++;
-    this.#answerBy = now + ANSWER_MS;
+    this.#answerBy = now + ANSWER_TIMEOUT_MS;
   }
 
-  #reply(): Digest {
+  #replyDigest(): Digest {
     return { ...this.question(), isQuestion: false };
   }
 
-  /** What the sender of this digest lacks, oldest first. */
+  /** Returns the rumors that are missing from a digest, oldest first. */
   #supplyFor(theirs: DigestIndex): Supply {
     const rumors: Rumor[] = [];
     let units = 0;
@@ -165,8 +177,8 @@ export class AntiEntropy {
     return { type: "supply", rumors, isMore: false };
   }
 
-  /** Random, so that nodes started together don't ask together. */
-  #next(now: Millis): Millis {
+  /** Adds jitter, so that nodes started together don't exchange at the same time. */
+  #nextExchangeAt(now: Millis): Millis {
     return this.#intervalMs === null
       ? Infinity
       : now + this.#intervalMs * (0.5 + this.#random.float());

@@ -1,34 +1,30 @@
 /**
- * The nodes that a node in mode `push` has asked for news, because they asked it.
+ * Rate-limits the pulls that a node in `push` mode sends in reply to a pull.
  *
- * Two nodes in that mode never ask each other of their own accord. But a node that was started
- * again with another mode may get an answer to the question of its earlier process, and would ask
- * back for ever: hence the pause.
- *
- * @module
+ * Nodes in that mode never pull on their own. But a node that was restarted in another mode may get
+ * the reply to its earlier process's pull, and two such nodes would then pull each other forever.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** Longer than a question and its answer take. */
-const PAUSE_MS: Millis = 1000;
+/** Longer than a round trip. */
+const MIN_INTERVAL_MS: Millis = 1000;
 
-/** The most nodes remembered. Beyond that, nobody is asked for a while. */
-const MOST = 1000;
+/** The maximum number of nodes remembered. Beyond that, no pulls are sent for a while. */
+const MAX_NODES = 1000;
 
-/** The nodes asked lately. */
 export class AskedBack {
-  /** When, by address; the latest last. */
+  /** When each address was last pulled, oldest first. */
   readonly #at = new Map<string, Millis>();
 
-  /** Whether to ask this node now; then it counts as asked. */
+  /** Returns whether this node may be pulled now, and if so records the pull. */
   mayAsk(address: string, now: Millis): boolean {
-    for (const [asked, at] of this.#at) {
-      if (now - at < PAUSE_MS) break;
-      this.#at.delete(asked);
+    for (const [pulled, at] of this.#at) {
+      if (now - at < MIN_INTERVAL_MS) break;
+      this.#at.delete(pulled);
     }
-    if (this.#at.has(address) || this.#at.size >= MOST) return false;
+    if (this.#at.has(address) || this.#at.size >= MAX_NODES) return false;
     GOSSIP_LANDMARKS.pulled.pass();
     this.#at.set(address, now);
     return true;

@@ -1,27 +1,24 @@
 /**
- * The nodes asked to admit us and name the others, repeatedly until they answer. One named by the
- * user is asked again after it has gone: if it returns, it may know nobody who knows us. It is
- * asked at the user's address, and at the one where it was last seen if it has moved.
- *
- * @module
+ * The contacts (seed nodes) to which join requests are sent until they answer. A contact named by
+ * the user is retried after it has gone down, since it may restart without knowing any member. It
+ * is tried at the user's address, and also where it was last seen if it has moved.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { MAX_MEMBERS, type NodeName } from "./messages.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** The first and the longest pause between two questions. */
-const FIRST_PAUSE_MS: Millis = 200;
-const LAST_PAUSE_MS: Millis = 5000;
+/** The range of the backoff between join requests. */
+const MIN_BACKOFF_MS: Millis = 200;
+const MAX_BACKOFF_MS: Millis = 5000;
 
-/** A node to ask. */
 export interface Contact {
   readonly name: NodeName;
   readonly address: string;
 }
 
-/** The attempts left. */
-interface Question {
+/** The retry state for one contact. */
+interface JoinRequest {
   readonly name: NodeName;
   readonly address: string;
   /** Where a node of that name was last up. */
@@ -31,92 +28,96 @@ interface Question {
   left: number;
 }
 
-/** The unanswered questions, and the user's contacts. */
+/** The unanswered join requests, and the user's contacts. */
 export class Contacts {
-  /** By name and address: whoever has a contact's name elsewhere must not take its place. */
-  readonly #questions = new Map<string, Question>();
+  /**
+   * Keyed by name and address, so that another process with a contact's name doesn't replace it.
+   */
+  readonly #requests = new Map<string, JoinRequest>();
 
-  /** When the next question is due. */
+  /** When the next request is due. */
   get deadline(): Millis {
     let at = Infinity;
-    for (const question of this.#questions.values()) at = Math.min(at, question.at);
+    for (const request of this.#requests.values()) at = Math.min(at, request.at);
     return at;
   }
 
-  /** Whether any contact is asked a limited number of times. */
+  /** Whether any contact has a limited number of attempts. */
   get isAskingBriefly(): boolean {
-    return [...this.#questions.values()].some(({ left }) => left < Infinity);
+    return [...this.#requests.values()].some(({ left: attemptsLeft }) => attemptsLeft < Infinity);
   }
 
-  /** Contacts named by the user that haven't answered yet, or have gone. */
+  /** The contacts named by the user that haven't answered yet, or have gone down. */
   get sought(): Contact[] {
-    return this.#questions.values()
-      .filter(({ left, at }) => left === Infinity && at < Infinity)
+    return this.#requests.values()
+      .filter(({ left: attemptsLeft, at }) => attemptsLeft === Infinity && at < Infinity)
       .map(({ name, address }) => ({ name, address })).toArray();
   }
 
-  /** Starts asking a contact. An address from the user replaces the user's earlier one.
+  /**
+   * Starts sending join requests to a contact. An address from the user replaces the user's earlier
+   * one.
    *
-   * @param times The most attempts. */
-  add({ name, address }: Contact, times: number, now: Millis): void {
+   * @param attempts The maximum number of requests; Infinity for a contact named by the user.
+   */
+  add({ name, address }: Contact, attempts: number, now: Millis): void {
     const key = `${name}\n${address}`;
-    if (times === Infinity) this.#forgetOthers(name, address);
-    const left = Math.max(times, this.#questions.get(key)?.left ?? 0);
-    if (this.#questions.size >= MAX_MEMBERS && !this.#questions.has(key)) return;
-    this.#questions.set(key, {
+    if (attempts === Infinity) this.#forgetOthers(name, address);
+    const attemptsLeft = Math.max(attempts, this.#requests.get(key)?.left ?? 0);
+    if (this.#requests.size >= MAX_MEMBERS && !this.#requests.has(key)) return;
+    this.#requests.set(key, {
       name,
       address,
       seenAt: address,
       at: now,
-      pauseMs: FIRST_PAUSE_MS,
-      left,
+      pauseMs: MIN_BACKOFF_MS,
+      left: attemptsLeft,
     });
   }
 
-  /** A node of this name is up at this address. */
+  /** Records that a node of this name is up at this address. */
   seenAt(name: NodeName, address: string): void {
-    for (const question of this.#questions.values()) {
-      if (question.name === name) question.seenAt = address;
+    for (const request of this.#requests.values()) {
+      if (request.name === name) request.seenAt = address;
     }
   }
 
-  /** A contact answered. */
   answered(name: NodeName): void {
-    for (const [key, question] of this.#questions) {
-      if (question.name !== name) continue;
-      if (question.left === Infinity) question.at = Infinity;
-      else this.#questions.delete(key);
+    for (const [key, request] of this.#requests) {
+      if (request.name !== name) continue;
+      if (request.left === Infinity) request.at = Infinity;
+      else this.#requests.delete(key);
     }
   }
 
-  /** A node has gone, with or without a goodbye. */
+  /** Resumes the requests to a contact that has died or left. */
   gone(name: NodeName, now: Millis): void {
-    for (const question of this.#questions.values()) {
-      if (question.name !== name || question.at !== Infinity) continue;
+    for (const request of this.#requests.values()) {
+      if (request.name !== name || request.at !== Infinity) continue;
       GOSSIP_LANDMARKS.soughtAgain.pass();
-      question.at = now + LAST_PAUSE_MS;
-      question.pauseMs = LAST_PAUSE_MS;
+      request.at = now + MAX_BACKOFF_MS;
+      request.pauseMs = MAX_BACKOFF_MS;
     }
   }
 
-  /** The contacts to ask. */
+  /** Returns the contacts that are due for a request, and schedules their retries. */
   take(now: Millis): Contact[] {
     const due: Contact[] = [];
-    for (const [key, question] of this.#questions) {
-      if (question.at > now) continue;
-      const { name, address, seenAt } = question;
+    for (const [key, request] of this.#requests) {
+      if (request.at > now) continue;
+      const { name, address, seenAt } = request;
       due.push({ name, address });
       if (seenAt !== address) due.push({ name, address: seenAt });
-      question.at = now + question.pauseMs;
-      question.pauseMs = Math.min(2 * question.pauseMs, LAST_PAUSE_MS);
-      if (--question.left <= 0) this.#questions.delete(key);
+      request.at = now + request.pauseMs;
+      request.pauseMs = Math.min(2 * request.pauseMs, MAX_BACKOFF_MS);
+      if (--request.left <= 0) this.#requests.delete(key);
     }
     return due;
   }
 
   #forgetOthers(name: NodeName, address: string): void {
-    for (const [key, question] of this.#questions) {
-      if (question.name === name && question.address !== address) this.#questions.delete(key);
+    for (const [key, request] of this.#requests) {
+      if (request.name === name && request.address !== address) this.#requests.delete(key);
     }
   }
 }

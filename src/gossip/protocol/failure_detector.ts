@@ -1,18 +1,16 @@
 /**
- * Finds out which members have crashed (Das, Gupta and Motivala, SWIM: Scalable Weakly-consistent
+ * The SWIM failure detector (Das, Gupta and Motivala, SWIM: Scalable Weakly-consistent
  * Infection-style Process Group Membership Protocol, 2002, sections 3.1 and 4.2).
  *
- * Each period probes one member. If it doesn't answer a ping in time, other members are asked to
- * ping it, the ping is repeated, because a lost datagram is likelier than a crash, and the host
- * tries its TCP port. A member that stays silent to the end of the period becomes a suspect, and a
- * suspect that doesn't contradict this in time is dead. If its port refuses connections, and no other
- * member reaches it either, it is dead sooner (`refusals.ts`): so a killed process is noticed soon,
- * though a slow one gets a long time.
+ * Each protocol period probes one member. If the member doesn't answer a ping in time, other
+ * members are asked to ping it, and the host tries its TCP port. The ping is also repeated, because
+ * a lost datagram is likelier than a crash. A member that is still silent at the end of the period
+ * becomes a suspect, and a suspect that doesn't refute this in time is dead. If its port refuses
+ * connections and no other member reaches it either, it is declared dead sooner (`refusals.ts`). So
+ * a killed process is detected quickly, while a slow one gets plenty of time.
  *
- * Findings go to `accuse`; whatever becomes known of a member, from any source, must come back
- * through `changed`.
- *
- * @module
+ * Findings go to the outbox's `accuse`. Every change of a member's record, from any source, must be
+ * passed to `changed`.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -34,33 +32,31 @@ import { Suspicions } from "./suspicions.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
 /** An unanswered ping is repeated after this fraction of the probe timeout. */
-const REPEAT_PART = 1 / 2;
+const REPEAT_FRACTION = 1 / 2;
 
-/** The most members to ask about a suspect, halfway through its suspicion. */
-const ASKED_ABOUT_SUSPECT = 32;
+/** The maximum number of members asked to probe a suspect, halfway through its suspicion. */
+const SUSPECT_PROBE_FANOUT = 32;
 
-/** What the detector needs from the node. */
 export interface DetectorOutbox extends Pick<GossipOutbox, "check"> {
   send(address: string, body: MembershipMessage): void;
-  /** Puts this record into the next message. */
+  /** Piggybacks this record on the next message. */
   attach(record: MemberRecord): void;
   /** Reports a member as suspect or dead. */
   accuse(record: MemberRecord, now: Millis): void;
 }
 
-/** One period's probe. */
+/** The probe of one protocol period. */
 interface Probe {
   readonly target: NodeName;
   readonly number: number;
-  /** When to ping it again. */
+  /** When to repeat the ping. */
   pingAt: Millis;
-  /** When to ask others. */
+  /** When to start the indirect probes. */
   readonly askAt: Millis;
   hasAsked: boolean;
   isAnswered: boolean;
 }
 
-/** The failure detector of one node. */
 export class FailureDetector {
   readonly #options: MembershipOptions;
   readonly #table: MemberTable;
@@ -69,7 +65,7 @@ export class FailureDetector {
   readonly #suspicions: Suspicions;
   readonly #refusals: Refusals;
   readonly #relays = new PingRelays();
-  /** Null if there was nobody to probe in this period. */
+  /** Null if there was no member to probe in this period. */
   #probe: Probe | null = null;
   #periodEndsAt: Millis;
   #lastNumber = 0;
@@ -99,7 +95,7 @@ export class FailureDetector {
     return Math.min(at, probe.pingAt, probe.hasAsked ? Infinity : probe.askAt);
   }
 
-  /** There is news of a member. */
+  /** Handles a change of a member's record. */
   changed(record: MemberRecord, change: MemberChange, now: Millis): void {
     const { name, state } = record;
     if (change === "came") this.#order.add(name);
@@ -108,7 +104,10 @@ export class FailureDetector {
     this.#refusals.changed(record);
   }
 
-  /** Another node says that this suspect is dead. Without a refusal of its own, this node tries it. */
+  /**
+   * Handles another node's report that this suspect is dead. Unless the suspect has refused this
+   * node too, it is probed directly.
+   */
   reportedDead(name: NodeName, now: Millis): void {
     if (!this.#refusals.reported(name, now)) this.#suspicions.startTelling(name, now);
   }
@@ -119,7 +118,7 @@ export class FailureDetector {
     this.#refusals.reached(name);
   }
 
-  /** The node at this address asks us to ping the target. */
+  /** Pings the target for the node at `address`. */
   receivePingRequest(message: PingRequest, address: string): void {
     const { target } = message;
     const number = ++this.#lastNumber;
@@ -132,22 +131,22 @@ export class FailureDetector {
     }
   }
 
-  /** The target has answered our ping, or one we asked for. */
+  /** Handles an ack for a direct, indirect or relayed ping. */
   receiveAck({ target, probe: number }: Ack): void {
     const probe = this.#probe;
     if (probe?.target === target && probe.number === number) this.heardFrom(target);
-    // That may be only its port, so it stays a suspect.
+    // Only its TCP port may have answered, so it stays a suspect.
     if (number === REFUSAL_PROBE) this.#refusals.reached(target);
     const relay = this.#relays.take(number, target);
     if (relay === undefined) return;
     GOSSIP_LANDMARKS.relayed.pass();
-    // If the target has just contradicted a suspicion, this tells the requester.
+    // If the target has just refuted a suspicion, this informs the requester.
     const record = this.#table.get(target);
     if (record !== undefined) this.#outbox.attach(record);
     this.#outbox.send(relay.address, { type: "ack", target, probe: relay.probe });
   }
 
-  /** This member was refused by the target too. */
+  /** Records that another member was refused by the target too. */
   receiveNack({ target }: Nack, from: NodeName, now: Millis): void {
     this.#refusals.receiveNack(target, from, now);
   }
@@ -169,7 +168,6 @@ export class FailureDetector {
     this.#refusals.refused(address, silent, now);
   }
 
-  /** Does what is due. */
   tick(now: Millis): void {
     for (const name of this.#suspicions.expired(now)) {
       GOSSIP_LANDMARKS.expired.pass();
@@ -179,13 +177,13 @@ export class FailureDetector {
       GOSSIP_LANDMARKS.refused.pass();
       this.#accuse(name, "dead", now);
     }
-    for (const name of this.#suspicions.takeUntold(now)) this.#confront(name);
-    for (const name of this.#suspicions.takeUnasked(now)) this.#askAbout(name);
+    for (const name of this.#suspicions.takeUntold(now)) this.#notifySuspect(name);
+    for (const name of this.#suspicions.takeUnasked(now)) this.#notifyIndirectly(name);
     if (now >= this.#periodEndsAt) {
       this.#endPeriod(now);
-      this.#beginPeriod(now);
+      this.#startPeriod(now);
     } else if (this.#probe !== null && !this.#probe.isAnswered) {
-      this.#pursue(this.#probe, now);
+      this.#advanceProbe(this.#probe, now);
     }
   }
 
@@ -198,7 +196,7 @@ export class FailureDetector {
     this.#suspicions.confirm(probe.target, now);
   }
 
-  #beginPeriod(now: Millis): void {
+  #startPeriod(now: Millis): void {
     const { probeIntervalMs, probeTimeoutMs } = this.#options;
     this.#periodEndsAt = now + probeIntervalMs;
     const record = this.#order.take();
@@ -210,37 +208,37 @@ export class FailureDetector {
       hasAsked: false,
       isAnswered: false,
     };
-    if (this.#probe !== null) this.#pursue(this.#probe, now);
+    if (this.#probe !== null) this.#advanceProbe(this.#probe, now);
     if (record !== undefined) this.#refusals.recheck(record.address);
   }
 
-  /** Does what is due. */
-  #pursue(probe: Probe, now: Millis): void {
+  /** Repeats the ping and starts the indirect probes, as they are due. */
+  #advanceProbe(probe: Probe, now: Millis): void {
     const record = this.#table.get(probe.target);
     if (record === undefined || !this.#table.isUp(probe.target)) {
-      this.#probe = null; // Others know more by now.
+      this.#probe = null; // The target has been declared dead or has left meanwhile.
       return;
     }
     if (now >= probe.pingAt) {
-      probe.pingAt = now + REPEAT_PART * this.#options.probeTimeoutMs;
+      probe.pingAt = now + REPEAT_FRACTION * this.#options.probeTimeoutMs;
       if (record.state === "suspect") this.#outbox.attach(record);
       this.#outbox.send(record.address, { type: "ping", target: record.name, probe: probe.number });
     }
     if (now >= probe.askAt && !probe.hasAsked) {
       probe.hasAsked = true;
-      this.#askOthers(record, probe.number);
+      this.#probeIndirectly(record, probe.number);
     }
   }
 
-  #askOthers({ name: target, address }: MemberRecord, number: number): void {
+  #probeIndirectly({ name: target, address }: MemberRecord, number: number): void {
     this.#outbox.check(address);
     for (const other of this.#table.draw(this.#options.indirectProbes, target)) {
       this.#outbox.send(other.address, { type: "ping-request", target, address, probe: number });
     }
   }
 
-  /** Tells a suspect, so that it can contradict if alive. */
-  #confront(name: NodeName): void {
+  /** Notifies a suspect, so that it can refute the suspicion if it is alive. */
+  #notifySuspect(name: NodeName): void {
     const record = this.#table.get(name);
     if (record === undefined) return;
     this.#outbox.check(record.address);
@@ -248,11 +246,11 @@ export class FailureDetector {
     this.#outbox.send(record.address, { type: "ping", target: name, probe: 0 });
   }
 
-  /** Has others tell a suspect. Their acks carry its contradiction. */
-  #askAbout(target: NodeName): void {
+  /** Asks other members to notify a suspect. Their acks carry its refutation. */
+  #notifyIndirectly(target: NodeName): void {
     const record = this.#table.get(target)!;
     const { address } = record;
-    for (const other of this.#table.draw(ASKED_ABOUT_SUSPECT, target)) {
+    for (const other of this.#table.draw(SUSPECT_PROBE_FANOUT, target)) {
       this.#outbox.attach(record);
       this.#outbox.send(other.address, { type: "ping-request", target, address, probe: 0 });
     }
@@ -269,64 +267,63 @@ export class FailureDetector {
 class ProbeOrder {
   readonly #table: MemberTable;
   readonly #random: Random;
-  /** Members left to probe in this round, the next one last. */
-  #rest: NodeName[] = [];
+  /** The members left to probe in this round, the next one last. */
+  #remaining: NodeName[] = [];
 
   constructor(table: MemberTable, random: Random) {
     this.#table = table;
     this.#random = random;
   }
 
-  /** Gives a new member a place this round. */
+  /** Inserts a new member at a random position in this round. */
   add(name: NodeName): void {
-    if (this.#rest.length === 0 || this.#rest.includes(name)) return;
-    this.#rest.splice(this.#random.below(this.#rest.length + 1), 0, name);
+    if (this.#remaining.length === 0 || this.#remaining.includes(name)) return;
+    this.#remaining.splice(this.#random.below(this.#remaining.length + 1), 0, name);
   }
 
-  /** Takes the next member that is up; undefined if none is. */
+  /** Returns the next member that is up; undefined if all are down. */
   take(): MemberRecord | undefined {
     if (this.#table.upCount === 0) return undefined;
     for (;;) {
-      if (this.#rest.length === 0) this.#begin();
-      const record = this.#table.get(this.#rest.pop()!);
+      if (this.#remaining.length === 0) this.#startRound();
+      const record = this.#table.get(this.#remaining.pop()!);
       if (record !== undefined && this.#table.isUp(record.name)) return record;
     }
   }
 
-  /** Begins a round (Fisher and Yates). */
-  #begin(): void {
-    this.#rest = this.#table.upNames;
-    for (let i = this.#rest.length - 1; i > 0; i--) {
+  /** Starts a round with a Fisher-Yates shuffle. */
+  #startRound(): void {
+    this.#remaining = this.#table.upNames;
+    for (let i = this.#remaining.length - 1; i > 0; i--) {
       const j = this.#random.below(i + 1);
-      [this.#rest[i], this.#rest[j]] = [this.#rest[j]!, this.#rest[i]!];
+      [this.#remaining[i], this.#remaining[j]] = [this.#remaining[j]!, this.#remaining[i]!];
     }
   }
 }
 
-/** The most relayed pings to remember; beyond this, the oldest is forgotten. */
+/** The maximum number of relayed pings remembered. Beyond this, the oldest is forgotten. */
 const MAX_RELAYS = 256;
 
 /** A ping sent on behalf of another node. */
 interface Relay {
   readonly target: NodeName;
-  /** The asking node. */
+  /** The requester's address. */
   readonly address: string;
-  /** The asking node's number for its probe. */
+  /** The requester's probe number. */
   readonly probe: number;
 }
 
-/** The pings sent for other nodes (SWIM, section 3.1) and not answered yet, by the number of our
- * own ping. */
+/** The unanswered pings sent for other nodes (SWIM, section 3.1), by our own probe number. */
 class PingRelays {
   readonly #relays = new Map<number, Relay>();
 
-  /** Ping `number` was sent for the node at this address. */
+  /** Records that ping `number` was sent for the node at this address. */
   add(number: number, { target, probe }: PingRequest, address: string): void {
     this.#relays.set(number, { target, address, probe });
     if (this.#relays.size > MAX_RELAYS) this.#relays.delete(this.#relays.keys().next().value!);
   }
 
-  /** The target has answered ping `number`. Returns whom to tell, unless already taken. */
+  /** Removes and returns the relay for an answered ping, if it is still pending. */
   take(number: number, target: NodeName): Relay | undefined {
     const relay = this.#relays.get(number);
     if (relay?.target !== target) return undefined;

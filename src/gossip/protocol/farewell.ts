@@ -1,9 +1,7 @@
 /**
- * How a node leaves. First it repeats those of its rumors that no other is known to have. Then it
- * says goodbye to several members, a few times, and goes once they have heard it, or without that,
- * since it can't wait forever.
- *
- * @module
+ * Graceful leave. A node first repeats those of its own rumors that no other node has confirmed.
+ * Then it announces its departure to several members, and exits when they have acknowledged it or
+ * after a few attempts.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -13,145 +11,157 @@ import { REQUESTED_AGAIN_MS } from "./rumor_packer.ts";
 import type { RumorKey } from "./rumor_store.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** How many members must hear it: they tell others. */
-const WITNESSES = 5;
+/** How many members must acknowledge the departure. They spread it to the others. */
+const ACKS_NEEDED = 5;
 
-/** How many times to tell a silent member. */
+/** The maximum number of rounds of announcements. */
 const ROUNDS = 4;
 
-/** The goodbye of one node. */
+/** Announces one node's departure. */
 export class Farewell {
   readonly #table: MemberTable;
-  readonly #pauseMs: Millis;
+  readonly #intervalMs: Millis;
   readonly #needed: number;
-  readonly #witnesses = new Set<NodeName>();
+  readonly #acked = new Set<NodeName>();
   #roundsLeft = ROUNDS;
   #at: Millis;
 
-  constructor(table: MemberTable, pauseMs: Millis, now: Millis) {
+  constructor(table: MemberTable, intervalMs: Millis, now: Millis) {
     this.#table = table;
-    this.#pauseMs = pauseMs;
-    this.#needed = Math.min(WITNESSES, table.upCount);
+    this.#intervalMs = intervalMs;
+    this.#needed = Math.min(ACKS_NEEDED, table.upCount);
     this.#at = now;
   }
 
-  /** When there is something to do. */
+  /** When the next round is due. */
   get deadline(): Millis {
     return this.#at;
   }
 
-  /** Whether enough have heard it, or rounds are over. */
+  /** Returns whether enough members have acknowledged, or the last round has timed out. */
   isOver(now: Millis): boolean {
-    const isVain = this.#roundsLeft === 0 && now >= this.#at;
-    if (isVain) GOSSIP_LANDMARKS.leftInVain.pass();
-    return isVain || this.#witnesses.size >= this.#needed;
+    const hasTimedOut = this.#roundsLeft === 0 && now >= this.#at;
+    if (hasTimedOut) GOSSIP_LANDMARKS.leftInVain.pass();
+    return hasTimedOut || this.#acked.size >= this.#needed;
   }
 
-  /** It heard the goodbye. */
+  /** Records a member's acknowledgement. */
   heard(name: NodeName): void {
-    this.#witnesses.add(name);
+    this.#acked.add(name);
   }
 
-  /** Members to tell. */
+  /** Returns the members to notify now. */
   take(now: Millis): MemberRecord[] {
     if (now < this.#at || this.#roundsLeft === 0) return [];
     this.#roundsLeft--;
-    this.#at = now + this.#pauseMs;
-    const drawn = this.#table.draw(2 * WITNESSES);
-    return drawn.filter(({ name }) => !this.#witnesses.has(name)).slice(0, WITNESSES);
+    this.#at = now + this.#intervalMs;
+    const sampled = this.#table.draw(2 * ACKS_NEEDED);
+    return sampled.filter(({ name }) => !this.#acked.has(name)).slice(0, ACKS_NEEDED);
   }
 }
 
-/** Last words are repeated until nobody has answered for this time, or longer if one is large; at
- * this interval, and at most this many at once. */
-const PATIENCE_MS: Millis = 2000;
-const PAUSE_MS: Millis = 200;
-const TOLD_AT_ONCE = 500;
+/**
+ * Unconfirmed rumors are repeated until no node has answered for this time, or longer if one of
+ * them is large. They are sent at the interval below, in batches of limited size.
+ */
+const FLUSH_TIMEOUT_MS: Millis = 2000;
+const REPEAT_INTERVAL_MS: Millis = 200;
+const MAX_BATCH = 500;
 
 /** How often a leaving node repeats a rumor if no node answers. */
-export const REPEATS_ON_LEAVING: number = 1 + (REQUESTED_AGAIN_MS + PATIENCE_MS) / PAUSE_MS;
+export const REPEATS_ON_LEAVING: number = 1 +
+  (REQUESTED_AGAIN_MS + FLUSH_TIMEOUT_MS) / REPEAT_INTERVAL_MS;
 
-/** The most rumors to track; the latest are kept. */
-const MAX_UNHEARD = 100_000;
+/** The maximum number of rumors tracked. The latest are kept. */
+const MAX_UNCONFIRMED = 100_000;
 
-/** A node's own rumors that no other is known to have: repeated when it leaves, until one
- * answers. */
+/**
+ * A node's own rumors that no other node has confirmed. A leaving node repeats them until they are
+ * confirmed.
+ */
 export class LastWords {
-  /** In the order they were said. */
-  readonly #unheard = new Set<RumorKey>();
-  /** Those of them that are sent only on request. */
+  /** In order of creation. */
+  readonly #unconfirmed = new Set<RumorKey>();
+  /** The large ones, which are only sent on request. */
   readonly #large = new Set<RumorKey>();
-  #endsAt: Millis = Infinity;
-  #tellAt: Millis = Infinity;
+  #timeoutAt: Millis = Infinity;
+  #repeatAt: Millis = Infinity;
 
-  /** How many rumors nobody is known to have. */
   get count(): number {
-    return this.#unheard.size;
+    return this.#unconfirmed.size;
   }
 
-  /** The next rumors to repeat: those nobody is known to have, if still kept, oldest first. */
-  next(isThere: (key: RumorKey) => boolean): readonly RumorKey[] {
-    return [...this.#unheard.values().filter(isThere).take(TOLD_AT_ONCE)];
+  /**
+   * Returns the next batch to repeat: the unconfirmed rumors that are still stored, oldest first.
+   */
+  next(isStored: (key: RumorKey) => boolean): readonly RumorKey[] {
+    return [...this.#unconfirmed.values().filter(isStored).take(MAX_BATCH)];
   }
 
-  /** When to repeat them or give up; Infinity if the node isn't leaving, or this is over. */
+  /** The next repetition or the timeout; Infinity unless the node is flushing. */
   get deadline(): Millis {
-    return Math.min(this.#tellAt, this.#endsAt);
+    return Math.min(this.#repeatAt, this.#timeoutAt);
   }
 
-  /** A rumor is said that others will answer.
+  /**
+   * Tracks a new rumor that other nodes will answer.
    *
-   * @param isLarge Whether it is offered first. */
+   * @param isLarge Whether it is offered first.
+   */
   said(key: RumorKey, isLarge: boolean): void {
-    this.#unheard.add(key);
+    this.#unconfirmed.add(key);
     if (isLarge) this.#large.add(key);
-    if (this.#unheard.size > MAX_UNHEARD) this.#forget(this.#unheard.keys().next().value!);
+    if (this.#unconfirmed.size > MAX_UNCONFIRMED) {
+      this.#forget(this.#unconfirmed.keys().next().value!);
+    }
   }
 
-  /** Another has it. */
+  /** Records that another node has the rumor. */
   heard(key: RumorKey, now: Millis): void {
     if (this.#forget(key)) this.answered(now);
   }
 
-  /** A node is there and takes them. */
+  /** Restarts the timeout, because a node is answering. */
   answered(now: Millis): void {
-    if (this.#endsAt < Infinity) this.#endsAt = now + this.#patienceMs;
+    if (this.#timeoutAt < Infinity) this.#timeoutAt = now + this.#timeoutMs;
   }
 
-  /** The node starts to leave. */
+  /** Starts the flush, because the node is leaving. */
   begin(now: Millis): void {
-    this.#endsAt = now + this.#patienceMs;
-    this.#tellAt = now;
+    this.#timeoutAt = now + this.#timeoutMs;
+    this.#repeatAt = now;
   }
 
-  /** What to do now: repeat them, leave for good (returned once), or nothing.
+  /**
+   * Returns what to do now: repeat the rumors, leave (returned once), or nothing.
    *
-   * @param isAlone Whether there is nobody to tell, now or later. */
+   * @param isAlone Whether the node has no other member and no contact.
+   */
   due(now: Millis, isAlone: boolean): "tell" | "leave" | "nothing" {
-    if (this.#endsAt === Infinity) return "nothing";
-    if (this.#unheard.size === 0 || isAlone) return this.#end();
-    if (now >= this.#endsAt) {
+    if (this.#timeoutAt === Infinity) return "nothing";
+    if (this.#unconfirmed.size === 0 || isAlone) return this.#end();
+    if (now >= this.#timeoutAt) {
       GOSSIP_LANDMARKS.leftUnheard.pass();
       return this.#end();
     }
-    if (now < this.#tellAt) return "nothing";
-    this.#tellAt = now + PAUSE_MS;
+    if (now < this.#repeatAt) return "nothing";
+    this.#repeatAt = now + REPEAT_INTERVAL_MS;
     return "tell";
   }
 
-  /** Who has requested a large rumor is silent until it requests it again. */
-  get #patienceMs(): Millis {
-    return this.#large.size === 0 ? PATIENCE_MS : REQUESTED_AGAIN_MS + PATIENCE_MS;
+  /** A node that has requested a large rumor stays silent until its request times out. */
+  get #timeoutMs(): Millis {
+    return this.#large.size === 0 ? FLUSH_TIMEOUT_MS : REQUESTED_AGAIN_MS + FLUSH_TIMEOUT_MS;
   }
 
   #forget(key: RumorKey): boolean {
     this.#large.delete(key);
-    return this.#unheard.delete(key);
+    return this.#unconfirmed.delete(key);
   }
 
   #end(): "leave" {
-    this.#endsAt = Infinity;
-    this.#tellAt = Infinity;
+    this.#timeoutAt = Infinity;
+    this.#repeatAt = Infinity;
     return "leave";
   }
 }

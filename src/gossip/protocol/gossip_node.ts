@@ -1,19 +1,17 @@
 /**
- * A node of a gossip network: rumors spread from node to node until all have them.
+ * One node of a gossip network, after Demers, Greene, Hauser, Irish, Larson, Shenker, Sturgis,
+ * Swinehart and Terry, Epidemic Algorithms for Replicated Database Maintenance, 1987.
  *
- * A new rumor is hot at a node, which tells it to random partners until most of them know it
- * (`rumor_mongering.ts`). Nodes missed by this get it by anti-entropy (`anti_entropy.ts`). Partners
- * are members known to `membership.ts`. (Demers, Greene, Hauser, Irish, Larson, Shenker, Sturgis,
- * Swinehart and Terry, Epidemic Algorithms for Replicated Database Maintenance, 1987.)
+ * A new rumor is hot, and the node sends it to random partners until most of them already know it
+ * (`rumor_mongering.ts`). Nodes that this misses get it by anti-entropy (`anti_entropy.ts`).
+ * Partners are chosen from the SWIM membership list (`membership.ts`).
  *
  * - Getters: `deadline`, `status`, `members`, `rumors`.
  * - Network events: `receive`, `accepted`, `refused`.
  * - User actions: `say`, `join`, `leave`.
  * - Time: `tick` when the deadline is reached.
  *
- * Times are milliseconds of the node's own monotonic clock.
- *
- * @module
+ * Times are in milliseconds on the node's own monotonic clock.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -50,26 +48,23 @@ import { LastWords } from "./farewell.ts";
 import { RumorPacker, WantedRumors } from "./rumor_packer.ts";
 import { Arrivals, type GossipCounts, type RumorMeasure, RumorTracker } from "./receipts.ts";
 
-/** Node status. */
 export interface GossipStatus extends GossipCounts {
-  /** Other nodes: those up, and those gone. */
+  /** How many other nodes are up, and how many are down. */
   readonly up: number;
   readonly down: number;
-  /** Rumors heard, its own included; how many of them are kept for others, and how many are being
-   * told. */
+  /** Rumors seen, including the node's own; how many of them are stored, and how many are hot. */
   readonly heard: number;
   readonly kept: number;
   readonly hot: number;
-  /** Its own rumors, unconfirmed by any node. */
+  /** The node's own rumors that no other node has confirmed. */
   readonly unheard: number;
-  /** The mean and the most hops that others' rumors took to get here. */
+  /** The mean and the maximum hop count of the rumors received from other nodes. */
   readonly meanHops: number;
   readonly maxHops: number;
-  /** What became of its own latest rumors, according to receipts; the latest last. */
+  /** The spread of the node's latest rumors according to receipts, oldest first. */
   readonly measures: readonly RumorMeasure[];
 }
 
-/** A node. */
 export class GossipNode {
   readonly #options: GossipOptions;
   readonly #outbox: GossipOutbox;
@@ -88,16 +83,15 @@ export class GossipNode {
   #heard = 0;
   #hopsSum = 0;
   #maxHops = 0;
-  readonly #lastWords = new LastWords();
-  readonly #askedBack = new AskedBack();
-  /** Whether pushes are answered: not if all nodes are blind. */
+  readonly #unconfirmed = new LastWords();
+  readonly #pullLimiter = new AskedBack();
+  /** Whether pushes get feedback. False as long as all nodes appear to be blind. */
   #givesFeedback: boolean;
-  /** Whether it was told to join a node. */
-  #isLooking = false;
+  /** Whether `join` has been called. */
+  #hasContact = false;
   #isLeaving = false;
   #now: Millis;
 
-  /** Starts without any contact. */
   constructor(
     options: GossipOptions,
     outbox: GossipOutbox,
@@ -143,16 +137,15 @@ export class GossipNode {
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
     const deadline = this.#membership.deadline;
-    if (this.#isLeaving) return Math.min(deadline, this.#lastWords.deadline);
-    const { deadline: questionAt } = this.#tracker;
-    return Math.min(deadline, this.#antiEntropy.deadline, this.#hot.deadline, questionAt);
+    if (this.#isLeaving) return Math.min(deadline, this.#unconfirmed.deadline);
+    const { deadline: inquiryAt } = this.#tracker;
+    return Math.min(deadline, this.#antiEntropy.deadline, this.#hot.deadline, inquiryAt);
   }
 
-  /** Status. */
   get status(): GossipStatus {
     const others = this.members.filter(({ name }) => name !== this.#options.name);
     const up = others.filter(({ name }) => this.#membership.isUp(name)).length;
-    const foreign = this.#heard - this.#seq;
+    const fromOthers = this.#heard - this.#seq;
     return {
       ...this.#counts,
       up,
@@ -160,29 +153,29 @@ export class GossipNode {
       heard: this.#heard,
       kept: this.#store.size,
       hot: this.#hot.count,
-      unheard: this.#lastWords.count,
-      meanHops: foreign === 0 ? 0 : this.#hopsSum / foreign,
+      unheard: this.#unconfirmed.count,
+      meanHops: fromOthers === 0 ? 0 : this.#hopsSum / fromOthers,
       maxHops: this.#maxHops,
       measures: this.#tracker.measures,
     };
   }
 
-  /** All nodes it knows of: itself, those up, and those gone but still remembered. */
+  /** All known members, including this node and the members that are down. */
   get members(): readonly MemberRecord[] {
     return this.#membership.members;
   }
 
-  /** How many rumors it is telling; cheaper than `status`. */
+  /** The number of hot rumors; cheaper than `status`. */
   get hotCount(): number {
     return this.#hot.count;
   }
 
-  /** Nodes it was told to join that don't answer. */
+  /** The contacts named by the user that don't answer. */
   get sought(): readonly Contact[] {
     return this.#membership.sought;
   }
 
-  /** The rumors it keeps, in the order they were heard. */
+  /** The stored rumors, in order of arrival. */
   get rumors(): readonly Rumor[] {
     return [...this.#store.all];
   }
@@ -190,7 +183,7 @@ export class GossipNode {
   // --- user actions
 
   /**
-   * Says something to all nodes.
+   * Creates a rumor and starts spreading it.
    *
    * @throws {RangeError} if the text is longer than {@linkcode MAX_RUMOR_BYTES}.
    */
@@ -205,38 +198,40 @@ export class GossipNode {
     this.#seen.add(rumor);
     this.#keep(rumor);
     const isLarge = this.#packer.isLarge(rumor);
-    // Without answers there is nothing to wait for, but offers are always answered.
+    // Only track a rumor that will be answered. Offers always are.
     if (wantsReceipt || this.#options.reaction === "feedback" || isLarge) {
-      this.#lastWords.said(keyOf(rumor), isLarge);
+      this.#unconfirmed.said(keyOf(rumor), isLarge);
     }
     this.#makeHot(keyOf(rumor));
     return rumor;
   }
 
-  /** Joins this node's network: asks it repeatedly until it is known to be there. */
+  /** Joins the contact's network, retrying until the contact answers. */
   join(contact: { readonly name: NodeName; readonly address: string }, now: Millis): void {
     this.#now = now;
-    this.#isLooking = true;
+    this.#hasContact = true;
     this.#membership.join(contact, now);
   }
 
-  /** Says goodbye. Rumors just heard are still passed on, and its own are repeated until another
-   * node has them, or for a while. */
+  /**
+   * Leaves gracefully. Rumors that have just arrived are still forwarded, and the node's own are
+   * repeated until another node confirms them or a timeout expires.
+   */
   leave(now: Millis): void {
     if (this.#isLeaving) return;
     this.#now = now;
-    this.#tellFresh();
+    this.#pushFresh();
     this.#isLeaving = true;
-    this.#lastWords.begin(now);
-    this.#sayLastWords();
+    this.#unconfirmed.begin(now);
+    this.#flushUnconfirmed();
   }
 
-  #sayLastWords(): void {
-    const isAlone = !this.#isLooking && this.members.length === 1;
-    const due = this.#lastWords.due(this.#now, isAlone);
+  #flushUnconfirmed(): void {
+    const isAlone = !this.#hasContact && this.members.length === 1;
+    const due = this.#unconfirmed.due(this.#now, isAlone);
     if (due === "leave") this.#membership.leave(this.#now);
     if (due !== "tell") return;
-    const rumors = this.#lastWords.next((key) => this.#store.get(key) !== undefined)
+    const rumors = this.#unconfirmed.next((key) => this.#store.get(key) !== undefined)
       .map((key) => ({ ...this.#store.get(key)!, hops: 1 }));
     for (const { address } of this.#membership.draw(this.#options.fanout)) {
       this.#sendAll(rumors, address);
@@ -245,7 +240,7 @@ export class GossipNode {
 
   // --- network
 
-  /** Takes in a well-formed message. */
+  /** Handles a well-formed message. */
   receive(message: GossipMessage, now: Millis): void {
     this.#now = now;
     this.#membership.heard(message, now);
@@ -276,59 +271,57 @@ export class GossipNode {
     }
   }
 
-  /** A check's connection to this address was accepted. */
+  /** A port check's connection to this address was accepted. */
   accepted(address: string, now: Millis): void {
     this.#now = now;
     this.#membership.accepted(address, now);
   }
 
-  /** A check's connection to this address was refused. */
+  /** A port check's connection to this address was refused. */
   refused(address: string, now: Millis): void {
     this.#now = now;
     this.#membership.refused(address, now);
   }
 
-  /** Does what is due. */
   tick(now: Millis): void {
     this.#now = now;
     this.#membership.tick(now);
-    if (this.#isLeaving) return this.#sayLastWords();
+    if (this.#isLeaving) return this.#flushUnconfirmed();
     const partner = this.#antiEntropy.due(now);
-    if (partner !== null) this.#beginExchange(partner);
-    if (this.#hot.isFreshDue(now)) this.#tellFresh();
+    if (partner !== null) this.#startExchange(partner);
+    if (this.#hot.isFreshDue(now)) this.#pushFresh();
     if (this.#hot.isRoundDue(now)) this.#runRound();
     if (now >= this.#tracker.deadline) this.#inquire();
   }
 
-  // --- telling
+  // --- sending rumors
 
-  /** Starts telling a rumor. */
   #makeHot(key: RumorKey): void {
-    // A rumor larger than the whole store is already gone.
+    // A rumor larger than the whole store has already been evicted.
     if (this.#store.get(key) !== undefined) this.#hot.learn(key, this.#now);
   }
 
-  /** Passes on what was just heard. */
-  #tellFresh(): void {
+  /** Pushes the rumors that have just arrived. */
+  #pushFresh(): void {
     const fresh = this.#hot.takeFresh(this.#now);
     if (fresh.length === 0) return;
     for (const { address } of this.#membership.draw(this.#options.fanout)) {
-      this.#tell(fresh, address);
+      this.#sendRumors(fresh, address);
     }
   }
 
-  /** Tells partners what is hot here, and asks what is hot there. */
+  /** Pushes hot rumors to random partners, or pulls theirs, depending on the mode. */
   #runRound(): void {
     this.#hot.beginRound(this.#now);
     for (const { address } of this.#membership.draw(this.#options.fanout)) {
-      if (this.#hot.pushes) this.#tell(this.#hot.told, address);
+      if (this.#hot.pushes) this.#sendRumors(this.#hot.told, address);
       if (this.#hot.pulls) this.#send(address, { type: "pull" });
     }
     this.#hot.endRound(this.#now);
   }
 
-  /** Tells one partner. */
-  #tell(keys: readonly RumorKey[], address: string): void {
+  /** Sends rumors to one partner. */
+  #sendRumors(keys: readonly RumorKey[], address: string): void {
     const rumors: Rumor[] = [];
     for (const key of keys) {
       const rumor = this.#store.get(key);
@@ -346,29 +339,31 @@ export class GossipNode {
     }
   }
 
-  // --- hearing
+  // --- receiving rumors
 
   #receivePush({ rumors }: Push, address: string): void {
     const known: RumorId[] = [];
     const fresh: RumorId[] = [];
     for (const rumor of rumors) {
-      const isNew = this.#take(rumor, true);
+      const isNew = this.#accept(rumor, true);
       if (!isNew) this.#counts.duplicates++;
       if (isNew) this.#makeHot(keyOf(rumor));
-      // Large ones were offered before, and that was answered.
-      if (!this.#packer.isLarge(rumor)) (isNew ? fresh : known).push(idOf(rumor));
+      // A large rumor got its feedback when it was offered.
+      if (!this.#packer.isLarge(rumor)) (isNew ? fresh : known).push(toRumorId(rumor));
     }
-    this.#acknowledge();
+    this.#sendReceipts();
     if (this.#givesFeedback && known.length + fresh.length > 0) {
       this.#send(address, { type: "feedback", known, fresh });
     }
   }
 
-  /** Tells what is hot here. A node that asks may itself tell only those that ask, which a node
-   * in mode `push` never does of its own accord: so it asks back. */
+  /**
+   * Answers a pull with the hot rumors. The sender may only give its own rumors to nodes that pull,
+   * so a node in `push` mode pulls back.
+   */
   #receivePull(address: string): void {
-    this.#tell(this.#hot.told, address);
-    if (!this.#hot.pulls && this.#askedBack.mayAsk(address, this.#now)) {
+    this.#sendRumors(this.#hot.told, address);
+    if (!this.#hot.pulls && this.#pullLimiter.mayAsk(address, this.#now)) {
       this.#send(address, { type: "pull" });
     }
   }
@@ -377,32 +372,33 @@ export class GossipNode {
     const known: RumorId[] = [];
     const fresh: RumorId[] = [];
     for (const rumor of rumors) {
-      if (this.#seen.has(rumor)) known.push(idOf(rumor));
-      // A rumor on its way from another node isn't known yet, but isn't wanted twice.
-      else if (this.#wanted.want(keyOf(rumor), this.#now)) fresh.push(idOf(rumor));
+      if (this.#seen.has(rumor)) known.push(toRumorId(rumor));
+      // A rumor that was requested from another node is neither known nor requested again.
+      else if (this.#wanted.want(keyOf(rumor), this.#now)) fresh.push(toRumorId(rumor));
     }
     if (known.length + fresh.length > 0) this.#send(address, { type: "feedback", known, fresh });
   }
 
   #receiveFeedback({ known, fresh }: Feedback, address: string): void {
-    // Whoever answers a push wants answers, too; an offer is answered by all.
+    // A node that answers a push wants feedback too. All nodes answer offers, so those show
+    // nothing.
     this.#givesFeedback ||= [...known, ...fresh].some((id) => {
       const rumor = this.#store.get(keyOf(id));
       return rumor !== undefined && !this.#packer.isLarge(rumor);
     });
     for (const id of known) {
       this.#hot.answered(keyOf(id), true);
-      this.#lastWords.heard(keyOf(id), this.#now);
+      this.#unconfirmed.heard(keyOf(id), this.#now);
     }
     for (const id of fresh) {
       this.#hot.answered(keyOf(id), false);
       const rumor = this.#store.get(keyOf(id));
       if (rumor === undefined || !this.#packer.isLarge(rumor)) {
-        this.#lastWords.heard(keyOf(id), this.#now);
+        this.#unconfirmed.heard(keyOf(id), this.#now);
         continue;
       }
       this.#counts.rumorsSent++;
-      this.#lastWords.answered(this.#now);
+      this.#unconfirmed.answered(this.#now);
       this.#send(address, { type: "push", rumors: [{ ...rumor, hops: rumor.hops + 1 }] });
     }
   }
@@ -410,7 +406,7 @@ export class GossipNode {
   #receiveReceipt({ origin, run, arrivals }: Receipt, from: NodeName): void {
     if (origin !== this.#options.name || run !== this.#options.run) return;
     for (const arrival of arrivals) {
-      this.#lastWords.heard(keyOf({ origin, run, seq: arrival.seq }), this.#now);
+      this.#unconfirmed.heard(keyOf({ origin, run, seq: arrival.seq }), this.#now);
       this.#tracker.received(from, arrival, this.#now);
     }
   }
@@ -418,17 +414,17 @@ export class GossipNode {
   #receiveSupply(message: Supply, address: string): void {
     let isAnyNew = false;
     for (const rumor of message.rumors) {
-      if (!this.#take(rumor, false)) continue;
+      if (!this.#accept(rumor, false)) continue;
       this.#counts.supplied++;
       isAnyNew = true;
     }
-    this.#acknowledge();
+    this.#sendReceipts();
     const say = (body: GossipBody) => this.#send(address, body);
     this.#antiEntropy.supplied(message, isAnyNew, this.#now, say);
   }
 
-  /** Returns whether it was new. */
-  #take(rumor: Rumor, isByRumor: boolean): boolean {
+  /** Stores a received rumor. Returns whether it was new. */
+  #accept(rumor: Rumor, isByRumor: boolean): boolean {
     const isNew = this.#seen.add(rumor);
     if (!isNew && this.#rules.remembersSeen) {
       if (isByRumor) this.#arrivals.toldToo(rumor, this.#now);
@@ -448,28 +444,27 @@ export class GossipNode {
     this.#outbox.heard(rumor);
   }
 
-  /** Sends receipts for new arrivals to their origins, if up. */
-  #acknowledge(): void {
-    for (const receipt of this.#arrivals.take()) this.#sendUp(receipt.origin, receipt);
+  /** Sends the receipts for new arrivals to those origins that are up. */
+  #sendReceipts(): void {
+    for (const receipt of this.#arrivals.take()) this.#sendIfUp(receipt.origin, receipt);
   }
 
-  /** Asks nodes that sent no receipt. */
+  /** Requests missing receipts. */
   #inquire(): void {
     const { run } = this.#options;
     for (const [name, seqs] of this.#tracker.questions(this.#now)) {
-      this.#sendUp(name, { type: "inquiry", run, seqs });
+      this.#sendIfUp(name, { type: "inquiry", run, seqs });
     }
   }
 
-  /** Sends to a node if it is up. */
-  #sendUp(name: NodeName, body: GossipBody): void {
+  #sendIfUp(name: NodeName, body: GossipBody): void {
     const member = this.#membership.find(name);
     if (member !== undefined && this.#membership.isUp(name)) this.#send(member.address, body);
   }
 
-  // --- exchanges
+  // --- anti-entropy
 
-  #beginExchange(partner: string): void {
+  #startExchange(partner: string): void {
     const address = partner === "anybody" ? this.#membership.draw(1)[0]?.address : partner;
     if (address !== undefined) this.#send(address, this.#antiEntropy.question());
   }
@@ -480,7 +475,7 @@ export class GossipNode {
     this.#send(address, { ...body, rumors });
   }
 
-  // --- others
+  // --- helpers
 
   #peer(name: NodeName, isUp: boolean, address: string): void {
     if (isUp) this.#antiEntropy.met(address, this.#now);
@@ -501,6 +496,6 @@ export class GossipNode {
   }
 }
 
-function idOf({ origin, run, seq }: RumorId): RumorId {
+function toRumorId({ origin, run, seq }: RumorId): RumorId {
   return { origin, run, seq };
 }

@@ -1,25 +1,23 @@
-/**
- * What a gossip node is given: its settings, the rules that simulated bugs replace, and its host.
- *
- * @module
- */
+/** A gossip node's settings, the rules that planted bugs replace, and the interface to its host. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { GossipMessage, NodeName, Rumor } from "./messages.ts";
 
-/** Who starts: knowing nodes, asking nodes, or both. */
+/** Which side starts a contact: the nodes that have a rumor, the nodes that want one, or both. */
 export const GOSSIP_MODES = ["push", "pull", "push-pull"] as const;
 
-/** See {@linkcode GOSSIP_MODES}. */
 export type GossipMode = (typeof GOSSIP_MODES)[number];
 
 /** When nodes stop spreading a rumor (Demers et al., Epidemic Algorithms for Replicated Database
  * Maintenance, 1987, section 1.4). */
 export interface MongeringOptions {
   readonly mode: GossipMode;
-  /** Whether a node loses interest only by telling nodes that already know, or any node. */
+  /**
+   * Whether only contacts with nodes that already know the rumor count towards stopping, or all
+   * contacts.
+   */
   readonly reaction: "feedback" | "blind";
-  /** Whether it stops after `k` such times in a row, or each time with probability 1/`k`. */
+  /** Whether a node stops after `k` such contacts in a row, or at each with probability 1/`k`. */
   readonly stop: "counter" | "coin";
   /** At least 1. A larger value misses fewer nodes and sends more. */
   readonly k: number;
@@ -27,13 +25,13 @@ export interface MongeringOptions {
 
 /** Membership settings. See `membership.ts` for their effects. */
 export interface MembershipOptions {
-  /** Between two probes by a node. */
+  /** SWIM's protocol period: the time between a node's probes. */
   readonly probeIntervalMs: Millis;
-  /** A probed node must answer within this time; then others are asked to try. */
+  /** A probed node must answer within this time, or it is probed indirectly. */
   readonly probeTimeoutMs: Millis;
-  /** How many others to ask. */
+  /** How many members are asked for an indirect probe. */
   readonly indirectProbes: number;
-  /** How long a suspect has to contradict. */
+  /** How long a suspect has to refute the suspicion. */
   readonly suspicionMs: Millis;
 }
 
@@ -41,15 +39,15 @@ export interface MembershipOptions {
  * Settings that suit networks of up to a thousand nodes, on one machine or many.
  *
  * - `probeIntervalMs`: a crashed node is first probed after one interval on average, and within t
- *   of them in all but e^-t of cases. An idle node sends two datagrams per interval, however many
+ *   intervals in all but e^-t of cases. An idle node sends two datagrams per interval, however many
  *   nodes there are.
  * - `probeTimeoutMs`: longer than a round trip, and at most half an interval, so that an indirect
- *   probe returns within it.
- * - `indirectProbes`: with datagram loss p, a live node is suspected in about
- *   (1 - (1-p)²)⁴ (1 - (1-p)⁴)^indirectProbes of its probes: 3 in 1000 at 20 %.
- * - `suspicionMs`: how long a node may be stopped or cut off without being missed, less the second
- *   or so its contradiction takes to reach all. A killed node is missed sooner, if its machine
- *   refuses everybody's connections (`refusals.ts`).
+ *   probe returns within the interval.
+ * - `indirectProbes`: with datagram loss p, a live node is suspected in about (1 - (1-p)²)⁴ (1 -
+ *   (1-p)⁴)^indirectProbes of its probes: 3 in 1000 at 20 %.
+ * - `suspicionMs`: how long a node may be paused or cut off without being declared dead, less the
+ *   second or so that its refutation takes to spread. A killed node is declared dead sooner, if its
+ *   machine refuses all nodes' connections (`refusals.ts`).
  */
 export const DEFAULT_MEMBERSHIP: MembershipOptions = {
   probeIntervalMs: 500,
@@ -58,56 +56,59 @@ export const DEFAULT_MEMBERSHIP: MembershipOptions = {
   suspicionMs: 5000,
 };
 
-/** What a node remembers at most, and how long it tries; undefined for what real nodes have. In
- * simulations with smaller limits, seconds bring what otherwise takes hours. */
+/**
+ * Overrides of a node's capacities and time limits; undefined for the production values. With
+ * smaller limits, a simulation reaches in seconds the states that otherwise take hours.
+ */
 export interface NodeLimits {
-  /** See `MAX_PIECES` in `seen_rumors.ts`. */
+  /** See `MAX_RANGES` in `seen_rumors.ts`. */
   readonly maxPieces?: number;
-  /** How many other nodes to remember, live or gone. */
+  /** How many other nodes to remember, up or down. */
   readonly maxOthers?: number;
-  /** See `MAX_QUEUED` in `member_news.ts`. */
+  /** See `MAX_QUEUED` in `update_queue.ts`. */
   readonly maxNews?: number;
-  /** See `MOST_TOLD` in `hot_rumors.ts`. */
+  /** See `MAX_BATCH` in `hot_rumors.ts`. */
   readonly maxTold?: number;
-  /** See `LONGEST_HOT_MS` there. */
+  /** See `MAX_HOT_MS` in `hot_rumors.ts`. */
   readonly hotMaxMs?: Millis;
   /** See `SUPPLY_RUMORS` in `anti_entropy.ts`. */
   readonly maxSupplied?: number;
   /** See `RETRY_MS` in `lost_members.ts`. */
   readonly retryMs?: Millis;
-  /** See `LAST_EXCHANGE_MS` in `membership.ts`. */
+  /** See `MAX_SYNC_MS` in `membership.ts`. */
   readonly exchangeMaxMs?: Millis;
 }
 
-/** A node. */
 export interface GossipOptions extends MongeringOptions, MembershipOptions, NodeLimits {
   readonly name: NodeName;
-  /** Where others reach it: `HOST:PORT`. */
+  /** Where other nodes reach this one: `HOST:PORT`. */
   readonly address: string;
-  /** A number that no earlier process of the node has used: part of its rumors' identity. */
+  /** A number that no earlier process of the node has used. It is part of its rumors' IDs. */
   readonly run: number;
   /** Higher than in earlier processes of the node, such as the time of day in milliseconds. */
   readonly incarnation: number;
-  /** How many partners to tell at a time. */
+  /** How many partners to contact per round. */
   readonly fanout: number;
-  /** The pause between rounds of telling. The first comes as soon as a rumor is heard. */
+  /** The time between rounds. A new rumor is first pushed as soon as it arrives. */
   readonly intervalMs: Millis;
-  /** Between two exchanges of everything known, with one partner; null for none. */
+  /** The mean time between anti-entropy exchanges; null to disable them. */
   readonly antiEntropyMs: Millis | null;
-  /** Whether other nodes confirm our rumors: one small message for each, which the measures rely
-   * on. */
+  /**
+   * Whether other nodes send receipts for this node's rumors. Each is one small message, and the
+   * measures depend on them.
+   */
   readonly wantsReceipts: boolean;
-  /** How many bytes of rumors to keep for others; the oldest go first. */
+  /** How many bytes of rumors to keep for other nodes. The oldest are evicted first. */
   readonly keepBytes: number;
-  /** How many rumors to keep for others. */
+  /** How many rumors to keep for other nodes. */
   readonly keepRumors: number;
 }
 
-/** Rules that make rumors reach every node. */
+/** The rules that correctness depends on. The simulator plants bugs by replacing them. */
 export interface GossipRules {
   /** Whether known rumors are ignored. */
   readonly remembersSeen: boolean;
-  /** Whether nodes exchange all they have. */
+  /** Whether nodes run anti-entropy. */
   readonly hasAntiEntropy: boolean;
   /** Whether nodes ever stop spreading a rumor. */
   readonly losesInterest: boolean;
@@ -120,7 +121,10 @@ export const GOSSIP_RULES: GossipRules = {
   losesInterest: true,
 };
 
-/** What a node needs from its host. All calls are enqueued, and none calls back in. */
+/**
+ * The outputs of a gossip node. The host queues them, and never calls back into the node from these
+ * methods.
+ */
 export interface GossipOutbox {
   /** Sends a message to this address (`HOST:PORT`). It may be lost, duplicated, delayed or
    * reordered. It may be larger than a datagram. */
@@ -128,12 +132,15 @@ export interface GossipOutbox {
   /** Tries a TCP connection to this address. The host then calls `accepted` or `refused`, or neither
    * if there is no answer. */
   check(address: string): void;
-  /** A rumor is new to this node. Called once for each, its own included (with 0 hops). */
+  /**
+   * Delivers a rumor that is new to this node. Called once for each, including the node's own (with
+   * 0 hops).
+   */
   heard(rumor: Rumor): void;
-  /** A node has joined, returned or gone. */
+  /** A node has come up or gone down. */
   peer(name: NodeName, isUp: boolean, address: string): void;
-  /** Another process, at this address, has our name and started later: only one can stay. */
+  /** Another process, at this address, has our name and started later, so this node must stop. */
   displaced(address: string): void;
-  /** It has left, and told the others. */
+  /** The node has finished its graceful leave. */
   left(): void;
 }

@@ -1,8 +1,6 @@
 /**
- * Which rumors a node tells, and when: new ones at once, and all hot ones at every interval while
- * there are any.
- *
- * @module
+ * Schedules a node's rumor mongering: new rumors are pushed immediately, and all hot ones in each
+ * round.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -12,42 +10,42 @@ import type { RumorKey } from "./rumor_store.ts";
 import type { GossipRules, MongeringOptions, NodeLimits } from "./gossip_options.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** New rumors are passed on at once, but those within this time go together. */
-const GATHER_MS: Millis = 10;
+/** The minimum time between pushes of new rumors. Rumors that arrive within it are batched. */
+const BATCH_MS: Millis = 10;
 
-/** The longest time to tell a rumor, whatever the answers: they may be lost. */
-const LONGEST_HOT_MS: Millis = 60_000;
+/** The maximum time for which a rumor stays hot, in case the feedback is lost. */
+const MAX_HOT_MS: Millis = 60_000;
 
-/** The most rumors to tell one partner at a time; the latest go first. The others have their turn
- * when these have settled, or get through by anti-entropy. */
-const MOST_TOLD = 200;
+/**
+ * The maximum number of rumors sent to a partner per round, newest preferred. The others are sent
+ * when these have cooled, or spread by anti-entropy.
+ */
+const MAX_BATCH = 200;
 
-/** What timing depends on. */
 export interface HotRumorsOptions
   extends MongeringOptions, Pick<NodeLimits, "maxTold" | "hotMaxMs"> {
-  /** Between two rounds, in milliseconds. */
+  /** The time between rounds. */
   readonly intervalMs: Millis;
 }
 
-/** The hot rumors of one node. */
 export class HotRumors {
   readonly #options: HotRumorsOptions;
   readonly #rules: GossipRules;
   readonly #mongering: RumorMongering<RumorKey>;
   readonly #onSettled: () => void;
-  readonly #mostTold: number;
-  readonly #longestHotMs: Millis;
-  /** When to stop at the latest. */
+  readonly #maxBatch: number;
+  readonly #maxHotMs: Millis;
+  /** When each rumor cools at the latest. */
   readonly #until = new Map<RumorKey, Millis>();
-  /** Just heard, and not told yet. */
+  /** The rumors that have arrived and haven't been pushed yet. */
   #fresh: RumorKey[] = [];
   #freshAt: Millis = Infinity;
-  #toldFreshAt: Millis = -Infinity;
+  #pushedFreshAt: Millis = -Infinity;
   #roundAt: Millis;
 
   /**
-   * @param firstRoundAt When to ask for the first time, in modes that ask.
-   * @param onSettled Called when no rumor is hot any more.
+   * @param firstRoundAt The time of the first round, in the modes that pull.
+   * @param onSettled Called when the last hot rumor has cooled.
    */
   constructor(
     options: HotRumorsOptions,
@@ -60,66 +58,61 @@ export class HotRumors {
     this.#rules = rules;
     this.#mongering = new RumorMongering<RumorKey>(options, random, rules);
     this.#onSettled = onSettled;
-    this.#mostTold = options.maxTold ?? MOST_TOLD;
-    this.#longestHotMs = options.hotMaxMs ?? LONGEST_HOT_MS;
+    this.#maxBatch = options.maxTold ?? MAX_BATCH;
+    this.#maxHotMs = options.hotMaxMs ?? MAX_HOT_MS;
     this.#roundAt = this.pulls ? firstRoundAt : Infinity;
   }
 
-  /** Whether a node asks for what is hot elsewhere. */
   get pulls(): boolean {
     return this.#options.mode !== "push";
   }
 
-  /** Whether a node tells without being asked. */
   get pushes(): boolean {
     return this.#options.mode !== "pull";
   }
 
-  /** How many are hot. */
   get count(): number {
     return this.#until.size;
   }
 
-  /** When there is something to do; Infinity if never. */
+  /** When the next push or round is due; Infinity if never. */
   get deadline(): Millis {
     return Math.min(this.#freshAt, this.#roundAt);
   }
 
-  /** The rumors to tell a partner now, in the order they were heard. */
+  /** The rumors to send to a partner now, in order of arrival. */
   get told(): readonly RumorKey[] {
-    return [...this.#mongering.hot].slice(-this.#mostTold);
+    return [...this.#mongering.hot].slice(-this.#maxBatch);
   }
 
-  /** A rumor is new here. */
+  /** Makes a new rumor hot. */
   learn(key: RumorKey, now: Millis): void {
     this.#mongering.learn(key);
-    this.#until.set(key, this.#rules.losesInterest ? now + this.#longestHotMs : Infinity);
+    this.#until.set(key, this.#rules.losesInterest ? now + this.#maxHotMs : Infinity);
     if (!this.pushes) return;
     this.#fresh.push(key);
-    this.#freshAt = Math.min(this.#freshAt, Math.max(now, this.#toldFreshAt + GATHER_MS));
+    this.#freshAt = Math.min(this.#freshAt, Math.max(now, this.#pushedFreshAt + BATCH_MS));
     this.#roundAt = Math.min(this.#roundAt, now + this.#options.intervalMs);
   }
 
-  /** Takes the rumors just heard; they now count as told. */
+  /** Returns and clears the rumors that haven't been pushed yet. */
   takeFresh(now: Millis): readonly RumorKey[] {
     const fresh = this.#fresh.filter((key) => this.#mongering.isHot(key));
     this.#fresh = [];
     this.#freshAt = Infinity;
-    this.#toldFreshAt = now;
-    return fresh.slice(-this.#mostTold);
+    this.#pushedFreshAt = now;
+    return fresh.slice(-this.#maxBatch);
   }
 
-  /** Whether to pass on new rumors now. */
   isFreshDue(now: Millis): boolean {
     return now >= this.#freshAt;
   }
 
-  /** Whether a round is due. */
   isRoundDue(now: Millis): boolean {
     return now >= this.#roundAt;
   }
 
-  /** Begins a round: forgets what was hot for too long. */
+  /** Starts a round by cooling the rumors that have been hot for too long. */
   beginRound(now: Millis): void {
     for (const [key, until] of this.#until) {
       if (now < until) continue;
@@ -128,25 +121,25 @@ export class HotRumors {
     }
   }
 
-  /** All partners drawn have been told. */
+  /** Schedules the next round. */
   endRound(now: Millis): void {
     const isIdle = !this.pulls && this.#mongering.isIdle;
     this.#roundAt = isIdle ? Infinity : now + this.#options.intervalMs;
   }
 
-  /** A partner is being told. */
+  /** Records that the rumor was sent to one partner. */
   tell(key: RumorKey): void {
     this.#mongering.told(key);
     this.#coolIfDone(key);
   }
 
-  /** A partner has said whether it knew the rumor. */
+  /** Records a partner's feedback. */
   answered(key: RumorKey, wasKnown: boolean): void {
     this.#mongering.answered(key, wasKnown);
     this.#coolIfDone(key);
   }
 
-  /** Stops telling it. */
+  /** Stops spreading the rumor. */
   forget(key: RumorKey): void {
     this.#mongering.forget(key);
     this.#coolIfDone(key);

@@ -1,7 +1,6 @@
 /**
- * Which dead members to retry: a partition may have healed, or a node may have restarted.
- *
- * @module
+ * Chooses which dead members to retry, since a partition may have healed or a node may have
+ * restarted.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -10,67 +9,69 @@ import type { MemberTable } from "./member_table.ts";
 import type { MemberRecord, NodeName } from "./messages.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** How many dead members to try at once, and about how often. */
-const TRIED_AT_ONCE = 3;
+/** How many dead members to retry at a time, and about how often. */
+const RETRY_BATCH = 3;
 const RETRY_MS: Millis = 3000;
 
-/** Before any time. */
+/** Earlier than any time. */
 const NEVER: Millis = -1;
 
-/** The same for those that others take for alive. */
-const DISPUTED_AT_ONCE = 3;
+/** The same limits for members that other nodes consider alive. */
+const DISPUTED_BATCH = 3;
 const DISPUTED_MS: Millis = 200;
 
-/** The members that a node takes for dead. */
 export class LostMembers {
   readonly #table: MemberTable;
   readonly #random: Random;
   readonly #retryMs: Millis;
-  /** Those others take for alive. */
+  /** The dead members that other nodes consider alive. */
   readonly #disputed = new Set<NodeName>();
   /** When each dead member was last tried. */
   #triedAt: ReadonlyMap<NodeName, Millis> = new Map();
   #retryAt: Millis;
   #disputedAt: Millis = Infinity;
 
-  /** @param retryMs About how often to try some. */
+  /** @param retryMs The mean time between retries. */
   constructor(table: MemberTable, random: Random, now: Millis, retryMs = RETRY_MS) {
     this.#table = table;
     this.#retryMs = retryMs;
     this.#random = random;
-    this.#retryAt = now + this.#pauseMs();
+    this.#retryAt = now + this.#jitteredRetryMs();
   }
 
-  /** When `take` has something. */
+  /** When `take` must be called next. */
   get deadline(): Millis {
     return Math.min(this.#retryAt, this.#disputedAt);
   }
 
-  /** Another node takes this member for alive, but we take it for dead: it is tried soon. */
+  /** Schedules an early retry of a dead member that another node considers alive. */
   dispute(name: NodeName, now: Millis): void {
     GOSSIP_LANDMARKS.disputed.pass();
     this.#disputed.add(name);
     this.#disputedAt = Math.min(this.#disputedAt, now + this.#random.float() * DISPUTED_MS);
   }
 
-  /** The members to try now. */
+  /** Returns the members to retry now. */
   take(now: Millis): MemberRecord[] {
     const due: MemberRecord[] = [];
     if (now >= this.#disputedAt) due.push(...this.#takeDisputed(now));
     if (now >= this.#retryAt) {
-      this.#retryAt = now + this.#pauseMs();
+      this.#retryAt = now + this.#jitteredRetryMs();
       due.push(...this.#takeLongestUntried(now));
     }
     return due;
   }
 
-  /** In turn, so that no returning node waits long; the latest to die comes first. */
+  /**
+   * Retries members in rotation, so that no returning node waits long. The most recently dead come
+   * first.
+   */
   #takeLongestUntried(now: Millis): MemberRecord[] {
     const { dead } = this.#table;
     const triedAt = new Map(dead.map(({ name }) => [name, this.#triedAt.get(name) ?? NEVER]));
     const due = dead.toReversed()
       .sort((a, b) => triedAt.get(a.name)! - triedAt.get(b.name)!)
-      .slice(0, TRIED_AT_ONCE);
+      .slice(0, RETRY_BATCH);
     for (const { name } of due) triedAt.set(name, now);
     this.#triedAt = triedAt;
     return due;
@@ -79,7 +80,7 @@ export class LostMembers {
   #takeDisputed(now: Millis): MemberRecord[] {
     const due: MemberRecord[] = [];
     for (const name of this.#disputed) {
-      if (due.length >= DISPUTED_AT_ONCE) break;
+      if (due.length >= DISPUTED_BATCH) break;
       this.#disputed.delete(name);
       const record = this.#table.get(name);
       if (record?.state === "dead") due.push(record);
@@ -88,7 +89,7 @@ export class LostMembers {
     return due;
   }
 
-  #pauseMs(): Millis {
+  #jitteredRetryMs(): Millis {
     return this.#random.between(0.75, 1.25) * this.#retryMs;
   }
 }

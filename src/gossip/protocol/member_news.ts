@@ -1,129 +1,139 @@
 /**
- * News of members, carried by every message a node sends (SWIM, sections 3.2 and 4.1): each item is
- * told a limited number of times, the least told first.
+ * The dissemination queue of SWIM (sections 3.2 and 4.1). Membership updates are piggybacked on
+ * every message that a node sends. Each is transmitted a limited number of times, and the least
+ * transmitted go first.
  *
- * An epidemic among n members needs about log2 n tellings by each that knows. Half of them are
- * answers to the teller, so twice as many are urgent; some more make up for lost messages.
- *
- * @module
+ * An epidemic among n members needs about log2 n transmissions from each informed node. Half of the
+ * transmissions are replies to a node that already has the update, so an update is urgent for twice
+ * that many. A few more make up for lost messages.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { MemberRecord, NodeName } from "./messages.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** The most records per envelope. */
+/** The maximum number of updates per message. */
 export const MAX_NEWS = 8;
 
-/** The most records told at a time. When very many come at once, asking a member for everything it
- * knows is quicker, and later news must not wait behind them. */
+/**
+ * The maximum number of queued updates. When very many arrive together, a full state sync is
+ * quicker, and later updates must not wait behind them.
+ */
 export const MAX_QUEUED = 128;
 
-/** Multiples of an epidemic's tellings: how many are urgent, and how many in all. */
+/**
+ * Multiples of `epidemicRounds`: for how many transmissions an update is urgent, and how many it
+ * gets in all.
+ */
 const URGENT_FACTOR = 2;
-const RETELLING_FACTOR = 3;
+const RETRANSMIT_FACTOR = 3;
 
-/** How often each member must tell news to reach this many members: ceil(log2(n + 1)). */
+/**
+ * Returns how often each member must transmit an update to reach this many members: ceil(log2(n +
+ * 1)).
+ */
 export function epidemicTellings(members: number): number {
-  return 32 - Math.clz32(members); // The number of bits; `Math.log2` may differ between engines.
+  return 32 - Math.clz32(members); // The bit length; `Math.log2` may differ between engines.
 }
 
-/** Something to tell. */
-interface News {
+interface Update {
   readonly record: MemberRecord;
-  /** It is told until then, however often it was. */
+  /** The update stays queued until then, however often it has been transmitted. */
   readonly until: Millis;
 }
 
-/** The news to tell: at most one record per node. */
+/** The updates to disseminate, at most one per node. */
 export class MemberNews {
   readonly #keepMs: Millis;
   readonly #maxQueued: number;
-  /** How often each was told. */
-  readonly #told = new Map<NodeName, number>();
-  /** News by how often it was told; the oldest of each group first. */
-  readonly #byTold: Map<NodeName, News>[] = [];
-  /** Goes first in the next envelope, and isn't counted. */
+  /** How often each update has been transmitted. */
+  readonly #transmits = new Map<NodeName, number>();
+  /** The updates, indexed by transmission count; oldest first within each count. */
+  readonly #byTransmits: Map<NodeName, Update>[] = [];
+  /** Records for the next message only. They go first, and aren't counted. */
   #next: MemberRecord[] = [];
 
   /**
-   * @param keepMs The least time to tell news: others may tell one another all at once what a
-   *   third only hears on asking.
-   * @param maxQueued The most records told at a time.
+   * @param keepMs The minimum time for which an update stays queued. Its transmissions may be used
+   * up in a burst, before a node that only gets updates in replies has asked.
+   * @param maxQueued The maximum number of queued updates.
    */
   constructor(keepMs: Millis, maxQueued = MAX_QUEUED) {
     this.#keepMs = keepMs;
     this.#maxQueued = maxQueued;
   }
 
-  /** How many records are being told. */
   get size(): number {
-    return this.#told.size;
+    return this.#transmits.size;
   }
 
-  /** Starts telling this, instead of older news of the node. */
+  /** Queues an update, replacing any older one about the same node. */
   add(record: MemberRecord, now: Millis): void {
     this.#remove(record.name);
-    if (this.#told.size >= this.#maxQueued) this.#dropMostTold();
+    if (this.#transmits.size >= this.#maxQueued) this.#dropMostTransmitted();
     this.#put({ record, until: now + this.#keepMs }, 0);
   }
 
-  /** Puts this record into the next envelope, because of its receiver. */
+  /** Adds a record to the next message only, because it concerns that message's receiver. */
   addNext(record: MemberRecord): void {
     if (this.#next.length < MAX_NEWS) this.#next.push(record);
   }
 
-  /** Whether any news should soon reach this many members but was told too rarely. */
+  /** Returns whether any update has been transmitted too few times for a network of this size. */
   isUrgent(members: number): boolean {
-    const tellings = URGENT_FACTOR * epidemicTellings(members);
-    return this.#byTold.some((news, told) => told < tellings && news.size > 0);
+    const urgentTransmits = URGENT_FACTOR * epidemicTellings(members);
+    return this.#byTransmits.some((update, transmits) =>
+      transmits < urgentTransmits && update.size > 0
+    );
   }
 
-  /** Takes news for an envelope and counts it as told once more. News told often enough for this
-   * many members is dropped. */
+  /**
+   * Returns the updates for one message, and counts the transmission. Drops updates that have been
+   * transmitted often enough for a network of this size.
+   */
   take(members: number, now: Millis): MemberRecord[] {
     const taken = this.#next;
     this.#next = [];
-    const limit = RETELLING_FACTOR * epidemicTellings(members);
-    for (const news of this.#leastTold(MAX_NEWS - taken.length)) {
-      taken.push(news.record);
-      const told = this.#remove(news.record.name) + 1;
-      if (told < limit || now < news.until) this.#put(news, Math.min(told, limit));
+    const limit = RETRANSMIT_FACTOR * epidemicTellings(members);
+    for (const update of this.#leastTransmitted(MAX_NEWS - taken.length)) {
+      taken.push(update.record);
+      const transmits = this.#remove(update.record.name) + 1;
+      if (transmits < limit || now < update.until) this.#put(update, Math.min(transmits, limit));
     }
     return taken;
   }
 
-  #leastTold(count: number): News[] {
-    const found: News[] = [];
-    for (const group of this.#byTold) {
-      for (const news of group.values()) {
+  #leastTransmitted(count: number): Update[] {
+    const found: Update[] = [];
+    for (const group of this.#byTransmits) {
+      for (const update of group.values()) {
         if (found.length >= count) return found;
-        found.push(news);
+        found.push(update);
       }
     }
     return found;
   }
 
-  #dropMostTold(): void {
-    for (const name of this.#byTold.findLast((group) => group.size > 0)?.keys() ?? []) {
+  #dropMostTransmitted(): void {
+    for (const name of this.#byTransmits.findLast((group) => group.size > 0)?.keys() ?? []) {
       GOSSIP_LANDMARKS.newsDropped.pass();
       this.#remove(name);
       return;
     }
   }
 
-  #put(news: News, told: number): void {
-    const { name } = news.record;
-    while (this.#byTold.length <= told) this.#byTold.push(new Map());
-    this.#byTold[told]!.set(name, news);
-    this.#told.set(name, told);
+  #put(update: Update, transmits: number): void {
+    const { name } = update.record;
+    while (this.#byTransmits.length <= transmits) this.#byTransmits.push(new Map());
+    this.#byTransmits[transmits]!.set(name, update);
+    this.#transmits.set(name, transmits);
   }
 
-  /** Returns how often it was told. */
+  /** Returns the update's transmission count. */
   #remove(name: NodeName): number {
-    const told = this.#told.get(name) ?? 0;
-    this.#told.delete(name);
-    this.#byTold[told]?.delete(name);
-    return told;
+    const transmits = this.#transmits.get(name) ?? 0;
+    this.#transmits.delete(name);
+    this.#byTransmits[transmits]?.delete(name);
+    return transmits;
   }
 }

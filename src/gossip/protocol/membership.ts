@@ -1,20 +1,19 @@
 /**
- * Who is in the network, as one node knows it: SWIM (Das, Gupta and Motivala, SWIM: Scalable
+ * The SWIM membership protocol at one node (Das, Gupta and Motivala, SWIM: Scalable
  * Weakly-consistent Infection-style Process Group Membership Protocol, 2002).
  *
- * - A failure detector finds out who has crashed (`failure_detector.ts`).
- * - News of joins, crashes and departures is carried by every message (`member_news.ts`). Fresh
- *   news doesn't wait for one: a few members are told at once.
- * - A report that a member is dead counts only as a suspicion: the reporter may be the one that was
- *   cut off.
- * - Only a node itself can contradict what is said of it, with a higher incarnation
- *   (`own_record.ts`). So a node that is heard from but taken for suspect or dead is told so.
- * - The dead are tried again (`lost_members.ts`), and now and then a member is asked for all it
- *   knows: this rejoins separated halves, and recovers lost news.
+ * - A failure detector probes the members for crashes (`failure_detector.ts`).
+ * - Updates about joins, crashes and departures are piggybacked on every message
+ *   (`update_queue.ts`). Fresh updates are also pushed to a few members without waiting for other
+ *   traffic.
+ * - A report that a member is dead only counts as a suspicion, since the reporter may be the node
+ *   that was cut off.
+ * - Only a node itself can refute a suspicion, with a higher incarnation (`own_record.ts`). So a
+ *   suspect or dead node that sends a message is sent its own record in reply.
+ * - Dead members are retried (`lost_members.ts`), and a periodic state sync fetches a random
+ *   member's whole list. This heals partitions and recovers lost updates.
  *
- * All time is lag-free time (`lag_free_clock.ts`): any lag of this process extends its timeouts.
- *
- * @module
+ * All timeouts use lag-free time (`lag_free_clock.ts`), so a pause of this process extends them.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -43,62 +42,66 @@ import { NameClaimant, OwnRecord } from "./own_record.ts";
 import { LagFreeClock } from "./lag_free_clock.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** How many members to tell fresh news at once, and how often per probe interval. */
-const TOLD_AT_ONCE = 2;
-const TELLINGS_PER_INTERVAL = 5;
+/** How many members fresh updates are pushed to, and how often per probe interval. */
+const PUSH_FANOUT = 2;
+const PUSHES_PER_INTERVAL = 5;
 
-/** For how many intervals to tell news. In each, every node asks another something. */
-const NEWS_INTERVALS = 3;
+/**
+ * The minimum lifetime of an update, in probe intervals. Every node sends a probe in each interval.
+ */
+const UPDATE_INTERVALS = 3;
 
-/** A claimant to our name must answer in this many intervals. */
+/** A process that claims our name must answer within this many probe intervals. */
 const CLAIMANT_INTERVALS = 3;
 
-/** How many times to ask contacts the user didn't name. */
-const BRIEF_QUESTIONS = 4;
+/** How many join requests are sent to a contact that the user didn't name. */
+const SYNC_ATTEMPTS = 4;
 
-/** A member is asked for all it knows: soon after the start, and then less and less often until
- * there are new members. */
-const FIRST_EXCHANGE_MS: Millis = 1000;
-const LAST_EXCHANGE_MS: Millis = 30_000;
+/**
+ * The range of the interval between state syncs. It starts short, doubles each time, and is reset
+ * when a sync finds new members.
+ */
+const MIN_SYNC_MS: Millis = 1000;
+const MAX_SYNC_MS: Millis = 30_000;
 
-/** What membership needs from its node. `send` must take the envelope's news at once: some is meant
- * for that receiver. */
+/**
+ * The outputs of the membership protocol. `send` must take the piggybacked updates synchronously,
+ * because some are meant for that receiver.
+ */
 export interface MembershipOutbox
   extends Pick<GossipOutbox, "check" | "peer" | "displaced" | "left"> {
   send(address: string, body: MembershipMessage): void;
 }
 
-/** The membership of one node. */
 export class Membership {
   readonly #outbox: MembershipOutbox;
   readonly #random: Random;
   readonly #clock: LagFreeClock;
   readonly #own: OwnRecord;
   readonly #table: MemberTable;
-  readonly #news: MemberNews;
+  readonly #updates: MemberNews;
   readonly #detector: FailureDetector;
   readonly #contacts = new Contacts();
   readonly #lost: LostMembers;
-  readonly #tellMs: Millis;
+  readonly #pushMs: Millis;
   readonly #remindMs: Millis;
   readonly #claimantMs: Millis;
   readonly #probeTimeoutMs: Millis;
-  /** Who is said to have our name; null if none. */
+  /** Another process that reportedly has our name, if any. */
   #claimant: NameClaimant | null = null;
-  /** When each was last told what others think of it; old entries are forgotten. */
+  /** When each node was last sent our record of it. Old entries are pruned. */
   readonly #remindedAt = new Map<NodeName, Millis>();
-  /** When to tell fresh news; Infinity if there is none. */
-  #tellAt: Millis = Infinity;
-  #exchangeAt: Millis;
-  #exchangeMs: Millis = FIRST_EXCHANGE_MS;
-  readonly #exchangeMaxMs: Millis;
-  #farewell: Farewell | null = null;
+  /** When to push fresh updates; Infinity if no update is urgent. */
+  #pushAt: Millis = Infinity;
+  #syncAt: Millis;
+  #syncMs: Millis = MIN_SYNC_MS;
+  readonly #maxSyncMs: Millis;
+  #gracefulLeave: Farewell | null = null;
   /** Lag-free time of the latest call. */
   #time: Millis;
-  /** It has left or was displaced: it sends nothing more. */
-  #isOver = false;
+  /** Whether the node has left or lost a name conflict, and so sends nothing more. */
+  #isStopped = false;
 
-  /** Starts alone. */
   constructor(
     options:
       & MembershipOptions
@@ -115,119 +118,118 @@ export class Membership {
     this.#time = now;
     this.#own = new OwnRecord(options);
     this.#table = new MemberTable(random, options.maxOthers);
-    this.#news = new MemberNews(NEWS_INTERVALS * probeIntervalMs, options.maxNews);
+    this.#updates = new MemberNews(UPDATE_INTERVALS * probeIntervalMs, options.maxNews);
     this.#detector = new FailureDetector(
       options,
       this.#table,
       {
         send: (address, body) => outbox.send(address, body),
         check: (address) => outbox.check(address),
-        attach: (record) => this.#news.addNext(record),
+        attach: (record) => this.#updates.addNext(record),
         accuse: (record, time) => this.#learn(record, time),
       },
       random,
       now,
     );
     this.#lost = new LostMembers(this.#table, random, now, options.retryMs);
-    this.#exchangeMaxMs = options.exchangeMaxMs ?? LAST_EXCHANGE_MS;
-    this.#tellMs = probeIntervalMs / TELLINGS_PER_INTERVAL;
+    this.#maxSyncMs = options.exchangeMaxMs ?? MAX_SYNC_MS;
+    this.#pushMs = probeIntervalMs / PUSHES_PER_INTERVAL;
     this.#remindMs = probeTimeoutMs / 2;
     this.#claimantMs = CLAIMANT_INTERVALS * probeIntervalMs;
     this.#probeTimeoutMs = probeTimeoutMs;
-    this.#exchangeAt = now + random.between(0.5, 1) * FIRST_EXCHANGE_MS;
+    this.#syncAt = now + random.between(0.5, 1) * MIN_SYNC_MS;
     this.#clock.expect(this.deadline);
   }
 
-  /** What this node says of itself. */
+  /** This node's own record. */
   get self(): MemberRecord {
     return this.#own.record;
   }
 
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
-    if (this.#isOver) return Infinity;
-    if (this.#farewell !== null) return this.#clock.when(this.#farewell.deadline);
-    // Asked after every message: without a list.
+    if (this.#isStopped) return Infinity;
+    if (this.#gracefulLeave !== null) return this.#clock.when(this.#gracefulLeave.deadline);
+    // Read after every message, so avoid allocating an array.
     const claimantAt = this.#claimant?.deadline ?? Infinity;
-    const ownAt = Math.min(this.#tellAt, this.#exchangeAt, claimantAt);
+    const ownAt = Math.min(this.#pushAt, this.#syncAt, claimantAt);
     const { deadline: detectorAt } = this.#detector;
     return this.#clock.when(
       Math.min(ownAt, detectorAt, this.#contacts.deadline, this.#lost.deadline),
     );
   }
 
-  /** Contacts named by the user that don't answer. */
+  /** The contacts named by the user that don't answer. */
   get sought(): readonly Contact[] {
     return this.#contacts.sought;
   }
 
-  /** All known members: this node, those up, and those gone but still remembered. */
+  /** All known members, including this node and the members that are down. */
   get members(): readonly MemberRecord[] {
     return [this.#own.record, ...this.#table.records];
   }
 
-  /** What is known of another node. */
   find(name: NodeName): MemberRecord | undefined {
     return this.#table.get(name);
   }
 
-  /** Whether another node is alive or suspect. */
+  /** Returns whether another node is alive or suspect. */
   isUp(name: NodeName): boolean {
     return this.#table.isUp(name);
   }
 
-  /** Draws distinct others that are alive or suspect, at random; fewer if there are fewer. */
-  draw(count: number, not?: NodeName): MemberRecord[] {
-    return this.#table.draw(count, not);
+  /** Returns up to `count` random other members that are alive or suspect. */
+  draw(count: number, except?: NodeName): MemberRecord[] {
+    return this.#table.draw(count, except);
   }
 
-  /** Takes news for an envelope; it counts as told. */
+  /** Returns the updates to piggyback on one message, and counts the transmission. */
   takeNews(): MemberRecord[] {
-    return this.#news.take(this.#size, this.#time);
+    return this.#updates.take(this.#size, this.#time);
   }
 
   // --- user actions
 
-  /** Joins this node's network: asks it repeatedly until it has answered. */
+  /** Joins the contact's network, retrying until the contact answers. */
   join(contact: Contact, now: Millis): void {
     const { name, address } = this.self;
     if (contact.name === name || contact.address === address) return;
-    this.#turn(now, (time) => this.#contacts.add(contact, Infinity, time));
+    this.#step(now, (time) => this.#contacts.add(contact, Infinity, time));
   }
 
-  /** Tells several members that it leaves, and then the host that it has left. */
+  /** Announces the departure to several members, and then calls the outbox's `left`. */
   leave(now: Millis): void {
-    this.#turn(now, (time) => {
-      if (this.#farewell !== null) return;
+    this.#step(now, (time) => {
+      if (this.#gracefulLeave !== null) return;
       this.#own.leave();
-      this.#farewell = new Farewell(this.#table, this.#remindMs, time);
-      this.#takeLeave(time);
+      this.#gracefulLeave = new Farewell(this.#table, this.#remindMs, time);
+      this.#advanceLeave(time);
     });
   }
 
   // --- network
 
-  /** Takes in any message's sender, and the news that came with it. */
+  /** Processes the envelope of any message: its sender and the piggybacked updates. */
   heard(envelope: Envelope, now: Millis): void {
-    this.#turn(now, (time) => {
-      this.#hear(envelope.from, time);
-      for (const record of envelope.news) this.#receiveNews(record, envelope.from, time);
+    this.#step(now, (time) => {
+      this.#processSender(envelope.from, time);
+      for (const record of envelope.news) this.#receiveUpdate(record, envelope.from, time);
     });
   }
 
-  /** Takes in a message already passed to `heard`. */
+  /** Handles a message whose envelope has already been processed. */
   receive(message: MembershipMessage & Envelope, now: Millis): void {
-    this.#turn(now, (time) => this.#handle(message, time));
+    this.#step(now, (time) => this.#handle(message, time));
   }
 
   /** A connection to this address was accepted. */
   accepted(address: string, now: Millis): void {
-    this.#turn(now, () => this.#detector.accepted(address));
+    this.#step(now, () => this.#detector.accepted(address));
   }
 
   /** A connection to this address was refused. */
   refused(address: string, now: Millis): void {
-    this.#turn(now, (time) => {
+    this.#step(now, (time) => {
       this.#detector.refused(address, time);
       if (this.#claimant?.record.address === address) {
         this.#claimant.hurry(time + this.#probeTimeoutMs);
@@ -235,29 +237,28 @@ export class Membership {
     });
   }
 
-  /** Does what is due. */
   tick(now: Millis): void {
-    this.#turn(now, (time) => {
+    this.#step(now, (time) => {
       if (this.#clock.isReading(now)) return;
-      if (this.#farewell !== null) return this.#takeLeave(time);
+      if (this.#gracefulLeave !== null) return this.#advanceLeave(time);
       this.#detector.tick(time);
-      for (const contact of this.#contacts.take(time)) this.#ask(contact);
-      for (const record of this.#lost.take(time)) this.#ask(record);
-      if (this.#claimant !== null) this.#question(this.#claimant, time);
-      if (time >= this.#tellAt) this.#tell(time);
-      if (time >= this.#exchangeAt) this.#exchange(time);
+      for (const contact of this.#contacts.take(time)) this.#sendJoin(contact);
+      for (const record of this.#lost.take(time)) this.#sendJoin(record);
+      if (this.#claimant !== null) this.#probeClaimant(this.#claimant, time);
+      if (time >= this.#pushAt) this.#pushUpdates(time);
+      if (time >= this.#syncAt) this.#sync(time);
     });
   }
 
-  // --- inside, in lag-free time
+  // --- internals, in lag-free time
 
-  /** All that are up, itself included. */
+  /** The number of members that are up, including this node. */
   get #size(): number {
     return this.#table.upCount + 1;
   }
 
-  #turn(now: Millis, action: (time: Millis) => void): void {
-    if (this.#isOver) return;
+  #step(now: Millis, action: (time: Millis) => void): void {
+    if (this.#isStopped) return;
     this.#time = this.#clock.at(now);
     action(this.#time);
     this.#clock.expect(this.deadline);
@@ -267,7 +268,7 @@ export class Membership {
     const { address, name } = message.from;
     switch (message.type) {
       case "join":
-        if (this.#farewell === null) {
+        if (this.#gracefulLeave === null) {
           this.#outbox.send(address, { type: "welcome", members: this.members });
         }
         return;
@@ -282,9 +283,9 @@ export class Membership {
       case "nack":
         return this.#detector.receiveNack(message, name, now);
       case "ack":
-        if (name === message.target) this.#farewell?.heard(name);
+        if (name === message.target) this.#gracefulLeave?.heard(name);
         this.#detector.receiveAck(message);
-        if (this.#farewell !== null) this.#takeLeave(now);
+        if (this.#gracefulLeave !== null) this.#advanceLeave(now);
     }
   }
 
@@ -292,7 +293,7 @@ export class Membership {
     this.#outbox.send(address, { type: "ack", target, probe });
   }
 
-  #receiveNews(record: MemberRecord, sender: MemberRecord, now: Millis): void {
+  #receiveUpdate(record: MemberRecord, sender: MemberRecord, now: Millis): void {
     const { name, state } = record;
     const isDeath = state === "dead" && this.#table.isUp(name) &&
       isNewer(record, this.#table.get(name)!);
@@ -301,29 +302,29 @@ export class Membership {
     this.#detector.reportedDead(name, now);
   }
 
-  /** All that a member knows. */
+  /** Merges another member's full list. */
   #receiveWelcome(members: readonly MemberRecord[], from: MemberRecord, now: Millis): void {
-    // A node gone since may return knowing nobody: this was its last answer.
+    // If the sender has left since, keep asking: it may restart with an empty list.
     if (this.#table.isUp(from.name)) this.#contacts.answered(from.name);
-    // What a newcomer learns is no news to others.
-    const isNewcomer = this.#table.draw(1, from.name).length === 0;
+    // A joiner's first list isn't new to the others, so it isn't disseminated.
+    const isJoiner = this.#table.draw(1, from.name).length === 0;
     const { upCount } = this.#table;
     for (const record of members) {
       const { name, state } = record;
-      // Perhaps only the sender was cut off from it: let it contradict.
+      // Perhaps only the sender was cut off from that member, so give it a chance to refute.
       const isDoubtful = state === "dead" && this.#table.isUp(name);
-      this.#learn(isDoubtful ? { ...record, state: "suspect" } : record, now, from, !isNewcomer);
+      this.#learn(isDoubtful ? { ...record, state: "suspect" } : record, now, from, !isJoiner);
       const isDisputed = isUpState(state) && this.#table.get(name)?.state === "dead";
       if (isDisputed) this.#lost.dispute(name, now);
     }
     if (this.#table.upCount <= upCount) return;
-    this.#exchangeMs = FIRST_EXCHANGE_MS;
-    this.#exchangeAt = Math.min(this.#exchangeAt, this.#exchangePause(now));
+    this.#syncMs = MIN_SYNC_MS;
+    this.#syncAt = Math.min(this.#syncAt, this.#nextSyncAt(now));
   }
 
-  /** A message came from this node itself. */
-  #hear(from: MemberRecord, now: Millis): void {
-    if (from.name === this.self.name) return this.#hearOwnName(from, now);
+  /** Processes the record of a message's sender. */
+  #processSender(from: MemberRecord, now: Millis): void {
+    if (from.name === this.self.name) return this.#handleNameConflict(from, now);
     const wasKnown = this.#table.get(from.name) !== undefined;
     const wasUp = this.#table.isUp(from.name);
     this.#learn(from, now);
@@ -332,37 +333,39 @@ export class Membership {
     const isThisProcess = known.incarnation === from.incarnation && known.address === from.address;
     if (isThisProcess) this.#detector.heardFrom(from.name);
     if (!isThisProcess || known.state !== from.state) return this.#remind(from, known, now);
-    // A node that was away knows what we don't; so does any, if we are alone.
-    const isStranger = !wasUp && (wasKnown || this.#table.upCount === 1);
-    if (isStranger && this.#table.isUp(from.name)) this.#askBriefly(from, now);
+    // Sync with a node that was away, or with our first peer: it may know members that we don't.
+    const needsSync = !wasUp && (wasKnown || this.#table.upCount === 1);
+    if (needsSync && this.#table.isUp(from.name)) this.#requestSync(from, now);
   }
 
-  /** Tells a node what is thought of it, so that it can contradict. */
+  /** Sends a node our record of it, so that it can refute the record. */
   #remind(from: MemberRecord, known: MemberRecord, now: Millis): void {
     const remindedAt = this.#remindedAt.get(from.name) ?? -Infinity;
-    // A node that said goodbye is silent, but its earlier messages may be late.
-    const hasGone = known.state === "left" && known.incarnation === from.incarnation;
-    if (now < remindedAt + this.#remindMs || hasGone || this.#farewell !== null) return;
+    // A node that has left is silent, but its earlier messages may still arrive.
+    const hasLeft = known.state === "left" && known.incarnation === from.incarnation;
+    if (now < remindedAt + this.#remindMs || hasLeft || this.#gracefulLeave !== null) return;
     for (const [name, at] of this.#remindedAt) {
       if (now < at + this.#remindMs) break;
       this.#remindedAt.delete(name);
     }
     this.#remindedAt.delete(from.name);
     this.#remindedAt.set(from.name, now);
-    this.#news.addNext(known);
+    this.#updates.addNext(known);
     this.#outbox.send(from.address, { type: "ping", target: from.name, probe: 0 });
   }
 
-  /** Takes in what is said of a node, and passes it on if it is news.
+  /**
+   * Applies a record, and disseminates it if it is new.
    *
-   * @param teller Who says it, if not we ourselves. */
-  #learn(record: MemberRecord, now: Millis, teller?: MemberRecord, isToldOn = true): void {
+   * @param source The node that sent it; undefined for this node's own findings.
+   */
+  #learn(record: MemberRecord, now: Millis, source?: MemberRecord, shouldSpread = true): void {
     const { name, address, state } = record;
-    if (this.#isOver) return;
-    if (name === this.self.name) return this.#learnOfSelf(record, now, teller);
+    if (this.#isStopped) return;
+    if (name === this.self.name) return this.#learnOfSelf(record, now, source);
     const change = this.#table.put(record);
     if (change === "nothing") return;
-    if (isToldOn) this.#spread(record, now);
+    if (shouldSpread) this.#spread(record, now);
     this.#detector.changed(record, change, now);
     if (isUpState(state)) this.#contacts.seenAt(name, address);
     if (change === "went") this.#contacts.gone(name, now);
@@ -371,44 +374,44 @@ export class Membership {
     }
   }
 
-  /** Another process has our name, or had it when it sent this. */
-  #hearOwnName(from: MemberRecord, now: Millis): void {
+  /** Handles a message from another process that has our name, or had it when sending. */
+  #handleNameConflict(from: MemberRecord, now: Millis): void {
     if (this.#own.judge(from) !== "displaced") return this.#learnOfSelf(from, now);
-    this.#isOver = true;
-    if (this.#farewell === null) this.#outbox.displaced(from.address);
+    this.#isStopped = true;
+    if (this.#gracefulLeave === null) this.#outbox.displaced(from.address);
     else this.#outbox.left();
   }
 
-  #learnOfSelf(said: MemberRecord, now: Millis, teller?: MemberRecord): void {
-    const verdict = this.#own.judge(said);
+  #learnOfSelf(reported: MemberRecord, now: Millis, source?: MemberRecord): void {
+    const verdict = this.#own.judge(reported);
     if (verdict === "displaced") {
-      this.#doubt(said, now);
+      this.#challengeClaimant(reported, now);
     } else if (verdict === "contested") {
-      this.#remind(said, this.self, now);
+      this.#remind(reported, this.self, now);
     } else if (verdict === "renewed") {
       this.#spread(this.self, now);
-      // While taken for dead, we missed others' news.
-      if (said.state === "dead" && teller !== undefined) this.#askBriefly(teller, now);
+      // While considered dead, this node missed the others' updates.
+      if (reported.state === "dead" && source !== undefined) this.#requestSync(source, now);
     }
   }
 
-  /** Others say that this process has a better claim to our name: ask it directly. */
-  #doubt(said: MemberRecord, now: Millis): void {
+  /** Starts probing a process that reportedly has a better claim to our name. */
+  #challengeClaimant(reported: MemberRecord, now: Millis): void {
     const known = this.#claimant?.record;
-    if (known?.address === said.address && known.incarnation >= said.incarnation) return;
-    this.#claimant = new NameClaimant(said, this.#remindMs, this.#claimantMs, now);
+    if (known?.address === reported.address && known.incarnation >= reported.incarnation) return;
+    this.#claimant = new NameClaimant(reported, this.#remindMs, this.#claimantMs, now);
   }
 
-  #question(claimant: NameClaimant, now: Millis): void {
-    if (claimant.isSilent(now)) return this.#outlive(claimant, now);
+  #probeClaimant(claimant: NameClaimant, now: Millis): void {
+    if (claimant.isSilent(now)) return this.#reclaimName(claimant, now);
     if (!claimant.takeQuestion(now)) return;
     const { name, address } = claimant.record;
     this.#outbox.check(address);
     this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
   }
 
-  /** The claimant is gone. */
-  #outlive({ record }: NameClaimant, now: Millis): void {
+  /** Takes our name back from a claimant that doesn't answer. */
+  #reclaimName({ record }: NameClaimant, now: Millis): void {
     this.#claimant = null;
     if (this.#own.judge(record) === "displaced" && this.#own.outdo(record)) {
       GOSSIP_LANDMARKS.outlived.pass();
@@ -417,54 +420,54 @@ export class Membership {
   }
 
   #spread(record: MemberRecord, now: Millis): void {
-    this.#news.add(record, now);
-    if (this.#tellAt === Infinity) this.#tellAt = now + this.#random.float() * this.#tellMs;
+    this.#updates.add(record, now);
+    if (this.#pushAt === Infinity) this.#pushAt = now + this.#random.float() * this.#pushMs;
   }
 
-  /** Tells some members fresh news. Their answers carry their own. */
-  #tell(now: Millis): void {
-    for (const { name, address } of this.#table.draw(TOLD_AT_ONCE)) {
+  /** Pushes fresh updates to a few members, whose acks carry their own updates. */
+  #pushUpdates(now: Millis): void {
+    for (const { name, address } of this.#table.draw(PUSH_FANOUT)) {
       this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
     }
-    const isMore = this.#table.upCount > 0 && this.#news.isUrgent(this.#size);
-    this.#tellAt = isMore ? now + this.#tellMs : Infinity;
+    const isMore = this.#table.upCount > 0 && this.#updates.isUrgent(this.#size);
+    this.#pushAt = isMore ? now + this.#pushMs : Infinity;
   }
 
-  /** Asks a member for all it knows. Lost news may reach us only this way. */
-  #exchange(now: Millis): void {
+  /** Requests a random member's full list. This may be the only way to recover a lost update. */
+  #sync(now: Millis): void {
     for (const record of this.#table.draw(1)) {
-      this.#ask(record);
-      this.#exchangeMs = Math.min(2 * this.#exchangeMs, this.#exchangeMaxMs);
+      this.#sendJoin(record);
+      this.#syncMs = Math.min(2 * this.#syncMs, this.#maxSyncMs);
     }
-    this.#exchangeAt = this.#exchangePause(now);
+    this.#syncAt = this.#nextSyncAt(now);
   }
 
-  /** When a pause that begins now ends. */
-  #exchangePause(now: Millis): Millis {
-    return now + this.#random.between(0.75, 1.25) * this.#exchangeMs;
+  /** Returns the time of the next state sync, with jitter. */
+  #nextSyncAt(now: Millis): Millis {
+    return now + this.#random.between(0.75, 1.25) * this.#syncMs;
   }
 
-  #ask({ name, address }: Contact): void {
+  #sendJoin({ name, address }: Contact): void {
     const known = this.#table.get(name);
-    if (known?.state === "dead" || known?.state === "left") this.#news.addNext(known);
+    if (known?.state === "dead" || known?.state === "left") this.#updates.addNext(known);
     this.#outbox.send(address, { type: "join" });
   }
 
-  /** One such question at a time is enough: the answer has it all. */
-  #askBriefly(contact: Contact, now: Millis): void {
-    if (this.#contacts.isAskingBriefly || this.#farewell !== null) return;
-    this.#contacts.add(contact, BRIEF_QUESTIONS, now);
+  /** One such request at a time is enough, since the answer is the full list. */
+  #requestSync(contact: Contact, now: Millis): void {
+    if (this.#contacts.isAskingBriefly || this.#gracefulLeave !== null) return;
+    this.#contacts.add(contact, SYNC_ATTEMPTS, now);
   }
 
-  #takeLeave(now: Millis): void {
-    const farewell = this.#farewell;
-    if (farewell === null) return;
-    if (farewell.isOver(now)) {
-      this.#isOver = true;
+  #advanceLeave(now: Millis): void {
+    const gracefulLeave = this.#gracefulLeave;
+    if (gracefulLeave === null) return;
+    if (gracefulLeave.isOver(now)) {
+      this.#isStopped = true;
       this.#outbox.left();
       return;
     }
-    for (const { name, address } of farewell.take(now)) {
+    for (const { name, address } of gracefulLeave.take(now)) {
       this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
     }
   }

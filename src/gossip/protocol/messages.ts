@@ -6,13 +6,13 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** Names a node, uniquely among live ones. */
+/** A node's name, which is unique among live nodes. */
 export type NodeName = string;
 
-/** The longest text of a rumor, in bytes of UTF-8. */
+/** The maximum length of a rumor's text, in bytes of UTF-8. */
 export const MAX_RUMOR_BYTES = 1024 * 1024;
 
-/** Whether a text is short enough for a rumor. */
+/** Returns whether a text is short enough for a rumor. */
 export function fitsRumor(text: string): boolean {
   if (text.length > MAX_RUMOR_BYTES) return false;
   // A UTF-16 unit takes at most three bytes.
@@ -21,82 +21,85 @@ export function fitsRumor(text: string): boolean {
 
 const encoder = new TextEncoder();
 
-/** The most live and recently dead nodes in a network. */
+/** The maximum number of live and recently dead nodes in a network. */
 export const MAX_MEMBERS = 1000;
 
-/** Identifies a rumor: its origin, the process of that node, and its number in that process. */
+/** Identifies a rumor by its origin, the origin's process, and a sequence number. */
 export interface RumorId {
   readonly origin: NodeName;
-  /** Differs between a node's processes. */
+  /** Identifies the process; differs after each restart. */
   readonly run: number;
   /** Counts the process's rumors, from 1. */
   readonly seq: number;
 }
 
-/** A rumor as it travels. */
 export interface Rumor extends RumorId {
   readonly text: string;
-  /** Whether its origin wants to know who got it. */
+  /** Whether the origin wants a receipt from each node that gets the rumor. */
   readonly wantsReceipt: boolean;
-  /** How many nodes have sent it on, the next one included: 1 from its origin. */
+  /** The number of transmissions including this one: 1 when sent by the origin. */
   readonly hops: number;
 }
 
-/** A node's state, as far as known. Only the node itself says `left`. */
+/** A node's membership state. Only the node itself announces `left`. */
 export type MemberState = "alive" | "suspect" | "dead" | "left";
 
-/** What is known of a node. Of two records of one node, the one with the higher incarnation is
- * newer; if equal, the one whose state comes later in {@linkcode MemberState}. */
+/**
+ * A node's entry in the membership list. Of two records of one node, the one with the higher
+ * incarnation is newer; if equal, the one whose state comes later in {@linkcode MemberState}.
+ */
 export interface MemberRecord {
   readonly name: NodeName;
   /** `HOST:PORT`. */
   readonly address: string;
-  /** Grows when the node restarts, and when it contradicts a suspicion. Only the node itself raises
-   * it. */
+  /** Increases when the node restarts or refutes a suspicion. Only the node itself raises it. */
   readonly incarnation: number;
   readonly state: MemberState;
 }
 
-/** In every message: its sender, and news of members. */
+/** The header of every message. */
 export interface Envelope {
   /** The sender's own record. */
   readonly from: MemberRecord;
-  /** News of members, as much as fits. */
+  /** Piggybacked membership updates, as many as fit. */
   readonly news: readonly MemberRecord[];
 }
 
 // --- rumor mongering
 
-/** Rumors that may be new to others. */
+/** Hot rumors. */
 export interface Push {
   readonly type: "push";
   readonly rumors: readonly Rumor[];
 }
 
-/** Rumors too large to send where they may be known. */
+/** The IDs of rumors that are too large to send unless the receiver needs them. */
 export interface Offer {
   readonly type: "offer";
   readonly rumors: readonly RumorId[];
 }
 
-/** The answer to a push or an offer: which rumors were known. Fresh ones in an offer are wanted. */
+/**
+ * The answer to a push or an offer: which rumors were already known. For an offer, `fresh` requests
+ * the rumors.
+ */
 export interface Feedback {
   readonly type: "feedback";
   readonly known: readonly RumorId[];
   readonly fresh: readonly RumorId[];
 }
 
-/** How a rumor first came to a node. */
+/** How a rumor first reached a node. */
 export interface Arrival {
   readonly seq: number;
   readonly hops: number;
-  /** Whether it came as a rumor, not by anti-entropy. */
+  /** Whether it arrived by rumor mongering rather than by anti-entropy. */
   readonly isByRumor: boolean;
-  /** How long ago, in whole milliseconds. */
+  /** The time since its arrival, in whole milliseconds. */
   readonly ageMs: Millis;
 }
 
-/** To a rumor's origin, if it wants to know: the sender has these. */
+/** Confirms to the origin that the sender has received these rumors. */
 export interface Receipt {
   readonly type: "receipt";
   readonly origin: NodeName;
@@ -104,7 +107,7 @@ export interface Receipt {
   readonly arrivals: readonly Arrival[];
 }
 
-/** From a rumor's origin: which of these do you have? A receipt answers. */
+/** An origin's request for receipts for these rumors. */
 export interface Inquiry {
   readonly type: "inquiry";
   readonly run: number;
@@ -113,54 +116,57 @@ export interface Inquiry {
 
 // --- anti-entropy
 
-/** All rumors of one process that a node has, or has had. */
+/** All the rumors of one process that a node has seen. */
 export interface DigestEntry {
   readonly origin: NodeName;
   readonly run: number;
-  /** First and last of each gapless range, in ascending order, none adjacent. */
+  /** Inclusive ranges of sequence numbers, ascending and not adjacent. */
   readonly pieces: readonly (readonly [first: number, last: number])[];
 }
 
-/** What the sender has. */
+/** A summary of the rumors that the sender has seen. */
 export interface Digest {
   readonly type: "digest";
   readonly entries: readonly DigestEntry[];
-  /** Whether the receiver may answer with its digest. */
+  /** Whether the receiver may answer with its own digest. */
   readonly isQuestion: boolean;
 }
 
-/** What the receiver lacked, by its digest. */
+/** The rumors that were missing from the receiver's digest. */
 export interface Supply {
   readonly type: "supply";
   readonly rumors: readonly Rumor[];
-  /** Whether there is more: another digest gets it. */
+  /** Whether more are missing, which another digest would fetch. */
   readonly isMore: boolean;
 }
 
 // --- membership (SWIM: Das, Gupta and Motivala, 2002)
 
-/** Are you there? Answered by `ack`, but only by the target. */
+/** A direct probe. Only the named target answers it, with `ack`. */
 export interface Ping {
   readonly type: "ping";
   readonly target: NodeName;
-  /** Repeated in the answer. */
+  /** The probe's number, which the answer echoes. */
   readonly probe: number;
 }
 
-/** As the `probe` of a ping request: the target's TCP port has refused the sender, so try that too.
- * It also says that the sender understands `nack`. Ordinary probes never count this far. */
+/**
+ * A special `probe` of a ping request: the target's TCP port has refused the sender, so the
+ * receiver should try it too. It also shows that the sender understands `nack`. Ordinary probes
+ * never reach this number.
+ */
 export const REFUSAL_PROBE = Number.MAX_SAFE_INTEGER;
 
-/** Ping this for me, and tell me if it answers. */
+/** An indirect probe: asks the receiver to ping the target and relay the ack. */
 export interface PingRequest {
   readonly type: "ping-request";
   readonly target: NodeName;
-  /** Where it is. */
+  /** The target's address. */
   readonly address: string;
   readonly probe: number;
 }
 
-/** The target of this probe is there. */
+/** The target of this probe is alive. */
 export interface Ack {
   readonly type: "ack";
   readonly target: NodeName;
@@ -173,22 +179,20 @@ export interface Nack {
   readonly target: NodeName;
 }
 
-/** Messages about members. */
 export type MembershipMessage =
-  /** Asks to become a member, and for the others. */
+  /** Asks to become a member, and for the membership list. */
   | { readonly type: "join" }
-  /** Answers a join: all members the sender knows. */
+  /** Answers a join with the sender's full membership list. */
   | { readonly type: "welcome"; readonly members: readonly MemberRecord[] }
   | Ping
   | PingRequest
   | Ack
   | Nack;
 
-/** Messages on rumors. */
 export type RumorMessage =
   | Push
   | Offer
-  /** Asks for rumors that may be new to others. */
+  /** Asks for the receiver's hot rumors. */
   | { readonly type: "pull" }
   | Feedback
   | Receipt
@@ -199,5 +203,4 @@ export type RumorMessage =
 /** Any message without its envelope. */
 export type GossipBody = RumorMessage | MembershipMessage;
 
-/** A message as it travels. */
 export type GossipMessage = GossipBody & Envelope;

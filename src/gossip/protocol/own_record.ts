@@ -1,8 +1,6 @@
 /**
- * What a node says of itself, and how it reacts when others say something else: that it is dead, or
- * that another process has its name.
- *
- * @module
+ * A node's own membership record. The node refutes reports that it is suspect or dead, and resolves
+ * name conflicts with other processes.
  */
 
 import { isNewer, isUpState } from "./member_table.ts";
@@ -10,15 +8,16 @@ import type { MemberRecord } from "./messages.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** What follows from what others say.
+/**
+ * The outcome of comparing a reported record of our name with our own.
  *
- * - `agreed`: nothing.
- * - `renewed`: the record was renewed, to be newer than theirs.
- * - `displaced`: another process is said to have our name, and a better claim to it.
- * - `contested`: the same, but our claim is better. */
+ * - `agreed`: nothing to do.
+ * - `renewed`: our incarnation was raised to refute the report.
+ * - `displaced`: another process reportedly has our name, and a better claim to it.
+ * - `contested`: another process reportedly has our name, but our claim is better.
+ */
 export type Verdict = "agreed" | "renewed" | "displaced" | "contested";
 
-/** A node's record about itself. */
 export class OwnRecord {
   #record: MemberRecord;
 
@@ -26,77 +25,77 @@ export class OwnRecord {
     this.#record = { name, address, incarnation, state: "alive" };
   }
 
-  /** Its state. */
   get record(): MemberRecord {
     return this.#record;
   }
 
-  /** Judges what is said of our name, and contradicts it if wrong (SWIM, section 4.2). */
-  judge(said: MemberRecord): Verdict {
-    const isOurs = said.address === this.#record.address;
-    if (!isOurs && isUpState(said.state)) {
-      return isNewer({ ...said, state: this.#record.state }, this.#record)
+  /** Checks a reported record of our name, and refutes it if necessary (SWIM, section 4.2). */
+  judge(reported: MemberRecord): Verdict {
+    const isOurs = reported.address === this.#record.address;
+    if (!isOurs && isUpState(reported.state)) {
+      return isNewer({ ...reported, state: this.#record.state }, this.#record)
         ? "displaced"
         : "contested";
     }
-    // An earlier process of ours may have had a fast clock, and be taken for us.
-    if (!isNewer(said, this.#record) || !this.outdo(said)) return "agreed";
+    // The record may also be from an earlier process of this node whose clock was ahead.
+    if (!isNewer(reported, this.#record) || !this.outdo(reported)) return "agreed";
     GOSSIP_LANDMARKS.contradicted.pass();
     return "renewed";
   }
 
-  /** Takes an incarnation above this record's. Returns false if no number is left. */
+  /** Raises our incarnation above this record's. Returns false if the number would overflow. */
   outdo({ incarnation }: MemberRecord): boolean {
     if (!Number.isSafeInteger(incarnation + 1)) return false;
     this.#record = { ...this.#record, incarnation: incarnation + 1 };
     return true;
   }
 
-  /** Leaves for good. */
   leave(): void {
     this.#record = { ...this.#record, state: "left" };
   }
 }
 
-/** Another process that, according to others, has our name and a better claim to it. It may be dead
- * by now: our previous process, whose clock was ahead. So it is asked, and if it stays silent, the
- * name is ours. */
+/**
+ * Another process that reportedly has our name and a better claim to it. It may be dead by now,
+ * such as our previous process whose clock was ahead. So it is probed, and this node keeps the name
+ * if it doesn't answer.
+ */
 export class NameClaimant {
   readonly record: MemberRecord;
-  readonly #pauseMs: Millis;
-  #endsAt: Millis;
-  #askAt: Millis;
+  readonly #intervalMs: Millis;
+  #timeoutAt: Millis;
+  #probeAt: Millis;
 
   /**
-   * @param pauseMs Between two questions.
-   * @param patienceMs How long it has to answer.
+   * @param intervalMs The time between probes.
+   * @param timeoutMs How long the claimant has to answer.
    */
-  constructor(record: MemberRecord, pauseMs: Millis, patienceMs: Millis, now: Millis) {
+  constructor(record: MemberRecord, intervalMs: Millis, timeoutMs: Millis, now: Millis) {
     this.record = record;
-    this.#pauseMs = pauseMs;
-    this.#askAt = now;
-    this.#endsAt = now + patienceMs;
+    this.#intervalMs = intervalMs;
+    this.#probeAt = now;
+    this.#timeoutAt = now + timeoutMs;
   }
 
-  /** When there is something to do. */
+  /** The next probe or the timeout. */
   get deadline(): Millis {
-    return Math.min(this.#askAt, this.#endsAt);
+    return Math.min(this.#probeAt, this.#timeoutAt);
   }
 
-  /** Whether its time to answer is up. */
+  /** Returns whether the timeout has expired. */
   isSilent(now: Millis): boolean {
-    return now >= this.#endsAt;
+    return now >= this.#timeoutAt;
   }
 
-  /** Gives it no longer than this to answer. */
-  hurry(endsAt: Millis): void {
-    this.#endsAt = Math.min(this.#endsAt, endsAt);
+  /** Brings the timeout forward to `timeoutAt`. */
+  hurry(timeoutAt: Millis): void {
+    this.#timeoutAt = Math.min(this.#timeoutAt, timeoutAt);
   }
 
-  /** Whether to ask it now; if so, it counts as asked. */
+  /** Returns whether a probe is due, and if so schedules the next one. */
   takeQuestion(now: Millis): boolean {
-    if (now < this.#askAt) return false;
-    this.#askAt = now + this.#pauseMs;
+    if (now < this.#probeAt) return false;
+    this.#probeAt = now + this.#intervalMs;
     return true;
   }
 }

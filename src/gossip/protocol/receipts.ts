@@ -1,11 +1,8 @@
 /**
- * How far rumors spread, and how fast: nodes send receipts to origins that want them. They show how
- * the settings of a gossip network differ (Demers et al. 1987, section 1.4): how many nodes a rumor
- * misses, what it costs, how long it takes.
+ * Measures how far and how fast rumors spread, from receipts that nodes send to the origin. The
+ * measures are those of Demers et al. 1987, section 1.4: residue, traffic and delay.
  *
- * Datagrams get lost. So an origin asks again, and a node remembers how each rumor reached it.
- *
- * @module
+ * Receipts can be lost. So an origin asks again, and each node remembers how each rumor reached it.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -13,26 +10,29 @@ import type { Arrival, Inquiry, NodeName, Receipt, Rumor, RumorId } from "./mess
 import { keyOf, type RumorKey } from "./rumor_store.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** What became of one of its own rumors. */
+/** The spread of one of this node's own rumors. */
 export interface RumorMeasure {
-  /** How many others were up when it was said. */
+  /** How many other nodes were up when the rumor was created. */
   readonly others: number;
   /** How many of them have it. */
   readonly reached: number;
-  /** How many have it only by anti-entropy, or not yet: the residue, as a share of all. */
+  /**
+   * How many got it only by anti-entropy, or not yet. As a share of `others`, this is the residue.
+   */
   readonly missed: number;
-  /** Time from saying it until the last node that has it got it; null if none has. An upper bound:
-   * it includes the receipt's way. */
+  /**
+   * The delay until the last node so far got it; null if no node has. This is an upper bound, since
+   * it includes the receipt's latency.
+   */
   readonly lastMs: Millis | null;
-  /** The most hops it took to any node; 0 if none has it. */
+  /** The most hops it took to any node; 0 if no node has it. */
   readonly lastHops: number;
 }
 
-/** A node's counts. */
 export interface GossipCounts {
-  /** Rumors told to others, whether known there or not; anti-entropy doesn't count. */
+  /** Rumors sent by rumor mongering, including those that the receiver already had. */
   rumorsSent: number;
-  /** Rumors told to it that it already knew. */
+  /** Rumors received by rumor mongering that this node already had. */
   duplicates: number;
   /** Rumors first received by anti-entropy. */
   supplied: number;
@@ -47,31 +47,33 @@ interface Tracked {
   readonly bySupply: Set<NodeName>;
   lastMs: Millis | null;
   lastHops: number;
-  /** When to next ask nodes that sent no receipt, and how often they were asked. */
+  /** When to ask for missing receipts next, and how often that has been done. */
   askAt: Millis;
   asked: number;
 }
 
-/** A node that sent no receipt is asked after this time, then after pauses that double, and at most
- * this often. */
-const FIRST_QUESTION_MS: Millis = 1000;
-const QUESTIONS = 8;
+/**
+ * Missing receipts are requested after this time, then with exponential backoff, at most
+ * `MAX_INQUIRIES` times.
+ */
+const FIRST_INQUIRY_MS: Millis = 1000;
+const MAX_INQUIRIES = 8;
 
-/** How many of its own rumors a node tracks: the latest. */
+/** How many of its latest rumors a node tracks. */
 const MAX_TRACKED = 100;
 
-/** Tracks a node's own rumors. */
+/** Tracks the receipts for a node's own rumors. */
 export class RumorTracker {
-  /** By number, latest last. */
+  /** By sequence number, oldest first. */
   readonly #tracked = new Map<number, Tracked>();
   #deadline: Millis = Infinity;
 
-  /** When a node may have to be asked; Infinity if none. */
+  /** When an inquiry may be due next; Infinity if never. */
   get deadline(): Millis {
     return this.#deadline;
   }
 
-  /** A rumor was said while these were up. */
+  /** Starts tracking a rumor. `others` are the nodes that are up. */
   said(seq: number, others: Iterable<NodeName>, now: Millis): void {
     this.#tracked.set(seq, {
       saidAt: now,
@@ -80,44 +82,44 @@ export class RumorTracker {
       bySupply: new Set(),
       lastMs: null,
       lastHops: 0,
-      askAt: now + FIRST_QUESTION_MS,
+      askAt: now + FIRST_INQUIRY_MS,
       asked: 0,
     });
-    this.#deadline = Math.min(this.#deadline, now + FIRST_QUESTION_MS);
+    this.#deadline = Math.min(this.#deadline, now + FIRST_INQUIRY_MS);
     if (this.#tracked.size > MAX_TRACKED) this.#tracked.delete(this.#tracked.keys().next().value!);
   }
 
-  /** Whom to ask now about which rumors. */
+  /** Returns the inquiries that are due: the sequence numbers to ask each node about. */
   questions(now: Millis): ReadonlyMap<NodeName, readonly number[]> {
-    const questions = new Map<NodeName, number[]>();
+    const takeInquiries = new Map<NodeName, number[]>();
     this.#deadline = Infinity;
     for (const [seq, tracked] of this.#tracked) {
       const { others, byRumor, bySupply } = tracked;
       if (tracked.askAt <= now) {
         tracked.asked++;
-        const pauseMs = FIRST_QUESTION_MS * 2 ** tracked.asked;
-        const isOver = tracked.asked === QUESTIONS ||
+        const backoffMs = FIRST_INQUIRY_MS * 2 ** tracked.asked;
+        const isDone = tracked.asked === MAX_INQUIRIES ||
           byRumor.size + bySupply.size === others.size;
-        tracked.askAt = isOver ? Infinity : now + pauseMs;
+        tracked.askAt = isDone ? Infinity : now + backoffMs;
         for (const name of others) {
           if (byRumor.has(name) || bySupply.has(name)) continue;
           GOSSIP_LANDMARKS.inquired.pass();
-          questions.getOrInsertComputed(name, () => []).push(seq);
+          takeInquiries.getOrInsertComputed(name, () => []).push(seq);
         }
       }
       this.#deadline = Math.min(this.#deadline, tracked.askAt);
     }
-    return questions;
+    return takeInquiries;
   }
 
-  /** A node has it. Latecomers don't count. */
+  /** Records a receipt. Ignores nodes that joined after the rumor was created. */
   received(from: NodeName, { seq, hops, isByRumor, ageMs }: Arrival, now: Millis): void {
     const tracked = this.#tracked.get(seq);
     if (tracked === undefined || !tracked.others.has(from)) return;
     if (tracked.byRumor.has(from)) return;
     if (tracked.bySupply.has(from)) {
       if (!isByRumor) return;
-      // It was told, only later.
+      // Rumor mongering reached the node too, after anti-entropy.
       tracked.bySupply.delete(from);
       tracked.byRumor.add(from);
       return;
@@ -128,7 +130,7 @@ export class RumorTracker {
     tracked.lastHops = Math.max(tracked.lastHops, hops);
   }
 
-  /** What became of the tracked rumors, latest last. */
+  /** The spread of each tracked rumor, oldest first. */
   get measures(): RumorMeasure[] {
     return Array.from(
       this.#tracked.values(),
@@ -143,20 +145,19 @@ export class RumorTracker {
   }
 }
 
-/** How many arrivals to remember: the latest. Origins ask only about their latest rumors. */
+/** How many of the latest arrivals to remember. Origins only ask about their latest rumors. */
 const MAX_REMEMBERED = 10_000;
 
-/** What is remembered of an arrival. */
-type Remembered = Omit<Arrival, "ageMs"> & { readonly at: Millis };
+type StoredArrival = Omit<Arrival, "ageMs"> & { readonly at: Millis };
 
-/** How rumors reached one node. It tells their origins at once, and again if they ask. */
+/** Records how rumors reached this node, and creates the receipts for their origins. */
 export class Arrivals {
-  /** Latest last. */
-  readonly #remembered = new Map<RumorKey, Remembered>();
-  /** Receipts to send now, by origin and process. */
-  readonly #fresh = new Map<string, Receipt & { readonly arrivals: Arrival[] }>();
+  /** Oldest first. */
+  readonly #remembered = new Map<RumorKey, StoredArrival>();
+  /** Pending receipts, by origin and process. */
+  readonly #pending = new Map<string, Receipt & { readonly arrivals: Arrival[] }>();
 
-  /** A rumor came for the first time. */
+  /** Records a rumor's first arrival. */
   came(rumor: Rumor, isByRumor: boolean, now: Millis): void {
     if (!rumor.wantsReceipt) return;
     const { origin, run, seq, hops } = rumor;
@@ -164,36 +165,38 @@ export class Arrivals {
     if (this.#remembered.size > MAX_REMEMBERED) {
       this.#remembered.delete(this.#remembered.keys().next().value!);
     }
-    this.#tell(origin, run, { seq, hops, isByRumor, ageMs: 0 });
+    this.#addToReceipt(origin, run, { seq, hops, isByRumor, ageMs: 0 });
   }
 
-  /** A known rumor was told again. If it first came by anti-entropy, telling was slower but didn't
-   * miss this node. */
+  /**
+   * Records a duplicate push. If the rumor first arrived by anti-entropy, rumor mongering was
+   * slower but didn't miss this node.
+   */
   toldToo(rumor: RumorId, now: Millis): void {
     const known = this.#remembered.get(keyOf(rumor));
     if (known === undefined || known.isByRumor) return;
     this.#remembered.set(keyOf(rumor), { ...known, isByRumor: true });
     const { at, seq, hops } = known;
     const ageMs = Math.max(0, Math.round(now - at));
-    this.#tell(rumor.origin, rumor.run, { seq, hops, isByRumor: true, ageMs });
+    this.#addToReceipt(rumor.origin, rumor.run, { seq, hops, isByRumor: true, ageMs });
   }
 
-  #tell(origin: NodeName, run: number, arrival: Arrival): void {
-    const place = `${run} ${origin}`;
-    const receipt = this.#fresh.get(place);
+  #addToReceipt(origin: NodeName, run: number, arrival: Arrival): void {
+    const key = `${run} ${origin}`;
+    const receipt = this.#pending.get(key);
     if (receipt !== undefined) receipt.arrivals.push(arrival);
-    else this.#fresh.set(place, { type: "receipt", origin, run, arrivals: [arrival] });
+    else this.#pending.set(key, { type: "receipt", origin, run, arrivals: [arrival] });
   }
 
-  /** Takes the new arrivals, as one receipt for each process of origin. */
+  /** Returns and clears the pending receipts, one per origin process. */
   take(): readonly Receipt[] {
-    if (this.#fresh.size === 0) return [];
-    const receipts = [...this.#fresh.values()];
-    this.#fresh.clear();
+    if (this.#pending.size === 0) return [];
+    const receipts = [...this.#pending.values()];
+    this.#pending.clear();
     return receipts;
   }
 
-  /** The answer to an origin's inquiry; null if there is nothing to say. */
+  /** Returns the answer to an inquiry, or null if none of the rumors is remembered. */
   answer(origin: NodeName, { run, seqs }: Inquiry, now: Millis): Receipt | null {
     const arrivals = seqs.flatMap((seq): Arrival[] => {
       const remembered = this.#remembered.get(keyOf({ origin, run, seq }));

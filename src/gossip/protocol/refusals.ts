@@ -1,21 +1,22 @@
 /**
  * Decides when a refused TCP connection may shorten the suspicion of a silent member.
  *
- * The machine of a killed process refuses connections, but so does a firewall. So the node that is
- * refused asks all other members to try both of the member's ports. One that gets through answers
- * `ack`, and the suspicion then takes its full time. One that is refused too answers `nack`, as in
- * Lifeguard (Dadgar, Phillips and Currey, 2018). The member is dead if, after one probe timeout,
+ * The machine of a killed process refuses connections, but so does a firewall. So the refused node
+ * starts a verification: it asks all other members to try both of the member's ports. A node that
+ * gets through answers `ack`, and the suspicion then takes its full time. A node that is refused
+ * too answers `nack`, as in Lifeguard (Dadgar, Phillips and Currey, 2018). The member is dead if,
+ * after one probe timeout,
  *
- * - nobody has reached it,
- * - all others have answered, or have had a second timeout to do so, and
- * - another node confirms it, by a `nack` or by reporting the death, or all others refuse too.
+ * - no node has reached it,
+ * - all other nodes have answered, or have had a second timeout to do so, and
+ * - another node confirms it, by a `nack` or by reporting the death, or all other members refuse
+ *   too.
  *
- * The other nodes then have refusals of their own, so they accept the report without asking again.
+ * The other nodes have then been refused themselves, so they accept the report without verifying it
+ * again.
  *
- * After one such verification, further refusals at that address are ignored until it accepts a
- * connection. So a firewall that stays causes at most one wrong report per node.
- *
- * @module
+ * After one verification, further refusals at that address are ignored until it accepts a
+ * connection. A permanent firewall therefore causes at most one false report per node.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -30,23 +31,26 @@ import {
   REFUSAL_PROBE,
 } from "./messages.ts";
 
-/** A verification pings its member this often per probe timeout, and repeats its requests with every
- * second ping. */
+/**
+ * A verification pings its member this many times per probe timeout, and repeats its requests with
+ * every second ping.
+ */
 const PINGS_PER_TIMEOUT = 4;
 
-/** A refusal supports another node's report for this many probe timeouts. */
+/** A refusal corroborates another node's report for this many probe timeouts. */
 const FRESH_TIMEOUTS = 8;
 
-/** What verifications need from the node. */
 export interface RefusalOutbox extends Pick<GossipOutbox, "check"> {
   send(address: string, body: MembershipMessage): void;
 }
 
-/** A member's port has refused, and the member hasn't been reached since. */
+/** The state for a member whose port has refused, and that hasn't been reached since. */
 interface Verification {
   readonly record: MemberRecord;
   readonly refusedAt: Millis;
-  /** The members that were asked and haven't answered; null if another node does the asking. */
+  /**
+   * The members that were asked and haven't answered; null if another node leads the verification.
+   */
   readonly awaited: Set<NodeName> | null;
   hasNack: boolean;
   pings: number;
@@ -57,16 +61,15 @@ interface Verification {
 /** Other nodes' requests to try a member's port. */
 interface Request {
   readonly record: MemberRecord;
-  /** Their addresses. */
+  /** The requesters' addresses. */
   readonly requesters: Set<string>;
 }
 
-/** The refusals that one node has met. */
 export class Refusals {
   readonly #table: MemberTable;
   readonly #outbox: RefusalOutbox;
   readonly #timeoutMs: Millis;
-  /** Only of members that are up. */
+  /** Only for members that are up. */
   readonly #verifications = new Map<NodeName, Verification>();
   readonly #requests = new Map<NodeName, Request>();
   /** Suspects that another node has reported dead. */
@@ -84,15 +87,18 @@ export class Refusals {
   /** When `tick` must be called next. */
   get deadline(): Millis {
     let at = Infinity;
-    // Read after every message, and nearly always empty.
+    // Read after every message, and the map is nearly always empty.
     if (this.#verifications.size === 0) return at;
     for (const { dueAt } of this.#verifications.values()) at = Math.min(at, dueAt);
     return at;
   }
 
-  /** A connection was refused.
+  /**
+   * Handles a refused connection.
    *
-   * @param silent The members at this address that this node suspects, or probes in vain. */
+   * @param silent The members at this address that are suspects, or haven't answered the current
+   * probe.
+   */
   refused(address: string, silent: readonly MemberRecord[], now: Millis): void {
     const isTrusted = !this.#distrusted.has(address);
     const requests = this.#takeRequests(address);
@@ -101,17 +107,17 @@ export class Refusals {
       const isUp = this.#table.isUp(record.name);
       if (isUp && !isTrusted) continue;
       this.#answer(requesters, { type: "nack", target: record.name });
-      if (isUp && !this.#verifications.has(record.name)) this.#begin(record, null, now);
+      if (isUp && !this.#verifications.has(record.name)) this.#startVerification(record, null, now);
     }
     if (!isTrusted) return;
     for (const record of silent) {
       if (this.#verifications.get(record.name)?.awaited) continue;
       const others = this.#table.upNames.filter((name) => name !== record.name);
-      this.#begin(record, new Set(others), now);
+      this.#startVerification(record, new Set(others), now);
     }
   }
 
-  /** A connection was accepted: a process listens there, though it may be stopped. */
+  /** Handles an accepted connection: a process is listening there, though it may be stopped. */
   accepted(address: string): void {
     for (const { record, requesters } of this.#takeRequests(address)) {
       this.#answer(requesters, { type: "ack", target: record.name, probe: REFUSAL_PROBE });
@@ -122,7 +128,7 @@ export class Refusals {
     this.#distrusted.delete(address);
   }
 
-  /** The node at `requester` was refused by this member, and asks us to try. */
+  /** Tries a member's port for `requester`, which was refused by it. */
   requested(record: MemberRecord, requester: string): void {
     const known = this.#requests.get(record.name);
     const requesters = known?.record.address === record.address
@@ -133,7 +139,7 @@ export class Refusals {
     this.#outbox.check(record.address);
   }
 
-  /** Another member was refused by the target too. */
+  /** Records that another member was refused by the target too. */
   receiveNack(target: NodeName, from: NodeName, now: Millis): void {
     const verification = this.#verifications.get(target);
     if (!verification?.awaited?.delete(from) || !this.#isFresh(verification, now)) return;
@@ -141,7 +147,10 @@ export class Refusals {
     if (verification.dueAt === Infinity) verification.dueAt = now;
   }
 
-  /** Another node reports this suspect as dead. Returns whether it has lately refused this node too. */
+  /**
+   * Records another node's report that this suspect is dead. Returns whether the suspect has
+   * recently refused this node too.
+   */
   reported(name: NodeName, now: Millis): boolean {
     const verification = this.#verifications.get(name);
     if (verification !== undefined && !this.#isFresh(verification, now)) {
@@ -155,49 +164,50 @@ export class Refusals {
     return true;
   }
 
-  /** The member has answered, to this node or to another. */
+  /** Records that the member has answered this node or another. */
   reached(name: NodeName): void {
     this.#requests.delete(name);
     this.#reported.delete(name);
-    if (this.#end(name)) GOSSIP_LANDMARKS.refusalDisproved.pass();
+    if (this.#endVerification(name)) GOSSIP_LANDMARKS.refusalDisproved.pass();
   }
 
-  /** There is news of a member. */
+  /** Handles a change of a member's record. */
   changed({ name, address, incarnation, state }: MemberRecord): void {
     this.#reported.delete(name);
     const known = this.#verifications.get(name)?.record;
     const isSame = known?.incarnation === incarnation && known.address === address;
-    if (state !== "suspect" || !isSame) this.#end(name);
+    if (state !== "suspect" || !isSame) this.#endVerification(name);
     if (state === "alive") this.recheck(address);
     if (state === "dead" || state === "left") this.#requests.delete(name);
   }
 
-  /** Tries a distrusted address: the firewall may be gone, or a new process may listen. */
+  /** Retries a distrusted address: the firewall may be gone, or a new process may be listening. */
   recheck(address: string): void {
     if (this.#distrusted.has(address)) this.#outbox.check(address);
   }
 
-  /** Does what is due. Returns the members that are dead. */
+  /** Advances the verifications. Returns the members found dead. */
   tick(now: Millis): NodeName[] {
     if (now < this.deadline) return [];
     const all = [...this.#verifications.values()];
-    const isAlone = all.filter(({ awaited }) => awaited !== null).length === this.#table.upCount;
+    const doAllRefuse =
+      all.filter(({ awaited }) => awaited !== null).length === this.#table.upCount;
     const dead: NodeName[] = [];
     for (const verification of all) {
-      if (this.#isDead(verification, isAlone, now)) dead.push(verification.record.name);
-      else if (now >= verification.dueAt) this.#pursue(verification, now);
+      if (this.#isDead(verification, doAllRefuse, now)) dead.push(verification.record.name);
+      else if (now >= verification.dueAt) this.#advance(verification, now);
     }
     return dead;
   }
 
-  #begin(record: MemberRecord, awaited: Set<NodeName> | null, now: Millis): void {
+  #startVerification(record: MemberRecord, awaited: Set<NodeName> | null, now: Millis): void {
     const verification = { record, refusedAt: now, awaited, hasNack: false, pings: 0, dueAt: now };
     this.#verifications.set(record.name, verification);
-    this.#pursue(verification, now);
+    this.#advance(verification, now);
   }
 
   /** Returns whether there was a verification. */
-  #end(name: NodeName): boolean {
+  #endVerification(name: NodeName): boolean {
     const verification = this.#verifications.get(name);
     if (verification === undefined) return false;
     this.#verifications.delete(name);
@@ -205,7 +215,7 @@ export class Refusals {
     return true;
   }
 
-  #pursue(verification: Verification, now: Millis): void {
+  #advance(verification: Verification, now: Millis): void {
     const { record: { name: target, address }, awaited, refusedAt } = verification;
     const endsAt = refusedAt + 2 * this.#timeoutMs;
     if (awaited === null || now >= endsAt) {
@@ -225,11 +235,11 @@ export class Refusals {
     }
   }
 
-  /** The rule at the top of this file. */
-  #isDead(verification: Verification, isAlone: boolean, now: Millis): boolean {
+  /** Applies the rule at the top of this file. */
+  #isDead(verification: Verification, doAllRefuse: boolean, now: Millis): boolean {
     const { record, refusedAt, awaited, hasNack } = verification;
     const timeouts = awaited === null || awaited.size === 0 ? 1 : 2;
-    const isConfirmed = hasNack || this.#reported.has(record.name) || isAlone;
+    const isConfirmed = hasNack || this.#reported.has(record.name) || doAllRefuse;
     return isConfirmed && now >= refusedAt + timeouts * this.#timeoutMs;
   }
 
@@ -249,7 +259,10 @@ export class Refusals {
     for (const requester of requesters) this.#outbox.send(requester, body);
   }
 
-  /** A refusal that nobody waits for: the member has answered meanwhile. */
+  /**
+   * Distrusts an address that refused outside a verification, because its member has answered
+   * meanwhile.
+   */
   #distrustIfUnexplained(address: string): void {
     const isAwaited = this.#verifications.values().some(({ record }) => record.address === address);
     if (!isAwaited) this.#distrust(address);

@@ -1,10 +1,11 @@
 /**
- * Rumor mongering: which rumors a node spreads, and when it loses interest in them.
+ * Rumor mongering (Demers et al., Epidemic Algorithms for Replicated Database Maintenance, 1987,
+ * section 1.4): which rumors a node spreads, and when it loses interest in them.
  *
- * Demers et al., Epidemic Algorithms for Replicated Database Maintenance, 1987, section 1.4. A
- * rumor that is new to a node is hot: the node tells it, or gives it to those who ask. Some
- * contacts count towards stopping: with feedback, those with partners that knew the rumor already;
- * blind, all of them. So some nodes are never told. A larger `k` misses fewer, and sends more.
+ * A rumor that is new to a node is hot: the node pushes it, or sends it to nodes that pull. Some
+ * contacts count towards stopping: with feedback, contacts with partners that already knew the
+ * rumor; when blind, all contacts. So a rumor can die out before it has reached every node. A
+ * larger `k` misses fewer nodes and sends more.
  *
  * ```ts
  * import { Random } from "../../core/protocol/random.ts";
@@ -14,40 +15,38 @@
  * const mongering = new RumorMongering<string>(options, new Random(1));
  * mongering.learn("the bridge is closed");
  * mongering.answered("the bridge is closed", true);
- * mongering.answered("the bridge is closed", false); // It was news: counting restarts.
+ * mongering.answered("the bridge is closed", false); // It was new: the count restarts.
  * mongering.answered("the bridge is closed", true);
  * console.assert(mongering.isHot("the bridge is closed"));
  * mongering.answered("the bridge is closed", true);
  * console.assert(mongering.isIdle);
  * ```
- *
- * @module
  */
 
 import type { Random } from "../../core/protocol/random.ts";
 import { GOSSIP_RULES, type GossipRules, type MongeringOptions } from "./gossip_options.ts";
 
-/** What simulated bugs may replace here. */
+/** The rules that planted bugs may replace. */
 export type MongeringRules = Pick<GossipRules, "losesInterest">;
 
 const NONE: ReadonlyMap<never, number> = new Map<never, number>();
 
-/** One node's interest in rumors. Rumors are compared by value, like the keys of a map.
+/**
+ * One node's hot rumors. Rumors are compared like the keys of a `Map`.
  *
- * It doesn't remember what was hot: callers must learn each rumor once. */
+ * Rumors that have cooled are forgotten, so callers must call `learn` only once for each.
+ */
 export class RumorMongering<Rumor> {
   readonly #options: MongeringOptions;
   readonly #random: Random;
   readonly #rules: MongeringRules;
-  /** The hot rumors, and how many times in a row counted towards stopping. Null if none is hot,
-   * which is usual: so an idle node costs a few words. */
-  #times: Map<Rumor, number> | null = null;
-
   /**
-   * Starts idle.
-   *
-   * @throws {RangeError} If `k` is not a whole number from 1.
+   * The hot rumors, each with its consecutive contacts that counted towards stopping. Null while no
+   * rumor is hot, so that the many idle nodes of a simulation use little memory.
    */
+  #counts: Map<Rumor, number> | null = null;
+
+  /** @throws {RangeError} If `k` is not a positive integer. */
   constructor(
     options: MongeringOptions,
     random: Random,
@@ -63,57 +62,57 @@ export class RumorMongering<Rumor> {
 
   /** Whether no rumor is hot. */
   get isIdle(): boolean {
-    return this.#times === null;
+    return this.#counts === null;
   }
 
-  /** The hot rumors in the order they were learnt. One that stops during iteration is left out from
-   * then on. */
+  /** The hot rumors, oldest first. A rumor that cools during the iteration is skipped. */
   get hot(): Iterable<Rumor> {
-    return (this.#times ?? NONE).keys();
+    return (this.#counts ?? NONE).keys();
   }
 
-  /** Whether this node spreads the rumor. */
   isHot(rumor: Rumor): boolean {
-    return this.#times !== null && this.#times.has(rumor);
+    return this.#counts !== null && this.#counts.has(rumor);
   }
 
-  /** Makes a rumor that is new to this node hot. If it is already, nothing changes. */
+  /** Makes a new rumor hot. Does nothing if it is hot already. */
   learn(rumor: Rumor): void {
-    this.#times ??= new Map();
-    if (!this.#times.has(rumor)) this.#times.set(rumor, 0);
+    this.#counts ??= new Map();
+    if (!this.#counts.has(rumor)) this.#counts.set(rumor, 0);
   }
 
-  /** The rumor was sent to one partner. This counts only if blind. */
+  /** Records that the rumor was sent to one partner. This only counts in blind mode. */
   told(rumor: Rumor): void {
     if (this.#options.reaction === "blind") this.#count(rumor);
   }
 
-  /** A partner has said whether it knew the rumor. It counts only with feedback: if it didn't know,
-   * counting starts over. */
+  /**
+   * Records a partner's feedback, which is ignored in blind mode. The count restarts if the rumor
+   * was new to the partner.
+   */
   answered(rumor: Rumor, wasKnown: boolean): void {
     if (this.#options.reaction !== "feedback") return;
     if (wasKnown) this.#count(rumor);
-    else if (this.isHot(rumor)) this.#times!.set(rumor, 0);
+    else if (this.isHot(rumor)) this.#counts!.set(rumor, 0);
   }
 
   /** Stops spreading the rumor, whatever the count. */
   forget(rumor: Rumor): void {
-    if (this.#times === null) return;
-    this.#times.delete(rumor);
-    if (this.#times.size === 0) this.#times = null;
+    if (this.#counts === null) return;
+    this.#counts.delete(rumor);
+    if (this.#counts.size === 0) this.#counts = null;
   }
 
-  /** Counts towards stopping. An answer may come after that. */
+  /** Counts a contact towards stopping. Feedback may arrive after the rumor has cooled. */
   #count(rumor: Rumor): void {
-    const before = this.#times?.get(rumor);
-    if (before === undefined) return;
-    const times = before + 1;
-    if (this.#rules.losesInterest && this.#isEnough(times)) this.forget(rumor);
-    else this.#times!.set(rumor, times);
+    const previous = this.#counts?.get(rumor);
+    if (previous === undefined) return;
+    const counts = previous + 1;
+    if (this.#rules.losesInterest && this.#shouldStop(counts)) this.forget(rumor);
+    else this.#counts!.set(rumor, counts);
   }
 
-  #isEnough(times: number): boolean {
+  #shouldStop(counts: number): boolean {
     const { stop, k } = this.#options;
-    return stop === "counter" ? times >= k : this.#random.below(k) === 0;
+    return stop === "counter" ? counts >= k : this.#random.below(k) === 0;
   }
 }

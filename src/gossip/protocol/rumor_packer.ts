@@ -1,8 +1,6 @@
 /**
- * Packs rumors into messages: small ones together, so that a message fits into a datagram. Large
- * ones are offered first, and requested from one node at a time.
- *
- * @module
+ * Packs rumors into messages. Small rumors are batched so that a message fits into a datagram.
+ * Large ones are offered first, and requested from one node at a time.
  */
 
 import type { Offer, Push, Rumor, RumorId } from "./messages.ts";
@@ -10,74 +8,79 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { RumorKey } from "./rumor_store.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** The most UTF-16 units of rumors packed together, including what surrounds them: with plain text,
- * about what fits into a datagram beside the envelope. */
-const TOGETHER_UNITS = 700;
+/**
+ * The size of a batch in UTF-16 units, including overhead. With plain text, this is about what fits
+ * into a datagram beside the envelope.
+ */
+const BATCH_UNITS = 700;
 
-/** What surrounds a rumor's text, besides its origin's name. */
-const AROUND_UNITS = 24;
+/** The overhead of a rumor, not counting its origin's name. */
+const OVERHEAD_UNITS = 24;
 
-/** Longer texts, in UTF-16 units, are offered first: an offer costs little beside them. */
+/** Longer texts, in UTF-16 units, are offered first, since an offer costs little in comparison. */
 const LARGE_UNITS = 4096;
 
-/** Packs rumors. */
 export class RumorPacker {
-  /** Whether to offer it before sending it. */
+  /** Returns whether the rumor is offered before it is sent. */
   isLarge({ text }: Rumor): boolean {
     return text.length > LARGE_UNITS;
   }
 
-  /** The messages that carry or offer these rumors. */
+  /** Returns the messages that carry or offer these rumors. */
   pack(rumors: readonly Rumor[]): (Push | Offer)[] {
     const messages: (Push | Offer)[] = [];
     const offered = rumors.filter((rumor) => this.isLarge(rumor));
-    for (const together of batches(offered, aroundOf)) {
+    for (const batch of splitIntoBatches(offered, overheadUnits)) {
       messages.push({
         type: "offer",
-        rumors: together.map(({ origin, run, seq }) => ({ origin, run, seq })),
+        rumors: batch.map(({ origin, run, seq }) => ({ origin, run, seq })),
       });
     }
     const small = rumors.filter((rumor) => !this.isLarge(rumor));
-    for (const together of batches(small, (rumor) => aroundOf(rumor) + rumor.text.length)) {
-      messages.push({ type: "push", rumors: together });
+    for (
+      const batch of splitIntoBatches(small, (rumor) => overheadUnits(rumor) + rumor.text.length)
+    ) {
+      messages.push({ type: "push", rumors: batch });
     }
     return messages;
   }
 }
 
-function aroundOf({ origin }: RumorId): number {
-  return AROUND_UNITS + origin.length;
+function overheadUnits({ origin }: RumorId): number {
+  return OVERHEAD_UNITS + origin.length;
 }
 
-/** Splits a list into pieces of at most {@linkcode TOGETHER_UNITS}, or one rumor. */
-function batches(rumors: readonly Rumor[], unitsOf: (rumor: Rumor) => number): Rumor[][] {
-  const pieces: Rumor[][] = [];
+/** Splits rumors into batches of at most {@linkcode BATCH_UNITS}, or of a single larger rumor. */
+function splitIntoBatches(rumors: readonly Rumor[], measure: (rumor: Rumor) => number): Rumor[][] {
+  const batches: Rumor[][] = [];
   let units = Infinity;
   for (const rumor of rumors) {
-    const more = unitsOf(rumor);
-    if (units + more > TOGETHER_UNITS) {
-      pieces.push([]);
+    const rumorUnits = measure(rumor);
+    if (units + rumorUnits > BATCH_UNITS) {
+      batches.push([]);
       units = 0;
     }
-    pieces.at(-1)!.push(rumor);
-    units += more;
+    batches.at(-1)!.push(rumor);
+    units += rumorUnits;
   }
-  return pieces;
+  return batches;
 }
 
-/** A requested rumor that hasn't come within this time is requested again at the next offer. */
+/** A requested rumor that hasn't arrived within this time is requested again at the next offer. */
 export const REQUESTED_AGAIN_MS: Millis = 3000;
 
-/** The most requested rumors to remember. Beyond this the oldest is forgotten, and may come
- * twice. */
+/**
+ * The maximum number of tracked requests. Beyond this the oldest is forgotten, and its rumor may
+ * arrive twice.
+ */
 const MAX_WANTED = 1000;
 
-/** The large rumors requested and on their way. */
+/** The large rumors that were requested and haven't arrived yet. */
 export class WantedRumors {
-  /** When each should have arrived, oldest first. */
+  /** The timeout of each request, oldest first. */
   readonly #until = new Map<RumorKey, Millis>();
 
-  /** A rumor was offered. Returns whether to request it. */
+  /** Returns whether to request an offered rumor. */
   want(key: RumorKey, now: Millis): boolean {
     if ((this.#until.get(key) ?? -Infinity) > now) return false;
     const wasRequested = this.#until.delete(key);
@@ -87,7 +90,6 @@ export class WantedRumors {
     return true;
   }
 
-  /** The rumor has arrived. */
   got(key: RumorKey): void {
     this.#until.delete(key);
   }

@@ -1,8 +1,4 @@
-/**
- * The rumors a node keeps for others; if there are too many, the oldest go.
- *
- * @module
- */
+/** The bounded store of rumors that a node keeps for other nodes. The oldest are evicted first. */
 
 import type { Rumor, RumorId } from "./messages.ts";
 import { MAX_RUNS } from "./seen_rumors.ts";
@@ -11,25 +7,26 @@ import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 /** A rumor's approximate memory use besides its text, in bytes. */
 const OVERHEAD_BYTES = 200;
 
-/** Rumors of at most this many processes are kept: far fewer than are told apart, lest nodes
- * resupply what others had and forgot. Beyond this, the process silent longest loses all. */
+/**
+ * The maximum number of processes whose rumors are kept. It is far below `MAX_RUNS`, so that nodes
+ * don't resupply rumors that others have seen and forgotten. Beyond this, all rumors of the least
+ * recently heard process are evicted.
+ */
 export const MAX_KEPT_RUNS = MAX_RUNS / 2;
 
-/** Identifies a rumor. No name contains a control character. */
+/** A rumor's ID as a string. It is unambiguous because names contain no control characters. */
 export type RumorKey = string;
 
-/** See {@linkcode RumorKey}. */
 export function keyOf({ origin, run, seq }: RumorId): RumorKey {
   return `${origin}\n${run}\n${seq}`;
 }
 
-/** The rumors of one node. */
 export class RumorStore {
   readonly #maxRumors: number;
   readonly #maxBytes: number;
   /** In order of arrival. */
   readonly #rumors = new Map<RumorKey, Rumor>();
-  /** The rumors of each process; the last one heard at the end. */
+  /** The rumors of each process, least recently heard process first. */
   readonly #runs = new Map<string, Set<RumorKey>>();
   readonly #maxRuns: number;
   #bytes = 0;
@@ -40,34 +37,32 @@ export class RumorStore {
     this.#maxRuns = maxRuns;
   }
 
-  /** Rumors kept. */
   get size(): number {
     return this.#rumors.size;
   }
 
-  /** All, in order of arrival. */
+  /** In order of arrival. */
   get all(): Iterable<Rumor> {
     return this.#rumors.values();
   }
 
-  /** One of them. */
   get(key: RumorKey): Rumor | undefined {
     return this.#rumors.get(key);
   }
 
-  /** Stores a new rumor. Returns the names of those dropped for it. */
+  /** Stores a new rumor. Returns the keys of the rumors that were evicted for it. */
   add(rumor: Rumor): RumorKey[] {
     const added = keyOf(rumor);
     this.#rumors.set(added, rumor);
-    this.#bytes += bytesOf(rumor);
-    const run = runOf(rumor);
+    this.#bytes += estimateBytes(rumor);
+    const run = runKey(rumor);
     const siblings = this.#runs.get(run) ?? new Set();
     this.#runs.delete(run);
     this.#runs.set(run, siblings.add(added));
     const dropped: RumorKey[] = [];
     if (this.#runs.size > this.#maxRuns) {
-      const [silent] = this.#runs.values();
-      for (const key of silent!) dropped.push(this.#drop(key));
+      const [oldestRun] = this.#runs.values();
+      for (const key of oldestRun!) dropped.push(this.#drop(key));
     }
     for (const key of this.#rumors.keys()) {
       if (this.#rumors.size <= this.#maxRumors && this.#bytes <= this.#maxBytes) break;
@@ -80,20 +75,20 @@ export class RumorStore {
   #drop(key: RumorKey): RumorKey {
     const rumor = this.#rumors.get(key)!;
     this.#rumors.delete(key);
-    this.#bytes -= bytesOf(rumor);
-    const siblings = this.#runs.get(runOf(rumor))!;
+    this.#bytes -= estimateBytes(rumor);
+    const siblings = this.#runs.get(runKey(rumor))!;
     siblings.delete(key);
-    if (siblings.size === 0) this.#runs.delete(runOf(rumor));
+    if (siblings.size === 0) this.#runs.delete(runKey(rumor));
     return key;
   }
 }
 
-/** Identifies a process that has said something. */
-function runOf({ origin, run }: RumorId): string {
+/** Returns the key of a rumor's origin process. */
+function runKey({ origin, run }: RumorId): string {
   return `${origin}\n${run}`;
 }
 
-/** Two bytes per UTF-16 unit. */
-function bytesOf({ text }: Rumor): number {
+/** Estimates a rumor's memory use, at two bytes per UTF-16 unit. */
+function estimateBytes({ text }: Rumor): number {
   return OVERHEAD_BYTES + 2 * text.length;
 }

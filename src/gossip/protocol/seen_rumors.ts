@@ -1,37 +1,38 @@
 /**
- * Which rumors a node has had, kept or not: a few numbers for each process that has said any, since
- * most have no gaps.
- *
- * @module
+ * The set of rumors that a node has seen, whether or not it still stores them. It holds ranges of
+ * sequence numbers for each origin process, which is compact because gaps are rare.
  */
 
 import type { DigestEntry, NodeName, RumorId } from "./messages.ts";
 import { GOSSIP_LANDMARKS } from "./landmarks.ts";
 
-/** The most processes whose rumors are told apart. Beyond this, the one silent longest is
- * forgotten: what it has said would be new again. */
+/**
+ * The maximum number of origin processes. Beyond this, the least recently heard one is forgotten,
+ * and its rumors would count as new again.
+ */
 export const MAX_RUNS = 10_000;
 
-/** The most gaps to remember per process. Beyond this the oldest counts as had: rumors in it may be
- * missed, but memory is bounded. */
+/**
+ * The maximum number of ranges per process. Beyond this, the oldest gap counts as seen: rumors in
+ * it may be missed, but memory stays bounded.
+ */
 export const MAX_PIECES = 1000;
 
-/** First and last of a gapless range. */
-type Piece = readonly [first: number, last: number];
+/** An inclusive range of sequence numbers. */
+type SeqRange = readonly [first: number, last: number];
 
-/** What one process said. */
+/** The rumors seen from one process. */
 interface Run {
   readonly origin: NodeName;
   readonly run: number;
-  /** In ascending order, none adjacent. */
-  readonly pieces: Piece[];
+  /** Ascending, and not adjacent. */
+  readonly pieces: SeqRange[];
 }
 
-/** All rumors had. */
 export class SeenRumors {
   readonly #maxRuns: number;
   readonly #maxPieces: number;
-  /** The last one heard at the end. */
+  /** Least recently heard first. */
   readonly #runs = new Map<string, Run>();
 
   constructor(maxRuns = MAX_RUNS, maxPieces = MAX_PIECES) {
@@ -39,13 +40,12 @@ export class SeenRumors {
     this.#maxPieces = maxPieces;
   }
 
-  /** Whether it was had. */
   has({ origin, run, seq }: RumorId): boolean {
     const known = this.#runs.get(runKey(origin, run));
-    return known !== undefined && isIn(known.pieces, seq);
+    return known !== undefined && contains(known.pieces, seq);
   }
 
-  /** Adds one. Returns whether it is new. */
+  /** Adds a rumor. Returns whether it is new. */
   add({ origin, run, seq }: RumorId): boolean {
     const key = runKey(origin, run);
     const known = this.#runs.get(key) ?? { origin, run, pieces: [] };
@@ -55,20 +55,19 @@ export class SeenRumors {
     return insert(known.pieces, seq, this.#maxPieces);
   }
 
-  /** All of it. */
   digest(): DigestEntry[] {
     return Array.from(this.#runs.values(), ({ origin, run, pieces }) => ({
       origin,
       run,
-      pieces: pieces.map(([first, last]): Piece => [first, last]),
+      pieces: pieces.map(([first, last]): SeqRange => [first, last]),
     }));
   }
 
-  /** Whether the sender of this digest has had anything that this node hasn't. */
+  /** Returns whether this digest has any rumor that this node hasn't seen. */
   lacksAnyOf(entries: readonly DigestEntry[]): boolean {
     return entries.some(({ origin, run, pieces }) => {
       const known = this.#runs.get(runKey(origin, run))?.pieces ?? [];
-      return pieces.some((piece) => !covers(known, piece));
+      return pieces.some((range) => !covers(known, range));
     });
   }
 
@@ -80,36 +79,35 @@ export class SeenRumors {
 
 /** Looks up rumors in a node's digest. */
 export class DigestIndex {
-  readonly #pieces = new Map<string, readonly Piece[]>();
+  readonly #pieces = new Map<string, readonly SeqRange[]>();
 
   constructor(entries: readonly DigestEntry[]) {
     for (const { origin, run, pieces } of entries) this.#pieces.set(runKey(origin, run), pieces);
   }
 
-  /** Whether it is there. */
   has({ origin, run, seq }: RumorId): boolean {
     const pieces = this.#pieces.get(runKey(origin, run));
-    return pieces !== undefined && isIn(pieces, seq);
+    return pieces !== undefined && contains(pieces, seq);
   }
 }
 
-/** No name contains a control character. */
+/** Unambiguous, because names contain no control characters. */
 function runKey(origin: NodeName, run: number): string {
   return `${origin}\n${run}`;
 }
 
-function isIn(pieces: readonly Piece[], seq: number): boolean {
-  const at = indexOf(pieces, seq);
+function contains(pieces: readonly SeqRange[], seq: number): boolean {
+  const at = findRange(pieces, seq);
   return at < pieces.length && pieces[at]![0] <= seq;
 }
 
-function covers(pieces: readonly Piece[], [first, last]: Piece): boolean {
-  const at = indexOf(pieces, first);
+function covers(pieces: readonly SeqRange[], [first, last]: SeqRange): boolean {
+  const at = findRange(pieces, first);
   return at < pieces.length && pieces[at]![0] <= first && pieces[at]![1] >= last;
 }
 
-/** The first piece that doesn't end before `seq`. */
-function indexOf(pieces: readonly Piece[], seq: number): number {
+/** Returns the index of the first range that doesn't end before `seq`. */
+function findRange(pieces: readonly SeqRange[], seq: number): number {
   let low = 0;
   let high = pieces.length;
   while (low < high) {
@@ -120,16 +118,16 @@ function indexOf(pieces: readonly Piece[], seq: number): number {
   return low;
 }
 
-/** Returns whether it was missing. */
-function insert(pieces: Piece[], seq: number, maxPieces: number): boolean {
-  const at = indexOf(pieces, seq);
+/** Adds `seq` to the ranges. Returns whether it was missing. */
+function insert(pieces: SeqRange[], seq: number, maxPieces: number): boolean {
+  const at = findRange(pieces, seq);
   const after = pieces[at];
   if (after !== undefined && after[0] <= seq) return false;
   const before = pieces[at - 1];
   const joinsBefore = before?.[1] === seq - 1;
   const joinsAfter = after?.[0] === seq + 1;
   const from = joinsBefore ? at - 1 : at;
-  const joined: Piece = [joinsBefore ? before![0] : seq, joinsAfter ? after![1] : seq];
+  const joined: SeqRange = [joinsBefore ? before![0] : seq, joinsAfter ? after![1] : seq];
   pieces.splice(from, Number(joinsBefore) + Number(joinsAfter), joined);
   if (pieces.length > maxPieces) {
     GOSSIP_LANDMARKS.gapGivenUp.pass();

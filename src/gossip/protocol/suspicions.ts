@@ -1,105 +1,103 @@
 /**
- * Which members may have crashed, and how long they can contradict (SWIM, section 4.2).
+ * The suspicion timers of SWIM (section 4.2): which members may have crashed, and how long they
+ * have to refute it.
  *
- * Each node that hears of a suspicion times it itself. One whose own probe found it also keeps
- * telling the suspect, which might not hear of it otherwise (the buddy system of Lifeguard).
- * Halfway through, it also asks others to tell the suspect and to bring back the answer: if only a few
- * members reach both, the news alone may not find its way in time.
- *
- * @module
+ * Each node that learns of a suspicion runs its own timer. A node whose own probe has failed also
+ * keeps notifying the suspect, which might not learn of the suspicion otherwise (Lifeguard's buddy
+ * system). Halfway through, it also asks other members to notify the suspect and relay the answer:
+ * if only a few members can reach both, piggybacked updates alone may be too slow.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { NodeName } from "./messages.ts";
 
-/** A suspicion. */
 interface Suspicion {
   readonly beganAt: Millis;
   readonly expiresAt: Millis;
-  /** When to tell the suspect next; Infinity if others do. */
+  /** When to notify the suspect next; Infinity if that is left to other nodes. */
   tellAt: Millis;
-  /** When to ask others; null until this node's own probe has failed, and Infinity afterwards. */
+  /**
+   * When to ask other members; null until this node's own probe has failed, and Infinity after
+   * asking.
+   */
   askAt: Millis | null;
 }
 
-/** All suspicions of a node. */
 export class Suspicions {
-  readonly #lastMs: Millis;
-  readonly #tellMs: Millis;
+  readonly #timeoutMs: Millis;
+  readonly #notifyMs: Millis;
   readonly #suspects = new Map<NodeName, Suspicion>();
 
   /**
-   * @param lastMs How long each lasts.
-   * @param tellMs The pause between tellings.
+   * @param timeoutMs How long a suspicion lasts.
+   * @param notifyMs The interval between notifications of a suspect.
    */
-  constructor(lastMs: Millis, tellMs: Millis) {
-    this.#lastMs = lastMs;
-    this.#tellMs = tellMs;
+  constructor(timeoutMs: Millis, notifyMs: Millis) {
+    this.#timeoutMs = timeoutMs;
+    this.#notifyMs = notifyMs;
   }
 
-  /** When there is something to do. */
+  /** When the next timer is due. */
   get deadline(): Millis {
     let at = Infinity;
-    for (const { expiresAt, tellAt, askAt } of this.#suspects.values()) {
-      at = Math.min(at, expiresAt, tellAt, askAt ?? Infinity);
+    for (const { expiresAt, tellAt: notifyAt, askAt } of this.#suspects.values()) {
+      at = Math.min(at, expiresAt, notifyAt, askAt ?? Infinity);
     }
     return at;
   }
 
-  /** The suspects. */
   get names(): IterableIterator<NodeName> {
     return this.#suspects.keys();
   }
 
-  /** Starts a suspicion, of another incarnation of the node than the one before, if any. */
+  /** Starts a suspicion, replacing any suspicion of an earlier incarnation. */
   begin(name: NodeName, now: Millis): void {
     this.#suspects.set(name, {
       beganAt: now,
-      expiresAt: now + this.#lastMs,
+      expiresAt: now + this.#timeoutMs,
       tellAt: Infinity,
       askAt: null,
     });
   }
 
-  /** Ends it: the node is alive or gone. */
+  /** Ends a suspicion, because the node is alive, dead or has left. */
   end(name: NodeName): void {
     this.#suspects.delete(name);
   }
 
-  /** The suspect hasn't answered this node's own probe. */
+  /** Records that the suspect hasn't answered this node's own probe. */
   confirm(name: NodeName, now: Millis): void {
     const suspicion = this.#suspects.get(name);
     if (suspicion === undefined) return;
-    suspicion.askAt ??= Math.max(now, suspicion.beganAt + this.#lastMs / 2);
+    suspicion.askAt ??= Math.max(now, suspicion.beganAt + this.#timeoutMs / 2);
     this.startTelling(name, now);
   }
 
-  /** Starts telling the suspect. */
   startTelling(name: NodeName, now: Millis): void {
     const suspicion = this.#suspects.get(name);
     if (suspicion?.tellAt === Infinity) suspicion.tellAt = now;
   }
 
-  /** Suspects whose time is up. */
+  /** Returns the suspects whose timeout has expired. */
   expired(now: Millis): NodeName[] {
     return this.#select(({ expiresAt }) => expiresAt <= now);
   }
 
-  /** Suspects to tell now. */
+  /** Returns the suspects to notify now, and schedules their next notification. */
   takeUntold(now: Millis): NodeName[] {
-    const names = this.#select(({ tellAt }) => tellAt <= now);
-    for (const name of names) this.#suspects.get(name)!.tellAt = now + this.#tellMs;
+    const names = this.#select(({ tellAt: notifyAt }) => notifyAt <= now);
+    for (const name of names) this.#suspects.get(name)!.tellAt = now + this.#notifyMs;
     return names;
   }
 
-  /** Suspects to ask others about now. */
+  /** Returns the suspects to probe through other members now. Each is returned once. */
   takeUnasked(now: Millis): NodeName[] {
     const names = this.#select(({ askAt }) => askAt !== null && askAt <= now);
     for (const name of names) this.#suspects.get(name)!.askAt = Infinity;
     return names;
   }
 
-  #select(isMeant: (suspicion: Suspicion) => boolean): NodeName[] {
-    return [...this.#suspects].flatMap(([name, suspicion]) => isMeant(suspicion) ? [name] : []);
+  #select(predicate: (suspicion: Suspicion) => boolean): NodeName[] {
+    return [...this.#suspects].flatMap(([name, suspicion]) => predicate(suspicion) ? [name] : []);
   }
 }

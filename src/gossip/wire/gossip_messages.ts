@@ -1,6 +1,6 @@
 /**
- * Encodes gossip messages. The format is in docs/PROTOCOL.md: each message is one msgpack array,
- * with the format's number, the kind, the sender's record and news of members first.
+ * Encodes and decodes gossip messages, as specified in docs/PROTOCOL.md. Each is a msgpack array
+ * that starts with the format version, the kind, the sender's record and the membership updates.
  *
  * ```ts
  * import { decodeGossip, encodeGossip } from "./gossip_messages.ts";
@@ -10,9 +10,7 @@
  * console.assert(decodeGossip(bytes)?.type === "pull");
  * ```
  *
- * A message is the same in a datagram and in a frame over TCP.
- *
- * @module
+ * The encoding is the same in a datagram and in a TCP frame.
  */
 
 import {
@@ -58,25 +56,24 @@ export const GossipKind = {
   nack: 45,
 } as const satisfies Readonly<Record<GossipBody["type"], number>>;
 
-/** The largest message. */
 export const MAX_GOSSIP_BYTES = 4 * 1024 * 1024;
 
-/** The most rumors, or processes of nodes, that a message names. */
+/** The maximum number of rumors or digest entries in a message. */
 export const MAX_GOSSIP_ENTRIES = 10_000;
 
-/** The longest name of a node, in characters. */
+/** The maximum length of a node's name, in characters. */
 export const MAX_NODE_NAME = 64;
 
-/** The most hops to count: a rumor may travel further. */
+/** The hop count saturates at this value. */
 export const MAX_HOPS = 0xffff_ffff;
 
-/** The envelope follows the format's number and the kind. */
+/** The envelope follows the format version and the kind. */
 const ENVELOPE_AT = 2;
 
-/** Encodes a message into its own memory. */
+/** Encodes a message into a new buffer. */
 export function encodeGossip(message: GossipMessage): Uint8Array {
   const header = [DATAGRAM_VERSION, GossipKind[message.type], ...envelope.write(message)];
-  // The library reuses its buffer, but messages are kept.
+  // The library reuses its buffer, but the caller keeps the message.
   return encodeValue([...header, ...bodies.write(message)]).slice();
 }
 
@@ -110,8 +107,10 @@ function read(value: unknown): GossipMessage {
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const positive = integer(1, Number.MAX_SAFE_INTEGER);
-/** Nothing that moves a cursor or separates words, and no U+FFFD, which stands for bytes that aren't
- * UTF-8 and would make one name of two. The flag makes it count characters. */
+/**
+ * Excludes control, format and separator characters, and U+FFFD, which replaces invalid UTF-8 and
+ * could make two names equal. The `u` flag makes the length count code points.
+ */
 const NAME = new RegExp(`^[^\\uFFFD\\p{Cc}\\p{Cf}\\p{Cs}\\p{Z}]{1,${MAX_NODE_NAME}}$`, "u");
 
 const name: Check<string> = (value, field) => {
@@ -129,14 +128,15 @@ const text: Check<string> = (value, field) => {
   throw wrong(field, `a text of at most ${MAX_RUMOR_BYTES} bytes`);
 };
 
-/** A node may pass on a rumor that came with the most hops. */
+/** A node may forward a rumor that arrived with the maximum hop count. */
 const hops: Codec<number> = {
   write: (value) => Math.min(value, MAX_HOPS),
   read: integer(0, MAX_HOPS),
 };
 
-/** Firsts and lasts in one array: at least one range, in ascending order, with a gap between any
- * two. */
+/**
+ * The ranges' bounds in a flat array: at least one range, ascending, with a gap between any two.
+ */
 const pieces: Codec<DigestEntry["pieces"]> = {
   write: (all) => all.flat(),
   read(value, field) {
@@ -144,8 +144,8 @@ const pieces: Codec<DigestEntry["pieces"]> = {
     if (numbers.length === 0 || numbers.length % 2 !== 0) throw wrong(field, "pairs");
     return Array.from({ length: numbers.length / 2 }, (_, i) => {
       const before = numbers[2 * i - 1] ?? -1;
-const first = numbers[2 * i]!;
-const last = numbers[2 * i + 1]!;
+      const first = numbers[2 * i]!;
+      const last = numbers[2 * i + 1]!;
       if (first <= before + 1 || last < first) throw wrong(field, "in ascending order");
       return [first, last] as const;
     });

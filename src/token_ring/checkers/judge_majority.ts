@@ -1,7 +1,5 @@
 /**
- * Judges a token ring under a lasting fault that leaves a majority of its machines connected.
- *
- * @module
+ * Checks a token ring under a persistent fault that leaves a majority of its machines connected.
  */
 
 import { formatTime } from "../../core/history/breach_place.ts";
@@ -9,15 +7,17 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { LastingFault, LockAsked, RingEvent, RingHistory } from "../history/ring_history.ts";
 import { type Finding, findingAt } from "./finding.ts";
 
-/** How the minority has held up the majority, or which node is wrong about its quorum; null if all was
- * well, or if the run had no such fault. */
+/**
+ * Finds a way in which the minority disrupted the majority, or a node that misreports its quorum.
+ * Returns null if the run had no persistent fault.
+ */
 export function findDisruption({ events, lasting }: RingHistory): Finding | null {
   if (lasting === undefined) return null;
   return findBlocked(events, lasting) ?? findLostToken(events, lasting) ??
     findWrongQuorum(lasting);
 }
 
-/** A request at the majority that waits too long while the lock is free. */
+/** Finds a request in the majority that waited too long while the lock was free. */
 function findBlocked(events: readonly RingEvent[], fault: LastingFault): Finding | null {
   const { since, until, healthy, waitMs } = fault;
   const waiting = new Map<number, { readonly asked: LockAsked; idleMs: Millis }>();
@@ -32,7 +32,7 @@ function findBlocked(events: readonly RingEvent[], fault: LastingFault): Finding
       const witness =
         `node ${wait.asked.node} asked for the lock at ${formatTime(wait.asked.at)} and was ` +
         `still waiting at ${formatTime(at)}, although the lock was free and nodes ` +
-        `${healthy.toSorted((one, other) => one - other).join(", ")} reached each other`;
+        `${healthy.toSorted((one, other) => one - other).join(", ")} could reach each other`;
       return findingAt(wait.asked, witness);
     }
     return null;
@@ -50,7 +50,10 @@ function findBlocked(events: readonly RingEvent[], fault: LastingFault): Finding
   return countTo(until);
 }
 
-/** By now every node knows which members answer it, so no token is passed over a broken link. */
+/**
+ * Finds a replaced token. By now each node has found out which members answer, so no token should
+ * be sent over a broken link.
+ */
 function findLostToken(
   events: readonly RingEvent[],
   { since, until }: LastingFault,

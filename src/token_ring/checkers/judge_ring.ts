@@ -1,8 +1,4 @@
-/**
- * Judges a token ring by what was observed: one checker per property.
- *
- * @module
- */
+/** Checks the history of a token ring, with one checker per property. */
 
 import { formatTime } from "../../core/history/breach_place.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -19,7 +15,6 @@ import type {
   TokenArrived,
 } from "../history/ring_history.ts";
 
-/** A breach. */
 export interface RingViolation extends Finding {
   readonly property: RingProperty;
 }
@@ -35,12 +30,12 @@ const CHECKS = [
   checkPace,
 ];
 
-/** Returns at most one violation per property, in their order; none if all were kept. */
+/** Returns at most one violation per property, in the order of the properties. */
 export function judgeRing(history: RingHistory): RingViolation[] {
   return CHECKS.flatMap((check) => check(history) ?? []);
 }
 
-/** From the grant up to, but excluding, the end. */
+/** The interval in which the lock was held, excluding `endAt`. */
 interface Use {
   readonly grant: LockGranted;
   endAt: number;
@@ -65,14 +60,14 @@ export function checkExclusion({ events }: RingHistory): RingViolation | null {
 function overlap(first: Use, second: Use): RingViolation {
   const until = first.endAt === Infinity ? "the end" : formatTime(first.endAt);
   const fence = formatFence(second.grant.fence);
-const other = formatFence(first.grant.fence);
+  const other = formatFence(first.grant.fence);
   const witness =
     `node ${second.grant.node} got the lock at ${formatTime(second.grant.at)} with fencing ` +
     `number ${fence}, while node ${first.grant.node} used it until ${until} with ${other}`;
   return { property: "exclusion", ...findingAt(second.grant, witness) };
 }
 
-/** Checks that each grant has a higher number than the last. */
+/** Checks that each grant has a higher fencing number than the previous one. */
 export function checkFencing({ events }: RingHistory): RingViolation | null {
   let last: LockGranted | null = null;
   for (const event of events) {
@@ -80,9 +75,7 @@ export function checkFencing({ events }: RingHistory): RingViolation | null {
     if (last !== null && event.fence <= last.fence) {
       const witness =
         `node ${event.node} got the lock with fencing number ${formatFence(event.fence)} at ` +
-        `${formatTime(event.at)}, after node ${last.node} had got it with ${
-          formatFence(last.fence)
-        }`;
+        `${formatTime(event.at)}, after node ${last.node} got it with ${formatFence(last.fence)}`;
       return { property: "fencing", ...findingAt(event, witness) };
     }
     last = event;
@@ -90,8 +83,10 @@ export function checkFencing({ events }: RingHistory): RingViolation | null {
   return null;
 }
 
-/** Checks that the token's numbers are consecutive in each epoch: a second token has numbers of its
- * own. */
+/**
+ * Checks that sequence numbers are consecutive within each epoch. A second token would break the
+ * sequence.
+ */
 export function checkOneToken({ events }: RingHistory): RingViolation | null {
   const first = new Map<number, TokenArrived>();
   const last = new Map<number, TokenArrived>();
@@ -100,10 +95,9 @@ export function checkOneToken({ events }: RingHistory): RingViolation | null {
     const before = last.get(event.epoch);
     if (before !== undefined && event.sequence !== before.sequence + 1) {
       const witness =
-        `in epoch ${event.epoch} token ${event.sequence} came to node ${event.node} at ` +
-        `${
-          formatTime(event.at)
-        }, after token ${before.sequence} had come to node ${before.node}: ` +
+        `in epoch ${event.epoch} token ${event.sequence} arrived at node ${event.node} at ` +
+        `${formatTime(event.at)}, after token ${before.sequence} had arrived at node ` +
+        `${before.node}: ` +
         describeSecond(event, first.get(event.epoch)!);
       return { property: "one-token", ...findingAt(event, witness) };
     }
@@ -113,9 +107,9 @@ export function checkOneToken({ events }: RingHistory): RingViolation | null {
   return null;
 }
 
-/** Tells two tokens apart, which may have the same number. */
+/** Distinguishes two tokens, which may have the same sequence number. */
 function describeSecond({ node }: TokenArrived, made: TokenArrived): string {
-  return `this one first appeared at node ${node}, and the other was made at node ${made.node} at ` +
+  return `this one first appeared at node ${node}, and the other was created at node ${made.node} at ` +
     formatTime(made.at);
 }
 
@@ -124,14 +118,15 @@ function checkMajority(history: RingHistory): RingViolation | null {
   return finding === null ? null : { property: "majority", ...finding };
 }
 
-/** Checks arrivals since all was well, and what nodes know at the end. */
+/** Checks the token's arrivals after the faults have ended, and the nodes' final states. */
 function checkAlive(history: RingHistory): RingViolation | null {
-  const finding = findNeedless(history) ?? findOther(history) ?? findDisagreement(history);
+  const finding = findNeedlessReplacement(history) ?? findUnstableToken(history) ??
+    findDisagreement(history);
   return finding === null ? null : { property: "alive", ...finding };
 }
 
-/** A token that was replaced while all was well. */
-function findNeedless({ events, calm }: RingHistory): Finding | null {
+/** Finds a token that was replaced during a period without faults. */
+function findNeedlessReplacement({ events, calm }: RingHistory): Finding | null {
   let last: TokenArrived | null = null;
   for (const event of events) {
     if (event.event !== "arrived") continue;
@@ -141,8 +136,8 @@ function findNeedless({ events, calm }: RingHistory): Finding | null {
       : calm.find(({ since, until }) => at > since && at <= until);
     if (period !== undefined) {
       const witness =
-        `at ${formatTime(at)} a new token of epoch ${epoch} came to node ${node}, although ` +
-        `nothing had gone wrong since ${formatTime(period.since)}`;
+        `at ${formatTime(at)} a new token of epoch ${epoch} arrived at node ${node}, although ` +
+        `there had been no faults since ${formatTime(period.since)}`;
       return { witness };
     }
     if (last === null || epoch > last.epoch) last = event;
@@ -150,8 +145,8 @@ function findNeedless({ events, calm }: RingHistory): Finding | null {
   return null;
 }
 
-/** No token when all was well, another one than the first one seen then, or none at all. */
-function findOther({ events, settledAt, quietAt }: RingHistory): Finding | null {
+/** Finds a token that is missing, created late or replaced after the ring has settled. */
+function findUnstableToken({ events, settledAt, quietAt }: RingHistory): Finding | null {
   let before: TokenArrived | null = null;
   let first: TokenArrived | null = null;
   for (const event of events) {
@@ -163,15 +158,15 @@ function findOther({ events, settledAt, quietAt }: RingHistory): Finding | null 
     first ??= event;
     if (before !== null && first.epoch > before.epoch) {
       const witness =
-        `the last token was seen at ${formatTime(before.at)}, and a new one was made only at ` +
-        `${formatTime(first.at)}, though there had been no more faults for long`;
+        `the last token was seen at ${formatTime(before.at)}, and a new one was created only at ` +
+        `${formatTime(first.at)}, long after the last fault`;
       return { witness };
     }
     if (event.epoch !== first.epoch) {
       const witness =
-        `although there were no more faults, a token of epoch ${event.epoch} came to node ` +
-        `${event.node} at ${formatTime(event.at)}, after one of epoch ${first.epoch} had come ` +
-        `to node ${first.node}`;
+        `although there were no more faults, a token of epoch ${event.epoch} arrived at node ` +
+        `${event.node} at ${formatTime(event.at)}, after one of epoch ${first.epoch} had arrived ` +
+        `at node ${first.node}`;
       return findingAt(event, witness);
     }
   }
@@ -183,19 +178,19 @@ function findOther({ events, settledAt, quietAt }: RingHistory): Finding | null 
 function findDisagreement({ nodes, knowledge, quietAt }: RingHistory): Finding | null {
   if (quietAt === Infinity) return null;
   const [first] = knowledge;
-  for (const [node, known] of knowledge.entries()) {
-    if (known === null) return { witness: `node ${node} wasn't up at the end` };
-    if (known.members.length < nodes) {
+  for (const [node, state] of knowledge.entries()) {
+    if (state === null) return { witness: `node ${node} wasn't up at the end` };
+    if (state.members.length < nodes) {
       const witness =
-        `at the end, node ${node} knew a view of ${known.members.length} of ${nodes} nodes`;
+        `at the end, node ${node} had a view of ${state.members.length} of ${nodes} nodes`;
       return { witness };
     }
-    if (known.isCutOff) {
-      return { witness: `at the end, node ${node} thought that it can't reach a majority` };
+    if (state.isCutOff) {
+      return { witness: `at the end, node ${node} reported no quorum` };
     }
-    if (!isSame(known, first!)) {
-      const witness = `at the end, node 0 knew ${describe(first!)}, and node ${node} ${
-        describe(known)
+    if (!isSame(state, first!)) {
+      const witness = `at the end, node 0 had ${describe(first!)}, and node ${node} ${
+        describe(state)
       }`;
       return { witness };
     }
@@ -205,14 +200,14 @@ function findDisagreement({ nodes, knowledge, quietAt }: RingHistory): Finding |
 
 function isSame(one: RingNodeKnowledge, other: RingNodeKnowledge): boolean {
   return one.epoch === other.epoch && one.view === other.view &&
-    one.members.every((node: ProcessId, place) => node === other.members[place]);
+    one.members.every((node: ProcessId, index) => node === other.members[index]);
 }
 
 function describe({ epoch, view, members }: RingNodeKnowledge): string {
   return `epoch ${epoch} and view ${view} (${members.join(", ")})`;
 }
 
-/** Checks that nobody waits at the end. A run that ended before all was well shows nothing. */
+/** Checks that no request is waiting at the end. Skips a run that ended before the ring settled. */
 function checkServed({ events, settledAt, endAt }: RingHistory): RingViolation | null {
   if (endAt < settledAt) return null;
   const waiting = new Map<number, LockAsked>();
@@ -231,18 +226,19 @@ function checkServed({ events, settledAt, endAt }: RingHistory): RingViolation |
   return null;
 }
 
-/** A waiting request, and the token's arrivals at each node since. */
+/** A waiting request, and how often the token has arrived at each node since it was made. */
 interface Waiter {
   readonly asked: LockAsked;
   readonly arrivals: number[];
 }
 
 /**
- * Checks that while somebody waits, the token comes to no node twice, and that no node it visits
- * serves a request made after its arrival and after it was known that others wait.
+ * Checks fairness. While a request waits, the token must not visit any node twice. Nor may a node
+ * serve a request that was made after the token arrived, once it should have seen that others are
+ * waiting.
  */
 function checkRotation(history: RingHistory): RingViolation | null {
-  const rotation = new Rotation(history);
+  const rotation = new RotationChecker(history);
   for (const event of history.events) {
     const finding = rotation.take(event);
     if (finding !== null) return { property: "rotation", ...finding };
@@ -250,10 +246,10 @@ function checkRotation(history: RingHistory): RingViolation | null {
   return null;
 }
 
-class Rotation {
+class RotationChecker {
   readonly #history: RingHistory;
   readonly #waiters = new Map<number, Waiter>();
-  /** When the token last came to each node. */
+  /** When the token last arrived at each node. */
   readonly #arrivedAt: number[];
 
   constructor(history: RingHistory) {
@@ -261,7 +257,7 @@ class Rotation {
     this.#arrivedAt = new Array<number>(history.nodes).fill(-Infinity);
   }
 
-  /** Checks the next event. Returns what is wrong with it, or null. */
+  /** Checks the next event. */
   take(event: RingEvent): Finding | null {
     switch (event.event) {
       case "asked":
@@ -284,7 +280,7 @@ class Rotation {
     for (const { asked, arrivals } of this.#waiters.values()) {
       if (++arrivals[node]! < 2) continue;
       const witness =
-        `the token came to node ${node} a second time at ${formatTime(at)}, while node ` +
+        `the token arrived at node ${node} a second time at ${formatTime(at)}, while node ` +
         `${asked.node} had been waiting for it since ${formatTime(asked.at)}`;
       return findingAt({ node, at }, witness);
     }
@@ -316,7 +312,6 @@ function checkPace(history: RingHistory): RingViolation | null {
   return finding === null ? null : { property: "pace", ...finding };
 }
 
-/** A readable fencing number. */
 function formatFence(fence: number): string {
   return fence.toLocaleString("en-US");
 }

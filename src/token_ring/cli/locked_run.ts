@@ -1,8 +1,4 @@
-/**
- * A command that waits for a lock, runs while it has it, and then releases it.
- *
- * @module
- */
+/** Waits for the lock, runs a command while holding it, and then releases it. */
 
 import { CommandError } from "../../core/host/find_command.ts";
 import type { GuardedCommand } from "../host/guard/guarded_command.ts";
@@ -17,84 +13,83 @@ import { describeMinority } from "./tokenring_output.ts";
 import type { RingEntry } from "../host/ring_entry.ts";
 import { watchSigusr1 } from "../../core/host/sigusr1.ts";
 
-/** These reach the command while it runs, and so does SIGUSR1. */
-const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;
+/** Signals that are forwarded to the command, in addition to SIGUSR1. */
+const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;
 
-/** Before it asks again, after the node through which it waited has ended, in milliseconds. */
-const ASK_AGAIN_MS = 20;
+/** The delay before a new request after the node has exited. */
+const RETRY_MS = 20;
 
-/** What a run needs. */
 export interface LockedRunOptions {
-  /** Prepared, and not started. */
+  /** Prepared, but not started. */
   readonly command: GuardedCommand;
   readonly terminal: Terminal;
-  /** Stop the waiting. They are let go when the command starts: then it is its turn. */
+  /** These signals cancel the wait. Once the command starts, they are forwarded to it instead. */
   readonly signals: Signals;
-  /** Whether to give up if somebody else has the lock. */
+  /** Whether to fail instead of waiting if the lock is taken. */
   readonly isTry: boolean;
   /** How long to wait for the lock. */
   readonly timeoutMs: number;
-  /** Finds a way to the lock. */
+  /** Connects to the local node, or starts a temporary one. */
   readonly enter: () => Promise<RingEntry>;
 }
 
-/** How it has ended. */
 export type LockedRunEnd =
   | { readonly type: "ended"; readonly code: number }
   /** The lock was lost while the command ran. */
   | { readonly type: "lost"; readonly reason: string }
-  /** It was only tried, and somebody else had the lock. */
+  /** With `--try`: the lock was taken. */
   | { readonly type: "busy"; readonly holder: string; readonly fence: number }
   /** The reason may be empty. */
   | { readonly type: "timeout"; readonly reason: string }
-  /** A signal came before the lock. */
+  /** A signal arrived before the lock was granted. */
   | { readonly type: "stopped" }
-  /** With the exit code that says why. */
   | { readonly type: "failed"; readonly reason: string; readonly code: number };
 
-/** Who only tries waits no longer for an answer: whether somebody has the lock is known much sooner,
- * unless the node through which it was asked stands still. */
-const TRY_MS = 5000;
+/**
+ * How long `--try` waits for an answer. It normally arrives much sooner, unless the node is paused.
+ */
+const TRY_TIMEOUT_MS = 5000;
 
 const NO_ANSWER: LockedRunEnd = {
   type: "failed",
-  reason: "didn't get the lock within 5 s, and nobody is known to have it",
+  reason: "didn't get the lock within 5 s, and no holder is known",
   code: 1,
 };
 
-/** What happens to a wish for the lock: it has ended, or must be made again elsewhere. */
-type WishEnd = LockedRunEnd | { readonly type: "again" };
+/** The outcome of one lock request: a final result, or a retry. */
+type AttemptResult = LockedRunEnd | { readonly type: "again" };
 
-/** Waits for the lock, runs the command, and releases the lock. */
 export class LockedRun {
   readonly #options: LockedRunOptions;
   readonly #stop = Promise.withResolvers<LockedRunEnd>();
-  /** Whether the command was told to start: then nothing else ends this, unless it never runs. */
+  /**
+   * Whether the command was started. After that, only the command ends the run, unless it turns out
+   * never to have run.
+   */
   #isStarted = false;
-  /** Why nobody gets the lock, if that is so. */
-  #obstacle = "";
+  /** What is blocking the request, if known. */
+  #blocker = "";
 
   constructor(options: LockedRunOptions) {
     this.#options = options;
   }
 
-  /** Does it all. */
   async finished(): Promise<LockedRunEnd> {
     const { signals, timeoutMs, terminal, isTry } = this.#options;
     const timers = [
       new AwakeTimer(timeoutMs, () => {
-        this.#stop.resolve({ type: "timeout", reason: this.#obstacle });
+        this.#stop.resolve({ type: "timeout", reason: this.#blocker });
       }),
-      new AwakeTimer(isTry ? TRY_MS : Infinity, () => this.#stop.resolve(NO_ANSWER)),
+      new AwakeTimer(isTry ? TRY_TIMEOUT_MS : Infinity, () => this.#stop.resolve(NO_ANSWER)),
     ];
     void signals.untilStopped().then(() => this.#stop.resolve({ type: "stopped" }));
     try {
       for (;;) {
         const entry = await this.#enter();
         if ("type" in entry) return entry;
-        const end = await this.#wish(entry);
+        const end = await this.#attempt(entry);
         if (end.type !== "again") return end;
-        await pause(ASK_AGAIN_MS * (1 + Math.random()));
+        await pause(RETRY_MS * (1 + Math.random()));
       }
     } finally {
       for (const timer of timers) timer.stop();
@@ -102,7 +97,7 @@ export class LockedRun {
     }
   }
 
-  /** Finds a way to the lock, unless it is stopped before that. */
+  /** Gets access to the lock, unless the run is stopped first. */
   async #enter(): Promise<RingEntry | LockedRunEnd> {
     const entering = this.#options.enter();
     const entry = await Promise.race([entering, this.#stop.promise]);
@@ -110,40 +105,45 @@ export class LockedRun {
     return entry;
   }
 
-  /** Wants the lock at one place. */
-  async #wish(entry: RingEntry): Promise<WishEnd> {
+  /** Makes one lock request. */
+  async #attempt(entry: RingEntry): Promise<AttemptResult> {
     this.#isStarted = false;
-    const wish = Promise.withResolvers<WishEnd>();
-    using passing = new DisposableStack();
-    const handle = entry.lock(this.#listener(wish.resolve, passing));
+    const attempt = Promise.withResolvers<AttemptResult>();
+    using forwarding = new DisposableStack();
+    const handle = entry.lock(this.#listener(attempt.resolve, forwarding));
     void this.#stop.promise.then((end) => {
-      if (!this.#isStarted) wish.resolve(end);
+      if (!this.#isStarted) attempt.resolve(end);
     });
     try {
-      return await wish.promise;
+      return await attempt.promise;
     } finally {
       await entry.leave(handle);
     }
   }
 
-  /** The command runs: signals are for it from now on. */
-  #hasBegun(passing: DisposableStack): void {
+  /** Forwards signals to the command from now on. */
+  #onLaunched(forwarding: DisposableStack): void {
     const { command, terminal, signals } = this.#options;
     terminal.progress("");
-    passSignals(command, passing);
+    forwardSignals(command, forwarding);
     signals[Symbol.dispose]();
     if (signals.caught !== null) command.signal(signals.caught);
   }
 
-  /** Waits until the command has ended, or turns out never to have run.
+  /**
+   * Waits until the command has exited, or turns out never to have run.
    *
-   * @param whyLost Why the lock was lost meanwhile, or null. */
-  async #endOf(command: GuardedCommand, whyLost: () => string | null): Promise<WishEnd> {
+   * @param lossReason Returns why the lock was lost meanwhile, or null.
+   */
+  async #waitForCommand(
+    command: GuardedCommand,
+    lossReason: () => string | null,
+  ): Promise<AttemptResult> {
     const { begun, ended } = command;
     try {
       const { code, wasEnded } = await ended;
       if (!await begun) return { type: "again" };
-      const reason = whyLost() ??
+      const reason = lossReason() ??
         (wasEnded === "lease" ? "its lease wasn't extended in time" : null);
       return reason === null ? { type: "ended", code } : { type: "lost", reason };
     } catch (error) {
@@ -152,19 +152,19 @@ export class LockedRun {
     }
   }
 
-  #listener(end: (end: WishEnd) => void, passing: DisposableStack): LockListener {
+  #listener(end: (end: AttemptResult) => void, forwarding: DisposableStack): LockListener {
     const { command, terminal, isTry, signals } = this.#options;
     let lost: string | null = null;
     return {
       granted: (fence, until) => {
         if (signals.stop.aborted) return;
         const now = performance.now();
-        // This process was suspended, and somebody else has the lock by now.
+        // This process was suspended, and the lease has already expired.
         if (until <= now) return end({ type: "again" });
         this.#isStarted = true;
         command.start({ fence, remainingMs: until - now, countedFrom: now });
-        void command.begun.then((hasBegun) => hasBegun && this.#hasBegun(passing));
-        this.#endOf(command, () => lost).then(end);
+        void command.begun.then((onLaunched) => onLaunched && this.#onLaunched(forwarding));
+        this.#waitForCommand(command, () => lost).then(end);
       },
       extended: (until) => {
         const now = performance.now();
@@ -179,34 +179,34 @@ export class LockedRun {
         if (!this.#isStarted) end({ type: "failed", reason: why, code: 1 });
       },
       unanswered: (why) => {
-        this.#obstacle = why;
+        this.#blocker = why;
         terminal.warn(why);
       },
       busy: (holder, fence) => {
         if (this.#isStarted) return;
         if (isTry) return end({ type: "busy", holder, fence });
-        this.#obstacle = `${printable(holder)} has it (fence ${fence})`;
-        terminal.progress(`Waiting for the lock: ${this.#obstacle}`);
+        this.#blocker = `${printable(holder)} has it (fence ${fence})`;
+        terminal.progress(`Waiting for the lock: ${this.#blocker}`);
       },
       quorum: (hasQuorum, reached, machines, waitsFor) => {
-        const obstacle = hasQuorum ? "" : describeMinority(reached, machines, waitsFor);
-        if (obstacle === this.#obstacle || this.#isStarted) return;
-        this.#obstacle = obstacle;
+        const blocker = hasQuorum ? "" : describeMinority(reached, machines, waitsFor);
+        if (blocker === this.#blocker || this.#isStarted) return;
+        this.#blocker = blocker;
         if (hasQuorum) return;
-        if (isTry) end({ type: "failed", reason: obstacle, code: 1 });
-        else terminal.warn(obstacle);
+        if (isTry) end({ type: "failed", reason: blocker, code: 1 });
+        else terminal.warn(blocker);
       },
     };
   }
 }
 
-/** Passes signals on to the command until `passing` is disposed of. */
-function passSignals(command: GuardedCommand, passing: DisposableStack): void {
-  passing.use(watchSigusr1(() => command.signal("SIGUSR1")));
-  for (const signal of PASSED_ON) {
+/** Forwards signals to the command until `forwarding` is disposed of. */
+function forwardSignals(command: GuardedCommand, forwarding: DisposableStack): void {
+  forwarding.use(watchSigusr1(() => command.signal("SIGUSR1")));
+  for (const signal of FORWARDED_SIGNALS) {
     if (signal === "SIGHUP" && ignoresHangUp()) continue;
     const listener = () => command.signal(signal);
     Deno.addSignalListener(signal, listener);
-    passing.defer(() => Deno.removeSignalListener(signal, listener));
+    forwarding.defer(() => Deno.removeSignalListener(signal, listener));
   }
 }

@@ -1,8 +1,4 @@
-/**
- * The machines file of a token ring, and who a node is in it.
- *
- * @module
- */
+/** Loads the machines file of a token ring, and resolves the options that refer to it. */
 
 import { loadMembers, MEMBERS_MAX } from "../../core/cli/members_file.ts";
 import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
@@ -17,7 +13,7 @@ import { linesOf, MAX_RING_NODES, type RingMachine } from "../host/ring_machines
 /**
  * Reads the file.
  *
- * @throws {UsageError} naming file and line, if it is none, or has too many machines.
+ * @throws {UsageError} naming the file and line, if it is invalid or has too many machines.
  */
 export async function loadMachines(path: string, warn: Warn): Promise<readonly RingMachine[]> {
   const machines = await loadMembers(path, MEMBERS_MAX, warn).catch((error) => {
@@ -30,10 +26,10 @@ export async function loadMachines(path: string, warn: Warn): Promise<readonly R
 }
 
 /**
- * The place of a name in the file.
+ * Returns the index of a name in the file.
  *
- * @param option The option that named it.
- * @throws {UsageError} if it isn't there, or is missing.
+ * @param option The option that gave the name.
+ * @throws {UsageError} if the name is missing or isn't in the file.
  */
 export function placeOf(
   name: string | undefined,
@@ -41,8 +37,8 @@ export function placeOf(
   option: "--name" | "--next",
   path: string,
 ): number {
-  const place = machines.findIndex((machine) => machine.name === name);
-  if (place >= 0) return place;
+  const index = machines.findIndex((machine) => machine.name === name);
+  if (index >= 0) return index;
   const names = nameList(machines.map((machine) => machine.name));
   throw new UsageError(
     name === undefined
@@ -52,24 +48,25 @@ export function placeOf(
 }
 
 /**
- * The place of a node's successor; null for the next in the file.
+ * Returns the index of the `--next` node; null for the next in the file.
  *
- * @throws {UsageError} if it isn't there, or is the node itself.
+ * @throws {UsageError} if it isn't in the file, or is the node itself.
  */
 export function nextOf(
   { next, path, self }: { readonly next: string | undefined; path: string; self: number },
   machines: readonly RingMachine[],
 ): number | null {
   if (next === undefined) return null;
-  const place = placeOf(next, machines, "--next", path);
-  if (place === self) throw new UsageError(`--next: ${next} is the node itself`);
-  return place;
+  const index = placeOf(next, machines, "--next", path);
+  if (index === self) throw new UsageError(`--next: ${next} is the node itself`);
+  return index;
 }
 
 /**
- * The address to bind; undefined for the node's own in the file.
+ * Returns the address to bind; undefined for the node's address in the file.
  *
- * The others know a node's address from their files alone, so `--advertise` must agree with that.
+ * The other nodes only have their files to find this node, so `--advertise` must agree with the
+ * file.
  *
  * @throws {UsageError} if it doesn't.
  */
@@ -91,7 +88,7 @@ export async function listenOf(
     `--advertise: the other nodes look for ${name} at ${formatAddress(listed)}, as ` +
     `the machines file says, not at ${formatAddress(address)}`;
   if (address.port !== listed.port || isIP(listed.host) !== 0) throw new UsageError(mismatch);
-  // The name may be about to get this address.
+  // Only warn, since the host name may be about to resolve to this address.
   const [listedHosts, hosts] = await Promise.all(
     [listed, address].map(({ host }) => resolveAll(host).catch((): readonly string[] => [])),
   );
@@ -99,7 +96,9 @@ export async function listenOf(
   return listen;
 }
 
-/** Reports a failure of the vote file as one of `--state`, and leaves other errors as they are. */
+/**
+ * Converts a state file error into a usage error of `--state`, and returns other errors unchanged.
+ */
 export function asUsageError(error: unknown): unknown {
   return error instanceof VoteFileError ? inputError(error, "--state") : error;
 }

@@ -1,8 +1,4 @@
-/**
- * What `mpcomm tokenring` does: a node with a user; and with `status`, a question to the node that runs.
- *
- * @module
- */
+/** Runs `mpcomm tokenring`: an interactive node, or the `status` query to a running node. */
 
 import { openDoor } from "../../core/cli/secret_option.ts";
 import { serve } from "../../core/cli/service.ts";
@@ -22,13 +18,13 @@ import { describeStatus, TokenringOutput } from "./tokenring_output.ts";
 import { TokenringSession } from "./tokenring_session.ts";
 import { hintIfAlone, warnIfExposed, warnIfHidden } from "../../core/cli/warnings.ts";
 
-/** Who a node is in the file. */
-interface Place {
+/** The indices of a node and of its preferred successor in the file. */
+interface RingPosition {
   readonly self: number;
   readonly next: number | null;
 }
 
-/** Takes part until it is told to stop; returns the exit code. */
+/** Runs a node until it is stopped. Returns the exit code. */
 export async function runTokenring(
   options: TokenringOptions,
   terminal: Terminal,
@@ -37,21 +33,21 @@ export async function runTokenring(
   const { signals } = prompt;
   const machines = await loadMachines(options.machines, (text) => terminal.warn(text));
   const door = await openDoor(options, terminal);
-  const place = await placeIn(machines, options, terminal, prompt);
-  if (place === null) return signals.exitCode(0);
-  const { name } = machines[place.self]!;
+  const position = await choosePosition(machines, options, terminal, prompt);
+  if (position === null) return signals.exitCode(0);
+  const { name } = machines[position.self]!;
   using output = new TokenringOutput(terminal, name);
-  const listen = await listenOf(options, machines[place.self]!, terminal);
+  const listen = await listenOf(options, machines[position.self]!, terminal);
   const opened = await openNode(
     { ...options, listen },
     door,
     machines,
-    place,
+    position,
     output,
     signals.stop,
   );
   if (opened === null) return signals.exitCode(0);
-  const [node, tell] = opened;
+  const [node, subscribe] = opened;
   const session = new TokenringSession(node, output);
   const isAlone = () => {
     const { hasQuorum, reached } = node.status;
@@ -60,13 +56,13 @@ export async function runTokenring(
   using _hint = hintIfAlone(machines, isAlone, terminal);
   try {
     warnIfExposed(node.address.host, door, terminal);
-    // With --listen, a proxy may stand between a loopback address and the others.
+    // With --listen, a proxy may forward traffic to a loopback address.
     if (listen === undefined) {
-      warnIfHidden(node.address.host, machines[place.self]!, machines, terminal);
+      warnIfHidden(node.address.host, machines[position.self]!, machines, terminal);
     }
     output.listening(node.address, machines.length, node.isStarted);
     serve(terminal, door, RING_METRICS, () => node.figures);
-    tell((event) => session.follow(event));
+    subscribe((event) => session.follow(event));
     node.user = session;
     if (options.start && !node.isStarted) session.do("start");
     await prompt.open({ output, feed: (line) => session.feed(line) });
@@ -80,13 +76,15 @@ export async function runTokenring(
   return signals.exitCode(node.isEndUnsaved ? 1 : 0);
 }
 
-/** Opens the node, or returns null if stopped before that. Warnings are told at once, and what else
- * happens before somebody listens is told then. */
+/**
+ * Opens the node, or returns null if stopped before that. Warnings are printed immediately; other
+ * events are buffered until a listener subscribes.
+ */
 async function openNode(
   { lease, pace, state, listen, dead }: TokenringOptions,
   door: Door,
   machines: readonly RingMachine[],
-  place: Place,
+  position: RingPosition,
   output: TokenringOutput,
   stop: AbortSignal,
 ): Promise<[RingNode, (listener: (event: RingEvent) => void) => void] | null> {
@@ -97,7 +95,7 @@ async function openNode(
   };
   const options = {
     machines,
-    ...place,
+    ...position,
     leaseMs: lease,
     paceMs: pace,
     stateFile: state,
@@ -116,13 +114,16 @@ async function openNode(
   }];
 }
 
-/** Who the node is; null if the input ends, or a signal comes, while it is asked for. */
-async function placeIn(
+/**
+ * Determines the node's position from the options or by prompting. Returns null if the input ends
+ * or a signal arrives during a prompt.
+ */
+async function choosePosition(
   machines: readonly RingMachine[],
   { name, next, machines: path }: TokenringOptions,
   terminal: Terminal,
   prompt: Prompt,
-): Promise<Place | null> {
+): Promise<RingPosition | null> {
   if (name !== undefined || !terminal.interactive) {
     const self = placeOf(name, machines, "--name", path);
     return { self, next: nextOf({ next, path, self }, machines) };
@@ -146,7 +147,7 @@ async function placeIn(
   return chosen === null ? null : { self, next: chosen === following ? null : chosen };
 }
 
-/** Prints how the node is that runs; returns the exit code. */
+/** Prints the status of the running node. Returns the exit code. */
 export async function runTokenringStatus(
   options: TokenringOptions,
   terminal: Terminal,

@@ -1,8 +1,4 @@
-/**
- * What `mpcomm tokenring ... lock -- COMMAND` does.
- *
- * @module
- */
+/** Runs `mpcomm tokenring ... lock -- COMMAND`. */
 
 import { openDoor } from "../../core/cli/secret_option.ts";
 import { CommandError } from "../../core/host/find_command.ts";
@@ -17,20 +13,20 @@ import { enterRing } from "../host/ring_entry.ts";
 import type { TokenRingHostOptions } from "../host/ring_node.ts";
 import { refuseLostVariables } from "../../core/cli/user_command.ts";
 
-/** Exit code: somebody else has the lock, and `--try` doesn't wait (EX_TEMPFAIL of sysexits.h). */
+/** Exit code: the lock is taken, and `--try` doesn't wait (EX_TEMPFAIL of sysexits.h). */
 export const EXIT_BUSY = 75;
 /** Exit code: the lock was lost while the command ran (EX_PROTOCOL is the next one in sysexits.h). */
 export const EXIT_LOST = 76;
-/** Exit code: the lock did not come in time, as timeout(1) has it. */
+/** Exit code: the wait for the lock timed out, as in timeout(1). */
 export const EXIT_TIMEOUT = 124;
 
-/** Runs the command while it has the lock; returns the exit code. */
+/** Runs the command while holding the lock. Returns the exit code. */
 export async function runTokenringLock(
   options: TokenringOptions,
   terminal: Terminal,
 ): Promise<number> {
   refuseLostVariables();
-  const node = await nodeOf(options, terminal);
+  const node = await loadNodeOptions(options, terminal);
   const command = await prepare(options, terminal);
   if (typeof command === "number") return command;
   try {
@@ -46,13 +42,13 @@ export async function runTokenringLock(
     const end = await run.finished();
     return end.type === "stopped" ? signals.exitCode(1) : report(end, terminal);
   } catch (error) {
-    return failed(error, terminal);
+    return reportFailure(error, terminal);
   } finally {
     await command.abandon();
   }
 }
 
-async function nodeOf(
+async function loadNodeOptions(
   options: TokenringOptions,
   terminal: Terminal,
 ): Promise<TokenRingHostOptions> {
@@ -82,11 +78,11 @@ async function prepare(
   try {
     return await GuardedCommand.prepare({ command: command!, args });
   } catch (error) {
-    return failed(error, terminal);
+    return reportFailure(error, terminal);
   }
 }
 
-function failed(error: unknown, terminal: Terminal): number {
+function reportFailure(error: unknown, terminal: Terminal): number {
   if (!(error instanceof CommandError)) throw asUsageError(error);
   terminal.error(error.message);
   return error.exitCode;

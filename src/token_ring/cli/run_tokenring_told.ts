@@ -1,8 +1,5 @@
 /**
- * What `mpcomm tokenring ... start`, `lock` and `unlock` do: tell the running node the same as at its
- * own prompt.
- *
- * @module
+ * Runs `mpcomm tokenring ... start`, `lock` and `unlock`, which send a command to the running node.
  */
 
 import { openDoor } from "../../core/cli/secret_option.ts";
@@ -19,7 +16,7 @@ import { EXIT_BUSY, EXIT_TIMEOUT } from "./run_tokenring_lock.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
 import { describeMinority, TokenringOutput } from "./tokenring_output.ts";
 
-/** Gives the command, waits until it is done, and returns the exit code. */
+/** Sends the command, waits until it has completed, and returns the exit code. */
 export async function runTokenringTold(
   options: TokenringOptions,
   command: RingCommand,
@@ -36,40 +33,40 @@ export async function runTokenringTold(
     door: await openDoor(options, terminal),
   });
   using output = new TokenringOutput(terminal, node.node);
-  await assertTakes(node, command);
+  await assertAcceptsCommands(node, command);
   using signals = catchSignals();
-  // Ending the connection takes a wish for the lock back.
+  // Closing the connection cancels a lock request.
   const client = await RingClient.connect(node);
   const stopped = Promise.withResolvers<number>();
-  let obstacle = "";
+  let blocker = "";
   const timer = new AwakeTimer(timeout ?? Infinity, () => {
-    output.refuse(command, `timed out while waiting for the lock${obstacle}`);
+    output.refuse(command, `timed out while waiting for the lock${blocker}`);
     stopped.resolve(EXIT_TIMEOUT);
   });
   void signals.untilStopped().then(() => stopped.resolve(signals.exitCode(1)));
-  const told = client.command(command, {
+  const completed = client.command(command, {
     busy(holder, fence) {
-      const story = `${printable(holder)} has the lock (fence ${fence})`;
-      obstacle = `: ${story}`;
-      if (!options.try) return terminal.progress(`Waiting for the lock${obstacle}`);
-      output.refuse(command, story);
+      const summary = `${printable(holder)} has the lock (fence ${fence})`;
+      blocker = `: ${summary}`;
+      if (!options.try) return terminal.progress(`Waiting for the lock${blocker}`);
+      output.refuse(command, summary);
       stopped.resolve(EXIT_BUSY);
     },
     quorum(hasQuorum, reached, machines, waitsFor) {
-      const minority = describeMinority(reached, machines, waitsFor);
-      obstacle = hasQuorum ? "" : `: ${minority}`;
-      if (!hasQuorum) terminal.warn(minority);
+      const noQuorum = describeMinority(reached, machines, waitsFor);
+      blocker = hasQuorum ? "" : `: ${noQuorum}`;
+      if (!hasQuorum) terminal.warn(noQuorum);
     },
-  }).then(({ isDone, story, fence }) => {
+  }).then(({ isDone, story: summary, fence }) => {
     terminal.progress("");
-    if (!isDone) output.refuse(command, story);
-    else if (fence === null) output.ok(command, story);
+    if (!isDone) output.refuse(command, summary);
+    else if (fence === null) output.ok(command, summary);
     else output.locked(fence);
     return isDone ? 0 : 1;
   });
-  told.catch(() => {}); // Whoever has stopped needn't know.
+  completed.catch(() => {}); // After a timeout or a signal, the error no longer matters.
   try {
-    return await Promise.race([told, stopped.promise]);
+    return await Promise.race([completed, stopped.promise]);
   } finally {
     timer.stop();
     terminal.progress("");
@@ -77,8 +74,8 @@ export async function runTokenringTold(
   }
 }
 
-/** @throws {Error} in one line, if no node runs that takes the command. */
-async function assertTakes(node: RingNodeAddress, command: RingCommand): Promise<void> {
+/** @throws {Error} if no running node accepts the command. */
+async function assertAcceptsCommands(node: RingNodeAddress, command: RingCommand): Promise<void> {
   const client = await RingClient.connect(node).catch((error) => {
     if (error.cause instanceof NotLetIn) throw error;
     const hint = command === "lock" ? ", or use lock -- COMMAND" : "";
@@ -89,7 +86,7 @@ async function assertTakes(node: RingNodeAddress, command: RingCommand): Promise
     if (takesCommands) return;
     throw new Error(
       isTemporary
-        ? `${node.node} is only there for a lock -- COMMAND: start a node first`
+        ? `${node.node} is only running for a lock -- COMMAND: start a node first`
         : `${node.node} runs an earlier version of mpcomm: type ${command} in its own terminal`,
     );
   } finally {

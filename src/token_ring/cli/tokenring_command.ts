@@ -19,29 +19,29 @@ export const command: Command<TokenringOptions> = {
     "tokenring [OPTIONS] start|lock|unlock|status",
   ],
   description: [
-    "Passes a token around a ring of machines. The node that keeps it has the lock, and " +
-    "nobody else does. This holds through crashes, pauses and partitions. The lock can be " +
-    "granted as long as a majority of the machines in the file can talk to each other; a " +
-    "minority reports no quorum, and grants nothing.",
+    "Passes a token around a ring of machines. Only the node that holds the token can have the " +
+    "lock. This holds through crashes, pauses and partitions. The lock can be granted as long as " +
+    "a majority of the machines in the file can talk to each other; a minority reports no " +
+    "quorum, and grants nothing.",
     "The file has lines of NAME HOST:PORT (# begins a comment), or is a JSON object " +
     '{"NAME": "HOST:PORT"}. All nodes need the same machines in it, in any order, and the same --lease.',
     "To add, remove or move machines, restart the nodes with the new file, together or one by " +
     "one. A node remembers its previous file, and waits until a majority of those machines runs " +
     "with the new one; fencing numbers keep growing. Machines that are new to the ring must be " +
     "a minority of the new file.",
-    "Commands, one per line: start (make the token if there is none yet; once, at any node), " +
-    "lock, unlock, status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal pass the token " +
-    "on and leave the ring. When a script's input on stdin ends, the node keeps running until " +
-    "it is told to stop.",
-    "start, lock, unlock and status also work as an ACTION, for the node that already runs on this " +
-    "machine. lock ends when the node has the lock, which it keeps until unlock.",
-    "lock -- COMMAND waits for the lock, and runs a command while it has it. If a node with " +
-    "the given name runs on this machine, the command uses it; otherwise it becomes that node " +
-    "until the command ends. The command finds its fencing number, which grows with every " +
-    "grant, in MPCOMM_FENCE. If the lease can't be extended, the command is ended before the " +
-    "lease expires. Exit codes: the command's own; 75 if somebody else has the lock (--try), " +
-    "124 if the --timeout ran out, 76 if the lock was lost, 126 or 127 if the command can't " +
-    "be run or wasn't found, 1 for any other failure.",
+    "Commands, one per line: start (create the token if it doesn't exist yet; once, at any " +
+    "node), lock, unlock, status, help, quit. quit, Ctrl-C, and Ctrl-D in a terminal pass the " +
+    "token on and leave the ring. When a script's input on stdin ends, the node keeps running " +
+    "until it is stopped.",
+    "start, lock, unlock and status also work as an ACTION, for the node that already runs on " +
+    "this machine. lock returns when the node has the lock, which it keeps until unlock.",
+    "lock -- COMMAND waits for the lock, and runs a command while holding it. If a node with the " +
+    "given name runs on this machine, the command uses it; otherwise it becomes that node until " +
+    "the command exits. The command finds its fencing number, which grows with every grant, in " +
+    "MPCOMM_FENCE. If the lease can't be extended, the command is terminated before the lease " +
+    "expires. Exit codes: the command's own; 75 if the lock is taken (--try), 124 if the " +
+    "--timeout ran out, 76 if the lock was lost, 126 or 127 if the command can't be run or " +
+    "wasn't found, 1 for any other failure.",
     "With --json, stdout has the events listening, token, view, holder, quorum, locked, " +
     "unlocked, busy, lost, ok, error and warning.",
   ],
@@ -52,11 +52,11 @@ export const command: Command<TokenringOptions> = {
       "a node for a program, or to run in the background",
     "tokenring --machines m.txt --name a lock --timeout 10s -- make deploy":
       "only one of the machines deploys at a time",
-    "tokenring --machines m.txt --name a unlock": "tells the running node to release the lock",
+    "tokenring --machines m.txt --name a unlock": "makes the running node release the lock",
   },
   check(options, args) {
     const { action, command, start, json, metrics } = options;
-    // An empty variable in a script isn't a wish to keep the lock.
+    // An empty variable in a script must not turn this into a plain `lock`, which keeps the lock.
     const isMissing = command.length === 0 ? args.includes("--") : command[0] === "";
     if (action === "lock" && isMissing) {
       throw new UsageError("COMMAND is missing: lock -- COMMAND");
@@ -81,7 +81,9 @@ export const command: Command<TokenringOptions> = {
       throw new UsageError(`--dead: can't be used with ${action}; restart the node with it`);
     }
     if (command.length > 0 && json) {
-      throw new UsageError("--json: can't be used with lock -- COMMAND, whose stdout it has");
+      throw new UsageError(
+        "--json: can't be used with lock -- COMMAND, because stdout belongs to the command",
+      );
     }
     for (const option of ["try", "timeout"] as const) {
       if (action !== "lock" && options[option] !== undefined && options[option] !== false) {

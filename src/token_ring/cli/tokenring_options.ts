@@ -61,12 +61,12 @@ export const parser = merge(
       "The address where others reach this node, which must be its address in the file; port 0 " +
         "stands for the port of --listen (default: the node's address in the file)",
     ),
-    start: toggle(["--start"], "Start the ring: make the token if there is none yet"),
+    start: toggle(["--start"], "Start the ring: create the token if it doesn't exist yet"),
     pace: defaulted(
       "--pace",
       duration({ minMs: 0, maxMs: 60_000 }),
       1000,
-      "How long the token rests at each node while nobody is waiting for it",
+      "How long each node keeps the token while no other node is waiting for it",
     ),
     lease: defaulted(
       "--lease",
@@ -87,7 +87,7 @@ export const parser = merge(
       "After a change of the machines file: don't wait for these machines, which the file no " +
         "longer lists at the same address. If they still run, two nodes can have the lock",
     ),
-    try: toggle(["--try"], "With lock: don't wait if somebody else has the lock"),
+    try: toggle(["--try"], "With lock: don't wait if the lock is taken"),
     timeout: maybe(
       "--timeout",
       duration({ minMs: 1, maxMs: 86_400_000 }),
@@ -100,4 +100,3 @@ export const parser = merge(
 );
 
 export type TokenringOptions = InferValue<typeof parser>;
-

@@ -1,8 +1,6 @@
 /**
- * What a node of a token ring prints: the token as it passes, who has the lock, an answer to each
+ * The output of a token ring node: the token's arrivals, the lock's holder, and an answer to each
  * command.
- *
- * @module
  */
 
 import { describeRefusals } from "../../core/cli/warnings.ts";
@@ -11,30 +9,35 @@ import type { RingEvent, RingNodeStatus } from "../host/ring_node.ts";
 import { nameList } from "../../core/cli/quote.ts";
 import { SessionOutput } from "../../core/cli/terminal/session_output.ts";
 
-/** Shortest time between two tokens that people see, in milliseconds. */
-const TOKEN_PAUSE_MS = 1000;
+/** The minimum interval between two tokens in text output. */
+const TOKEN_PRINT_INTERVAL_MS = 1000;
 
-/** Programs see each token, up to this much later: a write for each would cost more than the hop. */
-const FLUSH_PAUSE_MS = 20;
+/**
+ * JSON output has every token, but buffers them for this long: a write per token would cost more
+ * than the hop.
+ */
+const FLUSH_INTERVAL_MS = 20;
 
-/** Prints for one node. */
 export class TokenringOutput extends SessionOutput implements Disposable {
   #flushedAt = -Infinity;
   #flushTimer: ReturnType<typeof setTimeout> | undefined;
   #tokenAt = -Infinity;
 
-  /** Says where it is, and what to do. */
+  /** Prints the node's address, and how to start the ring. */
   listening(address: Address, machines: number, isStarted: boolean): void {
-    const place = formatAddress(address);
-    this.event({ event: "listening", address: place, name: this.self, machines });
+    const formatted = formatAddress(address);
+    this.event({ event: "listening", address: formatted, name: this.self, machines });
     const ring = machines === 1 ? "a ring of one" : `one of ${machines} machines`;
     const hint = isStarted
       ? "the ring has been started before"
       : "to begin, type start at one of them";
-    this.notice(`${this.self} at ${place}, ${ring}: ${hint}`);
+    this.notice(`${this.self} at ${formatted}, ${ring}: ${hint}`);
   }
 
-  /** Reports an event. `isWaiting`: the user waits for the lock, and will hear of a grant separately. */
+  /**
+   * Reports an event. With `isWaiting`, the user is waiting for the lock, and `locked` reports the
+   * grant.
+   */
   report(event: RingEvent, isWaiting: boolean): void {
     switch (event.type) {
       case "token":
@@ -52,29 +55,27 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     }
   }
 
-  /** Somebody says this in another terminal. */
+  /** Reports a command from another terminal. */
   relayed(command: string): void {
     this.notice(`From another terminal: ${command}`);
   }
 
-  /** The user has the lock. */
   locked(fence: number): void {
     this.event({ event: "locked", fence });
     this.terminal.result(`${this.terminal.green("You have the lock")} (fence ${fence})`);
   }
 
-  /** The user has released the lock. */
   unlocked(): void {
     this.event({ event: "unlocked" });
   }
 
-  /** The user has lost the lock, or can't wait for it any longer. */
+  /** Reports that the user has lost the lock, or can no longer wait for it. */
   lost(reason: string): void {
     this.event({ event: "lost", reason });
     this.terminal.error(`the lock is lost: ${reason}`);
   }
 
-  /** Somebody else has the lock that the user waits for. */
+  /** Reports the holder of the lock that the user is waiting for. */
   busy(holder: string, fence: number): void {
     this.event({ event: "busy", holder, fence });
   }
@@ -84,7 +85,6 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     this.ok("status", describeStatus(status, state), { ...status, state });
   }
 
-  /** Prints what is left. */
   [Symbol.dispose](): void {
     this.flush();
   }
@@ -93,9 +93,9 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     const now = performance.now();
     if (this.terminal.json) {
       this.lines.text(`{"event":"token","value":${value},"epoch":${epoch}}\n`);
-      if (now - this.#flushedAt >= FLUSH_PAUSE_MS) this.flush();
-      else this.#flushTimer ??= setTimeout(() => this.flush(), FLUSH_PAUSE_MS);
-    } else if (now - this.#tokenAt >= TOKEN_PAUSE_MS) {
+      if (now - this.#flushedAt >= FLUSH_INTERVAL_MS) this.flush();
+      else this.#flushTimer ??= setTimeout(() => this.flush(), FLUSH_INTERVAL_MS);
+    } else if (now - this.#tokenAt >= TOKEN_PRINT_INTERVAL_MS) {
       this.#tokenAt = now;
       this.terminal.result(`Token ${value} ${this.terminal.dim(`(epoch ${epoch})`)}`);
     }
@@ -111,7 +111,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     const needed = majority(machines);
     this.event({ event: "quorum", quorum: hasQuorum, reached, needed, machines });
     if (hasQuorum) this.notice(`A majority answers: ${reached} of ${machines} machines`);
-    // A wait for a change of the list has a warning of its own.
+    // A wait for a list change has a separate warning.
     else if (waitsFor === undefined) this.terminal.warn(describeMinority(reached, machines));
   }
 
@@ -123,7 +123,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
   }
 }
 
-/** Says why this node can't get the lock. */
+/** Describes why this node can't get the lock. */
 export function describeMinority(reached: number, machines: number, waitsFor?: string): string {
   if (waitsFor !== undefined) return `no quorum: ${waitsFor}`;
   const answer = reached === 1 ? "answers" : "answer";
@@ -133,7 +133,7 @@ export function describeMinority(reached: number, machines: number, waitsFor?: s
     "needed, so this node is not granted the lock";
 }
 
-/** What a node knows, in a sentence. `state` is its user's state, if it has a user. */
+/** Formats a node's status as a sentence. `state` is its session's state, if it has a session. */
 export function describeStatus(status: RingNodeStatus, state: string | null): string {
   const { node, isStarted, epoch, value, view, holder, fence, hasQuorum, reached, machines } =
     status;

@@ -1,7 +1,6 @@
 /**
- * The user of a node of a token ring: does what is typed or read, and answers each command once.
- *
- * @module
+ * The command session of a token ring node. It runs the commands typed or read from stdin, and
+ * answers each once.
  */
 
 import type { LockHandle, LockListener, RingAsker, RingUser } from "../host/ring_lock.ts";
@@ -16,38 +15,41 @@ import {
   type RingState,
 } from "./tokenring_states.ts";
 
-/** What a session needs of a node. */
+/** The part of a node that a session uses. */
 export type RingPort = Pick<RingNode, "isStarted" | "expectsStart" | "start" | "lock" | "status">;
 
-/** What people and scripts tell a node to do. */
 export const TOKENRING_COMMANDS: SessionCommands<TokenringSession> = new SessionCommands({
-  start: { does: "make the token if there is none yet", run: (session) => session.do("start") },
+  start: {
+    does: "create the token if it doesn't exist yet",
+    run: (session) => session.do("start"),
+  },
   lock: { does: "keep the token when it arrives", run: (session) => session.do("lock") },
   unlock: {
     does: "release the token, or stop waiting for it",
     run: (session) => session.do("unlock"),
   },
-  status: { does: "show what this node knows", run: (session) => session.status() },
+  status: { does: "show this node's status", run: (session) => session.status() },
   help: { does: "show the commands", run: ({ output }) => output.help(TOKENRING_COMMANDS) },
   quit: { does: "pass the token on and leave the ring", run: (session) => session.goodbye() },
 }, { ignoresCase: true });
 
-/** What the answers say. */
-const STORIES: Readonly<Record<RingCommand, string>> = {
-  start: "the token will be made as soon as a majority agrees",
+/** The answer to each successful command. */
+const SUMMARIES: Readonly<Record<RingCommand, string>> = {
+  start: "the token will be created as soon as a majority agrees",
   lock: "waiting for the token",
   unlock: "the lock is released",
 };
 
-/** Does commands. */
 export class TokenringSession implements LockListener, RingUser {
   readonly output: TokenringOutput;
   readonly #node: RingPort;
   readonly #quit = Promise.withResolvers<void>();
   #state: RingState = "unstarted";
   #handle: LockHandle | null = null;
-  /** The process that asked for the lock, until it is released; null if it was asked for here. */
-  #asker: RingAsker | null = null;
+  /**
+   * The process that requested the lock, until it is released; null if the request was typed here.
+   */
+  #requester: RingAsker | null = null;
 
   constructor(node: RingPort, output: TokenringOutput) {
     this.#node = node;
@@ -64,48 +66,49 @@ export class TokenringSession implements LockListener, RingUser {
     return this.#node.isStarted ? afterEvent(this.#state, "started") : this.#state;
   }
 
-  /** Follows what happens to the node. */
+  /** Prints an event of the node. */
   follow(event: RingEvent): void {
     this.output.report(event, this.#state === "waiting");
   }
 
-  /** Does what a line says. */
+  /** Runs a line of input. */
   feed(line: string): Promise<void> {
     return TOKENRING_COMMANDS.obey(line, this);
   }
 
-  /** Does a command that depends on the state. */
+  /** Runs a command according to the state table. */
   do(command: RingCommand): void {
     const before = this.state;
-    const row = this.#rowOf(command, before);
-    if ("refused" in row) return this.output.refuse(command, this.#explain(command, row.refused));
-    this.#state = row.leadsTo;
-    const story = storyOf(command, before);
-    // Answered first, because the effect may follow at once.
-    this.output.ok(command, story);
+    const outcome = this.#transition(command, before);
+    if ("refused" in outcome) {
+      return this.output.refuse(command, this.#explain(command, outcome.refused));
+    }
+    this.#state = outcome.leadsTo;
+    const summary = summarize(command, before);
+    // Answer first, because the command may take effect immediately.
+    this.output.ok(command, summary);
     if (command === "start") this.#node.start();
     else if (command === "lock") this.#handle = this.#node.lock(this);
     else this.#unlock(before);
   }
 
-  /** Obeys a command that was given in another terminal. It is shown here, unless it is refused. */
-  obey(command: RingCommand, asker: RingAsker): () => void {
+  /** Runs a command from another terminal. It is also shown here, unless it is refused. */
+  obey(command: RingCommand, requester: RingAsker): () => void {
     const before = this.state;
-    const row = this.#rowOf(command, before);
-    if ("refused" in row) {
-      asker.refused(this.#explain(command, row.refused));
+    const outcome = this.#transition(command, before);
+    if ("refused" in outcome) {
+      requester.refused(this.#explain(command, outcome.refused));
       return () => {};
     }
     this.output.relayed(command);
-    if (command === "lock") this.#asker = asker;
+    if (command === "lock") this.#requester = requester;
     this.do(command);
-    if (command !== "lock") asker.done(storyOf(command, before), null);
+    if (command !== "lock") requester.done(summarize(command, before), null);
     return () => {
-      if (this.#asker === asker) this.do("unlock");
+      if (this.#requester === requester) this.do("unlock");
     };
   }
 
-  /** Shows what the node knows. */
   status(): void {
     this.output.status(this.#node.status, this.state);
   }
@@ -127,11 +130,11 @@ export class TokenringSession implements LockListener, RingUser {
   granted(fence: number): void {
     this.#state = afterEvent(this.#state, "granted");
     this.output.locked(fence);
-    this.#asker?.done(STORIES.lock, fence);
+    this.#requester?.done(SUMMARIES.lock, fence);
   }
 
   extended(): void {
-    // People are only told when the lease is lost.
+    // The user is only notified when the lease is lost.
   }
 
   lost(reason: string): void {
@@ -148,28 +151,28 @@ export class TokenringSession implements LockListener, RingUser {
 
   busy(holder: string, fence: number): void {
     this.output.busy(holder, fence);
-    this.#asker?.busy(holder, fence);
+    this.#requester?.busy(holder, fence);
   }
 
   quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
-    // The node's own event reports it here.
-    this.#asker?.quorum(hasQuorum, reached, machines, waitsFor);
+    // The node's own quorum event reports this in the local terminal.
+    this.#requester?.quorum(hasQuorum, reached, machines, waitsFor);
   }
 
-  #rowOf(command: RingCommand, state: RingState): RingCommandRow[RingCommand] {
+  #transition(command: RingCommand, state: RingState): RingCommandRow[RingCommand] {
     const isHarmless = command === "start" && state !== "unstarted" && this.#node.expectsStart;
     return isHarmless ? { leadsTo: state } : RING_COMMAND_TABLE[state][command];
   }
 
-  #unlock(before: RingState, reason = "somebody typed unlock"): void {
-    // Reported before it happens, so that the next holder is reported after this.
+  #unlock(before: RingState, reason = "unlock was entered at the node"): void {
+    // Report the release first, so that it is printed before the next holder.
     if (before === "holding") this.output.unlocked();
     void this.#handle?.unlock();
     this.#handle = null;
     this.#dismiss(reason);
   }
 
-  /** Why a command is refused. Somebody else at this node may have the lock. */
+  /** Completes the reason for a refusal, since another client of this node may hold the lock. */
   #explain(command: RingCommand, reason: string): string {
     const { holder, node } = this.#node.status;
     const isElsewhere = command !== "start" && holder === node && this.#state !== "holding";
@@ -177,13 +180,13 @@ export class TokenringSession implements LockListener, RingUser {
   }
 
   #dismiss(reason: string): void {
-    this.#asker?.refused(reason);
-    this.#asker = null;
+    this.#requester?.refused(reason);
+    this.#requester = null;
   }
 }
 
-function storyOf(command: RingCommand, before: RingState): string {
+function summarize(command: RingCommand, before: RingState): string {
   return command === "unlock" && before === "waiting"
     ? "you are no longer waiting for it"
-    : STORIES[command];
+    : SUMMARIES[command];
 }

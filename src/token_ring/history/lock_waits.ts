@@ -1,13 +1,12 @@
 /**
- * How long requests waited for the lock, and what happened meanwhile, since that explains most of it.
- *
- * @module
+ * Measures how long each request waited for the lock, and the hops and grants that explain most of
+ * the wait.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { LockAsked, LockGranted, RingEvent } from "./ring_history.ts";
 
-/** What had happened until some moment. */
+/** Running totals. */
 interface Progress {
   /** How long the lock had been in use. */
   readonly inUseMs: Millis;
@@ -15,22 +14,22 @@ interface Progress {
   readonly grants: number;
 }
 
-/** A request that was granted, and what happened between. */
+/** A granted request, with the totals during its wait. */
 export interface LockWait extends Progress {
   readonly asked: LockAsked;
   readonly granted: LockGranted;
-  /** How long it waited while nobody used the lock. */
+  /** How long it waited while the lock was free. */
   readonly idleMs: Millis;
 }
 
-/** All waits that began at `since` or later, in the order of their grants. */
+/** Yields the waits that started at `since` or later, in the order of their grants. */
 export function* lockWaits(events: readonly RingEvent[], since: Millis): Generator<LockWait> {
   const waiting = new Map<number, { readonly asked: LockAsked; readonly before: Progress }>();
   const uses = new Set<number>();
   let usedSince = 0;
   let inUseMs = 0;
-let hops = 0;
-let grants = 0;
+  let hops = 0;
+  let grants = 0;
   const used = (now: Millis) => inUseMs + (uses.size > 0 ? now - usedSince : 0);
   for (const event of events) {
     switch (event.event) {

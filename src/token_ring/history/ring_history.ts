@@ -1,12 +1,7 @@
-/**
- * What happened on a token ring, as seen by an observer outside all machines, on its own clock.
- *
- * @module
- */
+/** The history of a token ring, as recorded by a global observer with a single clock. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 
-/** What happened to a request for the lock. */
 interface RequestEvent {
   readonly at: Millis;
   readonly node: ProcessId;
@@ -14,24 +9,26 @@ interface RequestEvent {
   readonly request: number;
 }
 
-/** A user at a node began to wait for the lock. */
+/** A user at a node requested the lock. */
 export interface LockAsked extends RequestEvent {
   readonly event: "asked";
 }
 
-/** A user began to use the lock. */
+/** A user started to use the lock. */
 export interface LockGranted extends RequestEvent {
   readonly event: "granted";
   /** The fencing number. */
   readonly fence: number;
 }
 
-/** The lock is no longer in use: its user has finished, or was ended with the lease. */
+/**
+ * The lock is no longer in use: its user has finished, or was terminated when the lease expired.
+ */
 export interface LockEnded extends RequestEvent {
   readonly event: "ended";
 }
 
-/** The token came to a node, or was made there. */
+/** The token arrived at a node, or was created there. */
 export interface TokenArrived {
   readonly event: "arrived";
   readonly at: Millis;
@@ -40,37 +37,38 @@ export interface TokenArrived {
   readonly sequence: number;
 }
 
-/** Something that happened. */
 export type RingEvent =
   | LockAsked
-  /** The wait ended without a grant: the user gave up, or the node is gone. */
+  /** The wait ended without a grant: the user cancelled it, or the node exited. */
   | ({ readonly event: "withdrawn" } & RequestEvent)
   | LockGranted
   | LockEnded
   | TokenArrived;
 
-/** What a node knew at the end. */
+/** A node's state at the end of the run. */
 export interface RingNodeKnowledge {
   readonly epoch: number;
   /** The view's number, and the nodes in it. */
   readonly view: number;
   readonly members: readonly ProcessId[];
-  /** Whether it thinks that no majority can be reached. */
+  /** Whether the node reports no quorum. */
   readonly isCutOff: boolean;
 }
 
-/** How long things may take in a run while nothing goes wrong. */
+/** Upper bounds on latencies while there are no faults. */
 export interface RingBounds {
-  /** From one node to the next. */
+  /** One hop of the token. */
   readonly hopMs: Millis;
-  /** To get a lease for the lock where the token is. */
+  /** Getting a lease at the node that has the token. */
   readonly grantMs: Millis;
-  /** Until the token knows that somebody waits. */
+  /** Until the token's owner learns of a waiting node. */
   readonly noticeMs: Millis;
-  /** To replace a lost token. */
+  /** Replacing a lost token. */
   readonly repairMs: Millis;
-  /** How often nodes ask for a new epoch: at most once in each process, and once after each pause.
-   * Undefined if that isn't known. */
+  /**
+   * Limits how often nodes ask for a new epoch: once per process, and once after each backoff.
+   * Undefined if unknown.
+   */
   readonly campaigns?: { readonly processes: number; readonly pauseMs: Millis };
 }
 
@@ -78,60 +76,64 @@ export interface RingBounds {
 export interface HolderCrash {
   readonly node: ProcessId;
   readonly at: Millis;
-  /** Nothing else went wrong until then, or shortly before. */
+  /** There was no other fault from shortly before the crash until this time. */
   readonly calmUntil: Millis;
 }
 
-/** A part of the run. */
 export interface Period {
   readonly since: Millis;
   readonly until: Millis;
 }
 
-/** The time in which the same links of a minority were cut, and nothing else went wrong. */
+/** A period in which the same links of a minority were cut, with no other faults. */
 export interface LastingFault extends Period {
-  /** A majority that had all links among itself. */
+  /** A fully connected majority. */
   readonly healthy: readonly ProcessId[];
-  /** How long a request there may wait while the lock is free. */
+  /** How long a request in the majority may wait while the lock is free. */
   readonly waitMs: Millis;
-  /** By node: whether it had two-way contact with a majority, and whether it said so at the end. */
+  /**
+   * By node: whether it had two-way contact with a majority, and whether it reported a quorum at
+   * the end.
+   */
   readonly hasQuorum: readonly boolean[];
   readonly reportsQuorum: readonly boolean[];
 }
 
-/** A run. */
 export interface RingHistory {
   readonly nodes: number;
   /** In chronological order. */
   readonly events: readonly RingEvent[];
-  /** From then on everything went well, and there was time to make a token; Infinity if the run
-   * ended before. */
+  /**
+   * When the faults had ended and there had been time to create a token; Infinity if the run ended
+   * before.
+   */
   readonly settledAt: Millis;
-  /** From then on nobody asked for the lock, and the token had time to reach everybody; Infinity if
-   * the run ended before. */
+  /**
+   * When the requests had ended and the token had had time to reach every node; Infinity if the run
+   * ended before.
+   */
   readonly quietAt: Millis;
-  /** When the run ended. */
   readonly endAt: Millis;
-  /** Once all is well, a node knows within this time that another waits. */
+  /** Without faults, a node learns within this time that another is waiting. */
   readonly noticeMs: Millis;
   readonly bounds: RingBounds;
-  /** Those whose repair can be judged. */
+  /** The crashes whose recovery time can be checked. */
   readonly crashes: readonly HolderCrash[];
-  /** When nothing had gone wrong for a while. */
+  /** The periods without recent faults. */
   readonly calm: readonly Period[];
-  /** Undefined if the run had none that can be judged. */
+  /** Undefined if the run had no persistent fault that can be checked. */
   readonly lasting?: LastingFault;
-  /** What each node knew at the end; null for one that wasn't up. */
+  /** Each node's final state; null for a node that was down. */
   readonly knowledge: readonly (RingNodeKnowledge | null)[];
 }
 
-/** What a token ring promises, in words, in the order it is judged. */
+/** Descriptions of a token ring's properties, in the order in which they are checked. */
 export const RING_MEANINGS = {
   exclusion: "At most one node uses the lock at a time",
   fencing: "Each grant has a higher fencing number than all earlier ones",
   "one-token": "There is only one token in each epoch",
   majority: "A connected majority gets the lock whatever links the others have lost",
-  // It reaches every node, and all agree on who is in the ring.
+  // The token reaches every node, and all nodes agree on the view.
   alive: "After the faults end, there is one token, and all nodes agree on it",
   served: "After the faults end, every waiting node gets the lock",
   rotation: "After the faults end, every waiting node gets it within one rotation of the token",
@@ -140,5 +142,4 @@ export const RING_MEANINGS = {
   liveness: "After the faults end, the run finishes in time",
 } as const;
 
-/** A promise of a token ring. */
 export type RingProperty = keyof typeof RING_MEANINGS;

@@ -1,52 +1,47 @@
-/**
- * A time limit that doesn't run while the process is suspended.
- *
- * @module
- */
+/** A timeout that doesn't count the time while the process is suspended. */
 
 import { setImmediate } from "node:timers";
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** It looks at the clock this often, at least, and in each part of the limit. */
-const LOOK_MS: Millis = 1000;
-const PARTS = 10;
+/** The timer reads the clock at least this often, and at least `MIN_POLLS` times in all. */
+const MAX_POLL_MS: Millis = 1000;
+const MIN_POLLS = 10;
 
 /**
- * Fires once the process has been awake for so long: after Ctrl-Z and `fg`, or a closed lid, it
- * waits for the rest of the time. It fires after pending input, so that an answer isn't missed that
- * came meanwhile.
+ * Fires once the process has been running for the given time. After Ctrl-Z and `fg`, or a closed
+ * lid, it waits for the remaining time. It fires after pending input has been handled, so that a
+ * reply that arrived meanwhile isn't missed.
  */
 export class AwakeTimer {
-  readonly #onEnd: () => void;
-  readonly #lookMs: Millis;
+  readonly #onTimeout: () => void;
+  readonly #pollMs: Millis;
   #leftMs: Millis;
-  #lookedAt = performance.now();
+  #polledAt = performance.now();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** Starts now; `ms` may be Infinity: it never fires. */
-  constructor(ms: Millis, onEnd: () => void) {
-    this.#onEnd = onEnd;
+  /** Starts the timer. It never fires if `ms` is Infinity. */
+  constructor(ms: Millis, onTimeout: () => void) {
+    this.#onTimeout = onTimeout;
     this.#leftMs = ms;
-    this.#lookMs = Math.min(LOOK_MS, ms / PARTS);
+    this.#pollMs = Math.min(MAX_POLL_MS, ms / MIN_POLLS);
     if (ms < Infinity) this.#wait();
   }
 
-  /** Never fires from now on. */
   stop(): void {
     clearTimeout(this.#timer);
     this.#leftMs = Infinity;
   }
 
   #wait(): void {
-    this.#timer = setTimeout(() => this.#look(), Math.min(this.#leftMs, this.#lookMs));
+    this.#timer = setTimeout(() => this.#poll(), Math.min(this.#leftMs, this.#pollMs));
   }
 
-  #look(): void {
+  #poll(): void {
     const now = performance.now();
-    // A busy machine wakes it a little late, and a suspended one much later.
-    this.#leftMs -= Math.min(now - this.#lookedAt, 2 * this.#lookMs);
-    this.#lookedAt = now;
+    // A busy machine delays a poll slightly, and a suspension by much more.
+    this.#leftMs -= Math.min(now - this.#polledAt, 2 * this.#pollMs);
+    this.#polledAt = now;
     if (this.#leftMs > 0) this.#wait();
-    else setImmediate(() => this.#leftMs <= 0 && this.#onEnd());
+    else setImmediate(() => this.#leftMs <= 0 && this.#onTimeout());
   }
 }

@@ -1,105 +1,97 @@
-/**
- * The lock requests at one node: who made them, and what they are told.
- *
- * @module
- */
+/** The lock requests at one node, and the notification of their listeners. */
 
 import type { NewsQueue } from "../../core/host/news_queue.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { LockRequest } from "../protocol/outbox.ts";
 import type { LockListener } from "./ring_lock.ts";
 
-/** A lock request. */
-interface Wish {
+interface Entry {
   readonly listener: LockListener;
   readonly since: Millis;
   /** The fencing number, once granted. */
   fence: number | null;
 }
 
-/** All that wait for the lock or have it. */
+/** All requests that are waiting for the lock or holding it. */
 export class LockWishes {
-  readonly #news: NewsQueue;
-  readonly #wishes = new Map<LockRequest, Wish>();
-  #last: LockRequest = 0;
+  readonly #events: NewsQueue;
+  readonly #entries = new Map<LockRequest, Entry>();
+  #lastRequest: LockRequest = 0;
 
-  /** How many have got the lock, and how long they had waited in all. */
+  /** The number of grants, and their total waiting time. */
   readonly counts = { grants: 0, waitedMs: 0 };
 
-  /** @param news Tells them, in its own time. */
-  constructor(news: NewsQueue) {
-    this.#news = news;
+  /** @param events Defers the calls to listeners. */
+  constructor(events: NewsQueue) {
+    this.#events = events;
   }
 
-  /** Whether nobody waits or has the lock. */
   get isEmpty(): boolean {
-    return this.#wishes.size === 0;
+    return this.#entries.size === 0;
   }
 
-  /** How many wait. */
+  /** The number of waiting requests. */
   get waiting(): number {
-    return [...this.#wishes.values()].filter(({ fence }) => fence === null).length;
+    return [...this.#entries.values()].filter(({ fence }) => fence === null).length;
   }
 
-  /** Whether somebody has the lock. */
+  /** Whether a request holds the lock. */
   get isGranted(): boolean {
-    return this.#wishes.values().some(({ fence }) => fence !== null);
+    return this.#entries.values().some(({ fence }) => fence !== null);
   }
 
-  /** Somebody asks for the lock. */
   add(listener: LockListener): LockRequest {
-    this.#wishes.set(++this.#last, { listener, since: performance.now(), fence: null });
-    return this.#last;
+    this.#entries.set(++this.#lastRequest, { listener, since: performance.now(), fence: null });
+    return this.#lastRequest;
   }
 
-  /** Whether somebody still waits by this request. */
   isWaiting(request: LockRequest): boolean {
-    return this.#wishes.get(request)?.fence === null;
+    return this.#entries.get(request)?.fence === null;
   }
 
-  /** It is over. Returns whether it had the lock; null if it was over already. */
+  /** Removes a request. Returns whether it held the lock, or null if it was already removed. */
   end(request: LockRequest): boolean | null {
-    const wish = this.#wishes.get(request);
-    this.#wishes.delete(request);
-    return wish === undefined ? null : wish.fence !== null;
+    const entry = this.#entries.get(request);
+    this.#entries.delete(request);
+    return entry === undefined ? null : entry.fence !== null;
   }
 
-  /** All are over: the node ends. */
+  /** Cancels all requests, because the node is stopping. */
   endAll(): void {
-    for (const request of this.#wishes.keys()) this.lost(request, "the node is stopping");
+    for (const request of this.#entries.keys()) this.lost(request, "the node is stopping");
   }
 
   granted(request: LockRequest, fence: number, until: Millis, node: string): void {
-    const wish = this.#wishes.get(request);
-    if (wish === undefined) return;
-    wish.fence = fence;
+    const entry = this.#entries.get(request);
+    if (entry === undefined) return;
+    entry.fence = fence;
     this.counts.grants++;
-    this.counts.waitedMs += performance.now() - wish.since;
-    this.#news.add(() => wish.listener.granted(fence, until));
+    this.counts.waitedMs += performance.now() - entry.since;
+    this.#events.add(() => entry.listener.granted(fence, until));
     this.busy(node, fence);
   }
 
   extended(request: LockRequest, until: Millis): void {
-    const wish = this.#wishes.get(request);
-    if (wish !== undefined) this.#news.add(() => wish.listener.extended(until));
+    const entry = this.#entries.get(request);
+    if (entry !== undefined) this.#events.add(() => entry.listener.extended(until));
   }
 
   lost(request: LockRequest, reason: string): void {
-    const listener = this.#wishes.get(request)?.listener;
-    this.#wishes.delete(request);
-    if (listener) this.#news.add(() => listener.lost(reason));
+    const listener = this.#entries.get(request)?.listener;
+    this.#entries.delete(request);
+    if (listener) this.#events.add(() => listener.lost(reason));
   }
 
-  /** Tells those who wait that somebody else has the lock. */
+  /** Notifies the waiting requests of the current holder. */
   busy(holder: string, fence: number): void {
-    for (const wish of this.#wishes.values()) {
-      if (wish.fence === null) this.#news.add(() => wish.listener.busy(holder, fence));
+    for (const entry of this.#entries.values()) {
+      if (entry.fence === null) this.#events.add(() => entry.listener.busy(holder, fence));
     }
   }
 
   quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
-    for (const { listener } of this.#wishes.values()) {
-      this.#news.add(() => listener.quorum(hasQuorum, reached, machines, waitsFor));
+    for (const { listener } of this.#entries.values()) {
+      this.#events.add(() => listener.quorum(hasQuorum, reached, machines, waitsFor));
     }
   }
 }

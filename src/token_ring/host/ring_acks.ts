@@ -1,74 +1,70 @@
 /**
- * When a node of a token ring acknowledges the token.
+ * Delayed acknowledgements of the token.
  *
- * While the token is moving, each hop would cost two messages, and the second wakes a process that
- * competes with the token's previous and next owners. But a node that gets the token back knows
- * that it had arrived. So an acknowledgement waits a few milliseconds, and is only sent if the
- * token isn't back by then. The sender waits longer than that before it resends the token.
- *
- * @module
+ * Acknowledging every hop would double the messages, and each ack wakes a process that competes
+ * with the token's previous and next owners. But a node that gets the token back knows that it had
+ * arrived. So an ack is delayed by a few milliseconds, and only sent if the token hasn't come
+ * around again by then. The sender's retransmission timeout is longer than that.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { TokenAck } from "../protocol/messages.ts";
 
-/** How long an acknowledgement waits: a quarter of the time before a token is resent. */
-const PAUSE_MS: Millis = 5;
+/** A quarter of the token's retransmission timeout. */
+const ACK_DELAY_MS: Millis = 5;
 
-/** Sends a message. */
 type Send = (to: ProcessId, ack: TokenAck) => void;
 
-/** What waits for one node. */
-interface Waiting {
+/** The pending ack for one node. */
+interface PendingAck {
   ack: TokenAck;
-  /** When its last token came. */
+  /** When the node's last token arrived. */
   cameAt: Millis;
 }
 
-/** The acknowledgements of one node. */
 export class RingAcks {
   readonly #send: Send;
-  readonly #waiting = new Map<ProcessId, Waiting>();
+  readonly #pending = new Map<ProcessId, PendingAck>();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(send: Send) {
     this.#send = send;
   }
 
-  /** The token of this hop came from `to`. */
+  /** Schedules the ack for a token received from `to`. */
   add(to: ProcessId, ack: TokenAck, now: Millis): void {
-    const waiting = this.#waiting.get(to);
-    if (waiting === undefined) this.#waiting.set(to, { ack, cameAt: now });
+    const pending = this.#pending.get(to);
+    if (pending === undefined) this.#pending.set(to, { ack, cameAt: now });
     else {
-      waiting.ack = ack;
-      waiting.cameAt = now;
+      pending.ack = ack;
+      pending.cameAt = now;
     }
-    this.#timer ??= setTimeout(this.#onTimer, PAUSE_MS);
+    this.#timer ??= setTimeout(this.#onTimer, ACK_DELAY_MS);
   }
 
-  /** Sends all. */
+  /** Sends all pending acks. */
   flush(): void {
     this.close();
-    const all = [...this.#waiting];
-    this.#waiting.clear();
+    const all = [...this.#pending];
+    this.#pending.clear();
     for (const [to, { ack }] of all) this.#send(to, ack);
   }
 
-  /** Sends nothing more. */
+  /** Stops the timer. */
   close(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
   }
 
-  /** Sends those that have waited enough. */
+  /** Sends the acks that are due. */
   readonly #onTimer = (): void => {
     const now = performance.now();
     let next = Infinity;
-    for (const [to, { ack, cameAt }] of this.#waiting) {
-      const dueAt = cameAt + PAUSE_MS;
+    for (const [to, { ack, cameAt: receivedAt }] of this.#pending) {
+      const dueAt = receivedAt + ACK_DELAY_MS;
       if (dueAt > now) next = Math.min(next, dueAt);
       else {
-        this.#waiting.delete(to);
+        this.#pending.delete(to);
         this.#send(to, ack);
       }
     }

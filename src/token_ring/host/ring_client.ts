@@ -1,8 +1,4 @@
-/**
- * The lock of a token ring, through a node in another process on this machine.
- *
- * @module
- */
+/** The client of a token ring node that runs in another process on this machine. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
@@ -22,14 +18,12 @@ import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { foundInstead } from "../../core/host/who_listens.ts";
 
-/** What it connects to, for error messages. */
-const WHAT = "node of a token ring";
+/** The kind of server, for error messages. */
+const SERVER_KIND = "node of a token ring";
 
-/** How long a node has to answer. */
-const ANSWER_MS: Millis = 5000;
-const NOTHING_CAME = "nothing came within 5 s";
+const REPLY_TIMEOUT_MS: Millis = 5000;
+const TIMEOUT_REASON = "no reply within 5 s";
 
-/** A node in another process. */
 export class RingClient implements Lockable {
   readonly #connection: TcpConnection;
   readonly #node: RingNodeAddress;
@@ -37,12 +31,12 @@ export class RingClient implements Lockable {
   /**
    * Connects to the node.
    *
-   * @throws {Error} in one line that names the address, if nobody listens there.
+   * @throws {Error} with one line that names the address, if the connection fails.
    */
   static async connect(node: RingNodeAddress): Promise<RingClient> {
-    const connection = await connectTcp(WHAT, node.address, {
+    const connection = await connectTcp(SERVER_KIND, node.address, {
       maxFrameBytes: MAX_CONTROL_FRAME_BYTES,
-      timeoutMs: ANSWER_MS,
+      timeoutMs: REPLY_TIMEOUT_MS,
       door: node.door,
     });
     return new RingClient(connection, node);
@@ -54,9 +48,9 @@ export class RingClient implements Lockable {
   }
 
   /**
-   * Asks for its status.
+   * Requests the node's status.
    *
-   * @throws {Error} in one line, if it doesn't answer, or is another node.
+   * @throws {Error} if the node doesn't answer, or isn't the expected one.
    */
   async status(): Promise<RingNodeStatus> {
     try {
@@ -64,14 +58,17 @@ export class RingClient implements Lockable {
       if (status !== null) return status;
       throw noAnswer(this.#connection, this.#node);
     } catch (error) {
-      throw await foundInstead(WHAT, this.#node.address, error as Error, this.#node.door);
+      throw await foundInstead(SERVER_KIND, this.#node.address, error as Error, this.#node.door);
     }
   }
 
-  /** The same, or null if it doesn't answer, or is stopping. */
+  /** Like `status`, but returns null if the node doesn't answer or is stopping. */
   async tryStatus(): Promise<RingNodeStatus | null> {
-    const timer = new AwakeTimer(ANSWER_MS, () => void this.#connection.reject(NOTHING_CAME));
-    void this.#connection.send({ type: "status", ...addressed(this.#node) });
+    const timer = new AwakeTimer(
+      REPLY_TIMEOUT_MS,
+      () => void this.#connection.reject(TIMEOUT_REASON),
+    );
+    void this.#connection.send({ type: "status", ...requestTarget(this.#node) });
     const reply = await nextReply(this.#connection, this.#node).finally(() => timer.stop());
     if (reply === null || reply.type === "lost") return null;
     if (reply.type !== "status") throw unexpected(this.#node, reply);
@@ -79,20 +76,22 @@ export class RingClient implements Lockable {
     return status;
   }
 
-  /** Requests the lock; only once. If the connection breaks, it is lost. */
+  /** Requests the lock. Call at most once. The lock is lost if the connection breaks. */
   lock(listener: LockListener): LockHandle {
     return new RemoteLock(this.#connection, this.#node, listener);
   }
 
-  /** Gives a command to the node's user, and resolves when that is done. The story says what was done,
-   * or why not.
+  /**
+   * Runs a command at the node, and resolves when it has completed. `story` describes the result or
+   * the refusal.
    *
-   * @throws {Error} in one line, if the node doesn't answer. */
+   * @throws {Error} if the node doesn't answer.
+   */
   async command(
     command: RingCommand,
     listener: Pick<LockListener, "busy" | "quorum">,
   ): Promise<{ readonly isDone: boolean; readonly story: string; readonly fence: number | null }> {
-    void this.#connection.send({ type: "command", ...addressed(this.#node), command });
+    void this.#connection.send({ type: "command", ...requestTarget(this.#node), command });
     for (;;) {
       const reply = await nextReply(this.#connection, this.#node);
       if (reply === null) throw noAnswer(this.#connection, this.#node);
@@ -100,7 +99,7 @@ export class RingClient implements Lockable {
       else if (reply.type === "quorum") {
         listener.quorum(reply.hasQuorum, reply.reached, reply.machines, reply.waitsFor);
       } else if (reply.type === "done") {
-        // It keeps a lock only for somebody who knows.
+        // The node only keeps a lock if the client confirms it.
         void this.#connection.send({ type: "alive", sentAt: performance.now() });
         const isRepeated = await this.#connection.receive() !== undefined;
         if (reply.willRepeat && !isRepeated) throw noAnswer(this.#connection, this.#node);
@@ -111,27 +110,28 @@ export class RingClient implements Lockable {
     }
   }
 
-  /** Asks a temporary node for its place, and waits until it has given that up. */
+  /** Asks a temporary node to exit, and waits until it has. */
   async takePlace(): Promise<void> {
-    void this.#connection.send({ type: "place", ...addressed(this.#node) });
+    void this.#connection.send({ type: "place", ...requestTarget(this.#node) });
     const reply = await nextReply(this.#connection, this.#node);
     if (reply !== null) throw unexpected(this.#node, reply);
   }
 
-  /** Ends the connection. */
   close(): void {
     this.#connection.close();
   }
 }
 
-/** Says which node is meant, and of which ring. */
-function addressed({ group, node, machines, leaseMs }: RingNodeAddress): Addressed {
+/** Returns the fields that identify the expected node and ring. */
+function requestTarget({ group, node, machines, leaseMs }: RingNodeAddress): Addressed {
   return { group, node, ...(machines && { terms: { machines, leaseMs } }) };
 }
 
-/** The node's next reply; null if there is none.
+/**
+ * Returns the node's next reply, or null if the connection has closed.
  *
- * @throws {Error} in one line, if it makes no sense. */
+ * @throws {Error} if the reply is malformed.
+ */
 async function nextReply(
   connection: TcpConnection,
   node: RingNodeAddress,
@@ -141,7 +141,7 @@ async function nextReply(
   try {
     return decodeRingReply(message);
   } catch (error) {
-    throw strange(node, (error as Error).message);
+    throw protocolError(node, (error as Error).message);
   }
 }
 
@@ -154,25 +154,27 @@ function noAnswer(
 }
 
 function unexpected(node: RingNodeAddress, reply: RingReply): Error {
-  return reply.type === "error" ? new Error(reply.reason) : strange(node, "unexpected answer");
+  return reply.type === "error"
+    ? new Error(reply.reason)
+    : protocolError(node, "unexpected answer");
 }
 
-function strange({ address }: RingNodeAddress, reason: string): Error {
+function protocolError({ address }: RingNodeAddress, reason: string): Error {
   const name = formatAddress(address);
   return new Error(`${name} isn't a node of a token ring, or runs another version: ${reason}`);
 }
 
-/** A lock request to another process's node. */
+/** A lock request to a node in another process. */
 class RemoteLock implements LockHandle {
   readonly #connection: TcpConnection;
   readonly #node: RingNodeAddress;
-  readonly #followed: Promise<void>;
-  readonly #signs: ReturnType<typeof setInterval>;
-  readonly #patience: AwakeTimer;
+  readonly #readLoop: Promise<void>;
+  readonly #heartbeatTimer: ReturnType<typeof setInterval>;
+  readonly #replyTimer: AwakeTimer;
   #listener: LockListener | null;
   #isDone = false;
-  /** Whether it has had a reply that only a node sends. */
-  #isMet = false;
+  /** Whether a valid reply has shown that the server is a node. */
+  #hasReplied = false;
 
   constructor(
     connection: TcpConnection,
@@ -183,68 +185,67 @@ class RemoteLock implements LockHandle {
     this.#connection = connection;
     this.#node = address;
     this.#listener = listener;
-    this.#say({ type: "lock", ...addressed(address), sentAt: performance.now() });
-    this.#signs = setInterval(
-      () => this.#say({ type: "alive", sentAt: performance.now() }),
+    this.#send({ type: "lock", ...requestTarget(address), sentAt: performance.now() });
+    this.#heartbeatTimer = setInterval(
+      () => this.#send({ type: "alive", sentAt: performance.now() }),
       leaseMs / 3,
     );
-    this.#patience = new AwakeTimer(ANSWER_MS, () => void this.#wonder());
-    this.#followed = this.#follow();
+    this.#replyTimer = new AwakeTimer(REPLY_TIMEOUT_MS, () => void this.#probe());
+    this.#readLoop = this.#readReplies();
   }
 
-  /** Releases it. */
   async unlock(): Promise<void> {
     this.#listener = null;
-    if (!this.#isDone) this.#say({ type: "unlock" });
-    const timer = new AwakeTimer(ANSWER_MS, () => this.#connection.close());
-    await this.#followed;
+    if (!this.#isDone) this.#send({ type: "unlock" });
+    const timer = new AwakeTimer(REPLY_TIMEOUT_MS, () => this.#connection.close());
+    await this.#readLoop;
     timer.stop();
   }
 
-  async #follow(): Promise<void> {
+  async #readReplies(): Promise<void> {
     try {
       while (!this.#isDone) {
         const reply = await nextReply(this.#connection, this.#node);
         if (reply === null) throw noAnswer(this.#connection, this.#node);
         if (reply.type === "error") this.#refuse(await this.#explain(new Error(reply.reason)));
-        else this.#take(reply);
-        this.#isMet = true;
+        else this.#dispatch(reply);
+        this.#hasReplied = true;
       }
     } catch (error) {
       const { message } = error as Error;
       const reason = await this.#explain(error as Error);
-      // A node that has ended may come back, but something else stays what it is.
+      // A node that has exited may come back, but a different kind of server won't turn into one.
       if (reason === message) this.#listener?.lost(reason);
       else this.#refuse(reason);
     }
     this.#isDone = true;
-    clearInterval(this.#signs);
-    this.#patience.stop();
-    // After losing the lock, the client says when whatever used it has ended.
+    clearInterval(this.#heartbeatTimer);
+    this.#replyTimer.stop();
+    // After losing the lock, the client stays connected to report when the lock's user has stopped.
     if (this.#listener === null) this.#connection.close();
   }
 
-  /** Finds out whether a silent node is there at all: it always tells its status. */
-  async #wonder(): Promise<void> {
-    if (this.#isMet) return;
+  /** Checks whether a silent node is responsive at all. A healthy node always answers `status`. */
+  async #probe(): Promise<void> {
+    if (this.#hasReplied) return;
     try {
       const client = await RingClient.connect(this.#node);
       const status = await client.tryStatus().finally(() => client.close());
-      if (status !== null || this.#isMet) return;
-      this.#listener?.unanswered?.(noAnswer(this.#connection, this.#node, NOTHING_CAME).message);
+      if (status !== null || this.#hasReplied) return;
+      this.#listener?.unanswered?.(noAnswer(this.#connection, this.#node, TIMEOUT_REASON).message);
     } catch {
-      // The connection that waits will tell.
+      // The lock request's own connection reports the failure.
     }
   }
 
-  /** Why it has failed, or what is there instead of a node. */
+  /** Returns the reason for a failure, or describes the server found instead of a node. */
   async #explain(error: Error): Promise<string> {
-    return this.#isMet
+    return this.#hasReplied
       ? error.message
-      : (await foundInstead(WHAT, this.#node.address, error, this.#node.door)).message;
+      : (await foundInstead(SERVER_KIND, this.#node.address, error, this.#node.door)).message;
   }
 
-  #take(reply: Exclude<RingReply, { type: "error" }>): void {
+  #dispatch(reply: Exclude<RingReply, { type: "error" }>): void {
     const listener = this.#listener;
     switch (reply.type) {
       case "granted":
@@ -274,7 +275,7 @@ class RemoteLock implements LockHandle {
     listener?.refused(reason);
   }
 
-  #say(request: RingRequest): void {
+  #send(request: RingRequest): void {
     void this.#connection.send(request);
   }
 }

@@ -1,13 +1,11 @@
 /**
- * The TCP port of a token ring node. It serves other processes on its machine: each connection
- * requests the lock or the node's status. The previous node also brings it tokens here.
+ * The TCP port of a token ring node. Processes on the same machine connect to request the lock or
+ * the status, and the predecessor in the ring sends tokens here.
  *
- * A client reports now and then that it is alive, and what its clock shows. All times it is told
- * are on that clock, so that delays don't matter. A client that is silent, because it was stopped,
- * keeps the lock no longer than it was told; one whose connection breaks without a word may have
- * been killed, and what it ran needs as long to end.
- *
- * @module
+ * A client sends heartbeats with its clock. All times sent to it are on that clock, so message
+ * delays don't matter. A client that falls silent, because it was stopped, keeps the lock only
+ * until the last expiry it was sent. The same holds if the connection breaks: the client may have
+ * been killed, and its command may run until then.
  */
 
 import type { Door } from "../../core/host/door.ts";
@@ -29,15 +27,16 @@ import {
 import type { Lockable, LockHandle, LockListener, RingUser } from "./ring_lock.ts";
 import type { TokenRingHost } from "./token_ring_host.ts";
 
-/** Messages are small. */
 export const MAX_CONTROL_FRAME_BYTES = 64 * 1024;
 
-/** A new connection is closed if no request comes within this time. */
+/** A new connection is closed if no request arrives within this time. */
 const FIRST_REQUEST_MS: Millis = 10_000;
 
-/** A connection that brings no token for so long is closed: its sender's machine may have vanished.
- * If it hasn't, it opens another one when it needs it. */
-const TOKENS_MS: Millis = 10_000;
+/**
+ * A token connection is closed after this idle time, since the sender's machine may have vanished.
+ * A live sender reconnects when it needs to.
+ */
+const TOKEN_IDLE_MS: Millis = 10_000;
 
 /** The node that the control port serves. */
 export interface ControlledNode extends TokenRingHost {
@@ -45,21 +44,20 @@ export interface ControlledNode extends TokenRingHost {
   giveWay(isWanted: () => boolean): Promise<void>;
 }
 
-/** A node's port for other processes. */
 export class RingControl {
   readonly #host: ControlledNode;
   readonly #leaseMs: Millis;
   readonly #server: TcpServer;
   readonly #sessions = new Set<RingControlSession>();
-  /** The connections that bring tokens, by node. */
-  readonly #bringers = new Map<string, TcpConnection>();
+  /** The incoming token connections, by sender. */
+  readonly #tokenConnections = new Map<string, TcpConnection>();
   #isClosing = false;
 
   /**
    * Listens at the node's own address.
    *
    * @param leaseMs The lease of a client that is silent for longer isn't extended.
-   * @throws {Error} in one line that names it, if that isn't possible.
+   * @throws {Error} with one line that names the address, if it can't be bound.
    */
   static async listen(host: ControlledNode, leaseMs: Millis, door?: Door): Promise<RingControl> {
     let control: RingControl | null = null;
@@ -77,18 +75,18 @@ export class RingControl {
     this.#server = server;
   }
 
-  /** Serves a connection to its end. */
+  /** Serves a connection until it closes. */
   async serve(connection: TcpConnection): Promise<void> {
     const { host } = connection.remote;
     if (!isLocal(connection) && !this.#host.isMachine(host)) return;
     const timer = setTimeout(() => connection.close(), FIRST_REQUEST_MS);
-    const request = await next(connection);
+    const request = await nextRequest(connection);
     clearTimeout(timer);
     if (request === null) return;
     if (request.type === "tokens") return await this.#serveTokens(connection, request);
-    if (!isLocal(connection)) return; // Others don't get this lock.
-    if (request.type === "place") return await this.#servePlace(connection, request);
-    const refusal = this.#refusalOf(request);
+    if (!isLocal(connection)) return; // Only local processes may use the lock.
+    if (request.type === "place") return await this.#serveTakeover(connection, request);
+    const refusal = this.#checkFirstRequest(request);
     if (this.#isClosing) await connection.send({ type: "lost", reason: "the node is stopping" });
     else if (refusal !== null) await connection.send({ type: "error", reason: refusal });
     else if (request.type === "status") {
@@ -97,94 +95,97 @@ export class RingControl {
     else if (request.type === "command") await this.#serveCommand(connection, request);
   }
 
-  /** Ends all requests, and waits until what ran under them has ended, or must have. Whoever comes
-   * later hears that the node is stopping. */
+  /**
+   * Cancels all requests, and waits until each client has released the lock or its lease has
+   * expired. Later clients get the reply that the node is stopping.
+   */
   async dismissAll(): Promise<void> {
     this.#isClosing = true;
     await Promise.all([...this.#sessions].map((session) => session.dismiss()));
   }
 
-  /** The same, and then closes the port. */
+  /** Cancels all requests, and then closes the port. */
   async close(): Promise<void> {
     await this.dismissAll();
     await this.#server.close();
   }
 
-  /** Another process is to be this node. */
-  async #servePlace(connection: TcpConnection, request: RingPlaceRequest): Promise<void> {
-    const reason = this.#mistakenFor(request) ??
+  /** Hands the node's address over to another process. */
+  async #serveTakeover(connection: TcpConnection, request: RingPlaceRequest): Promise<void> {
+    const reason = this.#checkTarget(request) ??
       (this.#host.status.isTemporary ? null : `${this.#host.name} runs already`);
     if (reason !== null) return void await connection.send({ type: "error", reason });
     void this.#host.giveWay(() => connection.ending === null);
-    await next(connection); // It has nothing more to say, and sees the connection end.
+    await nextRequest(connection); // The client sends nothing more, and waits for the connection to close.
   }
 
   async #serveLock(connection: TcpConnection, request: RingLockRequest): Promise<void> {
     const session = new RingControlSession(connection, this.#leaseMs, request.sentAt);
     this.#sessions.add(session);
-    this.#host.start(); // Who asks here can't type it.
+    this.#host.start(); // A client has no prompt at which to type `start`.
     session.begin(this.#host);
     for (;;) {
-      const word = await next(connection);
-      if (word === null) break;
-      if (word.type === "alive" || word.type === "unlock") await session.heard(word);
-      else await connection.reject(`${word.type} is only allowed as the first message`);
+      const update = await nextRequest(connection);
+      if (update === null) break;
+      if (update.type === "alive" || update.type === "unlock") await session.heard(update);
+      else await connection.reject(`${update.type} is only allowed as the first message`);
     }
     await session.gone();
     this.#sessions.delete(session);
   }
 
-  /** Passes a command from another process on to the node's user. */
+  /** Forwards a command from another process to the node's session. */
   async #serveCommand(connection: TcpConnection, { command }: RingCommandRequest): Promise<void> {
     const end = Promise.withResolvers<RingReply>();
     const repeat = command === "lock" && { willRepeat: true };
-    const takeBack = this.#host.user?.obey(command, {
+    const cancel = this.#host.user?.obey(command, {
       done: (story, fence) => end.resolve({ type: "done", story, fence, ...repeat }),
       refused: (reason) => end.resolve({ type: "error", reason }),
       busy: (holder, fence) => void connection.send({ type: "busy", holder, fence }),
       quorum: (...quorum) => void connection.send(quorumReply(...quorum)),
     });
-    if (takeBack === undefined) {
-      end.resolve({ type: "error", reason: "nobody is there to do that" });
+    if (cancel === undefined) {
+      end.resolve({ type: "error", reason: "this node doesn't accept commands" });
     }
-    const isConfirmed = next(connection).then((word) => word?.type === "alive");
+    const isConfirmed = nextRequest(connection).then((update) => update?.type === "alive");
     const reply = await Promise.race([end.promise, isConfirmed.then(() => null)]);
     if (reply !== null) await connection.send(reply);
     if (command !== "lock" || reply?.type === "error") return;
-    // A client that has stopped waiting doesn't know of the lock. But the connection may also have
-    // been reset under a live client, so that one only relies on the lock after a second `done`.
-    if (!await isConfirmed) takeBack?.();
+    // A client that has stopped waiting doesn't know that it got the lock. But the connection of a
+    // live client may also have been reset, so a client only relies on the lock after a second
+    // `done`.
+    if (!await isConfirmed) cancel?.();
     else if (reply !== null) await connection.send(reply);
   }
 
-  /** Takes tokens from the previous node, over one connection at a time. */
+  /** Receives tokens from the predecessor, over one connection at a time. */
   async #serveTokens(connection: TcpConnection, request: RingTokensRequest): Promise<void> {
-    if (this.#mistakenFor(request) !== null) return; // Its datagrams report this.
+    if (this.#checkTarget(request) !== null) return; // The mismatch is reported when its datagrams arrive.
     const { from } = request;
-    this.#bringers.get(from)?.close();
-    this.#bringers.set(from, connection);
-    let isSilent = false;
+    this.#tokenConnections.get(from)?.close();
+    this.#tokenConnections.set(from, connection);
+    let isIdle = false;
     const timer = setInterval(() => {
-      if (isSilent) connection.close();
-      isSilent = true;
-    }, TOKENS_MS / 2);
+      if (isIdle) connection.close();
+      isIdle = true;
+    }, TOKEN_IDLE_MS / 2);
     await connection.receiveAll((body) => {
-      isSilent = false;
+      isIdle = false;
       if (!this.#host.receiveFrame(body)) connection.close();
     });
     clearInterval(timer);
-    if (this.#bringers.get(from) === connection) this.#bringers.delete(from);
+    if (this.#tokenConnections.get(from) === connection) this.#tokenConnections.delete(from);
   }
 
-  /** Why a connection can't begin so; null if it can. */
-  #refusalOf(request: RingRequest): string | null {
+  /** Returns why a request is invalid as a connection's first message, or null. */
+  #checkFirstRequest(request: RingRequest): string | null {
     if (request.type !== "lock" && request.type !== "status" && request.type !== "command") {
       return `${request.type} isn't allowed as the first message`;
     }
-    return this.#mistakenFor(request);
+    return this.#checkTarget(request);
   }
 
-  #mistakenFor({ node, group, terms }: Addressed): string | null {
+  #checkTarget({ node, group, terms }: Addressed): string | null {
     if (node !== this.#host.name) return `This is ${this.#host.name}, not ${node}`;
     const differences = this.#host.differsFrom(group, terms);
     return differences === null ? null : `${node} is in another ring: ${differences}`;
@@ -200,8 +201,8 @@ function quorumReply(
   return { type: "quorum", hasQuorum, reached, machines, ...(waitsFor && { waitsFor }) };
 }
 
-/** The next request; null if there is no valid one. */
-async function next(connection: TcpConnection): Promise<RingRequest | null> {
+/** Returns the next request, or null if the connection has closed or the request is malformed. */
+async function nextRequest(connection: TcpConnection): Promise<RingRequest | null> {
   const message = await connection.receive();
   if (message === undefined) return null;
   try {
@@ -213,25 +214,25 @@ async function next(connection: TcpConnection): Promise<RingRequest | null> {
   }
 }
 
-/** Whether both ends are on this machine. */
+/** Returns whether both ends are on this machine. */
 function isLocal({ remote, local }: TcpConnection): boolean {
   return remote.host === local.host ||
     (isIP(remote.host) === 4 ? remote.host.startsWith("127.") : remote.host === "::1");
 }
 
-/** A client that wants or has the lock. */
+/** A client that is waiting for the lock or holding it. */
 export class RingControlSession implements LockListener {
   readonly #connection: TcpConnection;
   readonly #leaseMs: Millis;
-  /** Null once the lock is no longer wanted. */
+  /** Null once the request has ended. */
   #handle: LockHandle | null = null;
   /** The client's clock is at least this far ahead of ours. */
   #aheadMs: Millis;
   #heardAt: Millis;
-  /** As far as the client knows, it has the lock until then, by our clock. */
-  #toldUntil: Millis = -Infinity;
+  /** The last expiry sent to the client, on our clock. */
+  #grantedUntil: Millis = -Infinity;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  readonly #over = Promise.withResolvers<void>();
+  readonly #finished = Promise.withResolvers<void>();
 
   constructor(
     connection: TcpConnection,
@@ -244,86 +245,90 @@ export class RingControlSession implements LockListener {
     this.#aheadMs = sentAt - this.#heardAt;
   }
 
-  /** Requests the node's lock. */
+  /** Requests the lock. */
   begin(node: Lockable): void {
     this.#handle = node.lock(this);
   }
 
-  /** Handles a client's word. */
-  async heard(word: RingLockWord): Promise<void> {
+  async heard(update: RingLockWord): Promise<void> {
     this.#heardAt = performance.now();
-    if (word.type === "alive") {
-      this.#aheadMs = Math.max(this.#aheadMs, word.sentAt - this.#heardAt);
+    if (update.type === "alive") {
+      this.#aheadMs = Math.max(this.#aheadMs, update.sentAt - this.#heardAt);
       return;
     }
-    await this.#giveUp();
-    this.#say({ type: "unlocked" });
+    await this.#release();
+    this.#send({ type: "unlocked" });
   }
 
-  /** The connection has ended. The client may have been killed: what it ran ends within the time it
-   * was told, and until then nobody else gets the lock. */
+  /**
+   * Handles the end of the connection. The client may have been killed, and its command may run
+   * until the last expiry, so the lock is kept until then.
+   */
   async gone(): Promise<void> {
-    this.#giveUpLater();
-    await this.#over.promise;
+    this.#releaseAtExpiry();
+    await this.#finished.promise;
   }
 
-  /** The node ends. Resolves when the client has released the lock, or must have. */
+  /**
+   * Notifies the client that the node is stopping. Resolves when the client has released the lock
+   * or its lease has expired.
+   */
   async dismiss(): Promise<void> {
-    this.#giveUpLater();
+    this.#releaseAtExpiry();
     await this.#connection.send({ type: "lost", reason: "the node is stopping" });
-    await this.#over.promise;
+    await this.#finished.promise;
   }
 
   // --- LockListener
 
   granted(fence: number, until: Millis): void {
-    this.#toldUntil = until;
-    this.#say({ type: "granted", fence, until: until + this.#aheadMs });
+    this.#grantedUntil = until;
+    this.#send({ type: "granted", fence, until: until + this.#aheadMs });
   }
 
   extended(until: Millis): void {
-    if (this.#timer !== undefined) return; // It is ending.
+    if (this.#timer !== undefined) return; // The release is already scheduled.
     if (performance.now() - this.#heardAt > this.#leaseMs) {
-      this.#say({ type: "lost", reason: "silent for longer than a lease" });
-      this.#giveUpLater();
+      this.#send({ type: "lost", reason: "silent for longer than a lease" });
+      this.#releaseAtExpiry();
       return;
     }
-    this.#toldUntil = until;
-    this.#say({ type: "extended", until: until + this.#aheadMs });
+    this.#grantedUntil = until;
+    this.#send({ type: "extended", until: until + this.#aheadMs });
   }
 
   lost(reason: string): void {
-    this.#say({ type: "lost", reason });
+    this.#send({ type: "lost", reason });
     this.#handle = null;
     this.#finish();
   }
 
   refused(reason: string): void {
-    this.#say({ type: "error", reason });
+    this.#send({ type: "error", reason });
     this.#handle = null;
     this.#finish();
   }
 
   busy(holder: string, fence: number): void {
-    this.#say({ type: "busy", holder, fence });
+    this.#send({ type: "busy", holder, fence });
   }
 
   quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void {
-    this.#say(quorumReply(hasQuorum, reached, machines, waitsFor));
+    this.#send(quorumReply(hasQuorum, reached, machines, waitsFor));
   }
 
-  #say(reply: RingReply): void {
+  #send(reply: RingReply): void {
     void this.#connection.send(reply);
   }
 
-  #giveUpLater(): void {
+  #releaseAtExpiry(): void {
     if (this.#handle === null) return this.#finish();
-    const leftMs = this.#toldUntil - performance.now();
-    if (leftMs <= 0) void this.#giveUp();
-    else this.#timer ??= setTimeout(() => void this.#giveUp(), leftMs);
+    const leftMs = this.#grantedUntil - performance.now();
+    if (leftMs <= 0) void this.#release();
+    else this.#timer ??= setTimeout(() => void this.#release(), leftMs);
   }
 
-  async #giveUp(): Promise<void> {
+  async #release(): Promise<void> {
     const handle = this.#handle;
     this.#handle = null;
     await handle?.unlock();
@@ -332,6 +337,6 @@ export class RingControlSession implements LockListener {
 
   #finish(): void {
     clearTimeout(this.#timer);
-    this.#over.resolve();
+    this.#finished.resolve();
   }
 }

@@ -1,33 +1,32 @@
-/**
- * What differs between two rings, in words.
- *
- * @module
- */
+/** Describes the differences between two ring configurations. */
 
 import { formatAddress } from "../../core/protocol/address.ts";
 import { formatDuration } from "../../core/host/parse_quantity.ts";
 import type { RingTerms } from "../wire/ring_lists.ts";
 import { inCommonForm } from "./ring_machines.ts";
 
-/** The most that are named. */
+/** The maximum number of differences listed. */
 const MAX_NAMED = 3;
 
-/** Says how a ring differs from ours, as in "its machines file also lists dan at 10.0.0.4:6001";
- * null if they are the same. */
+/**
+ * Describes how a ring differs from ours, as in "its machines file also lists dan at
+ * 10.0.0.4:6001". Returns null if they are the same.
+ */
 export function differencesOf(theirs: RingTerms, ours: RingTerms): string | null {
   const its = addressesByName(theirs);
-const own = addressesByName(ours);
+  const own = addressesByName(ours);
   const differences: string[] = [];
   if (theirs.leaseMs !== ours.leaseMs) {
     const its = formatDuration(theirs.leaseMs);
-const own = formatDuration(ours.leaseMs);
+    const own = formatDuration(ours.leaseMs);
     differences.push(`its --lease is ${its}, not ${own}`);
   }
   for (const [name, address] of its) {
-    const place = own.get(name);
-    if (place === undefined) differences.push(`its machines file also lists ${name} at ${address}`);
-    else if (place !== address) {
-      differences.push(`its machines file has ${name} at ${address}, not ${place}`);
+    const ownAddress = own.get(name);
+    if (ownAddress === undefined) {
+      differences.push(`its machines file also lists ${name} at ${address}`);
+    } else if (ownAddress !== address) {
+      differences.push(`its machines file has ${name} at ${address}, not ${ownAddress}`);
     }
   }
   for (const name of own.keys()) {
@@ -42,5 +41,5 @@ const own = formatDuration(ours.leaseMs);
 }
 
 function addressesByName({ machines }: RingTerms): Map<string, string> {
-return new Map(inCommonForm(machines).map(({ name, address }) => [name, formatAddress(address)]));
+  return new Map(inCommonForm(machines).map(({ name, address }) => [name, formatAddress(address)]));
 }

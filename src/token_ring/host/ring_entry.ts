@@ -1,8 +1,6 @@
 /**
- * The way to the lock for a process that needs it only once: through the node that runs on this
- * machine, or as that node.
- *
- * @module
+ * Access to the lock for a process that needs it only once. The process uses the node that runs on
+ * this machine, or runs a temporary node itself.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -15,60 +13,64 @@ import { addressOf, type RingNodeAddress } from "./ring_machines.ts";
 import { isTaken, RingNode } from "./ring_node.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
 
-/** How often the node's port may be taken without an answer: by a node that starts or ends. A time
- * limit would be over after a suspension. */
+/**
+ * How often to retry while the node's port is taken but doesn't answer, as when a node is starting
+ * or exiting. A count is used because a time limit would expire during a suspension.
+ */
 const MAX_TRIES = 40;
-const PAUSE_MS: Millis = 50;
+const RETRY_MS: Millis = 50;
 
 /** How long the other process has to confirm the release of the lock. */
-const UNLOCK_MS: Millis = 1000;
+const UNLOCK_TIMEOUT_MS: Millis = 1000;
 
-/** A way to the lock. */
+/** A connection to a node, or a temporary node. */
 export interface RingEntry extends Lockable {
-  /** Releases the lock, if it was requested, and leaves the ring, or the other process alone. */
+  /** Releases the lock, if it was requested, and then leaves the ring or disconnects. */
   leave(handle: LockHandle | null): Promise<void>;
 }
 
 /**
- * Finds the node, or becomes it.
+ * Connects to the local node, or starts a temporary one.
  *
- * @throws {Error} in one line, if neither is possible.
+ * @throws {Error} if neither is possible.
  */
 export async function enterRing(options: TokenRingHostOptions): Promise<RingEntry> {
   const address = await addressOf(options);
   for (let tries = 1;; tries++) {
     try {
-      return await becomeNode(options);
+      return await startTemporaryNode(options);
     } catch (error) {
       if (!isTaken(error)) throw error;
-      const client = await findNode(address).catch(nullUnlessBarred);
+      const client = await connectToNode(address).catch(nullUnlessRejected);
       if (client !== null) return client;
       if (tries >= MAX_TRIES) {
         const found = await whoListens(address.address, options.door) ??
-          "something else than a node of this ring";
+          "something other than a node of this ring";
         throw new Error(`${(error as Error).message} by ${found}`, { cause: error });
       }
     }
-    await pause(PAUSE_MS * (1 + Math.random()));
+    await pause(RETRY_MS * (1 + Math.random()));
   }
 }
 
-/** Only a node that comes or goes is worth another try. */
-function nullUnlessBarred(error: Error): null {
+/** Rethrows an authentication failure, which a retry can't fix. */
+function nullUnlessRejected(error: Error): null {
   if (error.cause instanceof NotLetIn) throw error;
   return null;
 }
 
-/** Runs a node while it is needed, or until one comes that is to stay. It makes the token if there
- * is none. */
-async function becomeNode(options: TokenRingHostOptions): Promise<RingEntry> {
+/**
+ * Runs a node until it is no longer needed or a permanent node takes over. It creates the token if
+ * none exists.
+ */
+async function startTemporaryNode(options: TokenRingHostOptions): Promise<RingEntry> {
   const node = await RingNode.open({ ...options, isTemporary: true });
   node.start();
   return {
     lock: (listener) => node.lock(listener),
     async leave(handle) {
-      // First dismisses those waiting through it: they would get the lock of a node that is about
-      // to go.
+      // Dismiss the waiting clients first, or they would get the lock from a node that is about to
+      // exit.
       const leaving = node.leave();
       await handle?.unlock();
       await leaving;
@@ -76,13 +78,13 @@ async function becomeNode(options: TokenRingHostOptions): Promise<RingEntry> {
   };
 }
 
-async function findNode(address: RingNodeAddress): Promise<RingEntry> {
+async function connectToNode(address: RingNodeAddress): Promise<RingEntry> {
   const client = await RingClient.connect(address);
   return {
     lock: (listener) => client.lock(listener),
     async leave(handle) {
-      // A node that is stopped doesn't answer; the connection's end tells it later.
-      await Promise.race([handle?.unlock(), pause(UNLOCK_MS)]);
+      // A stopped node doesn't answer, but it sees the closed connection later.
+      await Promise.race([handle?.unlock(), pause(UNLOCK_TIMEOUT_MS)]);
       client.close();
     },
   };

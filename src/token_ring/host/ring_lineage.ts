@@ -1,8 +1,6 @@
 /**
- * What a node inherits from the state files that its earlier processes have left, perhaps with other
- * lists of machines.
- *
- * @module
+ * Merges the state files left by a node's earlier processes, which may have had other machine
+ * lists, into its initial state.
  */
 
 import { voteWithOtherNumbers } from "../protocol/acceptor.ts";
@@ -10,25 +8,37 @@ import { afterListChange } from "../protocol/list_change.ts";
 import { type ListState, MAX_EPOCH, MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/ring_lists.ts";
 import { addressIn, linesOf, nameIn, ringOf } from "./ring_machines.ts";
-import { type Contents, MAX_EARLIER, type StoredLists, type VoteFileOwner } from "./vote_file_format.ts";
+import {
+  type Contents,
+  MAX_EARLIER,
+  type StoredLists,
+  type VoteFileOwner,
+} from "./vote_file_format.ts";
 
-/** How many lists are tried to find that of a file from an earlier version. That covers all additions
- * up to 11 machines, and those of one or two machines up to 45. */
+/**
+ * How many candidate lists are tried to recover the list of a file from an older release. This
+ * covers all additions in rings of up to 11 machines, and additions of one or two machines in rings
+ * of up to 45.
+ */
 const MAX_GUESSES = 1024;
 
-/** What a new process begins with. */
+/** The initial state of a new process. */
 export interface Inheritance {
   readonly vote: Vote;
   readonly lists: StoredLists;
-  /** Above the epochs in files of other rings that `lists.floor` doesn't cover; 0 if there are none. */
+  /**
+   * Above the epochs in other rings' files that `lists.floor` doesn't cover; 0 without such files.
+   */
   readonly otherFloor: number;
-  /** The files whose processes may have promised support that it must honor. */
+  /** The files whose processes may have promised support that this process must honor. */
   readonly promised: readonly Contents[];
   readonly warning: string | null;
 }
 
-/** Whether a file of a node with the same name is that node's in the same ring, perhaps with another
- * list. Separate rings never share an address. */
+/**
+ * Returns whether a file of a node with the same name is from the same ring, perhaps with another
+ * list. Separate rings never share an address.
+ */
 export function isSameRing({ machines, lists }: Contents, owner: VoteFileOwner): boolean {
   if (machines === owner.ring) return true;
   if (lists === undefined) return false;
@@ -37,22 +47,24 @@ export function isSameRing({ machines, lists }: Contents, owner: VoteFileOwner):
     lists.current.some((line) => addresses.has(addressIn(line)));
 }
 
-/** Whether the file is from a node, of any name, that had the owner's address. */
+/** Returns whether the file is from a node, of any name, that had the owner's address. */
 export function isSameAddress({ lists }: Contents, owner: VoteFileOwner): boolean {
   const address = addressIn(linesOf([owner.machines[owner.self]!])[0]!);
   return lists?.bound === owner.bound ||
     (lists?.own.some((line) => addressIn(line) === address) ?? false);
 }
 
-/** Adds the list to a file of an earlier version, which has only a hash of it. That succeeds if the
- * owner's list is the same, or has only gained machines. */
+/**
+ * Recovers the list of a file from an older release, which only stored its hash. This succeeds if
+ * the owner's list is the same or has only gained machines.
+ */
 export async function withList(contents: Contents, owner: VoteFileOwner): Promise<Contents> {
   if (contents.lists !== undefined) return contents;
   const ring = contents.ring === owner.list ? owner.ring : contents.machines;
   if (ring === undefined) return contents;
   for (const machines of sublists(owner.machines, owner.node).take(MAX_GUESSES)) {
     if (await ringOf(machines) !== ring) continue;
-    const lists = { ...firstLists(owner), current: linesOf(machines), isUsed: true };
+    const lists = { ...initialLists(owner), current: linesOf(machines), isUsed: true };
     return { ...contents, machines: ring, lists };
   }
   return contents;
@@ -62,8 +74,8 @@ export async function withList(contents: Contents, owner: VoteFileOwner): Promis
  * Merges the files.
  *
  * @param own The node's files in this ring, with any list.
- * @param unrelated Files of a node with the same name that may or may not be from this ring. A floor
- * that is too high does no harm, so they all count for that.
+ * @param unrelated Files of a node with the same name that may or may not be from this ring. They
+ * all raise the floor, since a floor that is too high is harmless.
  * @param predecessors Files of nodes with other names that had this node's address.
  */
 export function inherit(
@@ -72,7 +84,7 @@ export function inherit(
   unrelated: readonly Contents[],
   predecessors: readonly Contents[] = [],
 ): Inheritance {
-  // The first version doesn't say which ring a file is for. A vote that is too high is safe for any.
+  // The first release's files don't name their ring. A vote that is too high is safe for any ring.
   const highest = Math.max(-1, ...own.map(({ epoch }) => epoch));
   const votes = [
     ...own,
@@ -80,10 +92,11 @@ export function inherit(
       .map((other) => ({ ...other, leaseMs: owner.leaseMs })),
   ];
   const others = own.length === 0 ? unrelated.filter(({ machines }) => machines !== undefined) : [];
-  let lists = firstLists(owner);
-  for (const file of own) lists = merged(lists, listsAfter(file, owner));
+  let lists = initialLists(owner);
+  for (const file of own) lists = mergeLists(lists, listsAfter(file, owner));
   const otherFloor = Math.max(0, ...[...unrelated, ...predecessors].map(floorAfter));
-  // Later, a higher floor would end the token of a running ring at each restart of this node.
+  // Only at the first start: later, a higher floor would supersede a running ring's token at each
+  // restart.
   if (own.length === 0) {
     const floors = [...others, ...predecessors].map(floorAfter);
     lists = { ...lists, floor: Math.max(lists.floor, ...floors) };
@@ -103,7 +116,10 @@ export function inherit(
   };
 }
 
-/** The lists of a stopped machine, as if it had been started with `list` and then with its own again. */
+/**
+ * Returns the lists of a stopped machine as if it had been started with `list`, and then with its
+ * own list again.
+ */
 export function listsAfterSwitch(
   file: Contents & { readonly lists: StoredLists },
   list: readonly string[],
@@ -117,8 +133,8 @@ export function listsAfterSwitch(
 
 function unknownListWarning(node: string): string {
   return `${node} has been in a ring of other machines under an earlier version of mpcomm, which ` +
-    "didn't store the list. Fencing numbers continue above that ring's as far as this node knows " +
-    "them. If this ring replaces that one, make sure that none of its nodes runs any more";
+    "didn't store the list. Fencing numbers continue above the highest that this node saw in " +
+    "that ring. If this ring replaces that one, make sure that none of its nodes is still running";
 }
 
 function hasUnknownList({ lists, machines }: Contents, { ring }: VoteFileOwner): boolean {
@@ -129,15 +145,15 @@ function floorAfter({ epoch, lists }: Contents): number {
   return Math.min(MAX_EPOCH, Math.max(lists?.floor ?? 0, epoch === 0 ? 0 : epoch + 1));
 }
 
-function firstLists({ machines, node, bound }: VoteFileOwner): StoredLists {
+function initialLists({ machines, node, bound }: VoteFileOwner): StoredLists {
   const current = linesOf(machines);
   const own = current.filter((line) => nameIn(line) === node);
   return { current, previous: [], floor: 0, isUsed: false, own, earlier: [], bound };
 }
 
-/** The lists of a file, once the node has the owner's list. */
+/** Returns a file's lists after a change to the owner's list. */
 function listsAfter(file: Contents, owner: VoteFileOwner): StoredLists {
-  const first = firstLists(owner);
+  const first = initialLists(owner);
   const { lists, machines } = file;
   if (lists === undefined) {
     return { ...first, isUsed: true, floor: hasUnknownList(file, owner) ? floorAfter(file) : 0 };
@@ -148,8 +164,8 @@ function listsAfter(file: Contents, owner: VoteFileOwner): StoredLists {
   return { ...lists, ...state, earlier: [machines ?? file.ring, ...lists.earlier] };
 }
 
-/** `one`, with all that `other` remembers. */
-function merged(one: StoredLists, other: StoredLists): StoredLists {
+/** Returns `one` with the history of `other` added. */
+function mergeLists(one: StoredLists, other: StoredLists): StoredLists {
   const previous = [...one.previous, ...other.previous];
   return {
     current: one.current,
@@ -162,7 +178,7 @@ function merged(one: StoredLists, other: StoredLists): StoredLists {
   };
 }
 
-/** The lists of some of these machines that contain `node`, the longest first. */
+/** Yields the subsets of `machines` that contain `node`, largest first. */
 function* sublists(machines: readonly RingMachine[], node: string): Generator<RingMachine[]> {
   const own = machines.filter(({ name }) => name === node);
   const others = machines.filter(({ name }) => name !== node);
@@ -171,8 +187,10 @@ function* sublists(machines: readonly RingMachine[], node: string): Generator<Ri
   }
 }
 
-/** All ways to remove `count` of the items before `end`. Later ones go first: machines are mostly
- * added at the end. */
+/**
+ * Yields all ways to remove `count` of the items before `end`. Later items are removed first,
+ * because machines are mostly added at the end.
+ */
 function* without<T>(items: readonly T[], count: number, end: number): Generator<readonly T[]> {
   if (count === 0) return yield items;
   for (let i = end - 1; i >= count - 1; i--) yield* without(items.toSpliced(i, 1), count - 1, i);

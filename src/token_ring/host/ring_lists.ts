@@ -1,10 +1,9 @@
 /**
- * The lists of machines that a ring's nodes have: the same machines, in any sequence and spelling.
+ * Exchanges machine lists between nodes whose files differ in order or notation, and detects nodes
+ * of other rings.
  *
- * A node asks for a list that it doesn't know, and then it can read datagrams that use its numbers.
- * Nodes with the same file need none of this.
- *
- * @module
+ * A node requests a list that it doesn't know, and can then decode datagrams that use the list's
+ * numbers. Nodes with identical files exchange nothing.
  */
 
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
@@ -22,40 +21,42 @@ import type { RingDatagram } from "../wire/ring_templates.ts";
 import { differencesOf } from "./ring_differences.ts";
 import { identifyRing, type RingDestinations } from "./ring_machines.ts";
 
-/** How often to ask for the same list. */
-const ASK_AGAIN_MS: Millis = 300;
+/** The minimum interval between requests for the same list. */
+const REQUEST_INTERVAL_MS: Millis = 300;
 
-/** How often to tell our list to a node of another ring. A restart takes longer than this, so the first
- * datagram of a new process is answered. */
-const TELL_AGAIN_MS: Millis = 50;
+/**
+ * The minimum interval for sending our list to a node of another ring. A restart takes longer than
+ * this, so the first datagram of a new process is always answered.
+ */
+const ANNOUNCE_INTERVAL_MS: Millis = 50;
 
-/** The most senders that are remembered for each list. */
+/** The maximum number of senders remembered for each list. */
 const MAX_SENDERS = 128;
 
-/** A node that hasn't told its list after this many questions runs a version that can't. */
-const MAX_QUESTIONS = 4;
+/** A node that hasn't sent its list after this many requests runs a release that can't. */
+const MAX_REQUESTS = 4;
 
-/** Datagrams in an unknown list are kept until it is known: of each list, the last ones. */
-const MAX_KEPT = 8;
+/** How many of the latest datagrams are buffered for each unknown list. */
+const MAX_BUFFERED = 8;
 
-/** The most unknown lists that are remembered. */
-const MAX_STRANGERS = 16;
+/** The maximum number of unknown lists remembered. */
+const MAX_FOREIGN_LISTS = 16;
 
-/** A list that this node didn't know. */
-interface Stranger {
-  /** The machines heard of so far, by number. */
+/** A list that is still unknown, or that belongs to another ring. */
+interface ForeignList {
+  /** The machines received so far, by number. */
   readonly machines: RingMachine[];
   askedAt: Millis;
   questions: number;
-  /** Datagrams that can be read once the list is known. */
+  /** Datagrams to decode once the list is known. */
   kept: Uint8Array[];
-  /** Who has used it, by address, and when each was last told our list. */
+  /** The senders that have used it, by address, and when each was last sent our list. */
   readonly senders: Map<string, { readonly address: Address; toldAt: Millis }>;
-  /** All of it was heard, and it isn't a list of this ring. */
+  /** Whether the list is complete and belongs to another ring. */
   isOther: boolean;
 }
 
-/** What the lists need from their node. */
+/** The node's configuration and callbacks. */
 export interface RingListsPort {
   readonly self: ProcessId;
   readonly machines: readonly RingMachine[];
@@ -66,12 +67,15 @@ export interface RingListsPort {
   readonly isSealed: boolean;
   readonly destinations: RingDestinations;
   readonly send: (bytes: Uint8Array, to: Address) => void;
-  /** Handles a datagram again. */
+  /** Handles a buffered datagram. */
   readonly receive: (bytes: Uint8Array, from: Address) => void;
   readonly warn: (reason: string) => void;
-  /** How long ago the node first had a quorum; null if it has none now. */
+  /** Returns how long ago the node first had a quorum; null if it has no quorum now. */
   readonly ageMs: () => Millis | null;
-  /** The machine `sender` runs with a list that isn't this ring's, and may have told its age. */
+  /**
+   * Called when `sender` runs with the list of another ring. `ageMs` is that ring's age, if it was
+   * sent.
+   */
   readonly sawOtherList: (
     sender: RingMachine,
     list: readonly RingMachine[],
@@ -79,81 +83,84 @@ export interface RingListsPort {
   ) => void;
 }
 
-/** Encodes and decodes the datagrams of a node, in all lists that it knows. */
+/** Encodes and decodes a node's datagrams, in all the lists that it knows. */
 export class RingLists {
   readonly #port: RingListsPort;
-  readonly #languages: RingLanguages;
-  readonly #strangers = new Map<number, Stranger>();
+  readonly #codecs: RingLanguages;
+  readonly #foreignLists = new Map<number, ForeignList>();
   readonly #warnings = new Set<string>();
 
   constructor(port: RingListsPort) {
     const { self, machines, group, isSealed } = port;
     this.#port = port;
-    this.#languages = new RingLanguages({ group, self, size: machines.length, isSealed });
+    this.#codecs = new RingLanguages({ group, self, size: machines.length, isSealed });
   }
 
-  /** Whether it is known as a list of this ring. */
+  /** Returns whether this is a known list of this ring. */
   knows(group: number): boolean {
-    return this.#languages.knows(group);
+    return this.#codecs.knows(group);
   }
 
-  /** The datagrams that a node understands. */
+  /** Returns the codec for sending to a node. */
   of(node: ProcessId): RingDatagrams {
-    return this.#languages.of(node);
+    return this.#codecs.of(node);
   }
 
-  /** Decodes a datagram. Returns null if the protocol has nothing to do with it. */
+  /** Decodes a datagram. Returns null if it isn't for the protocol. */
   decode(bytes: Uint8Array, from?: Deno.NetAddr): RingDatagram | "malformed" | null {
-    const reading = this.#languages.decode(bytes);
-    if (reading === "malformed") return this.#hearList(bytes, from) ? null : reading;
-    if (reading !== "other ring") return reading;
-    if (from !== undefined) this.#meet(bytes, { host: from.hostname, port: from.port });
+    const decoded = this.#codecs.decode(bytes);
+    if (decoded === "malformed") return this.#receiveListPart(bytes, from) ? null : decoded;
+    if (decoded !== "other ring") return decoded;
+    if (from !== undefined) this.#receiveUnknown(bytes, { host: from.hostname, port: from.port });
     return null;
   }
 
-  // --- lists that this node doesn't know
+  // --- unknown lists
 
-  /** A datagram in an unknown list came. */
-  #meet(bytes: Uint8Array, from: Address): void {
-    const stranger = this.#strangerOf(groupOf(bytes));
+  /** Handles a datagram that uses an unknown list. */
+  #receiveUnknown(bytes: Uint8Array, from: Address): void {
+    const foreign = this.#foreignList(groupOf(bytes));
     const now = performance.now();
-    const { senders } = stranger;
+    const { senders } = foreign;
     const key = formatAddress(from);
     if (!senders.has(key)) {
       if (senders.size >= MAX_SENDERS) senders.delete(senders.keys().next().value!);
       senders.set(key, { address: from, toldAt: -Infinity });
     }
-    if (stranger.isOther) return this.#tellOtherRing(senders.get(key)!);
-    if (stranger.kept.push(bytes.slice()) > MAX_KEPT) stranger.kept.shift();
-    if (now < stranger.askedAt + ASK_AGAIN_MS) return;
-    stranger.askedAt = now;
-    if (++stranger.questions === MAX_QUESTIONS && this.#port.destinations.isMachine(from)) {
+    if (foreign.isOther) return this.#announceToOtherRing(senders.get(key)!);
+    if (foreign.kept.push(bytes.slice()) > MAX_BUFFERED) foreign.kept.shift();
+    if (now < foreign.askedAt + REQUEST_INTERVAL_MS) return;
+    foreign.askedAt = now;
+    if (++foreign.questions === MAX_REQUESTS && this.#port.destinations.isMachine(from)) {
       this.#warn(
         `${formatAddress(from)} runs an earlier version of mpcomm, and has another --lease or ` +
           "another machines file: for that version, the order of the machines must be the same too",
       );
     }
-    // Whoever doesn't know our address answers only those who tell their own list.
+    // A node that doesn't have our address in its file only answers requests that include a list.
     const parts = partsOf(this.#port.machines);
-    this.#tell(stranger.questions === 1 ? [{ first: 0, machines: [] }] : parts, true, from);
+    this.#sendParts(foreign.questions === 1 ? [{ first: 0, machines: [] }] : parts, true, from);
   }
 
-  /** Each process of another ring must hear of this one, or new machines could make a second token. */
-  #tellOtherRing(sender: { readonly address: Address; toldAt: Millis }): void {
+  /**
+   * Each process of another ring must learn of this one, or new machines could create a second
+   * token.
+   */
+  #announceToOtherRing(sender: { readonly address: Address; toldAt: Millis }): void {
     const now = performance.now();
-    if (now < sender.toldAt + TELL_AGAIN_MS) return;
+    if (now < sender.toldAt + ANNOUNCE_INTERVAL_MS) return;
     sender.toldAt = now;
-    this.#tell(partsOf(this.#port.machines), false, sender.address);
+    this.#sendParts(partsOf(this.#port.machines), false, sender.address);
     const ageMs = this.#port.ageMs();
-    if (ageMs !== null) this.#tell([{ first: 0, machines: [], ageMs }], false, sender.address);
+    if (ageMs !== null) this.#sendParts([{ first: 0, machines: [], ageMs }], false, sender.address);
   }
 
-  #strangerOf(group: number): Stranger {
-    const known = this.#strangers.get(group);
+  #foreignList(group: number): ForeignList {
+    const known = this.#foreignLists.get(group);
     if (known !== undefined) return known;
-    const [oldest] = this.#strangers.keys();
-    if (this.#strangers.size >= MAX_STRANGERS) this.#strangers.delete(oldest!);
-    const stranger: Stranger = {
+    const [oldest] = this.#foreignLists.keys();
+    if (this.#foreignLists.size >= MAX_FOREIGN_LISTS) this.#foreignLists.delete(oldest!);
+    const foreign: ForeignList = {
       machines: [],
       askedAt: -Infinity,
       questions: 0,
@@ -161,41 +168,46 @@ export class RingLists {
       senders: new Map(),
       isOther: false,
     };
-    this.#strangers.set(group, stranger);
-    return stranger;
+    this.#foreignLists.set(group, foreign);
+    return foreign;
   }
 
-  /** Returns whether it is part of a list, or a question for ours. */
-  #hearList(bytes: Uint8Array, sender: Deno.NetAddr | undefined): boolean {
+  /** Handles a part of a list or a request for ours. Returns false for any other datagram. */
+  #receiveListPart(bytes: Uint8Array, sender: Deno.NetAddr | undefined): boolean {
     const part = decodeListPart(bytes);
     if (part === null || sender === undefined) return false;
     const from = { host: sender.hostname, port: sender.port };
     const isIncomplete = !this.knows(part.group) && this.#learn(part, from);
-    // Nobody else is sent more than it has sent.
+    // Prevent amplification: an unknown host must send a list to get one.
     const isEntitled = part.machines.length > 0 || this.#port.destinations.isHost(from.host);
-    if (part.isQuestion && isEntitled) this.#tell(partsOf(this.#port.machines), isIncomplete, from);
+    if (part.isQuestion && isEntitled) {
+      this.#sendParts(partsOf(this.#port.machines), isIncomplete, from);
+    }
     return true;
   }
 
-  /** Returns whether some of the list is still missing. */
+  /** Stores a part. Returns whether the list is still incomplete. */
   #learn(
     { group, from: number, leaseMs, size, first, machines, ageMs }: RingListPart,
     from: Address,
   ): boolean {
-    const stranger = this.#strangerOf(group);
-    // A list that has been checked against its number stays as it is.
-    if (!stranger.isOther) {
-      for (const [i, machine] of machines.entries()) stranger.machines[first + i] = machine;
+    const foreign = this.#foreignList(group);
+    // A list that has been verified against its ID is never changed.
+    if (!foreign.isOther) {
+      for (const [i, machine] of machines.entries()) foreign.machines[first + i] = machine;
     }
-    const list = Array.from({ length: size }, (_, i) => stranger.machines[i]);
+    const list = Array.from({ length: size }, (_, i) => foreign.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
-    if (stranger.isOther) this.#port.sawOtherList(list[number]!, list, ageMs);
-    else void this.#judge(group, list, leaseMs, list[number]!, from);
+    if (foreign.isOther) this.#port.sawOtherList(list[number]!, list, ageMs);
+    else void this.#verifyList(group, list, leaseMs, list[number]!, from);
     return false;
   }
 
-  /** The whole list is known. Its number is checked, so that all mean the same by it. */
-  async #judge(
+  /**
+   * Handles a complete list. It is verified against its ID, so that an ID means the same on all
+   * nodes.
+   */
+  async #verifyList(
     group: number,
     list: readonly RingMachine[],
     leaseMs: Millis,
@@ -205,28 +217,28 @@ export class RingLists {
     const { name } = sender;
     const { machines } = this.#port;
     if ((await identifyRing(list, leaseMs)).group !== group) {
-      return void this.#strangers.delete(group);
+      return void this.#foreignLists.delete(group);
     }
     const differences = differencesOf({ machines: list, leaseMs }, this.#port);
     if (differences !== null) {
-      const stranger = this.#strangerOf(group);
-      if (stranger.isOther) return this.#port.sawOtherList(sender, list);
-      stranger.isOther = true;
-      stranger.kept = [];
-      for (const each of stranger.senders.values()) this.#tellOtherRing(each);
+      const foreign = this.#foreignList(group);
+      if (foreign.isOther) return this.#port.sawOtherList(sender, list);
+      foreign.isOther = true;
+      foreign.kept = [];
+      for (const each of foreign.senders.values()) this.#announceToOtherRing(each);
       this.#port.sawOtherList(sender, list);
       return this.#warn(`${name} (${formatAddress(from)}) is in another ring: ${differences}`);
     }
     if (this.knows(group)) return;
     const numbers = machines.map(({ name }) => list.findIndex((machine) => machine.name === name));
-    this.#languages.learn(group, numbers, machines.findIndex((machine) => machine.name === name));
-    const kept = this.#strangers.get(group)?.kept ?? [];
-    this.#strangers.delete(group);
-    for (const bytes of kept) this.#port.receive(bytes, from);
+    this.#codecs.learn(group, numbers, machines.findIndex((machine) => machine.name === name));
+    const buffered = this.#foreignLists.get(group)?.kept ?? [];
+    this.#foreignLists.delete(group);
+    for (const bytes of buffered) this.#port.receive(bytes, from);
   }
 
   /** Sends parts of our list. */
-  #tell(
+  #sendParts(
     parts: readonly Pick<RingListPart, "first" | "machines" | "ageMs">[],
     isQuestion: boolean,
     to: Address,
@@ -237,9 +249,9 @@ export class RingLists {
     }
   }
 
-  /** Warns only once of the same thing. */
+  /** Reports each warning only once. */
   #warn(reason: string): void {
-    if (this.#warnings.has(reason) || this.#warnings.size >= MAX_STRANGERS) return;
+    if (this.#warnings.has(reason) || this.#warnings.size >= MAX_FOREIGN_LISTS) return;
     this.#warnings.add(reason);
     this.#port.warn(reason);
   }

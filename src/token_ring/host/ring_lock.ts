@@ -1,8 +1,6 @@
 /**
- * The lock of a token ring: the same whether it comes from the node in this process or from one in
- * another process on this machine.
- *
- * @module
+ * The interfaces of a token ring's lock. They are the same for a node in this process and for one
+ * in another local process.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -10,51 +8,53 @@ import type { RingCommand } from "../wire/ring_control_messages.ts";
 
 export { RING_COMMANDS, type RingCommand } from "../wire/ring_control_messages.ts";
 
-/** Hears what becomes of a lock request. Times are those of `performance.now()`. */
+/** Receives the events of a lock request. Times are on the clock of `performance.now()`. */
 export interface LockListener {
-  /** It has the lock. Whatever uses it must have ended by `until`, unless extended. */
+  /** The lock was granted. Its user must stop by `until`, unless the lease is extended. */
   granted(fence: number, until: Millis): void;
-  /** Lease extended. */
   extended(until: Millis): void;
-  /** It has lost the lock; or its wait is over because the node ends, and it may wait at another.
-   * Nothing else follows. */
+  /**
+   * The lock was lost, or the node stopped during the wait and the request can be retried
+   * elsewhere. This is the last event.
+   */
   lost(reason: string): void;
-  /** It won't get the lock, and asking again wouldn't help. Nothing else follows. */
+  /** The request was refused, and a retry wouldn't help. This is the last event. */
   refused(reason: string): void;
-  /** The node hasn't said anything yet; it may do so later. */
+  /** The node hasn't replied yet, but still may. */
   unanswered?(reason: string): void;
-  /** Somebody else has the lock now. Repeated now and then. */
+  /** Another request holds the lock. Repeated periodically. */
   busy(holder: string, fence: number): void;
-  /** Whether a majority of the machines answers. Without one this node gets no lock.
+  /**
+   * Reports whether a majority of the machines answers. Without one, this node can't get the lock.
    *
-   * @param waitsFor Why the node takes no part in the ring yet, if that is the cause. */
+   * @param waitsFor Why the node takes no part in the ring yet, if that is the cause.
+   */
   quorum(hasQuorum: boolean, reached: number, machines: number, waitsFor?: string): void;
 }
 
-/** Hears what becomes of a command from another process. */
+/** Receives the events of a command from another process. */
 export interface RingAsker extends Pick<LockListener, "busy" | "quorum"> {
-  /** It is done. A lock is held, with this fencing number. Nothing else follows. */
-  done(story: string, fence: number | null): void;
-  /** It can't be done, or is over. Nothing else follows. */
+  /** The command has completed; `fence` is set if a lock was granted. This is the last event. */
+  done(summary: string, fence: number | null): void;
+  /** The command was refused or cancelled. This is the last event. */
   refused(reason: string): void;
 }
 
-/** The user of a node. */
+/** Runs commands from other processes. */
 export interface RingUser {
-  /** Obeys a command from another process. Returns a function that takes a `lock` back, whether
-   * or not it was granted. */
-  obey(command: RingCommand, asker: RingAsker): () => void;
+  /** Runs a command. Returns a function that cancels a `lock`, whether or not it was granted. */
+  obey(command: RingCommand, listener: RingAsker): () => void;
 }
 
 /** A lock request, granted or not. */
 export interface LockHandle {
-  /** Releases the lock, or stops waiting; whatever used it must have ended. Resolves when done; the
-   * listener hears nothing more. Further calls do nothing. */
+  /**
+   * Releases the lock, or stops waiting. The lock's user must have stopped. The listener gets no
+   * further events, and further calls do nothing.
+   */
   unlock(): Promise<void>;
 }
 
-/** Gives the lock. */
 export interface Lockable {
-  /** Requests it. */
   lock(listener: LockListener): LockHandle;
 }

@@ -1,8 +1,4 @@
-/**
- * A node of a token ring as a process runs it: the node itself, and the port for other processes.
- *
- * @module
- */
+/** A complete token ring node: the host, plus the TCP port for local clients. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { pause } from "../../core/host/pause.ts";
@@ -16,24 +12,23 @@ export { VoteFileError } from "./ring_vote_file.ts";
 export type { RingNodeStatus };
 export type { RingEvent, RingFigures, TokenRingHostOptions } from "./token_ring_host.ts";
 
-/** How often to look whether the place can be given up. */
-const LOOK_MS: Millis = 100;
+/** How often to check whether the node can hand over its address. */
+const POLL_MS: Millis = 100;
 
-/** How often to try a TCP port, which a closed connection may block for a minute. */
-const TRY_AGAIN_MS: Millis = 1000;
+/** How often to retry binding the TCP port, which a closed connection may block for a minute. */
+const BIND_RETRY_MS: Millis = 1000;
 
-/** A node, and its port for other processes. */
 export class RingNode extends TokenRingHost {
   #control: RingControl | null = null;
   #opening: Promise<void> = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #leaving: Promise<void> | null = null;
-  /** Obeys the commands of other processes; null if nobody is there to do so. */
+  /** Runs the commands of other processes; null if the node doesn't accept commands. */
   user: RingUser | null = null;
 
   /**
-   * Takes the node's address and begins. Without the port for other processes it goes on with a
-   * warning, and retries.
+   * Binds the node's address and starts the node. If the TCP port is unavailable, the node warns,
+   * runs without it, and retries.
    *
    * @throws {Error} as {@linkcode TokenRingHost.open}.
    */
@@ -47,32 +42,36 @@ export class RingNode extends TokenRingHost {
     return { ...super.status, ...(this.user !== null && { takesCommands: true }) };
   }
 
-  /** Sends other processes away, passes the token on, and leaves the ring. A lock holder at this
-   * node has the time of its lease to end. */
+  /**
+   * Dismisses the clients, passes the token on, and leaves the ring. A client that holds the lock
+   * has until its lease expires to release it.
+   */
   override leave(): Promise<void> {
     return this.#leaving ??= this.#leave();
   }
 
   async #leave(): Promise<void> {
     clearTimeout(this.#timer);
-    // Await nothing before this: clients waiting here must not get the lock.
+    // Don't await anything before this: waiting clients must not get the lock.
     const dismissed = this.#control?.dismissAll();
     await this.#opening;
     await (dismissed ?? this.#control?.dismissAll());
     await super.leave();
   }
 
-  /** Ends at once. Until its address is free, whoever wants that can ask who has it. */
+  /** Stops immediately, as if killed. The TCP port is closed before the UDP socket. */
   override async close(): Promise<void> {
     await this.#control?.close();
     await super.close();
   }
 
-  /** Gives the node's place to another process, as soon as nobody here has the lock.
+  /**
+   * Leaves the ring for another process to take over, as soon as the lock isn't held here.
    *
-   * @param isWanted Whether the other one is still there. */
+   * @param isWanted Returns whether the other process is still waiting.
+   */
   async giveWay(isWanted: () => boolean): Promise<void> {
-    while (this.isHolding && isWanted()) await pause(LOOK_MS);
+    while (this.isHolding && isWanted()) await pause(POLL_MS);
     if (isWanted()) await this.leave();
   }
 
@@ -84,19 +83,19 @@ export class RingNode extends TokenRingHost {
         const found = await whoListens(this.address, options.door);
         const owner = found === null ? "" : `, by ${found}`;
         const reason =
-          `${(error as Error).message} (TCP${owner}): other processes can't ask this ` +
-          "node yet";
+          `${(error as Error).message} (TCP${owner}): other processes can't connect to this node ` +
+          "yet";
         options.onEvent({ type: "warning", reason });
       }
       if (this.#leaving !== null) return;
       this.#timer = setTimeout(() => {
         this.#opening = this.#openControl(options, false);
-      }, TRY_AGAIN_MS);
+      }, BIND_RETRY_MS);
     }
   }
 }
 
-/** Whether opening failed because another process has the node's address. */
+/** Returns whether opening failed because another process has the node's address. */
 export function isTaken(error: unknown): boolean {
   return error instanceof Error && error.cause instanceof Deno.errors.AddrInUse;
 }

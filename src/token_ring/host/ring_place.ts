@@ -1,8 +1,6 @@
 /**
- * How a node that is to stay takes its place. A `lock -- COMMAND` that found no node may have it: it
- * is asked to give the place up, which it does once its command has ended.
- *
- * @module
+ * Opens a permanent node. The temporary node of a `lock -- COMMAND` may be using the address; it is
+ * asked to hand it over, which it does once its command has exited.
  */
 
 import { pause } from "../../core/host/pause.ts";
@@ -13,26 +11,30 @@ import { addressOf, type RingNodeAddress } from "./ring_machines.ts";
 import { isTaken, RingNode } from "./ring_node.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
 
-/** How long to wait before saying so. */
-const SAY_MS: Millis = 1000;
-const PAUSE_MS: Millis = 20;
-/** The pause between two looks at a process that doesn't know how to give its place up. */
-const LOOK_MS: Millis = 250;
-/** How often the port may be taken although nobody listens there: a process starts or ends. */
+/** How long to wait before warning the user. */
+const WARNING_DELAY_MS: Millis = 1000;
+const RETRY_MS: Millis = 20;
+/** The polling interval for a process that doesn't support the handover. */
+const POLL_MS: Millis = 250;
+/**
+ * How often to retry while the port is taken but refuses connections, as when a process is starting
+ * or exiting.
+ */
 const MAX_TRIES = 100;
 
 /**
- * Opens a node that is to stay, once its place is free. Returns null if stopped before that.
+ * Opens a permanent node as soon as its address is free. Returns null if stopped before that.
  *
- * @throws {Error} as {@linkcode RingNode.open}, also if the node runs already, or if its port is
- * taken by something else.
+ * @throws {Error} as {@linkcode RingNode.open}, and if the node is already running or another
+ * program has its port.
  */
 export async function openToStay(
   options: TokenRingHostOptions,
   stop: AbortSignal,
 ): Promise<RingNode | null> {
   const address = await addressOf(options);
-  const reason = `another process on this machine, such as a lock -- COMMAND, has the place of ` +
+  const reason =
+    "another process on this machine, such as a lock -- COMMAND, is using the address of " +
     `${address.node}: this node takes part as soon as it is free`;
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
@@ -41,14 +43,17 @@ export async function openToStay(
         return await RingNode.open(options);
       } catch (error) {
         if (!isTaken(error)) throw error;
-        const owner = await ownerOf(address);
+        const owner = await probeOwner(address);
         if (owner === "permanent") throw await withOwner(error as Error, address);
         if (owner === "nobody" && ++tries >= MAX_TRIES) throw error;
         if (owner !== "nobody") {
-          timer ??= setTimeout(() => options.onEvent({ type: "warning", reason }), SAY_MS);
+          timer ??= setTimeout(
+            () => options.onEvent({ type: "warning", reason }),
+            WARNING_DELAY_MS,
+          );
         }
-        if (owner === "temporary") await takePlace(address, stop);
-        await pause(owner === "unknown" ? LOOK_MS : PAUSE_MS, stop);
+        if (owner === "temporary") await takeOver(address, stop);
+        await pause(owner === "unknown" ? POLL_MS : RETRY_MS, stop);
       }
     }
     return null;
@@ -57,9 +62,11 @@ export async function openToStay(
   }
 }
 
-/** Who has the node's address. Unknown: it doesn't answer, is stopping, or belongs to an earlier
- * version, which doesn't tell. */
-async function ownerOf(
+/**
+ * Returns what kind of process has the node's address. "unknown" means that it doesn't answer, is
+ * stopping, or runs an older release without `isTemporary`.
+ */
+async function probeOwner(
   address: RingNodeAddress,
 ): Promise<"nobody" | "temporary" | "permanent" | "unknown"> {
   let client: RingClient;
@@ -73,20 +80,20 @@ async function ownerOf(
     if (status?.isTemporary === undefined) return "unknown";
     return status.isTemporary ? "temporary" : "permanent";
   } catch {
-    return "permanent"; // It belongs to something else.
+    return "permanent"; // Another program has the port.
   } finally {
     client.close();
   }
 }
 
-/** Adds which program has the address, if it says. */
+/** Adds the program that has the address to the error, if it can be identified. */
 async function withOwner(error: Error, { address, door }: RingNodeAddress): Promise<Error> {
   const found = await whoListens(address, door);
   return found === null ? error : new Error(`${error.message} by ${found}`, { cause: error.cause });
 }
 
-/** Asks for the place, and waits until it is free. */
-async function takePlace(address: RingNodeAddress, stop: AbortSignal): Promise<void> {
+/** Requests the handover, and waits until the address is free. */
+async function takeOver(address: RingNodeAddress, stop: AbortSignal): Promise<void> {
   const client = await RingClient.connect(address).catch(() => null);
   if (client === null) return;
   const close = () => client.close();

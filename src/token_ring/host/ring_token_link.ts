@@ -1,13 +1,11 @@
 /**
- * A kept TCP connection to the next owner of the token, for tokens alone.
+ * A persistent TCP connection that carries tokens to the successor.
  *
- * The sender of a datagram is woken again when it has been read, which costs a moving token a
- * quarter of its speed. So tokens go over a connection. Everything else goes in datagrams, and so
- * does the token whenever the connection could delay it: while there is none, while another token
- * is still being written, and when it is resent. Nothing ever waits for a TCP timeout, and where
- * TCP is blocked all goes on without it.
- *
- * @module
+ * The sender of a datagram is woken again when the datagram has been read, which slows a moving
+ * token by a quarter. So tokens go over TCP. All other messages use datagrams, and so does the
+ * token whenever TCP could delay it: while there is no connection, while another token is still
+ * being written, and on retransmission. The ring never waits for a TCP timeout, and works where TCP
+ * is blocked.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -23,58 +21,56 @@ import { openTcp } from "../../core/host/tcp_client.ts";
 import type { ByteStream } from "../../core/host/tcp_connection.ts";
 import type { RingMachine } from "./ring_machines.ts";
 
-/** How long to wait after a failed connection before trying another. */
-const TRY_AGAIN_MS: Millis = 1000;
+/** The delay before reconnecting after a failure. */
+const RECONNECT_MS: Millis = 1000;
 
-/** The connection of a node to its current successor. */
 export class RingTokenLink {
   readonly #name: string;
   readonly #machines: readonly RingMachine[];
-  readonly #languages: Pick<RingLanguages, "of">;
+  readonly #codecs: Pick<RingLanguages, "of">;
   readonly #door: Door | undefined;
   /** The current successor. */
   #to: ProcessId | null = null;
-  #line: TokenLine | null = null;
+  #connection: TokenConnection | null = null;
   #notBefore: Millis = -Infinity;
   /** The last token sent. */
   #epoch = 0;
   #sequence = 0;
 
   /**
-   * @param name The node's own.
-   * @param languages Encode what goes over the connection.
+   * @param name This node's name.
+   * @param codecs Encode the tokens.
    */
   constructor(
     name: string,
     machines: readonly RingMachine[],
-    languages: Pick<RingLanguages, "of">,
+    codecs: Pick<RingLanguages, "of">,
     door?: Door,
   ) {
     this.#door = door;
     this.#name = name;
     this.#machines = machines;
-    this.#languages = languages;
+    this.#codecs = codecs;
   }
 
-  /** Sends a token. Returns whether it is on its way; if not, send it as a datagram. */
+  /** Sends a token. If this returns false, the caller must send it as a datagram. */
   send(to: ProcessId, message: TokenMessage): boolean {
     const { epoch, sequence } = message.token;
-    if (to !== this.#to) this.#turnTo(to);
-    const isAgain = sequence === this.#sequence && epoch === this.#epoch;
+    if (to !== this.#to) this.#switchTo(to);
+    const isRetransmission = sequence === this.#sequence && epoch === this.#epoch;
     this.#epoch = epoch;
     this.#sequence = sequence;
-    if (isAgain) this.#drop(); // It may have got lost.
-    else if (this.#line === null) this.#open(to);
-    return this.#line?.send(message, this.#languages.of(to)) ?? false;
+    if (isRetransmission) this.#drop(); // A retransmission: the connection may be broken.
+    else if (this.#connection === null) this.#open(to);
+    return this.#connection?.send(message, this.#codecs.of(to)) ?? false;
   }
 
-  /** Ends it. */
   close(): void {
     this.#drop();
     this.#notBefore = Infinity;
   }
 
-  #turnTo(to: ProcessId): void {
+  #switchTo(to: ProcessId): void {
     this.#drop();
     this.#to = to;
     this.#notBefore = -Infinity;
@@ -83,32 +79,35 @@ export class RingTokenLink {
   #open(to: ProcessId): void {
     if (performance.now() < this.#notBefore) return;
     const { name: node, address } = this.#machines[to]!;
-    const { group } = this.#languages.of(to);
+    const { group } = this.#codecs.of(to);
     const request = { type: "tokens", group, node, from: this.#name } as const;
-    const line = new TokenLine(address, request, this.#door, () => {
-      if (line === this.#line) this.#drop();
+    const connection = new TokenConnection(address, request, this.#door, () => {
+      if (connection === this.#connection) this.#drop();
     });
-    this.#line = line;
+    this.#connection = connection;
   }
 
-  /** Another one is to follow later. */
+  /** Closes the connection, and allows a new one after a delay. */
   #drop(): void {
-    if (this.#line === null) return;
-    const line = this.#line;
-    this.#line = null;
-    this.#notBefore = performance.now() + TRY_AGAIN_MS;
-    line.close();
+    if (this.#connection === null) return;
+    const connection = this.#connection;
+    this.#connection = null;
+    this.#notBefore = performance.now() + RECONNECT_MS;
+    connection.close();
   }
 }
 
-/** One connection, from the attempt to its end. */
-class TokenLine {
-  readonly #giveUp = new AbortController();
+/** One connection, including the attempt to open it. */
+class TokenConnection {
+  readonly #abort = new AbortController();
   readonly #onEnd: () => void;
   #connection: ByteStream | null = null;
-  /** Tokens are written from here, one by one. */
+  /** Holds the one token being written. */
   readonly #buffer = new Uint8Array(HEADER_BYTES + MAX_TOKEN_BYTES);
-  /** What is being written, or was last: most tokens are as long as the previous one. */
+  /**
+   * The current or last frame. The view is reused, since most tokens are as long as the previous
+   * one.
+   */
   #frame = this.#buffer.subarray(0, 0);
   #isWriting = false;
 
@@ -122,7 +121,7 @@ class TokenLine {
     void this.#run(address, request, door);
   }
 
-  /** Whether the token is on its way. */
+  /** Returns whether the token was written. */
   send(message: TokenMessage, datagrams: RingDatagrams): boolean {
     if (this.#connection === null || this.#isWriting) return false;
     this.#write(this.#connection, datagrams.writeToken(message, this.#buffer, HEADER_BYTES));
@@ -130,7 +129,7 @@ class TokenLine {
   }
 
   close(): void {
-    this.#giveUp.abort();
+    this.#abort.abort();
     this.#connection?.close();
     this.#connection = null;
   }
@@ -140,7 +139,7 @@ class TokenLine {
     request: RingTokensRequest,
     door: Door | undefined,
   ): Promise<void> {
-    const { signal } = this.#giveUp;
+    const { signal } = this.#abort;
     try {
       const connection = await openTcp("node", address, { signal, door });
       if (signal.aborted) return connection.close();
@@ -149,9 +148,9 @@ class TokenLine {
       const hello = encodeValue(request);
       this.#buffer.set(hello, HEADER_BYTES);
       this.#write(connection, HEADER_BYTES + hello.length);
-      await connection.read(new Uint8Array(1)); // Only the end ever comes back.
+      await connection.read(new Uint8Array(1)); // The receiver sends nothing, so this waits for the close.
     } catch {
-      // It has ended, or never existed.
+      // The connection broke, or was never established.
     }
     this.#onEnded();
   }
@@ -166,7 +165,7 @@ class TokenLine {
 
   readonly #onWritten = (count: number): void => {
     this.#isWriting = false;
-    // The rest would have to wait for a reader.
+    // After a partial write, the rest would have to wait for the receiver.
     if (count < this.#frame.length) this.#onEnded();
   };
 

@@ -1,18 +1,22 @@
 /**
- * What a node of a token ring keeps across restarts: its vote, its lists of machines, and whether it
- * may have made promises that a new process doesn't know of.
+ * A node's state file. It stores the node's vote, its machine lists, and whether a promise of
+ * support may outlive the process.
  *
- * The file has a few lines and is replaced as a whole: a power failure leaves either the old or the
- * new one.
- *
- * @module
+ * The file is small and is replaced atomically: a power failure leaves either the old or the new
+ * contents.
  */
 
 import { basename, dirname, join } from "node:path";
 import type { Millis } from "../../core/protocol/process.ts";
 import { MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
 import { nameIn } from "./ring_machines.ts";
-import { CONTENTS, type Contents, FORMAT, type StoredLists, type VoteFileOwner } from "./vote_file_format.ts";
+import {
+  CONTENTS,
+  type Contents,
+  FORMAT,
+  type StoredLists,
+  type VoteFileOwner,
+} from "./vote_file_format.ts";
 import { VoteFileLock } from "./vote_file_lock.ts";
 import {
   inherit,
@@ -29,21 +33,20 @@ import { inFolder } from "../../core/host/new_paths.ts";
 import { pause } from "../../core/host/pause.ts";
 import { unlessTransient } from "../../core/host/transient_error.ts";
 
-/** The longest file that is read, in bytes. */
-const LONGEST_FILE_BYTES = 1024 * 1024;
+const MAX_FILE_BYTES = 1024 * 1024;
 
-/** What is wrong with a node's file, in one line that names it. */
+/** A problem with a state file. The message is one line and names the file. */
 export class VoteFileError extends Error {
   override name = "VoteFileError";
 }
 
-/** What a stopped machine would report if it were started with another node's list. */
+/** The report that a stopped machine would send if it were started with another node's list. */
 export interface SwitchedFile extends Pick<StoredLists, "own" | "previous" | "floor"> {
-  /** How long its last promise may still last. */
+  /** The longest time for which its last promise may still hold. */
   readonly quarantineMs: Millis;
 }
 
-/** A node's file, while its process runs. */
+/** The open state file of a running node. */
 export class RingVoteFile {
   readonly path: string;
   readonly #lock: VoteFileLock | undefined;
@@ -51,21 +54,21 @@ export class RingVoteFile {
   readonly #switched = new Map<string, SwitchedFile>();
   #contents: Contents & { readonly lists: StoredLists };
 
-  /** How long the node may not vote: an earlier process may have promised support. */
+  /** How long the node must not vote, because an earlier process may have promised support. */
   readonly quarantineMs: Millis;
 
-  /** New tokens should get above this epoch, because of other rings on this machine. */
+  /** New tokens should have a higher epoch than this, because of other rings on this machine. */
   readonly otherFloor: number;
 
-  /** What the user should know about the files that were found; null if nothing. */
+  /** A warning about the files that were found, if any. */
   readonly warning: string | null;
 
   /**
-   * Reads or creates the file, and notes in it that a process has it. Only one at a time may do so:
-   * see `VoteFileOwner.lock`. If the file has another list of machines, that is the previous one.
+   * Reads or creates the file, and marks it as in use. Only one process may have it open: see
+   * `VoteFileOwner.lock`. If the file has a different machine list, that becomes the previous list.
    *
-   * @throws {VoteFileError} in one line that names the file: it belongs to another node, is damaged,
-   * or can't be read or written.
+   * @throws {VoteFileError} if the file belongs to another node, is damaged, or can't be read or
+   * written.
    */
   static async open(
     path: string,
@@ -78,11 +81,11 @@ export class RingVoteFile {
   }
 
   /**
-   * The same in the usual place. The file's name depends on the list of machines, so if that was
-   * changed, the vote is in another file, which is replaced.
+   * Like {@linkcode open}, for the default path. That path depends on the machine list, so after a
+   * list change the vote is in another file, which this one replaces.
    *
    * @throws {VoteFileError} as {@linkcode open}.
-   * @throws {Error} if the node still runs with the other file.
+   * @throws {Error} if the node is still running with the other file.
    */
   static async openUsual(owner: VoteFileOwner, path: string): Promise<RingVoteFile> {
     const before = await readOwn(path, owner);
@@ -92,15 +95,15 @@ export class RingVoteFile {
     const predecessors: Contents[] = [];
     const replaced: string[] = [];
     using locks = new DisposableStack();
-    for (const [otherPath, found] of await othersBeside(path)) {
+    for (const [otherPath, found] of await readSiblingFiles(path)) {
       if (found.node !== owner.node) {
         if (isSameAddress(found, owner)) predecessors.push(found);
         continue;
       }
-      // An earlier version leaves a file for each list. The latest tells which one the node had.
-      const isLater = isFirst ||
-        (found.lists === undefined && writtenAt(otherPath) > writtenAt(path));
-      const other = isLater ? await withList(found, owner) : found;
+      // Older releases leave one file per list. The newest file shows which list the node last had.
+      const isNewer = isFirst ||
+        (found.lists === undefined && modifiedAt(otherPath) > modifiedAt(path));
+      const other = isNewer ? await withList(found, owner) : found;
       if (isSameRing(other, owner)) {
         locks.use(new VoteFileLock(otherPath, owner.node));
         own.push(other);
@@ -133,7 +136,7 @@ export class RingVoteFile {
     const { ring, list, node, leaseMs } = owner;
     this.quarantineMs = Math.max(
       0,
-      ...promised.map((each) => quarantineOf(each, leaseMs, uptime())),
+      ...promised.map((each) => remainingQuarantineMs(each, leaseMs, uptime())),
     );
     this.#contents = {
       format: FORMAT,
@@ -142,55 +145,57 @@ export class RingVoteFile {
       node,
       epoch: vote.epoch,
       candidate: vote.candidate,
-      // If this process is killed while it waits, the next one has to wait as well.
+      // If this process is killed during its quarantine, the next one has to wait as well.
       leaseMs: Math.max(leaseMs, this.quarantineMs),
       supportsUntilSeconds: null,
       lists,
     };
-    writeFirst(path, () => this.#write());
+    writeCreatingFolder(path, () => this.#write());
     this.#contents = { ...this.#contents, leaseMs };
   }
 
-  /** The last vote; epoch 0 if there was none. */
+  /** The last vote; epoch 0 before the first. */
   get vote(): Vote {
     const { epoch, candidate } = this.#contents;
     return { epoch, candidate };
   }
 
-  /** The node's lists of machines. */
   get lists(): StoredLists {
     return this.#contents.lists;
   }
 
-  /** Waits until the rest of an earlier process's promise is no longer than this node's lease, which
-   * the protocol waits out by itself. Calls back first if that takes time. */
+  /**
+   * Waits until the rest of an earlier process's promise is no longer than this node's lease; the
+   * protocol waits out that part itself. Calls `warn` first if it has to wait.
+   */
   async untilWithinLease(warn: (reason: string) => void): Promise<void> {
-    const restMs = this.quarantineMs - this.#contents.leaseMs;
-    if (restMs <= 0) return;
+    const excessMs = this.quarantineMs - this.#contents.leaseMs;
+    if (excessMs <= 0) return;
     warn(
       "this node was killed, and may have promised not to vote for the length of an earlier, " +
-        `longer lease: it will take part in ${Math.ceil(restMs / 1000)} s`,
+        `longer lease: it will take part in ${Math.ceil(excessMs / 1000)} s`,
     );
-    await pause(restMs);
+    await pause(excessMs);
   }
 
   /**
-   * Switches the machines that were removed from the list, have their state files in this folder, and
-   * aren't running: if one is started with its own list again, it waits for this one. Each is returned
-   * only once.
+   * Switches the state files of removed machines to this list, if they are in this folder and not
+   * in use. A switched machine that is restarted with its old list waits for this one. Each file is
+   * returned only once.
    *
-   * @throws {VoteFileError} in one line that names the file.
+   * @throws {VoteFileError} if a file can't be read or written.
    */
   async switchStopped(): Promise<SwitchedFile[]> {
     const { lists: { current, previous }, leaseMs } = this.#contents;
     const listed = current.map(nameIn);
     const lines = [...previous, ...this.#switched.values().flatMap((file) => file.previous)].flat();
-    // The lock shows nothing about earlier versions, which don't take it. Their files have no lists.
+    // Older releases don't take the lock, so it proves nothing about them. Their files have no
+    // lists.
     const isRemoved = (file: Contents | null): file is Contents & { readonly lists: StoredLists } =>
       file?.lists !== undefined && !listed.includes(file.node) &&
       file.lists.own.some((line) => lines.includes(line));
     const found: SwitchedFile[] = [];
-    for (const [path, unlocked] of await othersBeside(this.path)) {
+    for (const [path, unlocked] of await readSiblingFiles(this.path)) {
       if (this.#switched.has(path) || !isRemoved(unlocked)) continue;
       using lock = VoteFileLock.ifFree(path);
       if (lock === null) continue;
@@ -199,7 +204,7 @@ export class RingVoteFile {
       const { reported, stored } = listsAfterSwitch(file, current);
       if (stored.previous.length > MAX_PREVIOUS) continue;
       write(path, { ...file, lists: stored }, lock);
-      const quarantineMs = quarantineOf(file, leaseMs, this.#uptime());
+      const quarantineMs = remainingQuarantineMs(file, leaseMs, this.#uptime());
       const switched = { ...reported, own: stored.own, quarantineMs };
       this.#switched.set(path, switched);
       found.push(switched);
@@ -207,17 +212,21 @@ export class RingVoteFile {
     return found;
   }
 
-  /** Stores a vote: on disk when this returns.
+  /**
+   * Stores a vote durably.
    *
-   * @throws {VoteFileError} in one line that names the file. */
+   * @throws {VoteFileError} if the file can't be written.
+   */
   store({ epoch, candidate }: Vote): void {
     this.#contents = { ...this.#contents, epoch, candidate };
     this.#write();
   }
 
-  /** Stores that the list is in use, and whether the previous ones are done with.
+  /**
+   * Stores that the list is in use. With `isComplete`, drops the previous lists.
    *
-   * @throws {VoteFileError} in one line that names the file. */
+   * @throws {VoteFileError} if the file can't be written.
+   */
   storeList(floor: number, isComplete: boolean): void {
     const { lists } = this.#contents;
     const previous = isComplete ? [] : lists.previous;
@@ -225,11 +234,14 @@ export class RingVoteFile {
     this.#write();
   }
 
-  /** The process ends, and its support in `supportMs`: a later one needn't wait for it.
+  /**
+   * Records a clean exit whose support expires in `supportMs`, so that a process started after that
+   * needs no quarantine.
    *
-   * @throws {VoteFileError} in one line that names the file. */
+   * @throws {VoteFileError} if the file can't be written.
+   */
   end(supportMs: Millis): void {
-    // The clock counts whole seconds, and may be about to reach the next.
+    // The uptime has whole seconds, and may be about to tick.
     const supportsUntilSeconds = supportMs > 0
       ? this.#uptime() + 1 + Math.ceil(supportMs / 1000)
       : 0;
@@ -254,9 +266,9 @@ function write(path: string, contents: Contents, lock: VoteFileLock | undefined)
 }
 
 /**
- * Where a node's file is by default.
+ * Like {@linkcode defaultVotePath}, but throws instead of returning null.
  *
- * @throws {VoteFileError} if the environment doesn't tell.
+ * @throws {VoteFileError} if the environment names no home or state folder.
  */
 export function usualVotePath(list: string, node: string): string {
   const path = defaultVotePath(list, node);
@@ -265,9 +277,9 @@ export function usualVotePath(list: string, node: string): string {
 }
 
 /**
- * Where a node's file is by default: below the folder for the state of programs.
+ * Returns the default path of a node's file, below the XDG state folder.
  *
- * @returns null if the environment doesn't tell.
+ * @returns null if the environment names no home or state folder.
  */
 export function defaultVotePath(list: string, node: string): string | null {
   const home = Deno.env.get("HOME") ?? Deno.env.get("USERPROFILE");
@@ -275,26 +287,30 @@ export function defaultVotePath(list: string, node: string): string | null {
     (home === undefined || home === "" ? null : join(home, ".local", "state"));
   if (state === null) return null;
   const name = `${list}-${node.replaceAll(":", "%3A")}.json`;
-  const usual = join(state, "mpcomm", "tokenring", name);
-  const isInOtherHome = Deno.uid() === 0 && home && usual.startsWith(join(home, "/")) &&
-    (ownerOf(home) ?? 0) !== 0;
-  return isInOtherHome ? rootsVotePath(usual) : usual;
+  const userPath = join(state, "mpcomm", "tokenring", name);
+  const isInOtherHome = Deno.uid() === 0 && home && userPath.startsWith(join(home, "/")) &&
+    (fileOwner(home) ?? 0) !== 0;
+  return isInOtherHome ? votePathForRoot(userPath) : userPath;
 }
 
-/** After `sudo -E`, root would make folders in the user's home that the user can't write to. So it uses
- * its own home, unless that would lose a vote that is already in the usual place. */
-function rootsVotePath(usual: string): string {
+/**
+ * After `sudo -E`, root would create folders in the user's home that the user can't write to. Root
+ * therefore uses its own home, unless that would lose a vote already stored at the user's path.
+ */
+function votePathForRoot(userPath: string): string {
   const { homedir } = process.getBuiltinModule("node:os").userInfo();
-  const own = join(homedir, ".local", "state", "mpcomm", "tokenring", basename(usual));
-  const folder = dirname(usual);
-  if (ownerOf(folder) === null) return own;
-  const hasRootsVotes = Array.from(Deno.readDirSync(folder))
-    .some(({ name }) => ownerOf(join(folder, name)) === 0);
-  return hasRootsVotes || (ownerOf(usual) !== null && ownerOf(own) === null) ? usual : own;
+  const own = join(homedir, ".local", "state", "mpcomm", "tokenring", basename(userPath));
+  const folder = dirname(userPath);
+  if (fileOwner(folder) === null) return own;
+  const hasRootOwnedFiles = Array.from(Deno.readDirSync(folder))
+    .some(({ name }) => fileOwner(join(folder, name)) === 0);
+  return hasRootOwnedFiles || (fileOwner(userPath) !== null && fileOwner(own) === null)
+    ? userPath
+    : own;
 }
 
-/** Null if there is no such file. */
-function ownerOf(path: string): number | null {
+/** Returns the owner's UID, or null if the file doesn't exist. */
+function fileOwner(path: string): number | null {
   try {
     return Deno.statSync(path).uid;
   } catch {
@@ -303,12 +319,12 @@ function ownerOf(path: string): number | null {
 }
 
 /**
- * How long the last process's support may still last.
+ * Returns the longest time for which the previous process's support may still hold.
  *
- * That clock restarts with the machine. If it shows more than what was noted, the time has passed,
- * whether the machine restarted or not: since its start, longer than any support.
+ * The uptime is reset by a reboot. If it exceeds the stored value, the support has expired either
+ * way: after a reboot, the machine has been up for longer than any support lasts.
  */
-function quarantineOf(before: Contents, leaseMs: Millis, uptimeSeconds: number): Millis {
+function remainingQuarantineMs(before: Contents, leaseMs: Millis, uptimeSeconds: number): Millis {
   const until = before.supportsUntilSeconds;
   return until !== null && uptimeSeconds >= until ? 0 : Math.max(before.leaseMs, leaseMs);
 }
@@ -316,7 +332,7 @@ function quarantineOf(before: Contents, leaseMs: Millis, uptimeSeconds: number):
 async function read(path: string): Promise<Contents | null> {
   let bytes: Uint8Array | null;
   try {
-    bytes = await readBoundedFile(path, LONGEST_FILE_BYTES);
+    bytes = await readBoundedFile(path, MAX_FILE_BYTES);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
     throw new VoteFileError(`${path}: ${fileReason(error)}`, { cause: error });
@@ -324,7 +340,7 @@ async function read(path: string): Promise<Contents | null> {
   try {
     return parseVoteFile(bytes ?? new Uint8Array());
   } catch {
-    // Without it the node might vote twice, so its user must decide.
+    // Without the file the node might vote twice, so leave the decision to the user.
     throw new VoteFileError(
       `${path}: damaged, or not the state file of a token ring's node; if you remove it while ` +
         "all nodes are stopped, fencing numbers may start again",
@@ -332,25 +348,21 @@ async function read(path: string): Promise<Contents | null> {
   }
 }
 
-/**
- * Reads the bytes of a file.
- *
- * @throws {SyntaxError | TypeError} if they are damaged, or something else.
- */
+/** @throws {SyntaxError | TypeError} if the bytes aren't a valid state file. */
 export function parseVoteFile(bytes: Uint8Array): Contents {
   const json = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   return CONTENTS(JSON.parse(json), "contents");
 }
 
-/** Reads a file that must be this node's. */
+/** Reads a file that must belong to this node. */
 async function readOwn(path: string, { node }: VoteFileOwner): Promise<Contents | null> {
   const contents = await read(path);
   if (contents === null || contents.node === node) return contents;
   throw new VoteFileError(`${path}: it belongs to node ${contents.node}`);
 }
 
-/** When a file was last written; 0 if that is unknown. */
-function writtenAt(path: string): number {
+/** Returns the file's modification time, or 0 if it is unknown. */
+function modifiedAt(path: string): number {
   try {
     return Deno.statSync(path).mtime?.getTime() ?? 0;
   } catch {
@@ -358,8 +370,8 @@ function writtenAt(path: string): number {
   }
 }
 
-/** The other state files in the folder, by their paths. */
-async function othersBeside(path: string): Promise<[string, Contents][]> {
+/** Returns the paths and contents of the other state files in the same folder. */
+async function readSiblingFiles(path: string): Promise<[string, Contents][]> {
   const folder = dirname(path);
   const found: [string, Contents][] = [];
   try {
@@ -378,17 +390,17 @@ async function othersBeside(path: string): Promise<[string, Contents][]> {
   return found;
 }
 
-/** Removes a file whose vote is kept elsewhere. If that fails, it does no harm. */
+/** Removes a file whose vote has been copied. A failure is harmless. */
 function remove(path: string): void {
   try {
     Deno.removeSync(path);
   } catch {
-    // Perhaps it isn't ours to remove.
+    // The file may belong to another user.
   }
 }
 
-/** Writes a file whose folder may not exist yet. */
-function writeFirst(path: string, write: () => void): void {
+/** Runs `write`, and creates the file's folder if necessary. */
+function writeCreatingFolder(path: string, write: () => void): void {
   const folder = dirname(path);
   try {
     inFolder(folder, write);

@@ -1,38 +1,38 @@
 /**
- * Notices that the machine has slept, which `performance.now()` and timers don't see: to them, no
- * time has passed. To the others in the ring it has, and so has the lease of a lock.
+ * Detects that the machine was suspended. `performance.now()` and timers don't count that time, but
+ * the other nodes do, and a lease may have expired meanwhile.
  *
  * ```ts
  * import { SleepWatch } from "./sleep_watch.ts";
  *
- * const watch = new SleepWatch();
- * console.assert(watch.sleptMs() === 0);
+ * const detector = new SleepWatch();
+ * console.assert(detector.sleptMs() === 0);
  * ```
- *
- * @module
  */
 
 import { WallClock } from "../../core/host/wall_clock.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** The time since the machine's start counts whole seconds, so it can only tell a sleep of this
- * length from a wall clock that was set. What is shorter counts as a sleep. */
-const CERTAIN_MS: Millis = 2000;
+/**
+ * The uptime has whole seconds, so only a jump of at least this length can be attributed to a
+ * change of the wall clock. A shorter jump counts as sleep.
+ */
+const MIN_CLOCK_STEP_MS: Millis = 2000;
 
-/** What it looks at, besides `performance.now()`. */
+/** The clocks to compare. Tests replace them. */
 export interface SleepClocks {
-  /** Ahead of `performance.now()` by more than before if the machine has slept, or if it was set. */
+  /** Jumps ahead of `performance.now()` when the machine sleeps or the clock is set. */
   readonly wall: Pick<WallClock, "now" | "aheadMs">;
-  /** Seconds since the machine's start, which go on while it sleeps. */
+  /** Seconds since boot, including sleep. */
   readonly uptime: () => number;
   readonly steady: () => Millis;
 }
 
-/** Compares the machine's clocks whenever it is asked, in less than a microsecond. */
+/** Compares the machine's clocks on each call, which takes less than a microsecond. */
 export class SleepWatch {
   readonly #clocks: SleepClocks;
   #aheadMs: Millis = 0;
-  /** By how much the time since the start is ahead of `performance.now()`. */
+  /** How far the uptime is ahead of `performance.now()`. */
   #uptimeAheadMs: Millis;
 
   constructor(clocks: Partial<SleepClocks> = {}) {
@@ -44,7 +44,7 @@ export class SleepWatch {
     this.#uptimeAheadMs = this.#compareUptime();
   }
 
-  /** How long the machine has slept since the last call; 0 if it hasn't. */
+  /** Returns how long the machine has slept since the last call. */
   sleptMs(): Millis {
     const { wall } = this.#clocks;
     wall.now();
@@ -54,7 +54,7 @@ export class SleepWatch {
     const uptimeAheadMs = this.#compareUptime();
     const grownMs = uptimeAheadMs - this.#uptimeAheadMs;
     this.#uptimeAheadMs = uptimeAheadMs;
-    return jumpMs >= CERTAIN_MS && grownMs < jumpMs / 2 ? 0 : jumpMs;
+    return jumpMs >= MIN_CLOCK_STEP_MS && grownMs < jumpMs / 2 ? 0 : jumpMs;
   }
 
   #compareUptime(): Millis {

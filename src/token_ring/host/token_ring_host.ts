@@ -1,8 +1,4 @@
-/**
- * A node of a token ring: the protocol, on a real socket, a real clock and a real disk.
- *
- * @module
- */
+/** Runs the token ring protocol on a real socket, clock and disk. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
@@ -35,37 +31,36 @@ import {
   type RingMachine,
 } from "./ring_machines.ts";
 
-/** How a node takes part. */
 export interface TokenRingHostOptions {
-  /** The lines of the machines file, which lists the same machines on all nodes. */
+  /** The entries of the machines file, which lists the same machines on all nodes. */
   readonly machines: readonly RingMachine[];
-  /** Its own line, from 0. */
+  /** This node's index in `machines`. */
   readonly self: ProcessId;
   /** The node to pass the token to; null for the next in the file. */
   readonly next: ProcessId | null;
-  /** How long a lease lasts, the same on all nodes. */
+  /** The lease duration, which must be the same on all nodes. */
   readonly leaseMs: Millis;
-  /** How long the token rests at each node while nobody waits. */
+  /** How long each node keeps the token while no other node is waiting. */
   readonly paceMs: Millis;
-  /** The file of its vote; undefined for the default. */
+  /** The path of the state file; undefined for the default. */
   readonly stateFile: string | undefined;
-  /** The address to bind; by default its own in the file. */
+  /** The address to bind; by default the node's address in the file. */
   readonly listen?: Address | undefined;
-  /** Names of machines that are gone for good, and are no longer listed with the same address. */
+  /**
+   * Names of machines that are permanently gone, and are no longer listed with the same address.
+   */
   readonly dead?: readonly string[] | undefined;
-  /** Whether it gives its place to a node that is to stay. */
+  /** Whether this node makes way for a permanent one. */
   readonly isTemporary?: boolean;
-  /** Lets in who may take part; everybody by default. */
+  /** Authenticates peers; by default all are admitted. */
   readonly door?: Door | undefined;
   /** Called for each event, after the node has handled it. */
   readonly onEvent: (event: RingEvent) => void;
 }
 
-/** What happens at a node. */
 export type RingEvent =
-  /** The token has come. */
+  /** The token has arrived. */
   | { readonly type: "token"; readonly value: number; readonly epoch: number }
-  /** The members changed. */
   | { readonly type: "view"; readonly number: number; readonly members: readonly string[] }
   /** Whether a majority answers. */
   | {
@@ -76,35 +71,36 @@ export type RingEvent =
     /** Why the node takes no part in the ring yet, if that is the cause. */
     readonly waitsFor?: string | undefined;
   }
-  /** Who has the lock, if anybody, as far as this node knows. */
+  /** The lock's holder as last seen by this node; null if the lock is free. */
   | { readonly type: "holder"; readonly name: string | null; readonly fence: number | null }
-  /** Something is wrong, but the node can go on. */
+  /** A problem that doesn't stop the node. */
   | { readonly type: "warning"; readonly reason: string };
 
-/** A node's status, and what it has done so far. */
+/** A node's status and counters. */
 export interface RingFigures extends RingNodeStatus, DatagramCounts {
-  /** How many requests here have got the lock, and how long they had waited in all. */
+  /** How many local requests were granted, and their total waiting time. */
   readonly grants: number;
   readonly waitedMs: Millis;
 }
 
-/** How often to look whether the machine has slept. */
-const SLEEP_LOOK_MS: Millis = 100;
+/** How often to check whether the machine has slept. */
+const SLEEP_CHECK_MS: Millis = 100;
 
-/** A wait for a change of the list is reported once it has been the same for this long. */
-const WAIT_TOLD_MS: Millis = 1000;
+/** A wait for a list change is reported once its reason has been the same for this long. */
+const WAIT_WARNING_MS: Millis = 1000;
 
-/** A new ring waits this long for machines that are silent. */
+/** A new ring waits this long for silent machines. */
 const SILENT_START_MS: Millis = 1000;
 
 /** How often a node that waits for its previous list looks for the state files of stopped machines. */
-const SWITCH_AGAIN_MS: Millis = 500;
+const SWITCH_RETRY_MS: Millis = 500;
 
-/** If the ages of two rings differ by less than this, both stop: the delay of a datagram must not make
- * each take itself for the older one. */
+/**
+ * If the ages of two rings differ by less than this, both stop. Otherwise network delay could make
+ * each ring consider itself the older one.
+ */
 const SAME_AGE_MS: Millis = 250;
 
-/** A node that takes part until it leaves. */
 export class TokenRingHost implements TokenRingOutbox, Lockable {
   readonly #options: TokenRingHostOptions;
   readonly #socket: DatagramSocket;
@@ -114,38 +110,38 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   readonly #voteFile: RingVoteFile;
   readonly #fileLock: DisposableStack;
   readonly #names: ListNames;
-  /** What it waits for after a change of the list, since when, and whether the user knows. */
+  /** The current wait for a list change, and whether the user has been warned of it. */
   #wait: { readonly text: string; readonly since: Millis; isTold: boolean } | null = null;
-  /** When to look for stopped machines next; Infinity while it does. */
+  /** When to look for stopped machines next; Infinity during a search. */
   #switchAt: Millis = 0;
-  /** When it first had a quorum. */
+  /** When the node first had a quorum. */
   #quorumSince: Millis | null = null;
-  /** Whether this is its first use of the list, and nobody has told it to start. */
+  /** Whether the node uses this list for the first time and hasn't been given `start`. */
   #isNewList: boolean;
   readonly #ring: TokenRing;
   readonly #left = Promise.withResolvers<void>();
   readonly #failed = Promise.withResolvers<never>();
-  readonly #news = new NewsQueue();
-  readonly #wishes = new LockWishes(this.#news);
+  readonly #events = new NewsQueue();
+  readonly #requests = new LockWishes(this.#events);
   readonly #acks = new RingAcks((to, ack) => this.#transmit(to, ack));
   #holder: { readonly node: ProcessId; readonly fence: number } | null = null;
   #reached = 1;
-  /** When the last message came. */
+  /** When the last message arrived. */
   #receivedAt: Millis = -Infinity;
   readonly #sleep = new SleepWatch();
-  #sleepLookAt: Millis = -Infinity;
+  #sleepCheckAt: Millis = -Infinity;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   #isClosed = false;
-  #isEndUnsaved = false;
+  #isExitUnsaved = false;
 
-  /** Malformed datagrams. */
+  /** The number of malformed datagrams. */
   malformed = 0;
 
   /**
-   * Takes the node's address and begins. Waits out what an earlier process of it has promised.
+   * Binds the node's address and starts the node, after waiting out an earlier process's promises.
    *
-   * @throws {Error} in one line that names the address or the file, if it is unavailable. The cause
-   * is a `Deno.errors.AddrInUse` if another process has the address.
+   * @throws {Error} with one line that names the address or the file, if it is unavailable. The
+   * cause is a `Deno.errors.AddrInUse` if another process has the address.
    */
   static async open(options: TokenRingHostOptions): Promise<TokenRingHost> {
     const { machines, self, leaseMs, stateFile } = options;
@@ -213,21 +209,21 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
         if (this.needsTurn()) socket.scheduleTurn();
       },
       warn: (reason) => {
-        if (!this.#isClosed) this.#tell({ type: "warning", reason });
+        if (!this.#isClosed) this.#emit({ type: "warning", reason });
       },
       ageMs: () => this.#ring.status.hasQuorum && this.#ring.listWait === null ? this.#ageMs : null,
       sawOtherList: (sender, list, ageMs) => {
         const other = this.#names.learn(sender, list);
         if (other === null) return;
         const isOlder = ageMs !== undefined && ageMs + SAME_AGE_MS > this.#ageMs;
-        this.#do(() => {
+        this.#feed(() => {
           if (isOlder) this.#ring.sawOlderRing(other.sender, other.list, this.#now());
           else this.#ring.sawOtherList(other.sender, other.list, this.#now());
         });
       },
     });
     this.#tokenLink = new RingTokenLink(this.name, machines, this.#lists, options.door);
-    this.#failed.promise.catch(() => {}); // Those who await it are told.
+    this.#failed.promise.catch(() => {}); // Callers that await `failed` still get the error.
     this.#ring = new TokenRing(
       {
         self,
@@ -248,28 +244,28 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     );
   }
 
-  /** Where it is. */
   get address(): Address {
     return this.#socket.address;
   }
 
-  /** The node's name. */
   get name(): string {
-    return this.#nameOf(this.#options.self);
+    return this.#nodeName(this.#options.self);
   }
 
-  /** What went through its socket. */
+  /** The socket's traffic counters. */
   get counts(): Readonly<DatagramCounts> {
     return this.#socket.counts;
   }
 
-  /** Whether a machine in the file has this address. */
+  /** Returns whether a machine in the file has this IP address. */
   isMachine(host: string): boolean {
     return this.#destinations.isHost(host);
   }
 
-  /** Says how its ring differs from that of a client, which names its list and may say what is
-   * in it; null if it is the same. */
+  /**
+   * Describes how this node's configuration differs from a client's, which is given by its list ID
+   * and optionally in full. Returns null if they match.
+   */
   differsFrom(group: number, theirs?: RingTerms): string | null {
     if (this.#lists.knows(group)) return null;
     return theirs === undefined
@@ -277,27 +273,29 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       : differencesOf(this.#options, theirs);
   }
 
-  /** Whether somebody here has the lock. */
+  /** Whether a local client holds the lock. */
   get isHolding(): boolean {
-    return this.#wishes.isGranted;
+    return this.#requests.isGranted;
   }
 
-  /** Whether a token is known to exist, or is to be made. */
+  /** Whether a token is known to exist or has been requested. */
   get isStarted(): boolean {
     return this.#ring.status.isStarted;
   }
 
-  /** Whether `start` is in order although the ring continues by itself: the machines have changed. */
+  /**
+   * Whether `start` should be accepted although the ring continues by itself, because the machines
+   * have changed.
+   */
   get expectsStart(): boolean {
     return this.#isNewList && this.#voteFile.lists.floor > 0;
   }
 
-  /** Rejects when the node can't go on, as it can't store its vote; it is then silent. */
+  /** Rejects if the node can't store its vote. The node then stops sending. */
   get failed(): Promise<never> {
     return this.#failed.promise;
   }
 
-  /** Its status. */
   get status(): RingNodeStatus {
     const { isStarted, epoch, sequence, view, hasQuorum } = this.#ring.status;
     const waitsFor = this.#waitsFor;
@@ -306,13 +304,13 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       isStarted,
       epoch,
       value: sequence,
-      view: this.#membersOf(view),
-      holder: this.#holder === null ? null : this.#nameOf(this.#holder.node),
+      view: this.#memberNames(view),
+      holder: this.#holder === null ? null : this.#nodeName(this.#holder.node),
       fence: this.#holder?.fence ?? null,
       hasQuorum,
       reached: this.#reached,
       machines: this.#options.machines.length,
-      waiting: this.#wishes.waiting,
+      waiting: this.#requests.waiting,
       malformed: this.malformed,
       isTemporary: this.#options.isTemporary ?? false,
       ...(waitsFor && { waitsFor }),
@@ -320,89 +318,91 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     };
   }
 
-  /** The same, and what it has done so far. */
   get figures(): RingFigures {
-    return { ...this.status, ...this.counts, ...this.#wishes.counts };
+    return { ...this.status, ...this.counts, ...this.#requests.counts };
   }
 
-  /** Asks for a token. If there is one already, nothing happens. */
+  /** Requests the creation of a token. Does nothing if one exists. */
   start(): void {
     this.#isNewList = false;
-    this.#do(() => this.#ring.start(this.#now()));
+    this.#feed(() => this.#ring.start(this.#now()));
   }
 
-  /** Requests it. */
   lock(listener: LockListener): LockHandle {
-    const request = this.#wishes.add(listener);
-    this.#do(() => this.#ring.lock(request, this.#now()));
-    this.#tellWaiter(listener, request);
-    return this.#handleOf(request);
+    const request = this.#requests.add(listener);
+    this.#feed(() => this.#ring.lock(request, this.#now()));
+    this.#notifyWaiter(listener, request);
+    return this.#createHandle(request);
   }
 
-  /** Leaves the ring: passes the token on at once, and ends all requests. Resolves when nobody
-   * relies on the node any more, or after a short while. */
+  /**
+   * Leaves the ring: passes the token on immediately and cancels all requests. Resolves once no
+   * other node depends on this one, or after a short timeout.
+   */
   async leave(): Promise<void> {
     if (!this.#isClosed) {
-      this.#wishes.endAll();
-      this.#do(() => this.#ring.leave(this.#now()));
+      this.#requests.endAll();
+      this.#feed(() => this.#ring.leave(this.#now()));
       await Promise.race([this.#left.promise, this.failed.catch(() => {})]);
-      this.#noteEnd();
+      this.#recordExit();
     }
     await this.close();
   }
 
-  /** Whether the vote file couldn't be written on leaving, so that the next start waits a lease. */
+  /**
+   * Whether the state file couldn't be written on leaving, so that the next start has to wait for
+   * one lease.
+   */
   get isEndUnsaved(): boolean {
-    return this.#isEndUnsaved;
+    return this.#isExitUnsaved;
   }
 
-  /** Ends at once, as if killed. */
+  /** Stops immediately, as if killed. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer.stop();
     this.#acks.close();
     this.#tokenLink.close();
-    // Before the port is free: the next process needs both.
+    // Release the file before the port: the next process needs both.
     this.#fileLock.dispose();
     await this.#socket.close();
   }
 
-  /** Handles a datagram. */
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
     if (this.#isClosed) return;
-    const reading = this.#lists.decode(bytes, from);
-    if (reading === "malformed") this.malformed++;
-    else if (reading !== null) this.#take(reading);
+    const decoded = this.#lists.decode(bytes, from);
+    if (decoded === "malformed") this.malformed++;
+    else if (decoded !== null) this.#dispatch(decoded);
   }
 
-  /** Handles a message that came over a connection. Returns whether it made sense. */
+  /** Handles a message received over TCP. Returns whether it was valid. */
   receiveFrame(bytes: Uint8Array): boolean {
     if (this.#isClosed) return false;
-    const reading = this.#lists.decode(bytes);
-    if (reading === null || reading === "malformed") {
+    const decoded = this.#lists.decode(bytes);
+    if (decoded === null || decoded === "malformed") {
       this.malformed++;
       return false;
     }
-    this.#take(reading);
+    this.#dispatch(decoded);
     if (this.needsTurn()) this.#socket.scheduleTurn();
     return true;
   }
 
-  /** Whether the timer would be too late. */
+  /** Returns whether the protocol's deadline is earlier than the timer. */
   needsTurn(): boolean {
     return this.#ring.deadline < this.#timer.at;
   }
 
-  /** Does what is due, and sets the timer for the rest. */
+  /** Runs the work that is due, and sets the timer for the next deadline. */
   endTurn(): void {
     if (this.#isClosed) return;
     const now = this.#now();
     if (this.#ring.deadline <= now) {
       this.#ring.tick(now);
-      this.#news.tellAll();
+      this.#events.tellAll();
     }
-    this.#followWait(now);
-    if (now >= this.#switchAt && this.#needsStopped) void this.#switchStopped();
+    this.#reportWait(now);
+    if (now >= this.#switchAt && this.#shouldSwitchStopped) void this.#switchStopped();
     this.#schedule(now);
   }
 
@@ -423,42 +423,42 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   }
 
   arrived({ epoch, sequence }: Token): void {
-    this.#hold(null);
-    this.#tellLater({ type: "token", value: sequence, epoch });
+    this.#setHolder(null);
+    this.#emitLater({ type: "token", value: sequence, epoch });
   }
 
   viewed(view: RingView): void {
-    this.#tellLater({ type: "view", number: view.number, members: this.#membersOf(view) });
+    this.#emitLater({ type: "view", number: view.number, members: this.#memberNames(view) });
   }
 
   quorum(hasQuorum: boolean, reached: number): void {
     const machines = this.#options.machines.length;
     const needed = Math.floor(machines / 2) + 1;
-    // A node heard a moment ago may be about to leave.
+    // A node that answered a moment ago may be about to leave.
     reached = hasQuorum ? Math.max(reached, needed) : Math.min(reached, needed - 1);
     this.#reached = reached;
     if (hasQuorum) this.#quorumSince ??= performance.now();
     const waitsFor = this.#waitsFor;
-    this.#tellLater({ type: "quorum", hasQuorum, reached, machines, waitsFor });
-    this.#wishes.quorum(hasQuorum, reached, machines, waitsFor);
+    this.#emitLater({ type: "quorum", hasQuorum, reached, machines, waitsFor });
+    this.#requests.quorum(hasQuorum, reached, machines, waitsFor);
   }
 
   granted(request: LockRequest, fence: number, leaseUntil: Millis): void {
-    this.#hold({ node: this.#options.self, fence });
-    this.#wishes.granted(request, fence, leaseUntil, this.name);
+    this.#setHolder({ node: this.#options.self, fence });
+    this.#requests.granted(request, fence, leaseUntil, this.name);
   }
 
   extended(request: LockRequest, leaseUntil: Millis): void {
-    this.#wishes.extended(request, leaseUntil);
+    this.#requests.extended(request, leaseUntil);
   }
 
   lost(request: LockRequest): void {
-    this.#hold(null);
-    this.#wishes.lost(request, "the lease has expired: no majority extended it");
+    this.#setHolder(null);
+    this.#requests.lost(request, "the lease has expired: no majority extended it");
   }
 
   busy(holder: ProcessId, fence: number): void {
-    this.#wishes.busy(this.#nameOf(holder), fence);
+    this.#requests.busy(this.#nodeName(holder), fence);
   }
 
   left(): void {
@@ -467,7 +467,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
 
   // --- locks
 
-  #handleOf(request: LockRequest): LockHandle {
+  #createHandle(request: LockRequest): LockHandle {
     return {
       unlock: () => {
         this.#unlock(request);
@@ -477,36 +477,36 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   }
 
   #unlock(request: LockRequest): void {
-    const hadIt = this.#wishes.end(request);
-    if (hadIt === null) return;
-    if (hadIt) this.#hold(null);
-    this.#do(() => this.#ring.unlock(request, this.#now()));
+    const wasHolder = this.#requests.end(request);
+    if (wasHolder === null) return;
+    if (wasHolder) this.#setHolder(null);
+    this.#feed(() => this.#ring.unlock(request, this.#now()));
   }
 
-  /** What a waiting user should know first. */
-  #tellWaiter(listener: LockListener, request: LockRequest): void {
+  /** Notifies a new waiter of what is blocking it. */
+  #notifyWaiter(listener: LockListener, request: LockRequest): void {
     const { hasQuorum } = this.#ring.status;
     const { machines, self } = this.#options;
-    if (!this.#wishes.isWaiting(request)) return;
+    if (!this.#requests.isWaiting(request)) return;
     if (hasQuorum === false) listener.quorum(false, this.#reached, machines.length, this.#waitsFor);
     else if (this.#holder?.node === self) listener.busy(this.name, this.#holder.fence);
   }
 
-  /** Notices who has the lock elsewhere, from what its node just said. */
-  #lookForHolder(): void {
+  /** Updates the lock's holder after a heartbeat from another node. */
+  #refreshHolder(): void {
     const { owner, fence } = this.#ring.status;
     if (owner === this.#options.self) return;
-    this.#hold(owner === null || fence === null ? null : { node: owner, fence });
+    this.#setHolder(owner === null || fence === null ? null : { node: owner, fence });
   }
 
-  #hold(holder: { readonly node: ProcessId; readonly fence: number } | null): void {
+  #setHolder(holder: { readonly node: ProcessId; readonly fence: number } | null): void {
     if (holder?.fence === this.#holder?.fence) return;
     this.#holder = holder;
-    const name = holder === null ? null : this.#nameOf(holder.node);
-    this.#tellLater({ type: "holder", name, fence: holder?.fence ?? null });
+    const name = holder === null ? null : this.#nodeName(holder.node);
+    this.#emitLater({ type: "holder", name, fence: holder?.fence ?? null });
   }
 
-  // --- changes of the list
+  // --- list changes
 
   get #waitsFor(): string | undefined {
     const { listWait } = this.#ring;
@@ -517,9 +517,11 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     return this.#quorumSince === null ? 0 : performance.now() - this.#quorumSince;
   }
 
-  /** Other machines are only switched to a list that a majority runs with, not to a typing error. A
-   * folder that `--state` names may have any files. */
-  get #needsStopped(): boolean {
+  /**
+   * Stopped machines are only switched to a list that a majority runs with, never to one with a
+   * typo. A folder given by `--state` may contain unrelated files, so it isn't searched.
+   */
+  get #shouldSwitchStopped(): boolean {
     return this.#ring.listWait !== null && this.#voteFile.lists.previous.length > 0 &&
       this.#ring.isListViable && this.#options.stateFile === undefined;
   }
@@ -528,71 +530,73 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#switchAt = Infinity;
     try {
       for (const file of await this.#voteFile.switchStopped()) {
-        this.#do(() => this.#ring.switched(this.#names.stopped(file), this.#now()));
+        this.#feed(() => this.#ring.switched(this.#names.stopped(file), this.#now()));
       }
-      this.#switchAt = performance.now() + SWITCH_AGAIN_MS;
+      this.#switchAt = performance.now() + SWITCH_RETRY_MS;
     } catch (error) {
-      // It doesn't try again. Its wait names the other ways out.
-      if (!this.#isClosed) this.#tell({ type: "warning", reason: (error as Error).message });
+      // No retry. The warning about the wait lists the alternatives.
+      if (!this.#isClosed) this.#emit({ type: "warning", reason: (error as Error).message });
     }
   }
 
-  /** Tells the user what the node waits for, unless that is over soon. */
-  #followWait(now: Millis): void {
+  /** Warns the user about a wait for a list change, unless it ends quickly. */
+  #reportWait(now: Millis): void {
     const text = this.#waitsFor;
     if (text !== this.#wait?.text) {
       this.#wait = text === undefined ? null : { text, since: now, isTold: false };
     }
     const wait = this.#wait;
-    if (wait === null || wait.isTold || now < wait.since + WAIT_TOLD_MS) return;
+    if (wait === null || wait.isTold || now < wait.since + WAIT_WARNING_MS) return;
     wait.isTold = true;
-    this.#tell({ type: "warning", reason: wait.text });
+    this.#emit({ type: "warning", reason: wait.text });
   }
 
   // --- turns
 
-  /** Gives the protocol an input other than a datagram. */
-  #do(input: () => void): void {
+  /** Feeds the protocol an input other than a datagram. */
+  #feed(input: () => void): void {
     if (this.#isClosed) return;
     input();
-    this.#news.tellAll();
+    this.#events.tellAll();
     this.#socket.scheduleTurn();
   }
 
-  #tell(event: RingEvent): void {
+  #emit(event: RingEvent): void {
     this.#options.onEvent(event);
   }
 
-  #tellLater(event: RingEvent): void {
-    this.#news.add(() => this.#tell(event));
+  #emitLater(event: RingEvent): void {
+    this.#events.add(() => this.#emit(event));
   }
 
-  /** Reads the clock, and tells the protocol first if that stood still. */
+  /** Reads the clock, and first notifies the protocol if the machine has slept. */
   #now(): Millis {
     const now = performance.now();
-    // While nobody needs a lease, now and then is enough for a token that flies.
-    if (this.#wishes.isEmpty && now < this.#sleepLookAt) return now;
-    this.#sleepLookAt = now + SLEEP_LOOK_MS;
+    // While no lease is needed, an occasional check is enough, which keeps token passing fast.
+    if (this.#requests.isEmpty && now < this.#sleepCheckAt) return now;
+    this.#sleepCheckAt = now + SLEEP_CHECK_MS;
     const sleptMs = this.#sleep.sleptMs();
     if (sleptMs > 0) this.#ring.slept(sleptMs, now);
     return now;
   }
 
-  /** One timer for all. Firing too early does no harm: it checks again. */
+  /**
+   * Sets the node's only timer. Firing early is harmless, because the deadline is checked again.
+   */
   #schedule(now: Millis): void {
     const at = this.#ring.deadline;
     if (at <= now) this.#socket.scheduleTurn();
     else this.#timer.set(at, now);
   }
 
-  // --- the network and the disk
+  // --- network and disk
 
-  #take({ from, message }: RingDatagram): void {
+  #dispatch({ from, message }: RingDatagram): void {
     const now = this.#now();
     this.#receivedAt = now;
     this.#ring.receive(from, message, now);
-    if (message.type === "renew") this.#lookForHolder();
-    this.#news.tellAll();
+    if (message.type === "renew") this.#refreshHolder();
+    this.#events.tellAll();
   }
 
   #transmit(to: ProcessId, message: RingMessage): void {
@@ -607,29 +611,29 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     try {
       store();
     } catch (error) {
-      // Anything it says from now on could be forgotten: so be silent.
+      // Further promises could be forgotten after a restart, so stop sending.
       this.#isClosed = true;
-      this.#news.add(() => this.#failed.reject(error));
+      this.#events.add(() => this.#failed.reject(error));
     }
   }
 
-  #noteEnd(): void {
+  #recordExit(): void {
     if (this.#isClosed) return;
     this.#acks.flush();
     const { supportsUntil } = this.#ring.status;
     try {
       this.#voteFile.end(supportsUntil - performance.now());
     } catch (error) {
-      this.#isEndUnsaved = true;
-      this.#tell({ type: "warning", reason: (error as Error).message });
+      this.#isExitUnsaved = true;
+      this.#emit({ type: "warning", reason: (error as Error).message });
     }
   }
 
-  #membersOf({ members }: RingView): string[] {
+  #memberNames({ members }: RingView): string[] {
     return namesOf(this.#options.machines, members.map(({ node }) => node));
   }
 
-  #nameOf(node: ProcessId): string {
+  #nodeName(node: ProcessId): string {
     return this.#options.machines[node]!.name;
   }
 }

@@ -21,66 +21,64 @@ import {
   text,
 } from "../../core/wire/validation.ts";
 
-/** The first thing in the file. */
+/** The file's first field. */
 export const FORMAT = "mpcomm token ring 1";
 
-/** How many earlier rings a file names. */
+/** The maximum number of earlier rings that a file records. */
 export const MAX_EARLIER = 32;
 
-/** Whose state it is. */
+/** The node that a state file belongs to. */
 export interface VoteFileOwner {
-  /** Identifies the ring's machines. */
+  /** Identifies the set of machines. */
   readonly ring: string;
-  /** Identifies the list of them in the machines file, and so the numbers of the nodes. */
+  /** Identifies the ordered list in the machines file, and therefore the node numbers. */
   readonly list: string;
-  /** Keeps other processes from the file; without it, nothing does. */
+  /** Keeps other processes from using the file. */
   readonly lock?: VoteFileLock;
-  /** That list. */
   readonly machines: readonly RingMachine[];
   /** The `HOST:PORT` that the node has bound. */
   readonly bound: string;
   /** The node's name. */
   readonly node: string;
-  /** Its number in the list. */
+  /** The node's index in `machines`. */
   readonly self: ProcessId;
-  /** How long its support lasts, in milliseconds. */
   readonly leaseMs: Millis;
 }
 
-/** The contents of the file. */
 export interface Contents {
   readonly format: typeof FORMAT;
-  /** The list whose numbers it uses. */
+  /** Identifies the list whose node numbers the file uses. */
   readonly ring: string;
-  /** The ring. Earlier versions don't know it, and leave it out. */
+  /** Identifies the set of machines. Older releases omit it. */
   readonly machines?: string | undefined;
   readonly node: string;
   readonly epoch: number;
   readonly candidate: number;
   readonly leaseMs: Millis;
-  /** When the last process's support has run out, in seconds since the machine started; null if it
-   * didn't get to say so, or is still running. */
+  /**
+   * When the last process's support expires, in seconds since boot; null if that process was killed
+   * or is still running.
+   */
   readonly supportsUntilSeconds: number | null;
-  /** Earlier versions leave it out. */
+  /** Older releases omit it. */
   readonly lists?: StoredLists | undefined;
 }
 
-/** A node's lists of machines, each as lines of `NAME HOST:PORT`. */
+/** A node's machine lists, each as lines of `NAME HOST:PORT`. */
 export interface StoredLists {
   readonly current: readonly string[];
-  /** These three are those of a `ListState`. */
+  /** For these three fields, see `ListState`. */
   readonly previous: readonly (readonly string[])[];
   readonly floor: number;
   readonly isUsed: boolean;
-  /** The node's own lines in this list and in earlier ones, the latest first. */
+  /** The node's own lines in this list and in earlier ones, newest first. */
   readonly own: readonly string[];
-  /** The rings of its earlier lists, the latest first. */
+  /** The ring IDs of its earlier lists, newest first. */
   readonly earlier: readonly string[];
-  /** The address that it has bound. */
+  /** The address that the node has bound. */
   readonly bound: string;
 }
 
-/** The longest lease a node may have. */
 export const MAX_LEASE_MS: Millis = 600_000;
 
 const LINE = text(1, 512);
@@ -104,4 +102,3 @@ export const CONTENTS: Check<Contents> = record<Contents>({
     bound: LINE,
   })),
 });
-

@@ -1,31 +1,32 @@
 /**
- * Keeps a second process from using a node's state file. The node's port doesn't ensure that, since the
- * other process may listen at another address.
+ * Keeps a second process from using a node's state file. Binding the node's port isn't enough,
+ * since the other process may listen at another address.
  *
- * The lock is on the file itself. Each write replaces the file, so the new one is locked before it gets
- * the name.
- *
- * @module
+ * The lock is on the file itself. Each write replaces the file, so the new file is locked before it
+ * is renamed into place.
  */
 
-/** An advisory lock on a state file, until it is disposed of. */
+/** An advisory lock on a state file, held until it is disposed of. */
 export class VoteFileLock implements Disposable {
   #file: Deno.FsFile | null;
 
   /**
-   * Locks the file, if it exists yet.
+   * Locks the file, if it exists.
    *
-   * @throws {Error} in one line, if another process has it.
+   * @throws {Error} if another process holds the lock.
    */
   constructor(path: string, node: string) {
     const file = lock(path);
     if (file === "taken") {
-      throw new Error(`${node} runs already at another address, with ${path}: stop that first`);
+      throw new Error(`${node} is already running at another address, with ${path}: stop it first`);
     }
     this.#file = file;
   }
 
-  /** Locks a file that exists. Returns null unless the kernel confirms that no process has it. */
+  /**
+   * Locks an existing file. Returns null unless the kernel confirms that no other process holds the
+   * lock.
+   */
   static ifFree(path: string): VoteFileLock | null {
     try {
       const lock = new VoteFileLock(path, "");
@@ -54,8 +55,10 @@ export class VoteFileLock implements Disposable {
   }
 }
 
-/** Null if there is nothing to lock, or no way to. Whatever is wrong with the file is reported by those
- * that read or write it. */
+/**
+ * Returns null if the file doesn't exist or can't be locked. Other problems with the file are
+ * reported when it is read or written.
+ */
 function lock(path: string): Deno.FsFile | "taken" | null {
   // Windows would keep even this process from reading the file.
   if (Deno.build.os === "windows") return null;

@@ -1,13 +1,12 @@
 /**
- * What a node has promised others: its vote in each epoch, and its support of the current token.
+ * The acceptor: a node's vote in each epoch, and its support for the current token. Support is a
+ * promise not to vote for the duration of a lease.
  *
- * A majority of votes makes a token; a majority of support makes a lease. Any two majorities share
- * a node, and no node votes while it supports: so when a new token is made, every older lease is
- * over. This follows PaxosLease (Trencseni, Gazso and Reinhardt, PaxosLease: Diskless Paxos for
- * Leases, 2012, section 3), except that votes outlive a restart, because fencing numbers must grow
- * across restarts too.
- *
- * @module
+ * A majority of votes creates a token; a majority of support forms a lease. Any two majorities
+ * share a node, and no node votes while it supports a token, so every older lease has expired by
+ * the time a new token is created. This follows PaxosLease (Trencseni, Gazso and Reinhardt,
+ * PaxosLease: Diskless Paxos for Leases, 2012, section 3), except that votes are durable, because
+ * fencing numbers must also increase across restarts.
  */
 
 import { assert } from "../../core/protocol/assert.ts";
@@ -16,27 +15,29 @@ import type { Vote } from "./messages.ts";
 import { RING_RULES, type RingRules } from "./ring_options.ts";
 
 /**
- * A stored vote of node `self`, after the machines were given other numbers. The candidate that had
- * it doesn't get it again. A node never asks for a vote in an epoch that it has voted in, so its
- * own number stands for nobody.
+ * Converts a stored vote after the nodes were renumbered, so that no candidate can get it again. A
+ * node never requests votes in an epoch that it has voted in, so its own number matches no
+ * candidate.
  */
 export function voteWithOtherNumbers({ epoch }: Vote, self: ProcessId): Vote {
   return { epoch, candidate: self };
 }
 
-/** What a node has promised. */
 export class Acceptor {
   readonly #leaseMs: Millis;
   readonly #rules: Pick<RingRules, "isDead">;
-  /** Never goes back, even across restarts. */
+  /** Never decreases, even across restarts. */
   #vote: Vote;
-  /** The highest epoch it has voted for or heard of. Never below `#vote.epoch`. */
+  /** The highest epoch voted in or seen. Never below `#vote.epoch`. */
   #highest: number;
-  /** No votes before these: others rely on the first, we on the second. */
+  /**
+   * When the support for other nodes and for this node expires. The node doesn't vote before
+   * either.
+   */
   #othersUntil: Millis;
   #ownUntil: Millis = -Infinity;
 
-  /** @param isQuarantined Whether it may have promised support it doesn't know of. */
+  /** @param isQuarantined Whether an earlier process may have promised support. */
   constructor(
     leaseMs: Millis,
     vote: Vote,
@@ -51,53 +52,54 @@ export class Acceptor {
     this.#othersUntil = isQuarantined ? now + leaseMs : -Infinity;
   }
 
-  /** The highest epoch it has voted for or heard of: anything older is dead. */
+  /** The highest epoch voted in or seen. All lower epochs are superseded. */
   get highest(): number {
     return this.#highest;
   }
 
-  /** Its latest vote. */
   get vote(): Vote {
     return this.#vote;
   }
 
-  /** When it may vote again. */
+  /** When the node may vote again. */
   get supportsUntil(): Millis {
     return Math.max(this.#othersUntil, this.#ownUntil);
   }
 
-  /** Whether a token of this epoch is dead, as far as this node has heard. */
   isDead(epoch: number): boolean {
     return this.#rules.isDead(epoch, this.#highest);
   }
 
-  /** A token of this epoch exists, or all below it belong to earlier lists of machines. */
+  /**
+   * Records that a token of this epoch exists, or that all lower epochs belong to earlier machine
+   * lists.
+   */
   heard(epoch: number): void {
     this.#highest = Math.max(this.#highest, epoch);
   }
 
-  /** Supports the token of this epoch, the highest heard of, for one lease. */
+  /** Supports this epoch's token for one lease. The epoch must be the highest seen. */
   support(epoch: number, isOwn: boolean, now: Millis): void {
     this.heard(epoch);
     if (isOwn) this.#ownUntil = now + this.#leaseMs;
     else this.#othersUntil = Math.max(this.#othersUntil, now + this.#leaseMs);
   }
 
-  /** Whether it may vote for the candidate; asking again gets the same vote. */
+  /** Returns whether the node may vote for the candidate. A repeated request gets the same vote. */
   mayVote(epoch: number, candidate: ProcessId, now: Millis): boolean {
     const isSame = epoch === this.#vote.epoch && candidate === this.#vote.candidate;
     return now >= this.supportsUntil &&
       (epoch > this.#highest || (isSame && epoch === this.#highest));
   }
 
-  /** Votes. The vote must be durable before anyone hears of it. */
+  /** Casts a vote, which must be durable before it is sent. */
   cast(epoch: number, candidate: ProcessId, now: Millis): Vote {
-    assert(this.mayVote(epoch, candidate, now), "a vote is only cast where it may be");
+    assert(this.mayVote(epoch, candidate, now), "a vote is only cast when it is allowed");
     this.#highest = epoch;
     return this.#vote = { epoch, candidate };
   }
 
-  /** Withdraws its support of itself: this node has no lease any more. */
+  /** Withdraws the node's support for itself, once it no longer uses its lease. */
   release(): void {
     this.#ownUntil = -Infinity;
   }

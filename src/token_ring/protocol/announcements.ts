@@ -1,58 +1,57 @@
 /**
- * What a node repeats until it is heard: that it waits for the token, or that it is in no view.
- *
- * @module
+ * Schedules the messages that a node repeats until they take effect: `want` while it waits for the
+ * token, and `hello` while it is in no view.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { RingTimes } from "./ring_options.ts";
 
-/** When to send `want` and `hello`. */
 export class Announcements {
   readonly #times: RingTimes;
-  /** When to send `want` next; Infinity if nothing is wanted. */
+  /** When to send `want` next; Infinity if no request is waiting. */
   wantAt: Millis = Infinity;
-  #wantPauseMs: Millis;
-  /** By then the token will probably come unasked, because others wait for it too. */
-  #comesUntil: Millis = -Infinity;
+  #wantBackoffMs: Millis;
+  /**
+   * Until then the token will probably arrive without a `want`, because other nodes are waiting for
+   * it too.
+   */
+  #tokenExpectedUntil: Millis = -Infinity;
   /** When to send `hello` next, if the node is in no view. */
   helloAt: Millis;
 
   constructor(times: RingTimes, now: Millis) {
     this.#times = times;
-    this.#wantPauseMs = times.wantFirstMs;
+    this.#wantBackoffMs = times.wantFirstMs;
     this.helloAt = now;
   }
 
   /** The lock was requested here. */
   wanted(now: Millis): void {
-    this.wantAt = Math.max(now, this.#comesUntil);
-    this.#wantPauseMs = this.#times.wantFirstMs;
+    this.wantAt = Math.max(now, this.#tokenExpectedUntil);
+    this.#wantBackoffMs = this.#times.wantFirstMs;
   }
 
-  /** Nobody here waits, or the token has come. */
+  /** The token has arrived, or no request is waiting. */
   satisfied(): void {
     this.wantAt = Infinity;
   }
 
-  /** The token was passed on. If others wait for it, it returns soon. */
-  passed(doOthersWait: boolean, isWaiting: boolean, now: Millis): void {
-    if (doOthersWait) this.#comesUntil = now + this.#times.flightMs;
-    if (isWaiting) this.wantAt = now + this.#wantPauseMs;
+  /** The token was passed on. If other nodes are waiting for it, it will return soon. */
+  passed(areOthersWaiting: boolean, isWaiting: boolean, now: Millis): void {
+    if (areOthersWaiting) this.#tokenExpectedUntil = now + this.#times.flightMs;
+    if (isWaiting) this.wantAt = now + this.#wantBackoffMs;
   }
 
-  /** The token is gone: whoever makes a new one must hear of the request at once. */
+  /** The token was dropped. Its next owner must learn of the request immediately. */
   lost(): void {
     this.wantAt = -Infinity;
   }
 
-  /** `want` was sent. */
   saidWant(now: Millis): void {
-    this.wantAt = now + this.#wantPauseMs;
-    this.#wantPauseMs = Math.min(2 * this.#wantPauseMs, this.#times.wantLastMs);
+    this.wantAt = now + this.#wantBackoffMs;
+    this.#wantBackoffMs = Math.min(2 * this.#wantBackoffMs, this.#times.wantLastMs);
   }
 
-  /** `hello` was sent. */
   saidHello(isStarting: boolean, now: Millis): void {
     this.helloAt = now + (isStarting ? this.#times.firstHelloMs : this.#times.helloMs);
   }

@@ -1,12 +1,11 @@
 /**
- * When a node has a new token made, how far that has got, and whether it votes for another
- * candidate.
+ * The election that replaces a lost token: the election timeout, this node's campaign, and its
+ * votes for other candidates.
  *
- * A vote makes the voter refuse the current token. So a candidate first asks for pre-votes, which
- * bind nobody (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 9.6): a node that
- * can't hear a majority, or that alone misses the token, never gets as far as asking for votes.
- *
- * @module
+ * A vote makes the voter refuse the current token. A candidate therefore first asks for non-binding
+ * pre-votes, as in Raft (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 9.6). A
+ * node that can't reach a majority, or is the only one not to see the token, never gets to request
+ * real votes.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -24,35 +23,35 @@ import {
 } from "./messages.ts";
 import type { RingTimes } from "./ring_options.ts";
 
-/** What the candidate must ask all others for. */
+/** A vote request to broadcast. */
 interface Proposal {
   /** Null for pre-votes. */
   readonly epoch: number | null;
-  /** Don't ask these again. */
+  /** The nodes that have already voted, and needn't be asked again. */
   readonly voters: readonly RingMember[];
 }
 
 /** A campaign that was won, with the candidate's own vote. */
-interface Victory {
+interface WonElection {
   readonly campaign: Campaign;
-  /** To be stored first. */
+  /** Must be stored before the token is used. */
   readonly vote: Vote;
 }
 
 /**
- * An attempt to make the token of one epoch. It keeps asking until a majority has voted or someone
- * knows of a higher epoch. Votes are never withdrawn, so they may arrive at any time.
+ * An attempt to create the token of one epoch. The candidate retries until a majority has voted or
+ * it learns of a higher epoch. Votes are never withdrawn, so late ones still count.
  */
 export class Campaign {
   readonly epoch: number;
   readonly #votes = new Map<ProcessId, RingMember>();
   /** When to ask again. */
   askAt: Millis;
-  /** Whether others were asked yet. */
+  /** Whether the vote request has been sent. */
   hasAsked = false;
   /** The highest epoch voted in by any node that refused to vote in this one. */
   highest: number;
-  /** The highest token and view numbers that anyone knows of. */
+  /** The highest token sequence and view number that the candidate or any voter has seen. */
   sequence: number;
   viewNumber: number;
 
@@ -64,17 +63,15 @@ export class Campaign {
     this.viewNumber = viewNumber;
   }
 
-  /** How many others have voted. */
+  /** How many other nodes have voted. */
   get votes(): number {
     return this.#votes.size;
   }
 
-  /** Those who have voted. */
   get voters(): RingMember[] {
     return [...this.#votes.values()];
   }
 
-  /** A node has voted. */
   voted(
     node: ProcessId,
     { incarnation, next, last, viewNumber }: Omit<Promised, "type" | "epoch">,
@@ -89,11 +86,10 @@ export class Campaign {
 interface PreVote {
   /** The nodes that would vote. */
   readonly granted: Set<ProcessId>;
-  /** When to begin another round. */
+  /** When to start another round. */
   askAt: Millis;
 }
 
-/** Signs of the token, and campaigns when there are none. */
 export class Election {
   readonly #self: ProcessId;
   readonly #votesNeeded: number;
@@ -101,18 +97,19 @@ export class Election {
   readonly #times: RingTimes;
   readonly #acceptor: Acceptor;
   readonly #random: Random;
-  /** When the last sign was seen. */
-  #signAt: Millis;
-  /** How long to wait for the next one. It differs between nodes, so that not all become candidates
-   * at once. */
-  #patienceMs: Millis;
-  /** Whether that was shortened, until the next sign. */
-  #isHasty = false;
+  /** When the election timer was last reset. */
+  #timerResetAt: Millis;
+  /**
+   * The election timeout. It is randomized, so that the nodes don't all become candidates at once.
+   */
+  #timeoutMs: Millis;
+  /** Whether the timeout is shortened until the next heartbeat. */
+  #isTimeoutShortened = false;
   #campaign: Campaign | null = null;
-  /** Null while there is a campaign. */
+  /** Null during a campaign. */
   #preVote: PreVote | null = null;
   /** A new epoch must be above this. */
-  #above = 0;
+  #epochFloor = 0;
   #isStarted = false;
   /** When the token or its owner was last seen. */
   #tokenSeenAt: Millis = -Infinity;
@@ -134,32 +131,38 @@ export class Election {
     this.#times = options.times;
     this.#acceptor = acceptor;
     this.#random = random;
-    this.#signAt = now;
-    this.#patienceMs = this.#drawPatience();
+    this.#timerResetAt = now;
+    this.#timeoutMs = this.#randomTimeoutMs();
   }
 
-  /** Whether anyone here has asked for a token. */
+  /** Whether a token has been requested at this node. */
   get isStarted(): boolean {
     return this.#isStarted;
   }
 
-  /** When `advance` has something to do. */
+  /** When `advance` must be called next. */
   get deadline(): Millis {
-    return this.#campaign?.askAt ?? this.#preVote?.askAt ?? this.#signAt + this.#patienceMs;
+    return this.#campaign?.askAt ?? this.#preVote?.askAt ?? this.#timerResetAt + this.#timeoutMs;
   }
 
-  /** The answer to a pre-vote: how long until this node would vote; 0 if it would now.
+  /**
+   * Returns the answer to a pre-vote: how long until this node would vote, or 0 if it would now.
    *
-   * @param knowsBetter Whether the candidate knows more about the token than this node. */
-  preVoteWaitMs(knowsBetter: boolean, now: Millis): Millis {
-    const freshUntil = knowsBetter ? -Infinity : this.#tokenSeenAt + this.#times.freshMs;
+   * @param isBetterInformed Whether the candidate has newer information about the token than this
+   * node.
+   */
+  preVoteWaitMs(isBetterInformed: boolean, now: Millis): Millis {
+    const freshUntil = isBetterInformed ? -Infinity : this.#tokenSeenAt + this.#times.freshMs;
     if (freshUntil > now) RING_LANDMARKS.preVoteRefused.pass();
     return Math.max(0, freshUntil - now, this.#acceptor.supportsUntil - now);
   }
 
-  /** Why another candidate doesn't get this node's vote; null if it does, now or again.
+  /**
+   * Returns the refusal for another candidate, or null if the candidate gets or already has this
+   * node's vote.
    *
-   * @param isOutdated Whether this node has seen a later token than the candidate. */
+   * @param isOutdated Whether this node has seen a later token than the candidate.
+   */
   refusal(
     candidate: ProcessId,
     epoch: number,
@@ -167,12 +170,12 @@ export class Election {
     now: Millis,
   ): Pick<Refuse, "promised" | "waitMs"> | null {
     const { highest: promised, supportsUntil } = this.#acceptor;
-    const freshMs = this.#signAt + this.#times.freshMs - now;
+    const freshMs = this.#timerResetAt + this.#times.freshMs - now;
     if (isOutdated && freshMs > 0 && epoch > promised) {
       RING_LANDMARKS.outdatedRefused.pass();
       return { promised, waitMs: freshMs };
     }
-    // It has asked others to vote for it in this epoch, so it keeps its own vote.
+    // This node has requested votes for the same epoch, so it keeps its own vote.
     if (this.#campaign?.epoch === epoch && this.#campaign.hasAsked) {
       return { promised: epoch, waitMs: 0 };
     }
@@ -181,91 +184,93 @@ export class Election {
     return { promised, waitMs: Math.max(0, supportsUntil - now) };
   }
 
-  /** Asks for a token: at `at`, if none is known. */
+  /** Requests a token: campaigns at `at` unless a token has been seen. */
   start(at: Millis): void {
-    // Nodes that know better say so, and nothing is lost.
-    if (!this.#isStarted && this.#tokenSeenAt === -Infinity) this.#hasten(0, at);
+    // Campaigning is harmless: if a token exists, the nodes that have seen it refuse.
+    if (!this.#isStarted && this.#tokenSeenAt === -Infinity) this.#shortenTimeout(0, at);
     this.#isStarted = true;
   }
 
-  /** This node's campaigns will be for higher epochs than this. */
+  /** Makes this node campaign only for epochs above this one. */
   skipTo(epoch: number): void {
-    this.#above = Math.max(this.#above, epoch);
+    this.#epochFloor = Math.max(this.#epochFloor, epoch);
   }
 
-  /** The token, or its owner, was seen. */
+  /** Resets the election timer, because the token or its owner was seen. */
   sign(now: Millis): void {
-    this.#signAt = now;
+    this.#timerResetAt = now;
     this.#tokenSeenAt = now;
     this.#campaign = null;
     this.#preVote = null;
-    if (!this.#isHasty) return;
-    this.#isHasty = false;
-    this.#patienceMs = this.#drawPatience();
+    if (!this.#isTimeoutShortened) return;
+    this.#isTimeoutShortened = false;
+    this.#timeoutMs = this.#randomTimeoutMs();
   }
 
-  /** Another node got our vote and is about to make a token. It has less time for that than a token
-   * has to give its next sign. */
+  /**
+   * Records a vote for another candidate, which must then create its token within less than the
+   * election timeout.
+   */
   voted(now: Millis): void {
-    this.#signAt = now;
+    this.#timerResetAt = now;
     this.#campaign = null;
     this.#preVote = null;
-    this.#hasten(this.#random.between(1, 2) * this.#times.campaignMaxMs, now);
+    this.#shortenTimeout(this.#random.between(1, 2) * this.#times.campaignMaxMs, now);
   }
 
-  /** This epoch has made the token dead: a new one must be made soon. */
+  /** Records that `epoch` has ended the current token, and campaigns immediately. */
   challenged(epoch: number, now: Millis): void {
-    this.#above = Math.max(this.#above, epoch);
-    if (this.#campaign === null) this.#hasten(0, now);
+    this.#epochFloor = Math.max(this.#epochFloor, epoch);
+    if (this.#campaign === null) this.#shortenTimeout(0, now);
   }
 
-  /** A node has voted for us. */
+  /** Handles a vote for this node. */
   promised(from: ProcessId, message: Promised, now: Millis): void {
     const { epoch } = message;
     if (epoch === this.#campaign?.epoch) this.#campaign.voted(from, message);
-    // An earlier version that hasn't got beyond this epoch takes a pre-vote for a proposal.
+    // An older release that is still in this epoch treats a pre-vote as a proposal.
     else if (epoch === PRE_VOTE_EPOCH) this.#preVoted(from, epoch, 0, now);
   }
 
-  /** A node has refused its vote, or has answered a pre-vote. */
+  /** Handles a refusal, or the answer to a pre-vote. */
   refused(from: ProcessId, { epoch, promised, waitMs }: Refuse, now: Millis): void {
     if (epoch === PRE_VOTE_EPOCH) this.#preVoted(from, promised, waitMs, now);
     const campaign = this.#campaign;
     if (epoch !== campaign?.epoch) return;
     campaign.highest = Math.max(campaign.highest, promised);
-    if (waitMs > 0) campaign.askAt = Math.min(campaign.askAt, this.#soonAfter(now + waitMs));
+    if (waitMs > 0) campaign.askAt = Math.min(campaign.askAt, this.#withJitter(now + waitMs));
   }
 
-  /** Takes the next step if it is due. Returns what to ask the others, or null for nothing. */
+  /** Takes the next step if it is due. Returns the request to broadcast, if any. */
   advance(last: TokenAge, viewNumber: number, now: Millis): Proposal | null {
     const hasPreVotes = this.#preVote !== null &&
       this.#preVote.granted.size + 1 >= this.#votesNeeded;
     if (!hasPreVotes && now < this.deadline) return null;
-    this.#isHasty = true;
+    this.#isTimeoutShortened = true;
     let campaign = this.#campaign;
     if (campaign === null || this.#isOutdated(campaign)) {
       if (campaign !== null) RING_LANDMARKS.overtaken.pass();
-      this.#above = Math.max(
-        this.#above,
+      this.#epochFloor = Math.max(
+        this.#epochFloor,
         this.#acceptor.highest,
         campaign?.epoch ?? 0,
         campaign?.highest ?? 0,
       );
       this.#campaign = null;
       this.#preVote = null;
-      if (this.#above >= MAX_EPOCH) {
-        this.#patienceMs = Infinity; // No more tokens: the state files must be removed.
+      if (this.#epochFloor >= MAX_EPOCH) {
+        this.#timeoutMs = Infinity; // Out of epochs: the state files must be removed.
         return null;
       }
       // Before the first epoch there is no token to disturb.
-      const needsPreVotes = this.#hasPreVote && this.#votesNeeded > 1 && this.#above > 0;
+      const needsPreVotes = this.#hasPreVote && this.#votesNeeded > 1 && this.#epochFloor > 0;
       if (needsPreVotes && !hasPreVotes) return this.#askForPreVotes(now);
-      campaign = new Campaign(this.#above + 1, last, viewNumber, now);
+      campaign = new Campaign(this.#epochFloor + 1, last, viewNumber, now);
       this.#campaign = campaign;
     }
-    campaign.askAt = now + this.#pauseMs();
+    campaign.askAt = now + this.#retryDelayMs();
     if (!this.#acceptor.mayVote(campaign.epoch, this.#self, now)) {
-      campaign.askAt = this.#soonAfter(Math.max(now, this.#acceptor.supportsUntil));
+      campaign.askAt = this.#withJitter(Math.max(now, this.#acceptor.supportsUntil));
       return null;
     }
     campaign.hasAsked = true;
@@ -273,64 +278,68 @@ export class Election {
   }
 
   /**
-   * The new token, once there are enough votes; null before.
+   * Returns the won campaign once there are enough votes, and null before that.
    *
-   * The candidate votes last, when its vote decides: one that loses would otherwise refuse the
-   * token that the others have.
+   * The candidate votes last, when its vote is decisive. Otherwise a losing candidate would refuse
+   * the token that the others have.
    */
-  result(now: Millis): Victory | null {
+  result(now: Millis): WonElection | null {
     const campaign = this.#campaign;
     if (campaign === null || campaign.votes + 1 < this.#votesNeeded) return null;
     const { epoch } = campaign;
-    // However many others have voted, its stored vote stops it from making this epoch's token again
-    // after a restart.
+    // Regardless of the other votes, the stored vote keeps this node from creating the epoch's
+    // token again after a restart.
     if (!this.#acceptor.mayVote(epoch, this.#self, now)) return null;
     return { campaign, vote: this.#acceptor.cast(epoch, this.#self, now) };
   }
 
-  /** Someone has voted for another candidate or in a higher epoch, so this one may be impossible to
-   * win. */
+  /**
+   * Returns whether a node has voted for another candidate or in a higher epoch, so that the
+   * campaign may be impossible to win.
+   */
   #isOutdated({ epoch, highest }: Campaign): boolean {
     return highest >= epoch || this.#acceptor.highest >= epoch;
   }
 
-  /** Campaigns after this time if there is no sign. */
-  #hasten(waitMs: Millis, now: Millis): void {
-    this.#patienceMs = now + waitMs - this.#signAt;
-    this.#isHasty = true;
+  /** Campaigns after `waitMs` unless a heartbeat arrives. */
+  #shortenTimeout(waitMs: Millis, now: Millis): void {
+    this.#timeoutMs = now + waitMs - this.#timerResetAt;
+    this.#isTimeoutShortened = true;
   }
 
-  /** Support of a lost token ends everywhere at about the same time. Candidates that all asked just
-   * then would split the votes, again and again: so each waits a little longer than it has to. */
-  #soonAfter(at: Millis): Millis {
+  /**
+   * Adds jitter. Support for a lost token expires everywhere at about the same time, and candidates
+   * that all asked at that moment would split the vote repeatedly.
+   */
+  #withJitter(at: Millis): Millis {
     return at + this.#random.between(0.05, 1) * this.#times.campaignMinMs;
   }
 
-  /** Begins a round of pre-votes, once this node could vote itself. */
+  /** Starts a round of pre-votes as soon as this node could vote itself. */
   #askForPreVotes(now: Millis): Proposal | null {
     const { supportsUntil } = this.#acceptor;
     if (now < supportsUntil) {
-      this.#hasten(this.#soonAfter(supportsUntil) - now, now);
+      this.#shortenTimeout(this.#withJitter(supportsUntil) - now, now);
       return null;
     }
-    this.#preVote = { granted: new Set(), askAt: now + this.#pauseMs() };
+    this.#preVote = { granted: new Set(), askAt: now + this.#retryDelayMs() };
     return { epoch: null, voters: [] };
   }
 
   #preVoted(from: ProcessId, promised: number, waitMs: Millis, now: Millis): void {
     const preVote = this.#preVote;
     if (preVote === null) return;
-    this.#above = Math.max(this.#above, promised);
+    this.#epochFloor = Math.max(this.#epochFloor, promised);
     if (waitMs === 0) preVote.granted.add(from);
-    else preVote.askAt = Math.min(preVote.askAt, this.#soonAfter(now + waitMs));
+    else preVote.askAt = Math.min(preVote.askAt, this.#withJitter(now + waitMs));
   }
 
-  #pauseMs(): Millis {
+  #retryDelayMs(): Millis {
     const { campaignMinMs, campaignMaxMs } = this.#times;
     return this.#random.between(campaignMinMs, campaignMaxMs);
   }
 
-  #drawPatience(): Millis {
+  #randomTimeoutMs(): Millis {
     return this.#random.between(1, 1.25) * this.#times.lossMs;
   }
 }

@@ -1,17 +1,17 @@
 /**
- * Delays a ring's first token while some machines are silent. They may run with another list, and their
- * answer may have been lost.
- *
- * @module
+ * Delays a ring's first token while some machines are silent. They may be running with another
+ * list, and their answer may have been lost.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { RingTimes, TokenRingOptions } from "./ring_options.ts";
 
-/** The machines that a process hasn't heard yet. */
+/** Tracks the machines that this process hasn't heard from yet. */
 export class FirstStart {
   readonly #silent = new Set<ProcessId>();
-  /** All nodes hear the last machine at the same moment, and must not all ask for votes then. */
+  /**
+   * All nodes hear from the last machine at the same moment, and must not all request votes then.
+   */
   readonly #staggerMs: Millis;
   #until: Millis = -Infinity;
 
@@ -23,19 +23,19 @@ export class FirstStart {
     this.#until = now + silentStartMs;
   }
 
-  /** The node doesn't campaign before then. */
+  /** The node doesn't campaign before this time. */
   get until(): Millis {
     return this.#until;
   }
 
-  /** A message has come. Returns whether it is that machine's first. */
+  /** Records a message. Returns whether it is the first from that machine. */
   heard(node: ProcessId, now: Millis): boolean {
     if (!this.#silent.delete(node)) return false;
     if (this.#silent.size === 0) this.#until = Math.min(this.#until, now + this.#staggerMs);
     return true;
   }
 
-  /** The ring has a token. */
+  /** Ends the delay, because the ring has a token. */
   end(): void {
     this.#until = -Infinity;
   }

@@ -1,26 +1,24 @@
 /**
- * A lease, as counted by the node that holds it: how long a majority votes for no other epoch.
+ * The holder's view of a lease: the time until which a majority votes for no other epoch.
  *
- * Each answer to `renew` returns the time the question was sent, by our clock; support runs from
- * when it arrived, which is later. So the lease ends before the support does if clocks run equally
- * fast; a fifth is taken off because they may not.
- *
- * @module
+ * Each reply to `renew` echoes the request's send time, on the holder's clock. The support starts
+ * when the request arrives, which is later, so with equal clock rates the lease expires before the
+ * support. A fifth is subtracted to allow for clock drift.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { RING_LANDMARKS } from "./landmarks.ts";
 import { heldMs, majorityOf } from "./ring_options.ts";
 
-/** The lease on one epoch's token, or on none. */
+/** The lease on at most one epoch's token. */
 export class Lease {
   readonly #spanMs: Millis;
   readonly #majority: number;
-  /** When the question each node last answered was sent; -Infinity if none. */
+  /** For each node, the send time of the last request it answered; -Infinity before the first. */
   readonly #supportedAt: Float64Array;
   #epoch = 0;
   #until: Millis = -Infinity;
-  /** Answers to earlier questions don't count. */
+  /** Replies to requests sent before this time don't count. */
   #notBefore: Millis = -Infinity;
 
   constructor(leaseMs: Millis, nodes: number) {
@@ -29,26 +27,28 @@ export class Lease {
     this.#supportedAt = new Float64Array(nodes).fill(-Infinity);
   }
 
-  /** When the lease on this epoch's token ends. */
+  /** Returns when the lease on this epoch's token expires. */
   until(epoch: number): Millis {
     return epoch === this.#epoch ? this.#until : -Infinity;
   }
 
-  /** Ends it: nothing here relies on it any more. */
+  /** Releases the lease. */
   end(): void {
     this.#epoch = 0;
   }
 
-  /** The machine has slept for `sleptMs`, unnoticed by its clock. */
+  /** Shortens the lease by a suspension that the clock didn't count. */
   slept(sleptMs: Millis, now: Millis): void {
     this.#notBefore = now;
     this.#until -= sleptMs;
     for (const [node, at] of this.#supportedAt.entries()) this.#supportedAt[node] = at - sleptMs;
   }
 
-  /** A node supports the token since it heard a question sent at `sentAt`.
+  /**
+   * Records a node's support, in reply to a request sent at `sentAt`.
    *
-   * @returns whether this extends the lease. */
+   * @returns whether this extends the lease.
+   */
   supported(epoch: number, node: ProcessId, sentAt: Millis): boolean {
     if (epoch !== this.#epoch) {
       this.#epoch = epoch;

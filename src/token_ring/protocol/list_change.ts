@@ -1,20 +1,19 @@
 /**
- * How a ring changes its list of machines without ever having two holders of the lock.
+ * Reconfiguration: changes a ring's machine list without ever having two holders of the lock.
  *
- * Majorities of two different lists needn't share a machine. So, as in Raft's joint consensus (Ongaro,
- * Consensus: Bridging Theory and Practice, 2014, section 4.3), a change needs a majority of both. A
- * process has one list. A node that is restarted with another one remembers the previous list on disk,
- * and takes no part in the ring until a majority of the previous list reports from the new one. From
- * then on the previous list can't make a lease: a node only reports when its support has expired, and
- * if it goes back, it has to wait in turn. One of that majority has voted in the last epoch of the
- * previous list, so the highest `floor` in the reports keeps fencing numbers growing.
+ * Majorities of two different lists needn't share a machine. So, as in Raft's joint consensus
+ * (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 4.3), a change needs a majority
+ * of both. Each process runs with one list. A node that is restarted with a new list keeps the
+ * previous one on disk, and takes no part in the ring until a majority of the previous list has
+ * reported from the new one. From then on the previous list can't form a lease: a node only reports
+ * after its support has expired, and if it switches back, it has to wait again. At least one node
+ * of that majority has voted in the previous list's last epoch, so the highest `floor` in the
+ * reports keeps fencing numbers increasing.
  *
- * A machine that is new to the ring remembers nothing. So the new machines must not be a majority of
- * the list. If they are, they still wait once they hear of the change or of the previous list, but
- * nothing can stop them if they hear of neither. If they meet the previous list later, and that has had
- * a quorum for longer, they stop granting.
- *
- * @module
+ * A machine that is new to the ring has no stored state, so the new machines must not be a majority
+ * of the list. If they are, they still wait once they learn of the change or of the previous list,
+ * but nothing can stop them if they learn of neither. If they meet the previous list later, and it
+ * has had a quorum for longer, they stop granting the lock.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -31,14 +30,16 @@ import {
 import { broadcast, type TokenRingOutbox } from "./outbox.ts";
 import { type ListHistory, majorityOf, type TokenRingOptions } from "./ring_options.ts";
 
-/** The pause between two queries. */
+/** The interval between queries. */
 const QUERY_MS: Millis = 250;
 
-/** Machines that are declared dead may have had tokens that nobody here has heard of. The ring skips
- * this many epochs to get above them. */
+/**
+ * Machines that are declared dead may have had tokens that no remaining node has seen. The ring
+ * skips this many epochs to get above them.
+ */
 export const DEAD_EPOCHS = 1000;
 
-/** A node that has never had another list. */
+/** The history of a node that has never had another list. */
 const NO_HISTORY: ListHistory = { ids: [], previous: [], floor: 0, isUsed: true, dead: [] };
 
 /** Why a node takes no part in the ring yet. */
@@ -49,26 +50,28 @@ export type ListWait =
     readonly missing: readonly MachineId[];
     readonly needed: number;
   }
-  /** These nodes wait for a previous list of theirs. If there are none, only an earlier promise of
-   * this node has yet to expire. */
+  /**
+   * These nodes are waiting for previous lists of their own. If `nodes` is empty, this node is only
+   * waiting for its own earlier promise to expire.
+   */
   | { readonly reason: "other-nodes"; readonly nodes: readonly ProcessId[] }
   /** A node runs with another list, of which `missing` could be a majority. */
   | { readonly reason: "other-list"; readonly missing: readonly MachineId[] };
 
-/** What the state file of a machine that isn't running says, in place of its report. */
+/** Data from a stopped machine's state file, which substitutes for its report. */
 export interface StoppedMachine extends Pick<ListReport, "ids" | "previous" | "floor"> {
-  /** How long its last promise may still last. */
+  /** The longest time for which its last promise may still hold. */
   readonly quarantineMs: Millis;
 }
 
-/** What a node stores when it is started with a new list after the list `from`. */
+/** Returns the state to store when a node that had the list `from` is started with a new list. */
 export function afterListChange<List>(
   before: ListState<List> & { readonly vote: Vote },
   from: List,
   isNewList: (list: List) => boolean,
 ): ListState<List> {
   const { previous, floor, isUsed, vote } = before;
-  // Nobody relies on a list in which the node has done nothing, such as one with a typing error.
+  // No node depends on a list that was never used, such as one with a typo.
   const all = isUsed ? [...previous, from] : previous;
   return {
     previous: all.filter((list) => !isNewList(list)),
@@ -77,15 +80,15 @@ export function afterListChange<List>(
   };
 }
 
-/** A node's part in a change of the list. */
+/** One node's side of a list change. */
 export class ListChange {
   readonly #options: TokenRingOptions;
   readonly #outbox: TokenRingOutbox;
   readonly #history: ListHistory;
   #state: ListState;
-  /** Whatever an earlier process has promised is over by then. */
+  /** When the promises of an earlier process have expired. */
   readonly #reportsFrom: Millis;
-  /** Whatever dead machines have granted is over by then. */
+  /** When the grants of dead machines have expired. */
   readonly #deadFrom: Millis;
   /** The latest report of each node to this process. */
   readonly #reports = new Map<ProcessId, ListReport>();
@@ -96,13 +99,18 @@ export class ListChange {
   readonly #stopped: StoppedMachine[] = [];
   /** Whether this process has completed a change, so that no earlier list can grant the lock. */
   #hasCompleted = false;
-  /** Whether it has stopped for an older ring. A token of its own list then proves nothing. */
+  /**
+   * Whether the node has stopped in favor of an older ring. A token of its own list then proves
+   * nothing.
+   */
   #isYielding = false;
   /** Whether the list is known to be the ring's: this node has seen a token or completed a
    * change, or an earlier process has voted. */
   #isEstablished: boolean;
-  /** Until then: the nodes that are changing lists, and other lists that are in use, by the node
-   * that told each. */
+  /**
+   * Until the list is established: the nodes that are changing lists, and the other lists in use,
+   * keyed by the machine that sent each.
+   */
   readonly #changing = new Set<ProcessId>();
   readonly #otherLists = new Map<MachineId, MachineList>();
   #wait: ListWait | null = null;
@@ -137,12 +145,12 @@ export class ListChange {
     return this.#reports.size + 1 >= majorityOf(this.#options.size);
   }
 
-  /** When `tick` has something to do, while the node waits. */
+  /** When `tick` must be called next, while the node waits. */
   get deadline(): Millis {
     return this.#queryAt;
   }
 
-  /** The node has seen a token. Only call it if no previous list is left. */
+  /** Records that the node has seen a token. Only call this if no previous list is left. */
   establish(): void {
     if (this.#isEstablished) return;
     this.#isEstablished = true;
@@ -150,25 +158,33 @@ export class ListChange {
     this.use();
   }
 
-  /** Others are about to rely on what this node does with its list, so a later process must remember
-   * the list. */
+  /**
+   * Durably marks the list as used, because other nodes are about to depend on this node's actions
+   * under it.
+   */
   use(): void {
     if (this.#state.isUsed) return;
     this.#state = { ...this.#state, isUsed: true };
     this.#outbox.storeList(this.#state.floor, false);
   }
 
-  /** A node has just started. It must hear of the change before it makes a token. */
+  /**
+   * Queries a node that has just started, so that it learns of the change before it creates a
+   * token.
+   */
   greeted(from: ProcessId): void {
     this.#outbox.send(from, this.#query);
   }
 
-  /** Whether a token of this list ends the wait. It doesn't show that a previous list is done with. */
+  /**
+   * Whether a token of this list ends the wait. A token doesn't prove that a previous list is
+   * retired.
+   */
   get yieldsToToken(): boolean {
     return this.#state.previous.length === 0 && !this.#isYielding;
   }
 
-  /** Asks for reports when that is due. Only call it while the node waits. */
+  /** Requests reports when that is due. Only call this while the node waits. */
   tick(now: Millis): void {
     if (now < this.#queryAt) return;
     this.#queryAt = now + QUERY_MS;
@@ -176,7 +192,7 @@ export class ListChange {
     this.#decide(now);
   }
 
-  /** Another node asks for a report. */
+  /** Handles another node's request for a report. */
   queried(from: ProcessId, { incarnation: to, isChanging }: ListQuery, now: Millis): void {
     if (isChanging && !this.#isEstablished) this.#changing.add(from);
     if (now >= this.#reportsFrom) {
@@ -189,26 +205,28 @@ export class ListChange {
     if (this.#wait !== null || !this.#isEstablished) this.#decide(now);
   }
 
-  /** Another node reports. */
   reported(from: ProcessId, report: ListReport, now: Millis): void {
-    // An answer to an earlier process may be from a node that has changed its list again since.
+    // A reply to an earlier process may come from a node that has changed its list again since.
     if (report.to !== this.#options.incarnation || this.#wait === null) return;
     this.#reports.set(from, report);
     for (const id of report.ids) if (!this.#firstReportAt.has(id)) this.#firstReportAt.set(id, now);
     if (report.previous.length === 0) this.#changing.delete(from);
-    // The older ring may go on without the node that told of it.
+    // The older ring may continue without the node that revealed it.
     if (!this.#isYielding) { for (const id of report.ids) this.#otherLists.delete(id); }
     this.#decide(now);
   }
 
-  /** The machine `sender` runs with another list. */
+  /** Records that `sender` runs with another list. */
   sawOtherList(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#isEstablished) return;
     this.#otherLists.set(sender, list);
     this.#decide(now);
   }
 
-  /** The machine `sender` is in an older ring with another list, which may be granting the lock. */
+  /**
+   * Stops in favor of the older ring of `sender`, which has another list and may be granting the
+   * lock.
+   */
   yieldTo(sender: MachineId, list: MachineList, now: Millis): void {
     if (this.#isEstablished && !this.#hasCompleted) {
       this.#reports.clear();
@@ -218,15 +236,15 @@ export class ListChange {
     this.sawOtherList(sender, list, now);
   }
 
-  /** A machine of a previous list isn't running, and will wait for this list if it is started. */
+  /** Records a stopped machine of a previous list whose state file was switched to this list. */
   switched(machine: StoppedMachine, now: Millis): void {
     if (this.#state.previous.length === 0) return;
     this.#stopping.push({ machine, from: now + machine.quarantineMs });
     this.#decide(now);
   }
 
-  /** What nodes have reported, and what the files of stopped machines say. */
-  get #accounts(): Pick<ListReport, "ids" | "previous" | "floor">[] {
+  /** The received reports, and their equivalents from the files of stopped machines. */
+  get #allReports(): Pick<ListReport, "ids" | "previous" | "floor">[] {
     return [...this.#reports.values(), ...this.#stopped];
   }
 
@@ -238,12 +256,12 @@ export class ListChange {
   #decide(now: Millis): void {
     if (this.#state.previous.length > 0) return this.#decideChange(now);
     if (this.#establishedCount() > 0 && !this.#isYielding) return this.#complete(0);
-    this.#wait = this.#newcomerWait();
+    this.#wait = this.#joinerWait();
     if (this.#wait === null && this.#isYielding) this.#complete(0);
   }
 
   #decideChange(now: Millis): void {
-    // The ring runs with this list already, so the change was completed without this node.
+    // The ring already runs with this list, so the change was completed without this node.
     if (this.#establishedCount() >= majorityOf(this.#options.size)) {
       RING_LANDMARKS.changeJoined.pass();
       return this.#complete(0);
@@ -259,17 +277,25 @@ export class ListChange {
     this.#wait = this.#previousWait([...own, ...dead]);
   }
 
-  /** The machines whose address another one has had for a lease. Their votes are unknown. */
+  /**
+   * Returns the machines whose address another machine has held for a full lease. Their votes are
+   * unknown.
+   */
   #replaced(now: Millis): MachineId[] {
-    const isOver = (successor: MachineId) =>
+    const hasHeldForLease = (successor: MachineId) =>
       now >= (this.#firstReportAt.get(successor) ?? Infinity) + this.#options.leaseMs;
-    return [...this.#history.successors ?? []].filter(([, by]) => isOver(by)).map(([id]) => id);
+    return [...this.#history.successors ?? []].filter(([, by]) => hasHeldForLease(by)).map(([id]) =>
+      id
+    );
   }
 
-  /** `given`, and the machines whose reports can be relied on. A node that has previous lists itself
-   * only counts if they have majorities as well: else one of them might still grant the lock. */
+  /**
+   * Returns `given` plus the machines whose reports can be trusted. A node with previous lists of
+   * its own only counts if a majority of each is present too; otherwise one of them might still
+   * grant the lock.
+   */
   #reliable(given: readonly MachineId[]): Set<MachineId> {
-    let reports = this.#accounts;
+    let reports = this.#allReports;
     for (;;) {
       const present = new Set([...given, ...reports.flatMap(({ ids }) => ids)]);
       const kept = reports.filter(({ previous }) => hasMajorities(previous, present));
@@ -280,7 +306,7 @@ export class ListChange {
 
   #complete(skippedEpochs: number): void {
     RING_LANDMARKS.changeCompleted.pass();
-    const floors = this.#accounts.map(({ floor }) => floor);
+    const floors = this.#allReports.map(({ floor }) => floor);
     const floor = Math.min(MAX_EPOCH, Math.max(this.#state.floor, ...floors) + skippedEpochs);
     this.#hasCompleted = this.#isYielding || this.#state.previous.length > 0;
     this.#state = { previous: [], floor, isUsed: true };
@@ -291,7 +317,7 @@ export class ListChange {
   }
 
   #previousWait(given: readonly MachineId[]): ListWait {
-    const present = new Set([...given, ...this.#accounts.flatMap(({ ids }) => ids)]);
+    const present = new Set([...given, ...this.#allReports.flatMap(({ ids }) => ids)]);
     const list = this.#state.previous.find((list) => !hasMajorities([list], present));
     if (list !== undefined) {
       const missing = list.filter((id) => !present.has(id));
@@ -303,8 +329,8 @@ export class ListChange {
     return { reason: "other-nodes", nodes: nodes.map(([node]) => node) };
   }
 
-  /** A node that remembers nothing leaves the first token to those that do. */
-  #newcomerWait(): ListWait | null {
+  /** A node without stored state leaves the first token to the nodes that have state. */
+  #joinerWait(): ListWait | null {
     if (this.#changing.size > 0) return { reason: "other-nodes", nodes: [...this.#changing] };
     const present = this.#reliable(this.#history.ids);
     for (const list of this.#otherLists.values()) {
@@ -319,7 +345,7 @@ export class ListChange {
   }
 }
 
-/** Whether a majority of each list is present. */
+/** Returns whether a majority of each list is present. */
 function hasMajorities(lists: readonly MachineList[], present: ReadonlySet<MachineId>): boolean {
   return lists.every((list) =>
     list.filter((id) => present.has(id)).length >= majorityOf(list.length)

@@ -1,10 +1,9 @@
 /**
- * The lock at one node: who waits for it, who uses it, and the lease that limits its use.
+ * The lock at one node: its queue of requests, the current grant, and the lease that limits the
+ * grant.
  *
- * A grant needs the token, and enough of a lease for the lock's user to hear of its end in time.
- * Once granted, it depends only on the lease, not on where the token is.
- *
- * @module
+ * A grant needs the token, and enough remaining lease to warn the lock's user before it expires.
+ * After that, the grant depends only on the lease, not on the token.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -14,62 +13,58 @@ import { fenceOf, type Token } from "./messages.ts";
 import type { LockRequest, TokenRingOutbox } from "./outbox.ts";
 import type { TokenRingOptions } from "./ring_options.ts";
 
-/** The requests waiting at one node, served in order. All that are waiting when the token arrives
- * are served before it moves on. */
+/**
+ * The requests waiting at one node, in FIFO order. All requests that are waiting when the token
+ * arrives are served before it moves on.
+ */
 export class LockQueue {
   #waiting: LockRequest[] = [];
-  /** How many are served before the token moves on. */
-  #served = 0;
+  /** How many requests must still be served before the token moves on. */
+  #dueCount = 0;
 
-  /** Whether nobody waits. */
   get isEmpty(): boolean {
     return this.#waiting.length === 0;
   }
 
-  /** How many wait. */
   get size(): number {
     return this.#waiting.length;
   }
 
   /** The next request to serve during this visit of the token; null if it may move on. */
   get next(): LockRequest | null {
-    return this.#served > 0 ? this.#waiting[0]! : null;
+    return this.#dueCount > 0 ? this.#waiting[0]! : null;
   }
 
-  /** Waits. */
   add(request: LockRequest): void {
     this.#waiting.push(request);
   }
 
-  /** Waits no more. */
   remove(request: LockRequest): void {
-    const place = this.#waiting.indexOf(request);
-    if (place < 0) return;
-    this.#waiting.splice(place, 1);
-    if (place >= this.#served) return;
+    const index = this.#waiting.indexOf(request);
+    if (index < 0) return;
+    this.#waiting.splice(index, 1);
+    if (index >= this.#dueCount) return;
     RING_LANDMARKS.withdrawnInTurn.pass();
-    this.#served--;
+    this.#dueCount--;
   }
 
-  /** Serves all waiting now before the token moves on. */
+  /** Schedules all waiting requests for this visit of the token. */
   serveAll(): void {
-    this.#served = this.#waiting.length;
+    this.#dueCount = this.#waiting.length;
   }
 
-  /** Takes the next one. */
+  /** Removes and returns the next request. */
   take(): LockRequest {
-    this.#served--;
+    this.#dueCount--;
     return this.#waiting.shift()!;
   }
 
-  /** Forgets all requests. */
   clear(): void {
     this.#waiting = [];
-    this.#served = 0;
+    this.#dueCount = 0;
   }
 }
 
-/** A grant in use. */
 interface Grant {
   readonly request: LockRequest;
   readonly epoch: number;
@@ -81,13 +76,10 @@ export class LockGrants {
   readonly #outbox: TokenRingOutbox;
   readonly #leaseNeededMs: Millis;
   readonly #lease: Lease;
-  /** Who waits. */
   readonly queue = new LockQueue();
   #grant: Grant | null = null;
 
-  /** Nobody waits.
-   *
-   * @param leaseNeededMs How much lease a grant needs. */
+  /** @param leaseNeededMs The remaining lease that a grant needs. */
   constructor(
     { size, leaseMs }: TokenRingOptions,
     outbox: TokenRingOutbox,
@@ -98,12 +90,12 @@ export class LockGrants {
     this.#lease = new Lease(leaseMs, size);
   }
 
-  /** When the current grant's lease ends; Infinity if there is no grant. */
+  /** When the current grant's lease expires; Infinity without a grant. */
   get deadline(): Millis {
     return this.#grant === null ? Infinity : this.#lease.until(this.#grant.epoch);
   }
 
-  /** Whether the lock is used here. */
+  /** Whether the lock is held here. */
   get isInUse(): boolean {
     return this.#grant !== null;
   }
@@ -118,34 +110,38 @@ export class LockGrants {
     return this.#grant !== null || this.queue.next !== null;
   }
 
-  /** Whether a request waits, for this visit of the token or the next. */
+  /** Whether a request is waiting, for this visit of the token or the next. */
   get isWanted(): boolean {
     return !this.queue.isEmpty;
   }
 
-  /** The current grant's fencing number; null if there is none. */
+  /** The current grant's fencing number; null without a grant. */
   get fence(): number | null {
     return this.#grant?.fence ?? null;
   }
 
-  /** Ends a request.
+  /**
+   * Releases or cancels a request.
    *
-   * @returns whether it had the lock. */
+   * @returns whether it held the lock.
+   */
   released(request: LockRequest): boolean {
-    const hadIt = this.#grant?.request === request;
-    if (hadIt) this.#grant = null;
+    const wasHolder = this.#grant?.request === request;
+    if (wasHolder) this.#grant = null;
     else this.queue.remove(request);
-    return hadIt;
+    return wasHolder;
   }
 
-  /** Whether enough lease is left for a grant. */
+  /** Returns whether enough lease is left for a grant. */
   mayGrant({ epoch }: Token, now: Millis): boolean {
     return this.#lease.until(epoch) - now >= this.#leaseNeededMs;
   }
 
-  /** Grants the next request. Call only when that is due and allowed.
+  /**
+   * Grants the next request. Requires `isDue` and `mayGrant`.
    *
-   * @returns the token, which counts its grants. */
+   * @returns the token with its grant count incremented.
+   */
   grant(token: Token): Token {
     const { epoch } = token;
     const granted = { ...token, grants: token.grants + 1 };
@@ -156,12 +152,12 @@ export class LockGrants {
     return granted;
   }
 
-  /** How much of this epoch's lease is left; negative if it is over. */
+  /** Returns the remaining lease for this epoch; negative if it has expired. */
   leaseLeftMs(epoch: number, now: Millis): Millis {
     return this.#lease.until(epoch) - now;
   }
 
-  /** A node supports this epoch's token, which is here, since a question sent at `sentAt`. */
+  /** Records a node's support for the token held here, in reply to a request sent at `sentAt`. */
   supported(epoch: number, node: ProcessId, sentAt: Millis): void {
     const isLonger = this.#lease.supported(epoch, node, sentAt);
     if (isLonger && this.#grant?.epoch === epoch) {
@@ -169,12 +165,12 @@ export class LockGrants {
     }
   }
 
-  /** The machine has slept for `sleptMs`, unnoticed by its clock. */
+  /** Shortens the lease by a suspension that the clock didn't count. */
   slept(sleptMs: Millis, now: Millis): void {
     this.#lease.slept(sleptMs, now);
   }
 
-  /** Ends the grant in use if its lease is over. */
+  /** Revokes the current grant if its lease has expired. */
   expire(now: Millis): void {
     if (this.#grant === null || now < this.deadline) return;
     RING_LANDMARKS.leaseOver.pass();
@@ -183,7 +179,7 @@ export class LockGrants {
     this.#outbox.lost(request);
   }
 
-  /** The node leaves: forgets requests, releases the lock, and relies on the lease no more. */
+  /** Drops all requests, the grant and the lease, because the node is leaving. */
   end(): void {
     this.queue.clear();
     this.#grant = null;

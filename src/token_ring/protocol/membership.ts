@@ -1,8 +1,6 @@
 /**
- * What a node knows of all machines: which process runs on each, what it wants, and which are in the
- * ring. The owner of the token decides that.
- *
- * @module
+ * The ring's membership: each machine's incarnation, whether it is waiting for the token, and the
+ * current view. Only the token's owner changes the view.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -13,29 +11,27 @@ import type { Reachability } from "./reachability.ts";
 import type { RingTimes, TokenRingOptions } from "./ring_options.ts";
 import { includes, inRingOrder, NO_VIEW, successor, withFirst } from "./ring_view.ts";
 
-/** What is known about one machine in the file. */
 interface Machine {
-  /** 0 if it was never heard from. */
+  /** 0 until the first message from the machine. */
   incarnation: number;
   next: ProcessId | null;
-  /** It was unreachable when its turn last came here, and was moved back in the view. */
+  /** Whether it was unreachable at its last turn, and was moved back in the view. */
   wasPassedOver: boolean;
-  /** It has said that it is in no view. */
+  /** Whether it has asked to join. */
   isNew: boolean;
-  /** The incarnation that has left; 0 if none has. */
+  /** The incarnation that has left, or 0. */
   gone: number;
-  /** It waits for the token, and must repeat that by then. */
+  /** When its last `want` expires. */
   waitsUntil: Millis;
 }
 
-/** The next member, and the view it gets with the token. */
+/** The next member, and the view to send with the token. */
 export interface NextHop {
   readonly view: RingView;
-  /** Null if there is no other. */
+  /** Null if there is no other member. */
   readonly to: RingMember | null;
 }
 
-/** The machines in the file, and the view of the ring. */
 export class Membership {
   readonly #self: ProcessId;
   readonly #incarnation: number;
@@ -44,12 +40,14 @@ export class Membership {
   readonly #reachability: Reachability;
   readonly #machines: Machine[];
   #view: RingView = NO_VIEW;
-  /** Of the token that brought the view: partitions may number views alike. */
+  /**
+   * The epoch of the token that carried the view. Different partitions may use the same view
+   * number.
+   */
   #epoch = 0;
-  /** Whether anyone has joined, left or restarted since the view was last revised. */
+  /** Whether a node has joined, left or restarted since the view was last revised. */
   #isChanged = false;
 
-  /** Nobody was heard yet. */
   constructor(
     options: TokenRingOptions,
     outbox: TokenRingOutbox,
@@ -71,9 +69,9 @@ export class Membership {
     }));
   }
 
-  // --- what machines say
+  // --- messages from other machines
 
-  /** It says which process it is. */
+  /** Records a machine's incarnation and preferred successor. */
   met(node: ProcessId, incarnation: number, next: ProcessId | null): void {
     const machine = this.#machines[node]!;
     machine.next = next;
@@ -85,20 +83,20 @@ export class Membership {
     this.#isChanged = true;
   }
 
-  /** It has answered us. */
+  /** Records that a machine has answered this node. */
   answered(node: ProcessId): void {
     const machine = this.#machines[node]!;
     machine.wasPassedOver = false;
     if (machine.isNew) this.#isChanged = true;
   }
 
-  /** It knows of no view that it is in. */
+  /** Records a request to join. */
   greeted(node: ProcessId): void {
     this.#machines[node]!.isNew = true;
     this.#isChanged = true;
   }
 
-  /** This incarnation leaves. */
+  /** Records that this incarnation is leaving. */
   left(node: ProcessId, incarnation: number): void {
     const machine = this.#machines[node]!;
     machine.gone = incarnation;
@@ -106,14 +104,14 @@ export class Membership {
     if (machine.incarnation === incarnation) machine.waitsUntil = -Infinity;
   }
 
-  /** It waits for the token. */
+  /** Records that a node is waiting for the token. */
   wants(node: ProcessId, now: Millis): void {
     this.#machines[node]!.waitsUntil = now + this.#times.waitingMs;
   }
 
-  // --- who waits
+  // --- waiting nodes
 
-  /** Whether a member waits for the token. */
+  /** Returns whether any member is waiting for the token. */
   someWait(now: Millis): boolean {
     const { members } = this.#view;
     for (let i = 0; i < members.length; i++) {
@@ -122,7 +120,7 @@ export class Membership {
     return false;
   }
 
-  /** Which of these members want the token. */
+  /** Returns the given members that are waiting for the token. */
   waitingAmong(members: readonly RingMember[], isSelfWaiting: boolean, now: Millis): ProcessId[] {
     const waiting: ProcessId[] = [];
     for (const { node } of members) {
@@ -132,24 +130,26 @@ export class Membership {
     return waiting;
   }
 
-  /** The token goes to them: they will say if they wait again. */
+  /**
+   * Clears the requests of nodes that the token is on its way to. They send `want` again if
+   * necessary.
+   */
   served(nodes: readonly ProcessId[]): void {
     for (const node of nodes) this.#machines[node]!.waitsUntil = -Infinity;
   }
 
-  // --- the ring
+  // --- views
 
-  /** The latest view this node knows of. */
+  /** The latest view that this node has seen. */
   get view(): RingView {
     return this.#view;
   }
 
-  /** Whether this node is in it. */
+  /** Whether this node is in the view. */
   get isMember(): boolean {
     return this.includes(this.#self, this.#incarnation);
   }
 
-  /** Whether this incarnation of a node is in it. */
   includes(node: ProcessId, incarnation: number): boolean {
     return includes(this.#view, node, incarnation);
   }
@@ -163,7 +163,7 @@ export class Membership {
     this.#epoch = epoch;
     for (const { node, incarnation, next } of view.members) {
       const machine = this.#machines[node]!;
-      // A process that has said hello since may be newer than the one in the view.
+      // A process that has sent `hello` since may be newer than the one in the view.
       if (node !== this.#self && !machine.isNew) this.met(node, incarnation, next);
       if (machine.incarnation === incarnation) machine.isNew = false;
     }
@@ -171,8 +171,10 @@ export class Membership {
     return true;
   }
 
-  /** Adds nodes that have joined and removes those that have gone. Returns the new view of the
-   * token, which is here: the same one if nothing has changed. */
+  /**
+   * Adds joining nodes to the view of the token held here, and removes departed ones. Returns the
+   * same view if nothing has changed.
+   */
   revise(token: Token, isLeaving: boolean, now: Millis): RingView {
     if (!this.#isChanged) return token.view;
     this.#isChanged = false;
@@ -181,30 +183,33 @@ export class Membership {
     return view;
   }
 
-  /** Where a token goes from here, if all members can be reached.
+  /**
+   * Returns the token's next hop, assuming that all members are reachable.
    *
-   * @param isLeaving Whether this node removes itself from the view. */
+   * @param isLeaving Whether this node removes itself from the view.
+   */
   nextHop(token: Token, isLeaving: boolean, now: Millis): NextHop {
     const view = isLeaving ? this.#nextView(token, isLeaving, now) : token.view;
     return { view, to: successor(token.view, this.#self, view) };
   }
 
-  /** The hop to the first member that isn't unreachable; to nobody if there is none. */
+  /** Returns the hop to the first member that isn't unreachable; `to` is null if all are. */
   detour(token: Token, view: RingView): NextHop {
     const isReachable = ({ node }: RingMember) => !this.#reachability.isUnreachable(node);
     const first = successor(token.view, this.#self, view);
-    // A node that has left the view goes on from its place in the previous one.
-    const place = view.members.findIndex(({ node }) => node === first?.node);
-    const others = [...view.members.slice(place), ...view.members.slice(0, place)]
+    // A node that has left the view continues from its position in the previous view.
+    const index = view.members.findIndex(({ node }) => node === first?.node);
+    const others = [...view.members.slice(index), ...view.members.slice(0, index)]
       .filter(({ node }) => node !== this.#self);
     return { view, to: others.find(isReachable) ?? null };
   }
 
   /**
-   * The view in which the token gets past unreachable members to `to`.
+   * Returns a view in which the token skips unreachable members and goes to `to`.
    *
-   * Others may reach a member that this node can't, so one that waits for the token is moved behind
-   * `to`. If that didn't help last time, or if it doesn't wait, it is removed, and has to join again.
+   * Other nodes may be able to reach a member that this node can't, so a member that is waiting for
+   * the token is moved behind `to`. If that didn't help last time, or if the member isn't waiting,
+   * it is removed and has to join again.
    */
   bypass(view: RingView, to: RingMember, now: Millis): RingView {
     const removed = new Set<ProcessId>();
@@ -221,30 +226,36 @@ export class Membership {
     return withFirst(rest, this.#self, ({ node }) => node === to.node)!;
   }
 
-  /** The next view of a token that is here: the same one if nothing has changed. */
+  /** Returns the next view for the token held here; the same view if nothing has changed. */
   #nextView({ view: current }: Token, isLeaving: boolean, now: Millis): RingView {
     const isStaying = (member: RingMember) =>
-      member.node === this.#self ? !isLeaving : !this.#isOver(member);
-    const newcomers = this.#newcomers(now - this.#times.quorumMs)
+      member.node === this.#self ? !isLeaving : !this.#hasDeparted(member);
+    const joiners = this.#joiners(now - this.#times.quorumMs)
       .filter(({ node, incarnation }) => !includes(current, node, incarnation));
-    if (newcomers.length === 0 && current.members.every(isStaying)) return current;
+    if (joiners.length === 0 && current.members.every(isStaying)) return current;
     const staying = current.members.filter(isStaying);
-    return { number: current.number + 1, members: inRingOrder([...staying, ...newcomers]) };
+    return { number: current.number + 1, members: inRingOrder([...staying, ...joiners]) };
   }
 
-  /** Whether this member has left or restarted. */
-  #isOver({ node, incarnation }: RingMember): boolean {
+  /** Returns whether this member has left or restarted. */
+  #hasDeparted({ node, incarnation }: RingMember): boolean {
     const machine = this.#machines[node]!;
-    const isAnother = machine.incarnation !== 0 && machine.incarnation !== incarnation;
-    return machine.gone === incarnation || isAnother;
+    const hasRestarted = machine.incarnation !== 0 && machine.incarnation !== incarnation;
+    return machine.gone === incarnation || hasRestarted;
   }
 
-  /** Nodes that say they are in no view, have answered us since `since`, and haven't left. One that
-   * can't hear us would lose the token. */
-  #newcomers(since: Millis): RingMember[] {
+  /**
+   * Returns the nodes that have asked to join, have answered since `since`, and haven't left. A
+   * node that can't receive from this one would lose the token.
+   */
+  #joiners(since: Millis): RingMember[] {
     const members: RingMember[] = [];
-    for (const [node, { incarnation, next, isNew, gone }] of this.#machines.entries()) {
-      if (isNew && this.#reachability.answeredAt(node) >= since && incarnation !== gone) {
+    for (
+      const [node, { incarnation, next, isNew, gone: leftIncarnation }] of this.#machines.entries()
+    ) {
+      if (
+        isNew && this.#reachability.answeredAt(node) >= since && incarnation !== leftIncarnation
+      ) {
         members.push({ node, incarnation, next });
       }
     }

@@ -1,55 +1,54 @@
 /**
  * The messages that the nodes of a token ring exchange.
  *
- * Nodes are numbered by their place in the machines file, from 0. A restarted node is a new
- * incarnation: it ignores what was meant for the previous one.
- *
- * @module
+ * A node's number is its index in the machines file. A restarted node is a new incarnation, and
+ * ignores messages addressed to the previous one.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 
-/** The most machines in a file. */
+/** The maximum number of machines in a file. */
 export const MAX_NODES = 64;
 
-/** After this many grants, a new epoch begins. */
+/** A new epoch starts after this many grants. */
 export const GRANTS_PER_EPOCH = 1_000_000_000;
 
-/** The last epoch, so that a fencing number is a safe integer. */
+/** The highest epoch for which a fencing number is still a safe integer. */
 export const MAX_EPOCH = 9_000_000;
 
-/** A member of a view. */
 export interface RingMember {
   readonly node: ProcessId;
   readonly incarnation: number;
-  /** Its preferred successor; null for the next in the file. */
+  /** The member's preferred successor; null for the next machine in the file. */
   readonly next: ProcessId | null;
 }
 
-/** The order in which members pass on the token; the last passes to the first. */
+/** The members in the order in which they pass the token. The last one passes it to the first. */
 export interface RingView {
-  /** Grows with each change; never restarts. */
+  /** Increases with each change, and is never reset. */
   readonly number: number;
   readonly members: readonly RingMember[];
 }
 
 /** The token. Each epoch has at most one. */
 export interface Token {
-  /** Its generation. Where two tokens meet, the lower epoch is dead. */
+  /** The token's generation. A higher epoch supersedes all lower ones. */
   readonly epoch: number;
-  /** Hops since the ring began. A new epoch continues where the last one ended, as far as that is
-   * known; within an epoch it only grows. */
+  /**
+   * Hops since the ring was started. It only increases within an epoch; a new epoch continues from
+   * the highest value that its voters have seen.
+   */
   readonly sequence: number;
   /** Grants in this epoch. */
   readonly grants: number;
   readonly view: RingView;
-  /** Nodes that wait for it. */
+  /** The nodes that are waiting for the token. */
   readonly waiting: readonly ProcessId[];
 }
 
-/** What a node keeps across restarts: the highest epoch it has voted in, and for whom. */
+/** A node's durable vote: the highest epoch it has voted in, and the candidate. */
 export interface Vote {
-  /** 0 before the first. */
+  /** 0 before the first vote. */
   readonly epoch: number;
   readonly candidate: ProcessId;
 }
@@ -60,63 +59,68 @@ export type MachineId = number;
 /** The machines of a machines file. */
 export type MachineList = readonly MachineId[];
 
-/** The most previous lists of a node, and the most IDs that it has had. */
+/** The maximum number of previous lists, and of IDs, that a node keeps. */
 export const MAX_PREVIOUS = 16;
 
-/** What a node keeps across restarts about its lists of machines: see `list_change.ts`. */
+/** A node's durable state for changes of the machine list. See `list_change.ts`. */
 export interface ListState<List = MachineList> {
-  /** Lists that it has used, and that may still be able to grant the lock. */
+  /** Lists that the node has used, and that may still be able to grant the lock. */
   readonly previous: readonly List[];
-  /** All epochs that it knows of from other lists are below this. */
+  /** All epochs that the node has seen in other lists are below this. */
   readonly floor: number;
-  /** Whether it has voted, supported a token or reported with its current list. */
+  /** Whether the node has voted, supported a token or sent a report under its current list. */
   readonly isUsed: boolean;
 }
 
-/** Here is the token. Only this incarnation of the receiver may take it. */
+/** Passes the token. Only incarnation `to` of the receiver may accept it. */
 export interface TokenMessage {
   readonly type: "token";
   readonly to: number;
   readonly token: Token;
 }
 
-/** It arrived, now or earlier. */
+/** Acknowledges a token, or a duplicate of it. */
 export interface TokenAck extends TokenAge {
   readonly type: "ack";
 }
 
-/** I'm here, and in no view that I know of. */
+/** Asks to join the ring. Sent by a node that is in no view. */
 export interface Hello {
   readonly type: "hello";
   readonly incarnation: number;
-  /** Its preferred successor, if not the next in the file. */
+  /** The sender's preferred successor; null for the next machine in the file. */
   readonly next: ProcessId | null;
 }
 
-/** I wait for the token. */
+/** Announces that the sender is waiting for the token. */
 export interface Want extends Omit<Hello, "type"> {
   readonly type: "want";
 }
 
-/** I have the token: who hears me? Sent to all machines, in the view or not. */
+/**
+ * The token owner's heartbeat, which may also request a lease. Sent to all machines, including
+ * those outside the view.
+ */
 export interface Renew {
   readonly type: "renew";
   readonly epoch: number;
   readonly sequence: number;
   readonly view: RingView;
-  /** The sender's incarnation and clock, returned unchanged. */
+  /** The sender's incarnation and clock, which the reply echoes. */
   readonly incarnation: number;
   readonly sentAt: Millis;
-  /** Whether the receiver is asked for support: to vote for no other epoch for the length of a
-   * lease from when it hears this. */
+  /**
+   * Whether the sender requests support: the receiver's promise not to vote for another epoch for
+   * one lease duration from receipt.
+   */
   readonly isLease: boolean;
   /** The fencing number of the current grant; null if the lock is free. */
   readonly fence: number | null;
-  /** Whether a majority answered recently. */
+  /** Whether a majority has answered the sender recently. */
   readonly hasQuorum: boolean;
 }
 
-/** I hear you; and if you asked for a lease, you have my support. */
+/** The reply to `renew`. With `isLease`, the sender promises its support. */
 export interface Support {
   readonly type: "support";
   readonly epoch: number;
@@ -125,12 +129,12 @@ export interface Support {
   readonly isLease: boolean;
 }
 
-/** May I make the token of this epoch? Or a pre-vote: see {@linkcode preVote}. */
+/** Requests a vote for creating this epoch's token, or a pre-vote: see {@linkcode preVote}. */
 export interface Propose {
   readonly type: "propose";
   readonly epoch: number;
   readonly incarnation: number;
-  /** The candidate's latest knowledge of the token. */
+  /** The latest version of the token that the candidate has seen. */
   readonly last: TokenAge;
 }
 
@@ -140,32 +144,34 @@ export interface TokenAge {
   readonly sequence: number;
 }
 
-/** You may, and no lower epoch has my support any more. */
+/** Grants a vote. The sender no longer supports any lower epoch. */
 export interface Promised {
   readonly type: "promise";
-  /** Who may. Only closed rings say so: a stranger on the network could lead the promise to another
-   * candidate, and they would both make a token. */
+  /**
+   * The candidate that gets the vote. Only sent in closed rings, where an attacker on the network
+   * could otherwise redirect the promise to another candidate, and both would create a token.
+   */
   readonly candidate?: ProcessId;
   readonly epoch: number;
   readonly incarnation: number;
   readonly next: ProcessId | null;
-  /** The latest state of token and view that it knows. */
+  /** The latest token version and view number that the voter has seen. */
   readonly last: TokenAge;
   readonly viewNumber: number;
 }
 
-/** You may not, or: your token is dead. */
+/** Refuses a vote, or reports that the receiver's token has been superseded. */
 export interface Refuse {
   readonly type: "refuse";
   /** The epoch of the refused message. */
   readonly epoch: number;
-  /** The highest epoch this node has voted for or heard of. */
+  /** The highest epoch that the sender has voted in or seen. */
   readonly promised: number;
-  /** When it is worth asking again. */
+  /** How long to wait before asking again. */
   readonly waitMs: Millis;
 }
 
-/** I take no part in the ring yet: please report. */
+/** Requests a `report`. Sent by a node that can't take part in the ring yet. */
 export interface ListQuery {
   readonly type: "query";
   readonly incarnation: number;
@@ -173,13 +179,15 @@ export interface ListQuery {
   readonly isChanging: boolean;
 }
 
-/** I have this list, and no token of another list has my support any more. */
+/**
+ * Confirms that the sender runs with this list, and no longer supports a token of any other list.
+ */
 export interface ListReport {
   readonly type: "report";
-  /** The incarnation that has asked. */
+  /** The incarnation that sent the query. */
   readonly to: number;
   readonly floor: number;
-  /** Whether the sender takes part in the ring, and knows that it has been started. */
+  /** Whether the sender takes part in the ring and has seen that it was started. */
   readonly isEstablished: boolean;
   /** The sender's ID in this list and in earlier ones. */
   readonly ids: readonly MachineId[];
@@ -192,7 +200,7 @@ export type RingMessage =
   | TokenAck
   | Hello
   | Want
-  /** I'm leaving the ring. */
+  /** The sender is leaving the ring. */
   | { readonly type: "leave"; readonly incarnation: number }
   | Renew
   | Support
@@ -202,23 +210,28 @@ export type RingMessage =
   | ListQuery
   | ListReport;
 
-/** The epoch that a pre-vote names. */
+/** The epoch that marks a proposal as a pre-vote. */
 export const PRE_VOTE_EPOCH = 1;
 
-/** Asks whether the receiver would vote, without getting its vote. It is a proposal for an epoch
- * that is over, so every version answers it with `refuse`, whose `waitMs` is 0 for yes. It also
- * serves as a probe. */
+/**
+ * Returns a message that asks whether the receiver would vote, without binding it. The message is a
+ * proposal for an epoch that has already ended, so every version answers with `refuse`; a `waitMs`
+ * of 0 means yes. It also serves as a probe.
+ */
 export function preVote(incarnation: number, last: TokenAge): Propose {
   const known = last.epoch >= PRE_VOTE_EPOCH ? last : { epoch: PRE_VOTE_EPOCH, sequence: 0 };
   return { type: "propose", epoch: PRE_VOTE_EPOCH, incarnation, last: known };
 }
 
-/** Whether the sender itself knows that the epoch is over. */
+/**
+ * Returns whether a proposal is for an epoch that its sender has already seen, which makes it a
+ * pre-vote.
+ */
 export function isPreVote({ epoch, last }: Propose): boolean {
   return epoch <= last.epoch;
 }
 
-/** Grows with every grant; never restarts. */
+/** Returns the fencing number, which increases with every grant and is never reset. */
 export function fenceOf({ epoch, grants }: Pick<Token, "epoch" | "grants">): number {
   return epoch * GRANTS_PER_EPOCH + grants;
 }

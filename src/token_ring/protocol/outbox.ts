@@ -1,7 +1,6 @@
 /**
- * What a node of a token ring asks of its host. Everything is enqueued, and nothing calls back in.
- *
- * @module
+ * The outputs of a token ring node. The host queues them, and never calls back into the node from
+ * these methods.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -11,36 +10,41 @@ import type { TokenRingOptions } from "./ring_options.ts";
 /** Identifies a lock request at one node. */
 export type LockRequest = number;
 
-/** A host. */
 export interface TokenRingOutbox {
-  /** Sends a datagram to another node. It may be lost, doubled, late or reordered. */
+  /** Sends a datagram to another node. It may be lost, duplicated, delayed or reordered. */
   send(to: ProcessId, message: RingMessage): void;
-  /** Must be durable before anything sent after it leaves. */
+  /** Stores a vote, which must be durable before any later message is sent. */
   store(vote: Vote): void;
-  /** The same for the state of the list: it is in use, with this floor.
+  /**
+   * Stores that the current list is in use, with this epoch floor. Must be as durable as `store`.
    *
-   * @param isComplete Whether the previous lists are done with. */
+   * @param isComplete Whether the change is complete, so that the previous lists can be dropped.
+   */
   storeList(floor: number, isComplete: boolean): void;
-  /** The token has come. */
+  /** The token has arrived. */
   arrived(token: Token): void;
-  /** The members have changed. */
+  /** The view has changed. */
   viewed(view: RingView): void;
-  /** Whether a majority of the machines answers this node. `reached` includes this one. */
+  /** Reports whether a majority of the machines answers this node. `reached` includes this node. */
   quorum(hasQuorum: boolean, reached: number): void;
-  /** The request has the lock until `leaseUntil`, unless extended. Whatever uses it must have ended
-   * by then. */
+  /**
+   * The request holds the lock until `leaseUntil`, unless the lease is extended. The lock's user
+   * must have stopped by then.
+   */
   granted(request: LockRequest, fence: number, leaseUntil: Millis): void;
-  /** Lease extended. */
   extended(request: LockRequest, leaseUntil: Millis): void;
-  /** The lease could not be extended, and is over. */
+  /** The lease expired before it could be extended. */
   lost(request: LockRequest): void;
-  /** Another node has the lock now. Repeated while a request waits. */
+  /** Another node holds the lock. Repeated while a request is waiting. */
   busy(holder: ProcessId, fence: number): void;
-  /** It has left: nobody relies on it any more. */
+  /** The node has left the ring, and no other node depends on it. */
   left(): void;
 }
 
-/** Sends a message to all other machines in the file, in the view or not, except `except`. */
+/**
+ * Sends a message to all other machines in the file, including those outside the view, but not to
+ * `except`.
+ */
 export function broadcast(
   message: RingMessage,
   { self, size }: TokenRingOptions,

@@ -1,11 +1,10 @@
 /**
- * The node that has the token: it grants the lock, asks for the lease a grant needs, tells all
- * machines that it has the token, adds and removes members, and passes the token on.
+ * The duties of the node that has the token. The owner grants the lock, requests the lease that a
+ * grant needs, sends heartbeats, adds and removes members, and passes the token on.
  *
- * It passes the token only to a member that answers it. If no majority answers, it steps down: it
- * gives no more signs, passes the token on if it can, and leaves the view until it has a quorum again.
- *
- * @module
+ * The owner only passes the token to a member that answers. If no majority answers, it steps down:
+ * it stops sending heartbeats, passes the token on if it can, and leaves the view until it has a
+ * quorum again.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -20,57 +19,64 @@ import type { Reachability } from "./reachability.ts";
 import type { RingRules, RingTimes, TokenRingOptions } from "./ring_options.ts";
 import { Handover, type TokenLocation } from "./token_location.ts";
 
-/** When the token's owner tells all machines that it is here, and asks them for a lease. Without
- * these signs the others have a new token made; without a lease the lock can't be granted. */
+/**
+ * Schedules the owner's heartbeats and lease requests. Without heartbeats the other nodes elect a
+ * new owner; without a lease the lock can't be granted.
+ */
 export class OwnerSigns {
   readonly #times: RingTimes;
   #at: Millis = Infinity;
   #leaseAskedAt: Millis = -Infinity;
-  /** When all machines were last told where the token is, by this node or, as far as it heard, by
-   * another. */
-  #toldAt: Millis = -Infinity;
+  /** When this node last sent a heartbeat or received one. */
+  #lastHeartbeatAt: Millis = -Infinity;
 
   constructor(times: RingTimes) {
     this.#times = times;
   }
 
-  /** When to give the next sign, if the token is still here. */
+  /** When the next heartbeat is due, if the token is still here. */
   get at(): Millis {
     return this.#at;
   }
 
-  /** The token has come. However fast it goes round, signs don't become rarer. */
+  /**
+   * Schedules the first heartbeat after the token arrives. The ring's heartbeat rate stays the same
+   * however fast the token circulates.
+   */
   came(now: Millis): void {
-    const dueAt = Math.max(now, this.#toldAt + this.#times.renewMs);
+    const dueAt = Math.max(now, this.#lastHeartbeatAt + this.#times.renewMs);
     this.#at = Math.min(now + this.#times.firstSignMs, dueAt);
   }
 
-  /** There is news to tell. */
+  /** Makes a heartbeat due immediately, to announce a change. */
   hasten(now: Millis): void {
     this.#at = now;
   }
 
-  /** The lock is wanted or in use here, with this much of its lease left. */
+  /**
+   * Schedules a lease request, because the lock is wanted or in use here. `leftMs` is the remaining
+   * lease.
+   */
   leaseNeeded(leftMs: Millis, now: Millis): void {
     const { leaseLowMs, renewMs, askAgainMs } = this.#times;
-    const pauseMs = leftMs > leaseLowMs ? renewMs : askAgainMs;
-    this.#at = Math.min(this.#at, Math.max(now, this.#leaseAskedAt + pauseMs));
+    const intervalMs = leftMs > leaseLowMs ? renewMs : askAgainMs;
+    this.#at = Math.min(this.#at, Math.max(now, this.#leaseAskedAt + intervalMs));
   }
 
-  /** This node gives a sign, with or without asking for a lease. */
+  /** Records a heartbeat sent by this node. */
   given(isLease: boolean, now: Millis): void {
     this.#at = now + this.#times.renewMs;
-    this.#toldAt = now;
+    this.#lastHeartbeatAt = now;
     if (isLease) this.#leaseAskedAt = now;
   }
 
-  /** Another node gave a sign. */
+  /** Records a heartbeat from another node. */
   heard(now: Millis): void {
-    this.#toldAt = now;
+    this.#lastHeartbeatAt = now;
   }
 }
 
-/** The parts of a node that its owner works with. */
+/** The components that the owner shares with the rest of the node. */
 export interface OwnerParts {
   readonly times: RingTimes;
   readonly rules: RingRules;
@@ -80,11 +86,10 @@ export interface OwnerParts {
   readonly membership: Membership;
   readonly reachability: Reachability;
   readonly quorum: Quorum;
-  /** Asks a machine for an answer, unless it was asked a moment ago. */
+  /** Probes a machine, unless it was probed very recently. */
   readonly probe: (node: ProcessId, now: Millis) => void;
 }
 
-/** What a node does with the token. */
 export class Owner {
   readonly #options: TokenRingOptions;
   readonly #outbox: TokenRingOutbox;
@@ -97,11 +102,10 @@ export class Owner {
   readonly #rules: RingRules;
   readonly #reachability: Reachability;
   readonly #probe: OwnerParts["probe"];
-  /** The token should move on, but no member that answers is known: when to look again. */
+  /** When to retry passing the token, after no reachable member was found. */
   #stalledUntil: Millis = -Infinity;
-  /** When to tell the others that the token is here. */
   readonly signs: OwnerSigns;
-  /** The token moves on then, even if unwanted. */
+  /** When the token moves on even if no other node wants it. */
   restUntil: Millis = Infinity;
 
   constructor(options: TokenRingOptions, outbox: TokenRingOutbox, parts: OwnerParts) {
@@ -119,7 +123,7 @@ export class Owner {
     this.signs = new OwnerSigns(parts.times);
   }
 
-  /** When `use` has something to do, if the token is here. */
+  /** When `use` must be called next, if the token is here. */
   get deadline(): Millis {
     if (this.isSteppingDown) return this.#stalledUntil;
     // The token stays while it is needed here.
@@ -127,13 +131,15 @@ export class Owner {
     return Math.min(this.#grants.isNeeded ? Infinity : passAt, this.signs.at);
   }
 
-  /** Whether this node has no use for the token, because no majority answers it. A grant lasts
-   * until its lease is over. */
+  /**
+   * Whether this node should hand the token over because no majority answers it. A current grant
+   * still lasts until its lease expires.
+   */
   get isSteppingDown(): boolean {
     return this.#quorum.isReached === false && !this.#grants.isInUse && this.#rules.hasCheckQuorum;
   }
 
-  /** The token has come, or was made here. */
+  /** Takes ownership of a token that was received or created here. */
   take(token: Token, now: Millis): void {
     this.#acceptor.heard(token.epoch);
     this.#location.came(token);
@@ -148,7 +154,10 @@ export class Owner {
     this.#outbox.arrived(token);
   }
 
-  /** Does what is due with the token. Returns where it should go now, if anywhere. */
+  /**
+   * Grants the lock and sends heartbeats as they are due. Returns the next hop if the token should
+   * move on.
+   */
   use(isLeaving: boolean, now: Millis): NextHop | null {
     const grants = this.#grants;
     this.#stalledUntil = -Infinity;
@@ -158,18 +167,18 @@ export class Owner {
     if (grants.isDue && !this.#grant(now)) return null;
     const { isNeeded } = grants;
     if (!isNeeded && (isLeaving || this.#membership.someWait(now) || now >= this.restUntil)) {
-      if (!isLeaving && now >= this.signs.at) this.#giveSign(false, now);
+      if (!isLeaving && now >= this.signs.at) this.#sendHeartbeat(false, now);
       const hop = this.#route(isLeaving, now);
       if (hop !== null || !isLeaving) return hop;
     }
     if (isNeeded) this.#needLease(now);
-    if (now >= this.signs.at) this.#giveSign(isNeeded, now);
-    // A node that is a majority by itself needn't wait for others.
+    if (now >= this.signs.at) this.#sendHeartbeat(isNeeded, now);
+    // A node that is a majority by itself has its lease already.
     if (grants.isDue) this.#grant(now);
     return null;
   }
 
-  /** Passes the token on. If there is no other member, returns it as it comes back. */
+  /** Passes the token on. If there is no other member, returns the token, which stays here. */
   pass({ view, to }: NextHop, now: Millis): Token | null {
     const token = this.#token;
     const waiting = this.#membership.waitingAmong(view.members, this.#grants.isWanted, now);
@@ -183,8 +192,10 @@ export class Owner {
     return null;
   }
 
-  /** Makes sure a token in transit arrives. Returns whether it has given up: the token may be
-   * lost. */
+  /**
+   * Retransmits a token in transit when that is due. Returns true if the handover has timed out, in
+   * which case the token may be lost.
+   */
   pursue(handover: Handover, now: Millis): boolean {
     if (now >= handover.endsAt) {
       RING_LANDMARKS.tokenUnanswered.pass();
@@ -196,12 +207,12 @@ export class Owner {
     return false;
   }
 
-  /** Tells a node that asks whether the token is here, and how it is used. */
+  /** Sends a heartbeat to one node, if the token is here. */
   answer(to: ProcessId, now: Millis): void {
     if (this.#location.here !== null) this.#outbox.send(to, this.#renewal(false, now));
   }
 
-  /** A node has heard a sign, and supports the token if asked to. */
+  /** Handles the reply to a heartbeat, which may extend the lease. */
   supported(from: ProcessId, { epoch, sentAt, isLease }: Support): void {
     const { here } = this.#location;
     if (here === null) return;
@@ -212,7 +223,7 @@ export class Owner {
     return this.#location.here!;
   }
 
-  /** The next hop; null while it is open whether the next member answers. */
+  /** Returns the next hop, or null while the next member is being probed. */
   #route(isLeaving: boolean, now: Millis): NextHop | null {
     const hop = this.#membership.nextHop(this.#token, isLeaving, now);
     if (hop.to === null || !this.#reachability.isSuspected(hop.to.node, now)) return hop;
@@ -223,7 +234,7 @@ export class Owner {
     if (to === null || this.#reachability.isSuspected(to.node, now)) {
       const { node } = to ?? hop.to;
       this.#probe(node, now);
-      // If that was its last chance, the member after it is next.
+      // If that was its last probe, try the following member.
       if (to !== null && this.#reachability.isUnreachable(node)) return this.#route(isLeaving, now);
       this.#stalledUntil = this.#reachability.retryAt(node);
       return null;
@@ -231,8 +242,11 @@ export class Owner {
     return { view: isLeaving ? view : this.#membership.bypass(view, to, now), to };
   }
 
-  /** Passes the token to a member that answers, in a view without this node. If there is none, it
-   * keeps the token, in case the others come back before they have made another. */
+  /**
+   * Returns the hop to a reachable member, with a view that excludes this node. If no member is
+   * reachable, the node keeps the token, in case the others return before they have created a new
+   * one.
+   */
   #stepDown(isLeaving: boolean, now: Millis): NextHop | null {
     const hop = this.#route(true, now);
     if (hop === null || isLeaving) return hop;
@@ -271,13 +285,13 @@ export class Owner {
     this.signs.leaseNeeded(this.#grants.leaseLeftMs(this.#token.epoch, now), now);
   }
 
-  /** Tells all machines that the token is here, and asks for their support if needed. */
-  #giveSign(isLease: boolean, now: Millis): void {
+  /** Broadcasts a heartbeat, with a lease request if `isLease`. */
+  #sendHeartbeat(isLease: boolean, now: Millis): void {
     const { epoch } = this.#token;
     this.#quorum.askedAll(now);
     this.signs.given(isLease, now);
     broadcast(this.#renewal(isLease, now), this.#options, this.#outbox);
-    // A dead token may be used only until its lease ends.
+    // A superseded token may only be used until its current lease expires.
     if (!isLease || this.#acceptor.isDead(epoch)) return;
     this.#acceptor.support(epoch, true, now);
     this.#grants.supported(epoch, this.#options.self, now);

@@ -1,12 +1,11 @@
 /**
- * Whether a node has two-way contact with a majority of the machines, and so could get the lock.
+ * Checks whether a node has two-way contact with a majority of the machines, which it needs to get
+ * the lock.
  *
  * This is Raft's CheckQuorum (Ongaro, Consensus: Bridging Theory and Practice, 2014, section 6.2),
- * for every node, since each one gets the token in turn. A check begins with any request to the
- * others, and succeeds when a majority has answered. A node that has had nothing to ask for a while
- * sends probes.
- *
- * @module
+ * run on every node because each one gets the token in turn. Any request to the other nodes starts
+ * a check, which succeeds when a majority has answered. A node that has sent no requests for a
+ * while sends probes.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -20,27 +19,28 @@ import { majorityOf, type RingTimes, type TokenRingOptions } from "./ring_option
 const RETRIES = 6;
 const FIRST_RETRIES = 10;
 
-/** Probes go to half of the ring. In larger rings than this they are rarer, so that a node's traffic
- * doesn't grow with the ring. */
+/**
+ * Probes go to half of the ring. Larger rings probe less often, so that a node's traffic doesn't
+ * grow with the ring.
+ */
 const SMALL_RING = 8;
 
-/** The majority, as a node sees it. */
 export class Quorum {
   readonly #outbox: TokenRingOutbox;
   readonly #times: RingTimes;
   readonly #reachability: Reachability;
   readonly #probe: (node: ProcessId, now: Millis) => void;
   readonly #others: readonly ProcessId[];
-  /** How many others must answer. */
+  /** How many other nodes must answer. */
   readonly #needed: number;
   readonly #intervalMs: Millis;
   #isReached: boolean | null = null;
-  /** Answers count from then on; null between checks. */
+  /** The start of the current check; null between checks. */
   #since: Millis | null = null;
   #retries = 0;
   #deadline: Millis = Infinity;
 
-  /** @param probe Asks a machine for an answer, unless it was asked a moment ago. */
+  /** @param probe Probes a machine, unless it was probed very recently. */
   constructor(
     { self, size }: TokenRingOptions,
     outbox: TokenRingOutbox,
@@ -57,41 +57,39 @@ export class Quorum {
     this.#intervalMs = times.quorumMs * Math.max(1, size / SMALL_RING);
   }
 
-  /** Whether a majority answers; null if that isn't known. */
+  /** Whether a majority answers; null if unknown. */
   get isReached(): boolean | null {
     return this.#isReached;
   }
 
-  /** Whether it is waiting for answers. */
   get isChecking(): boolean {
     return this.#since !== null;
   }
 
-  /** When `tick` has something to do. */
+  /** When `tick` must be called next. */
   get deadline(): Millis {
     return this.#deadline;
   }
 
-  /** The ring is known to have been started: checks begin, unless they have already. */
+  /** Starts the periodic checks once the ring has been started. Later calls do nothing. */
   begin(now: Millis): void {
     if (this.#deadline === Infinity) this.#deadline = now;
   }
 
-  /** All other machines, but for `except`, are sent a message that they must answer. */
+  /** Records that a request was sent to all other machines but `except`. */
   askedAll(now: Millis, except: readonly ProcessId[] = []): void {
     for (const node of this.#others) {
       if (!except.includes(node)) this.#reachability.asked(node, now);
     }
-    this.#open(now);
+    this.#startCheck(now);
   }
 
-  /** A machine has answered. */
   answered(node: ProcessId, now: Millis): void {
     this.#reachability.answered(node, now);
-    this.#conclude(now);
+    this.#finishIfReached(now);
   }
 
-  /** Begins a check, or repeats its requests. */
+  /** Starts a check, or repeats its probes. */
   tick(now: Millis): void {
     if (now < this.#deadline) return;
     if (this.#since !== null) return this.#retry(this.#since, now);
@@ -99,10 +97,12 @@ export class Quorum {
     const latestFirst = this.#others.toSorted((one, other) => answeredAt(other) - answeredAt(one));
     const asked = this.#isReached === true ? latestFirst.slice(0, this.#needed) : latestFirst;
     for (const node of asked) this.#probe(node, now);
-    this.#open(now);
+    this.#startCheck(now);
   }
 
-  /** The node takes no part in the ring, so it can't get the lock whoever answers. */
+  /**
+   * Stops checking and reports no quorum: a node that takes no part in the ring can't get the lock.
+   */
   suspend(now: Millis): void {
     this.#since = null;
     this.#deadline = Infinity;
@@ -117,12 +117,12 @@ export class Quorum {
     this.#outbox.quorum(isReached, 1 + this.#reachability.answeredSince(since));
   }
 
-  #open(now: Millis): void {
+  #startCheck(now: Millis): void {
     if (this.#since !== null) return;
     this.#since = now;
     this.#retries = 0;
     this.#deadline = now + this.#times.retryMs;
-    this.#conclude(now);
+    this.#finishIfReached(now);
   }
 
   #retry(since: Millis, now: Millis): void {
@@ -136,7 +136,7 @@ export class Quorum {
     for (const node of this.#others) if (this.#answeredAt(node) < since) this.#probe(node, now);
   }
 
-  #conclude(now: Millis): void {
+  #finishIfReached(now: Millis): void {
     if (this.#since === null || this.#reachability.answeredSince(this.#since) < this.#needed) {
       return;
     }

@@ -1,162 +1,180 @@
 /**
- * The options and status of a token ring node, the times derived from the lease, and the rules that
- * the ring's safety rests on.
- *
- * @module
+ * The options and status of a token ring node, the timeouts derived from the lease, and the rules
+ * that the ring's safety depends on.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { ListState, MachineId, RingView, Vote } from "./messages.ts";
 
-/** What a node knows of its lists of machines when it starts. */
+/** A node's history of machine lists at start-up. */
 export interface ListHistory extends ListState {
-  /** Its own ID in the current list, and in earlier ones. */
+  /** The node's own ID in the current list and in earlier ones. */
   readonly ids: readonly MachineId[];
   /** Machines of previous lists that an operator has declared dead. */
   readonly dead: readonly MachineId[];
-  /** Machines of previous lists, each with the machine of the current list that has its address. */
+  /**
+   * Maps machines of previous lists to the machines of the current list that took over their
+   * addresses.
+   */
   readonly successors?: ReadonlyMap<MachineId, MachineId>;
 }
 
-/** How a node takes part. Lease and pace must be the same on all nodes. */
+/** The lease and the pace must be the same on all nodes. */
 export interface TokenRingOptions {
-  /** Its place in the machines file, from 0. */
+  /** The node's index in the machines file. */
   readonly self: ProcessId;
-  /** How many machines there are. */
+  /** The number of machines. */
   readonly size: number;
-  /** Different in each process of this node; not 0. */
+  /** Differs between processes of this node; never 0. */
   readonly incarnation: number;
-  /** Its preferred successor; null for the next in the file. */
+  /** The preferred successor; null for the next machine in the file. */
   readonly next: ProcessId | null;
-  /** How long support lasts. Longer tolerates longer pauses and slower networks; a crashed holder's
-   * lock stays taken this long, and a little more. */
+  /**
+   * How long a promise of support lasts. A longer lease tolerates longer pauses and slower
+   * networks, but a crashed holder blocks the lock for slightly more than this.
+   */
   readonly leaseMs: Millis;
-  /** How long the token rests at each node while nobody waits. */
+  /** How long each node keeps the token while no other node is waiting. */
   readonly paceMs: Millis;
-  /** What this node last passed to `store`; epoch 0 at its first start. */
+  /** The vote last passed to `store`; epoch 0 at the first start. */
   readonly vote: Vote;
   /** Whether a previous process may have promised support in the last `leaseMs`. */
   readonly isQuarantined: boolean;
   /** Omit it if the list of machines never changes. */
   readonly history?: ListHistory;
-  /** Tokens that this node makes have a higher epoch than this. It doesn't affect other tokens. */
+  /** Tokens that this node creates have a higher epoch than this. Other tokens are unaffected. */
   readonly otherFloor?: number;
-  /** A node that has never voted makes no token this soon after its start while it hasn't heard all
-   * machines: the silent ones may run with another list. 0 by default. */
+  /**
+   * A node that has never voted waits up to this long to hear from all machines before it creates a
+   * token, because silent machines may be running with another list. 0 by default.
+   */
   readonly silentStartMs?: Millis;
-  /** After this many grants, a new epoch begins; `GRANTS_PER_EPOCH` by default, and never
-   * more. */
+  /**
+   * A new epoch starts after this many grants. `GRANTS_PER_EPOCH` is the default and the maximum.
+   */
   readonly grantsPerEpoch?: number;
 }
 
-/** What a node knows. */
 export interface TokenRingStatus {
-  /** Whether a token is known to exist, or is to be made. */
+  /** Whether a token is known to exist or has been requested. */
   readonly isStarted: boolean;
   /** The token as last seen. */
   readonly epoch: number;
   readonly sequence: number;
   readonly view: RingView;
-  /** Where the token was last known to be; null if unknown. */
+  /** The last known owner of the token; null if unknown. */
   readonly owner: ProcessId | null;
-  /** The current grant's fencing number there; null if none is known. */
+  /** The fencing number of the owner's current grant; null if no grant is known. */
   readonly fence: number | null;
-  /** Whether a majority answers this node, so that it could get the lock; null if unknown. */
+  /** Whether a majority answers this node; null if unknown. */
   readonly hasQuorum: boolean | null;
-  /** How many requests wait here. */
+  /** The number of lock requests waiting here. */
   readonly waiting: number;
-  /** When its promises of support end. */
+  /** When this node's promises of support expire. */
   readonly supportsUntil: Millis;
 }
 
 /**
- * The rates of two clocks differ by at most this; each may be off by half of it.
+ * The maximum difference between the rates of two clocks; each may be off by half of this.
  *
- * A clock that is wrong is corrected by letting it run fast or slow, and `CLOCK_MONOTONIC` with it:
- * by up to 0.05 % with ntpd, and 8.3 % with chrony (`maxslewrate`). Linux allows 10 % (`ADJ_TICK` in
- * adjtimex(2)).
+ * Time daemons correct a clock by slewing it, which also affects `CLOCK_MONOTONIC`: by up to 0.05 %
+ * with ntpd, and 8.3 % with chrony (`maxslewrate`). Linux allows 10 % (`ADJ_TICK` in adjtimex(2)).
  */
 export const MAX_DRIFT = 0.2;
 
-/** How much of a lease its holder may count on, whatever the clocks do. Only the holder allows for
- * them: so it may rely on nodes that don't. */
+/**
+ * Returns the part of a lease that its holder can rely on under maximum clock drift. The holder
+ * applies the whole margin, so the supporting nodes don't need one.
+ */
 export function heldMs(leaseMs: Millis): Millis {
   return leaseMs * (1 - MAX_DRIFT);
 }
 
-/** All times of a ring, mostly fractions of the lease. */
+/** A ring's timeouts and intervals, mostly fractions of the lease. */
 export type RingTimes = Readonly<ReturnType<typeof ringTimes>>;
 
-/** Derives the times from the length of the lease. */
 export function ringTimes(leaseMs: Millis) {
   return {
-    /** A grant needs this much of the lease, so that the lock's user hears of its end in time. */
+    /**
+     * The remaining lease that a grant needs, so that the lock's user can be warned before it
+     * expires.
+     */
     leaseNeededMs: leaseMs / 4,
-    /** With less than this left of a lease in use, its holder asks for more without a pause. */
+    /**
+     * Below this remaining lease, the holder of the lock requests an extension every
+     * `leaseRetryMs`.
+     */
     leaseLowMs: heldMs(leaseMs) / 2,
-    /** The token's owner gives a sign this often. Three signs fit into a lease, so two may be
-     * lost. */
+    /** The owner's heartbeat interval. Three heartbeats fit into a lease, so two may be lost. */
     renewMs: heldMs(leaseMs) / 3,
-    /** The first sign after the token has come. */
+    /** The delay of the first heartbeat after the token arrives. */
     firstSignMs: leaseMs / 6,
-    /** How often to ask for a lease that is needed now. */
+    /** The retry interval for a lease that is needed now. */
     askAgainMs: leaseMs / 15,
-    /** A node that has heard no sign of the token for this long has a new one made. */
+    /** The election timeout: a node campaigns after this long without a heartbeat or token. */
     lossMs: leaseMs * 0.8,
-    /** For this long after one, it refuses less informed candidates. */
+    /** For this long after a heartbeat, a node refuses candidates with an older token version. */
     freshMs: leaseMs * 0.4,
     /** The next member must acknowledge the token within this time. */
     handoverMs: leaseMs * 0.4,
-    /** Candidates pause between these two times before trying again. */
+    /** The range of a candidate's random delay before a retry. */
     campaignMinMs: leaseMs / 10,
     campaignMaxMs: leaseMs * 0.3,
-    /** A node checks this often that a majority answers it. */
+    /** The interval between quorum checks. */
     quorumMs: leaseMs,
     /** A machine that hasn't answered is asked again after this time. */
     retryMs: leaseMs / 10,
-    /** A leaving node is gone after this time, whether the others have noticed or not. */
+    /** A leaving node exits after this time even if the others haven't noticed. */
     leaveMs: leaseMs * 0.6,
-    /** A node that has never voted makes no token this soon after its start, so that it can hear of
-     * a ring that runs with another list. */
+    /**
+     * A node that has never voted waits this long before creating a token, so that it can discover
+     * a ring that runs with another list.
+     */
     firstStartMs: 80,
-    /** Pauses between repeated `want` and `hello`. */
+    /** Retransmission intervals for `want` and `hello`. */
     wantFirstMs: 50,
     wantLastMs: 400,
     helloMs: 500,
-    /** The same during `silentStartMs`. */
+    /** The interval for `hello` during `silentStartMs`. */
     firstHelloMs: 100,
-    /** A token that is wanted goes round within this time, unless the lock is held or paths are
-     * long. */
+    /**
+     * A wanted token circles the ring within this time, unless the lock is held or latency is high.
+     */
     flightMs: 10,
-    /** A waiting node must say so again within this time. */
+    /** A `want` expires unless it is repeated within this time. */
     waitingMs: 600,
   };
 }
 
-/** The rules that safety and progress rest on. A simulated mistake replaces one of them. */
+/** The rules that safety and liveness depend on. The simulator plants bugs by replacing them. */
 export interface RingRules {
-  /** How many votes make a token. */
+  /** Returns how many votes are needed to create a token. */
   votesNeeded(nodes: number): number;
-  /** Whether a token is dead to a node that heard of, or voted in, `highest`. */
+  /**
+   * Returns whether `epoch` is superseded for a node whose highest seen or voted epoch is
+   * `highest`.
+   */
   isDead(epoch: number, highest: number): boolean;
-  /** What to do if the next member doesn't acknowledge the token: have a new one made, or send it
-   * to the member after. */
+  /**
+   * What to do if the next member doesn't acknowledge the token: elect a new owner, or send the
+   * token to the following member.
+   */
   readonly afterSilence: "campaign" | "skip";
   /** Whether a candidate needs a majority of pre-votes, and can delay a voter's own campaign only
    * once in each epoch. */
   readonly hasPreVote: boolean;
-  /** Whether a node that no majority answers gives up the token. */
+  /** Whether a node without a quorum hands the token over. */
   readonly hasCheckQuorum: boolean;
   /** Whether the token is only passed to a member that answers. */
   readonly checksSuccessor: boolean;
 }
 
-/** More than half of the machines: any two majorities share a machine. */
+/** Returns the size of a majority. Any two majorities share a machine. */
 export function majorityOf(nodes: number): number {
   return Math.floor(nodes / 2) + 1;
 }
 
-/** The real rules. */
+/** The correct rules. */
 export const RING_RULES: RingRules = {
   votesNeeded: majorityOf,
   isDead: (epoch, highest) => epoch < highest,

@@ -1,61 +1,62 @@
-/**
- * Views of a ring: who is in it, and in which order.
- *
- * @module
- */
+/** Operations on views: the members of a ring and their order. */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import type { RingMember, RingView } from "./messages.ts";
 
-/** Before the first. */
+/** The placeholder before the first view. */
 export const NO_VIEW: RingView = { number: 0, members: [] };
 
-/** Whether this incarnation of a node is in the view. */
+/** Returns whether this incarnation of a node is in the view. */
 export function includes(view: RingView, node: ProcessId, incarnation: number): boolean {
   return view.members.some((member) => member.node === node && member.incarnation === incarnation);
 }
 
-/** The first member after a node that is also in the next view; null if there is no other. */
+/**
+ * Returns the first member after `node` that is also in the next view; null if there is no other
+ * member.
+ */
 export function successor(
   view: RingView,
   node: ProcessId,
   next: RingView = view,
 ): RingMember | null {
   const { members } = view;
-  const place = members.findIndex((member) => member.node === node);
+  const index = members.findIndex((member) => member.node === node);
   for (let i = 1; i <= members.length; i++) {
-    const member = members[(place + i) % members.length]!;
+    const member = members[(index + i) % members.length]!;
     if (member.node === node) continue;
     if (next === view || includes(next, member.node, member.incarnation)) return member;
   }
   return next.members.find((member) => member.node !== node) ?? null;
 }
 
-/** Reorders a view so that the next member after a node satisfies `isGood`, and those skipped come
- * after it; null if none does. */
+/**
+ * Reorders a view so that the first member that satisfies `isEligible` directly follows `node`,
+ * ahead of the skipped members. Returns null if no member is eligible.
+ */
 export function withFirst(
   { number, members }: RingView,
   node: ProcessId,
-  isGood: (member: RingMember) => boolean,
+  isEligible: (member: RingMember) => boolean,
 ): RingView | null {
-  const place = members.findIndex((member) => member.node === node);
-  const others = [...members.slice(place + 1), ...members.slice(0, Math.max(0, place))];
-  const good = others.findIndex(isGood);
-  if (good < 0) return null;
-  const [first] = others.splice(good, 1);
+  const index = members.findIndex((member) => member.node === node);
+  const others = [...members.slice(index + 1), ...members.slice(0, Math.max(0, index))];
+  const eligibleIndex = others.findIndex(isEligible);
+  if (eligibleIndex < 0) return null;
+  const [first] = others.splice(eligibleIndex, 1);
   const own = members.filter((member) => member.node === node);
   return { number: number + 1, members: [...own, first!, ...others] };
 }
 
 /**
- * Puts members in ring order: that of the file, unless one wants a different successor. Wishes are
- * granted in file order, if they still leave a single ring: nobody before has taken the wanted
- * node, and no smaller ring is closed.
+ * Sorts members into ring order: the file's order, except for preferred successors. Preferences are
+ * honored in file order as long as the result is a single ring, that is, the preferred node isn't
+ * taken yet and no smaller cycle is closed.
  */
 export function inRingOrder(members: readonly RingMember[]): RingMember[] {
   const all = [...new Map(members.map((member) => [member.node, member])).values()]
     .sort((one, other) => one.node - other.node);
-  const after = fulfilled(all);
+  const after = preferredSuccessors(all);
   const followers = new Set(after.values());
   const ring: RingMember[] = [];
   for (const head of all) {
@@ -68,21 +69,21 @@ export function inRingOrder(members: readonly RingMember[]): RingMember[] {
   return ring;
 }
 
-/** Who comes after whom, as far as wishes can be granted. */
-function fulfilled(all: readonly RingMember[]): Map<RingMember, RingMember> {
+/** Maps each member to its preferred successor, where the preference can be honored. */
+function preferredSuccessors(all: readonly RingMember[]): Map<RingMember, RingMember> {
   const after = new Map<RingMember, RingMember>();
   const taken = new Set<RingMember>();
   for (const member of all) {
     const wanted = all.find(({ node }) => node === member.next);
-    if (wanted === undefined || taken.has(wanted) || lastOf(wanted, after) === member) continue;
+    if (wanted === undefined || taken.has(wanted) || chainEnd(wanted, after) === member) continue;
     after.set(member, wanted);
     taken.add(wanted);
   }
   return after;
 }
 
-/** The end of the chain that starts with a member. */
-function lastOf(member: RingMember, after: ReadonlyMap<RingMember, RingMember>): RingMember {
+/** Returns the end of the chain that starts at `member`. */
+function chainEnd(member: RingMember, after: ReadonlyMap<RingMember, RingMember>): RingMember {
   let last = member;
   for (let next = after.get(last); next !== undefined; next = after.get(last)) last = next;
   return last;

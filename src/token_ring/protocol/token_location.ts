@@ -1,64 +1,61 @@
-/**
- * Where the token is, as far as a node knows: here, in transit to the next member, or elsewhere.
- *
- * @module
- */
+/** Tracks where the token is: here, in transit to the next member, or elsewhere. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { RingMember, Token, TokenAge } from "./messages.ts";
 
 const RESEND_FIRST_MS: Millis = 20;
-const RESEND_LAST_MS: Millis = 200;
+const RESEND_MAX_MS: Millis = 200;
 
-/** A token in transit. It is sent until acknowledged, and to one member only: that member may have
- * it, so sending it to another could make two. */
+/**
+ * A token in transit. It is retransmitted until acknowledged, always to the same member: that
+ * member may already have it, so sending it elsewhere could duplicate the token.
+ */
 export class Handover {
   readonly token: Token;
   readonly to: RingMember;
-  /** When to give up. */
+  /** When the handover times out. */
   readonly endsAt: Millis;
   #resendAt: Millis;
-  #pauseMs = RESEND_FIRST_MS;
+  #backoffMs = RESEND_FIRST_MS;
 
-  constructor(token: Token, to: RingMember, patienceMs: Millis, now: Millis) {
+  constructor(token: Token, to: RingMember, timeoutMs: Millis, now: Millis) {
     this.token = token;
     this.to = to;
-    this.endsAt = now + patienceMs;
-    this.#resendAt = now + this.#pauseMs;
+    this.endsAt = now + timeoutMs;
+    this.#resendAt = now + this.#backoffMs;
   }
 
-  /** When there is something to do. */
+  /** The next retransmission or the timeout. */
   get deadline(): Millis {
     return Math.min(this.#resendAt, this.endsAt);
   }
 
-  /** Whether to send it again; true once each time it is due. */
+  /** Returns whether a retransmission is due, and if so schedules the next one. */
   isDue(now: Millis): boolean {
     if (now < this.#resendAt) return false;
-    this.#pauseMs = Math.min(2 * this.#pauseMs, RESEND_LAST_MS);
-    this.#resendAt = now + this.#pauseMs;
+    this.#backoffMs = Math.min(2 * this.#backoffMs, RESEND_MAX_MS);
+    this.#resendAt = now + this.#backoffMs;
     return true;
   }
 
-  /** Whether this state of the token shows that it has arrived. */
+  /** Returns whether this token version proves that the token has arrived. */
   isDone(epoch: number, sequence: number): boolean {
     return epoch > this.token.epoch ||
       (epoch === this.token.epoch && sequence >= this.token.sequence);
   }
 }
 
-/** Where the token is. It is never both here and in transit. */
+/** The token is never both here and in transit. */
 export class TokenLocation {
   readonly #self: ProcessId;
   #here: Token | null = null;
   #handover: Handover | null = null;
-  /** Only grows: an older token is not accepted. */
+  /** Only increases, so an older token is never accepted. */
   #last: TokenAge = { epoch: 0, sequence: 0 };
   #owner: ProcessId | null = null;
   #fence: number | null = null;
-  #doomed = 0;
+  #retiredEpoch = 0;
 
-  /** Not seen anywhere yet. */
   constructor(self: ProcessId) {
     this.#self = self;
   }
@@ -78,32 +75,32 @@ export class TokenLocation {
     return this.#here?.epoch ?? this.#handover?.token.epoch ?? null;
   }
 
-  /** The latest token seen, here or elsewhere. */
+  /** The latest token version seen, here or elsewhere. */
   get last(): TokenAge {
     return this.#last;
   }
 
-  /** Where it was last known to be; null if unknown. */
+  /** The last known owner; null if unknown. */
   get owner(): ProcessId | null {
     return this.#owner;
   }
 
-  /** The current grant's fencing number there; null if none is known. */
+  /** The fencing number of the owner's current grant; null if no grant is known. */
   get fence(): number | null {
     return this.#fence;
   }
 
-  /** Whether a token is later than all seen so far. */
-  isNews(age: TokenAge): boolean {
-    return isNewer(age, this.#last);
+  /** Returns whether this version is later than all seen so far. */
+  isNews(version: TokenAge): boolean {
+    return isNewer(version, this.#last);
   }
 
-  /** Whether a later token was seen. */
-  isOutdated(age: TokenAge): boolean {
-    return isNewer(this.#last, age);
+  /** Returns whether a later version has been seen. */
+  isOutdated(version: TokenAge): boolean {
+    return isNewer(this.#last, version);
   }
 
-  /** It has come here, or was made here. */
+  /** Records that the token was received or created here. */
   came(token: Token): void {
     this.#here = token;
     this.#handover = null;
@@ -112,12 +109,12 @@ export class TokenLocation {
     this.#fence = null;
   }
 
-  /** It is still here, but its contents have changed. */
+  /** Updates the contents of the token that is here. */
   changed(token: Token): void {
     this.#here = token;
   }
 
-  /** It has left for the next member. */
+  /** Records that the token was sent to the next member. */
   passed(handover: Handover): void {
     const { epoch, sequence } = handover.token;
     this.#here = null;
@@ -126,46 +123,46 @@ export class TokenLocation {
     this.#owner = handover.to.node;
   }
 
-  /** Somebody knows of this token.
+  /**
+   * Records a token version that another node reported.
    *
-   * @returns whether that shows that ours has arrived. */
-  seen(age: TokenAge): boolean {
-    const hasArrived = this.#handover?.isDone(age.epoch, age.sequence) ?? false;
+   * @returns whether it proves that the token in transit has arrived.
+   */
+  seen(version: TokenAge): boolean {
+    const hasArrived = this.#handover?.isDone(version.epoch, version.sequence) ?? false;
     if (hasArrived) this.#handover = null;
-    if (this.isNews(age)) this.#last = age;
+    if (this.isNews(version)) this.#last = version;
     return hasArrived;
   }
 
-  /** Another node says that it has the token, and its grant. */
+  /** Records another node's heartbeat, with the fencing number of its grant. */
   ownedBy(node: ProcessId, fence: number | null): void {
     this.#owner = node;
     this.#fence = fence;
   }
 
-  /** A token of this epoch won't move on from here once it has been used. */
+  /** Marks this epoch's token to be discarded as soon as the lock is no longer in use. */
   doom(epoch: number): void {
-    this.#doomed = Math.max(this.#doomed, epoch);
+    this.#retiredEpoch = Math.max(this.#retiredEpoch, epoch);
   }
 
-  /** Whether a token of this epoch won't move on. */
   isDoomed(epoch: number): boolean {
-    return epoch <= this.#doomed;
+    return epoch <= this.#retiredEpoch;
   }
 
-  /** This node has no token any more. */
+  /** Drops the token, whether it is here or in transit. */
   release(): void {
     this.#here = null;
     this.#handover = null;
   }
 
-  /** No token exists, as far as it knows. */
+  /** Drops the token and forgets its owner. */
   lost(): void {
     this.release();
     this.#owner = null;
   }
 }
 
-/** Whether one is a later state of the token than the other. */
 function isNewer(one: TokenAge, other: TokenAge): boolean {
   return one.epoch > other.epoch || (one.epoch === other.epoch && one.sequence > other.sequence);
 }

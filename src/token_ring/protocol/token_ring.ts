@@ -1,20 +1,19 @@
 /**
- * Mutual exclusion by a token on a ring: one node.
+ * One node of a token ring for mutual exclusion (Le Lann, Distributed Systems: Towards a Formal
+ * Approach, 1977), with leases and fencing tokens.
  *
- * A logical ring with a token (Le Lann, Distributed Systems: Towards a Formal Approach, 1977) loses
- * it in a crash, and gets two in a partition. So here each token belongs to an epoch that a
- * majority of all machines has voted for, and its owner uses the lock only while it also has a
- * lease from a majority. The rules are in `acceptor.ts` and `lease.ts`.
+ * Le Lann's ring loses its token in a crash, and regenerating it in a partition yields two. Here,
+ * each token belongs to an epoch that a majority of all machines has voted for, and its owner uses
+ * the lock only while it also holds a lease from a majority. The rules are in `acceptor.ts` and
+ * `lease.ts`.
  *
  * - Getters: `deadline`, `status`, `listWait`, `isListViable`.
  * - Network input: `receive`, `sawOtherList`, `sawOlderRing`.
  * - Input from the disk: `switched`.
  * - User commands: `start`, `lock`, `unlock`, `leave`.
- * - Time: `tick` when the deadline is reached, `slept` when the clock stood still.
+ * - Time: `tick` when the deadline is reached, `slept` after the machine was suspended.
  *
- * Times are in milliseconds on each node's own clock, which never goes back.
- *
- * @module
+ * Times are in milliseconds on each node's own monotonic clock.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -59,7 +58,6 @@ import {
 import { inRingOrder } from "./ring_view.ts";
 import { type Handover, TokenLocation } from "./token_location.ts";
 
-/** A node. */
 export class TokenRing {
   readonly #options: TokenRingOptions;
   readonly #outbox: TokenRingOutbox;
@@ -76,19 +74,20 @@ export class TokenRing {
   readonly #owner: Owner;
   readonly #change: ListChange;
   readonly #firstStart: FirstStart;
-  /** It makes no token before then. */
-  readonly #startsFrom: Millis;
-  /** Whether it waits for a change of the list. */
+  /** The node creates no token before this time. */
+  readonly #earliestStartAt: Millis;
+  /** Whether the node is waiting for a list change to complete. */
   #isWaiting = false;
-  /** When it reports that it has no quorum because of that. */
-  #waitToldAt: Millis = Infinity;
-  /** When the last message came. */
+  /** When that wait is reported as a loss of quorum. */
+  #reportWaitAt: Millis = Infinity;
+  /** When the last message arrived. */
   #heardAt: Millis;
-  /** When it goes even if unnoticed; null if it stays. */
+  /**
+   * The deadline for leaving even if no other node has noticed; null unless the node is leaving.
+   */
   #leaveBy: Millis | null = null;
-  #isGone = false;
+  #hasLeft = false;
 
-  /** A node that has said nothing yet. */
   constructor(
     options: TokenRingOptions,
     outbox: TokenRingOutbox,
@@ -135,13 +134,13 @@ export class TokenRing {
     this.#election.skipTo(options.otherFloor ?? 0);
     const isNew = options.history !== undefined && vote.epoch === 0 && size > 1;
     // Nodes that are started together must not all ask for votes at the same moment.
-    this.#startsFrom = isNew ? now + random.between(1, 2) * times.firstStartMs : now;
+    this.#earliestStartAt = isNew ? now + random.between(1, 2) * times.firstStartMs : now;
     if (vote.epoch > 0) this.#quorum.begin(now);
   }
 
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
-    if (this.#isGone) return Infinity;
+    if (this.#hasLeft) return Infinity;
     if (this.#change.wait !== null) return Math.min(this.#change.deadline, this.#grants.deadline);
     const { here, handover } = this.#location;
     const deadline = Math.min(
@@ -161,7 +160,6 @@ export class TokenRing {
     );
   }
 
-  /** What it knows. */
   get status(): TokenRingStatus {
     return {
       isStarted: this.#isStarted,
@@ -175,7 +173,7 @@ export class TokenRing {
     };
   }
 
-  /** Why it takes no part in the ring yet; null if it does. */
+  /** Why the node takes no part in the ring yet; null if it does. */
   get listWait(): ListWait | null {
     return this.#change.wait;
   }
@@ -201,61 +199,65 @@ export class TokenRing {
 
   // --- user commands
 
-  /** Asks for a token. Does nothing if there is one already. */
+  /** Requests the creation of a token. Does nothing if one exists. */
   start(now: Millis): void {
-    this.#election.start(Math.max(now, this.#startsFrom));
-    this.#work(now);
+    this.#election.start(Math.max(now, this.#earliestStartAt));
+    this.#advance(now);
   }
 
-  /** Requests the lock; `granted` follows when it is its turn. */
+  /** Requests the lock. The outbox's `granted` is called when the request gets it. */
   lock(request: LockRequest, now: Millis): void {
     this.#grants.queue.add(request);
     this.#announcements.wanted(now);
-    this.#work(now);
+    this.#advance(now);
   }
 
   /** Releases the lock, or stops waiting for it. */
   unlock(request: LockRequest, now: Millis): void {
-    const hadIt = this.#grants.released(request);
-    if (hadIt) this.#owner.restUntil = now + this.#options.paceMs;
-    this.#work(now);
+    const wasHolder = this.#grants.released(request);
+    if (wasHolder) this.#owner.restUntil = now + this.#options.paceMs;
+    this.#advance(now);
   }
 
-  /** Leaves the ring; `left` is called when nobody relies on it any more, or soon after. Forgets
-   * waiting requests and releases the lock: its user must have ended. */
+  /**
+   * Leaves the ring. The outbox's `left` is called once no other node depends on this one, or after
+   * a timeout. Drops waiting requests and releases the lock, so the lock's user must already have
+   * stopped.
+   */
   leave(now: Millis): void {
     if (this.#isLeaving) return;
     this.#leaveBy = now + this.#times.leaveMs;
     this.#grants.end();
     this.#acceptor.release();
-    // The view that goes with the token isn't enough: who has just heard a greeting from here would
-    // add this node again.
+    // The view in the token isn't enough: a node that has just received our `hello` would add us
+    // again.
     this.#broadcast({ type: "leave", incarnation: this.#options.incarnation });
-    const isOut = !this.#membership.isMember && this.#location.epoch === null;
-    if (isOut || this.#change.wait !== null) this.#go();
-    this.#work(now);
+    const isOutsideRing = !this.#membership.isMember && this.#location.epoch === null;
+    if (isOutsideRing || this.#change.wait !== null) this.#finishLeaving();
+    this.#advance(now);
   }
 
-  /** The machine has slept for `sleptMs`, during which its clock stood still: leases may be over.
-   * What this node has promised lasts longer for that, which does no harm. */
+  /**
+   * Handles a suspension of `sleptMs` that the monotonic clock didn't count: leases may have
+   * expired. This node's own promises last that much longer, which is safe.
+   */
   slept(sleptMs: Millis, now: Millis): void {
     this.#grants.slept(sleptMs, now);
-    this.#work(now);
+    this.#advance(now);
   }
 
-  /** Does what is due. */
   tick(now: Millis): void {
-    this.#work(now);
+    this.#advance(now);
   }
 
-  // --- incoming
+  // --- incoming messages
 
   /** Handles a well-formed datagram. */
   receive(from: ProcessId, message: RingMessage, now: Millis): void {
-    if (this.#isGone) return;
+    if (this.#hasLeft) return;
     this.#heardAt = now;
     const isFirst = this.#firstStart.heard(from, now);
-    if (this.#change.wait !== null && !this.#isForWaiting(message)) {
+    if (this.#change.wait !== null && !this.#isHandledWhileWaiting(message)) {
       if (message.type === "hello") this.#change.greeted(from);
       return;
     }
@@ -272,11 +274,12 @@ export class TokenRing {
       case "ack":
         this.#answered(from, now);
         if (!this.#acceptor.isDead(message.epoch)) this.#election.sign(now);
-        this.#noticed(message, now);
+        this.#observeToken(message, now);
         break;
       case "hello":
-        this.#greeted(from, message, now);
-        // It may have started after this node's last greeting, and wait to hear all machines.
+        this.#receiveHello(from, message, now);
+        // The sender may have started after our last `hello`, and be waiting to hear from all
+        // machines.
         if (isFirst && !this.#membership.isMember && !this.#isLeaving) {
           this.#outbox.send(from, this.#hello);
         }
@@ -305,32 +308,32 @@ export class TokenRing {
       case "refuse":
         this.#receiveRefuse(from, message, now);
     }
-    this.#work(now);
+    this.#advance(now);
   }
 
-  /** The machine `sender` runs with another list, which has machines in common with this one. */
+  /** Handles the discovery that `sender` runs with another list that overlaps this one. */
   sawOtherList(sender: MachineId, list: MachineList, now: Millis): void {
-    if (this.#isGone) return;
+    if (this.#hasLeft) return;
     this.#change.sawOtherList(sender, list, now);
-    this.#work(now);
+    this.#advance(now);
   }
 
-  /** The same, and that list has had a quorum for longer than this node's. */
+  /** Like `sawOtherList`, for a list that has had a quorum for longer than this node's. */
   sawOlderRing(sender: MachineId, list: MachineList, now: Millis): void {
-    if (this.#isGone || this.#isLeaving) return;
+    if (this.#hasLeft || this.#isLeaving) return;
     this.#change.yieldTo(sender, list, now);
-    this.#work(now);
+    this.#advance(now);
   }
 
-  /** A machine of a previous list isn't running, and will wait for this list if it is started. */
+  /** Handles a stopped machine of a previous list whose state file was switched to this list. */
   switched(machine: StoppedMachine, now: Millis): void {
-    if (this.#isGone) return;
+    if (this.#hasLeft) return;
     this.#change.switched(machine, now);
-    this.#work(now);
+    this.#advance(now);
   }
 
-  /** Whether a node that waits for a change of the list handles this message. */
-  #isForWaiting({ type }: RingMessage): boolean {
+  /** Returns whether this message is handled while the node waits for a list change. */
+  #isHandledWhileWaiting({ type }: RingMessage): boolean {
     return type === "query" || type === "report" ||
       (type === "renew" && this.#change.yieldsToToken);
   }
@@ -340,18 +343,18 @@ export class TokenRing {
     const { epoch, sequence } = token;
     if (this.#acceptor.isDead(epoch)) {
       RING_LANDMARKS.tokenOutdated.pass();
-      return this.#refuseDead(from, epoch);
+      return this.#refuseSuperseded(from, epoch);
     }
     if (this.#location.isNews(token)) {
       this.#handedOver(token);
       this.#take(token, now);
     } else RING_LANDMARKS.tokenRepeated.pass();
-    // Move on before acknowledging: nodes that wait for it come first.
-    this.#work(now);
+    // Forward the token before acknowledging it, to keep the latency low for waiting nodes.
+    this.#advance(now);
     this.#outbox.send(from, { type: "ack", epoch, sequence });
   }
 
-  /** If this is a later state of the token in transit from here, its receiver hears this node. */
+  /** A later version of the token in transit proves that its receiver is reachable. */
   #handedOver({ epoch, sequence }: TokenAge): void {
     const { handover } = this.#location;
     if (handover?.token.epoch === epoch && sequence >= handover.token.sequence) {
@@ -364,7 +367,7 @@ export class TokenRing {
     this.#quorum.answered(from, now);
   }
 
-  /** Asks a machine for an answer, unless it was asked a moment ago. */
+  /** Probes a machine, unless it was probed very recently. */
   #probe(node: ProcessId, now: Millis): void {
     if (now < this.#reachability.retryAt(node)) return;
     this.#reachability.asked(node, now);
@@ -372,9 +375,11 @@ export class TokenRing {
     this.#outbox.send(node, preVote(this.#options.incarnation, this.#location.last));
   }
 
-  /** An earlier version that has voted for this node in the first epoch takes each pre-vote for another
-   * proposal, and puts off its own campaign. So a node that hears nothing sends none in every second
-   * lease. */
+  /**
+   * An older release that has voted for this node in the first epoch mistakes each pre-vote for a
+   * new proposal, and postpones its own campaign. A node that receives nothing therefore sends no
+   * pre-votes during every second lease period.
+   */
   #isBackingOff(now: Millis): boolean {
     const silentLeases = Math.floor((now - this.#heardAt) / this.#options.leaseMs);
     return this.#acceptor.highest <= PRE_VOTE_EPOCH && silentLeases % 2 === 1 &&
@@ -387,15 +392,16 @@ export class TokenRing {
       this.#membership.met(from, incarnation, next);
       if (this.#grants.isInUse) this.#owner.answer(from, now);
     } else {
-      this.#greeted(from, message, now);
+      this.#receiveHello(from, message, now);
     }
     this.#membership.wants(from, now);
   }
 
-  #greeted(from: ProcessId, { incarnation, next }: Hello | Want, now: Millis): void {
+  #receiveHello(from: ProcessId, { incarnation, next }: Hello | Want, now: Millis): void {
     this.#membership.met(from, incarnation, next);
     this.#membership.greeted(from);
-    // It may be in the view soon, and must not be removed for what it missed while it was away.
+    // The sender may join the view soon, and must not be removed for requests that went unanswered
+    // while it was away.
     if (this.#quorum.isChecking || this.#reachability.isSuspected(from, now)) {
       this.#probe(from, now);
     }
@@ -404,32 +410,32 @@ export class TokenRing {
 
   #receiveRenew(from: ProcessId, message: Renew, now: Millis): void {
     const { epoch, incarnation, sentAt } = message;
-    if (this.#acceptor.isDead(epoch)) return this.#refuseDead(from, epoch);
+    if (this.#acceptor.isDead(epoch)) return this.#refuseSuperseded(from, epoch);
     this.#change.establish();
-    // An owner that no majority answers must not keep the others from replacing its token. Earlier
-    // versions go on giving signs.
-    const isUseless = !message.hasQuorum && message.fence === null && this.#rules.hasCheckQuorum;
-    const isLease = message.isLease && !isUseless;
+    // An owner without a quorum must not keep the others from replacing its token. Older releases
+    // keep sending heartbeats in that state.
+    const isStalledOwner = !message.hasQuorum && message.fence === null &&
+      this.#rules.hasCheckQuorum;
+    const isLease = message.isLease && !isStalledOwner;
     if (!this.#location.isOutdated(message)) {
-      if (!isUseless) this.#election.sign(now);
-      this.#heardSign(from, message, now);
+      if (!isStalledOwner) this.#election.sign(now);
+      this.#heardHeartbeat(from, message, now);
     }
     if (isLease) this.#acceptor.support(epoch, false, now);
     this.#outbox.send(from, { type: "support", epoch, incarnation, sentAt, isLease });
   }
 
-  #refuseDead(from: ProcessId, epoch: number): void {
+  #refuseSuperseded(from: ProcessId, epoch: number): void {
     const { highest: promised } = this.#acceptor;
     this.#outbox.send(from, { type: "refuse", epoch, promised, waitMs: 0 });
   }
 
-  /** The token exists. */
-  #heardSign(from: ProcessId, message: Renew, now: Millis): void {
+  #heardHeartbeat(from: ProcessId, message: Renew, now: Millis): void {
     const { epoch, view, fence } = message;
-    this.#noticed(message, now);
-    const isOther = this.#membership.adopt(view, epoch);
-    const isOut = !this.#membership.isMember && this.#location.here === null;
-    if (isOther && isOut && this.#isLeaving) this.#go();
+    this.#observeToken(message, now);
+    const isNewView = this.#membership.adopt(view, epoch);
+    const isOutsideRing = !this.#membership.isMember && this.#location.here === null;
+    if (isNewView && isOutsideRing && this.#isLeaving) this.#finishLeaving();
     this.#owner.signs.heard(now);
     this.#location.ownedBy(from, fence);
     if (fence !== null && this.#grants.isWanted) this.#outbox.busy(from, fence);
@@ -442,7 +448,6 @@ export class TokenRing {
     this.#owner.supported(from, message);
   }
 
-  /** A candidate asks for a vote. */
   #receivePropose(from: ProcessId, message: Propose, now: Millis): void {
     if (isPreVote(message)) return this.#answerPreVote(from, message, now);
     const { epoch, last: theirs } = message;
@@ -454,18 +459,19 @@ export class TokenRing {
     this.#change.use();
     if (hasVoted) RING_LANDMARKS.votedAgain.pass();
     else this.#outbox.store(this.#acceptor.cast(epoch, from, now));
-    // A candidate that can't hear the vote asks for ever, and would keep this node from campaigning.
+    // A candidate that can't receive the vote retries forever, and would keep this node from
+    // campaigning.
     if (!hasVoted || !this.#rules.hasPreVote) this.#election.voted(now);
     const { incarnation, next } = this.#options;
     const { number: viewNumber } = this.#membership.view;
     const promise = { candidate: from, epoch, incarnation, next, last, viewNumber };
     this.#outbox.send(from, { type: "promise", ...promise });
-    this.#dropDead(now);
+    this.#dropSuperseded(now);
   }
 
   #answerPreVote(from: ProcessId, { epoch, last }: Propose, now: Millis): void {
-    const knowsBetter = from === this.#location.owner || this.#location.isNews(last);
-    const waitMs = this.#election.preVoteWaitMs(knowsBetter, now);
+    const isBetterInformed = from === this.#location.owner || this.#location.isNews(last);
+    const waitMs = this.#election.preVoteWaitMs(isBetterInformed, now);
     this.#outbox.send(from, { type: "refuse", epoch, promised: this.#acceptor.highest, waitMs });
   }
 
@@ -474,51 +480,51 @@ export class TokenRing {
     this.#answered(from, now);
     this.#election.refused(from, message, now);
     if (epoch !== this.#location.epoch || !this.#rules.isDead(epoch, promised)) return;
-    // One machine is enough to stop the token. A new one is made soon, once this one is out of use.
+    // One refusal is enough to retire the token. A new one is created as soon as the lock is no
+    // longer in use.
     this.#election.challenged(promised, now);
     this.#location.doom(epoch);
-    this.#dropDead(now);
+    this.#dropSuperseded(now);
   }
 
-  /** Someone knows of this token: it has arrived, and its owner was alive. */
-  #noticed({ epoch, sequence }: TokenAge, now: Millis): void {
+  /** Records a token version that another node reported, which may confirm the handover. */
+  #observeToken({ epoch, sequence }: TokenAge, now: Millis): void {
     if (this.#acceptor.isDead(epoch)) return;
     this.#firstStart.end();
     this.#quorum.begin(now);
     this.#acceptor.heard(epoch);
     const hasArrived = this.#location.seen({ epoch, sequence });
-    if (hasArrived && this.#isLeaving) this.#go();
-    this.#dropDead(now);
+    if (hasArrived && this.#isLeaving) this.#finishLeaving();
+    this.#dropSuperseded(now);
   }
 
-  // --- what is due
+  // --- timers
 
-  /** Does everything that is due. */
-  #work(now: Millis): void {
-    if (this.#isGone) return;
+  #advance(now: Millis): void {
+    if (this.#hasLeft) return;
     if (this.#change.wait !== null && !this.#waitForList(now)) return;
     if (this.#isWaiting) this.#endWait(now);
     this.#grants.expire(now);
     this.#quorum.tick(now);
-    this.#dropDead(now);
+    this.#dropSuperseded(now);
     if (this.#location.here !== null) this.#use(now);
-    if (this.#location.handover !== null) this.#pursue(this.#location.handover, now);
+    if (this.#location.handover !== null) this.#retransmit(this.#location.handover, now);
     if (this.#location.epoch === null && this.#mayCampaign) this.#campaign(now);
     this.#announce(now);
     if (this.#leaveBy === null || now < this.#leaveBy) return;
     RING_LANDMARKS.leftUnnoticed.pass();
-    this.#go();
+    this.#finishLeaving();
   }
 
   /** Returns whether the wait is over. */
   #waitForList(now: Millis): boolean {
     // Most changes are over within a lease or two.
-    if (!this.#isWaiting) this.#waitToldAt = now + 2 * this.#options.leaseMs;
+    if (!this.#isWaiting) this.#reportWaitAt = now + 2 * this.#options.leaseMs;
     this.#isWaiting = true;
     this.#grants.expire(now);
     this.#change.tick(now);
     if (this.#change.wait === null) return true;
-    if (now >= this.#waitToldAt) this.#quorum.suspend(now);
+    if (now >= this.#reportWaitAt) this.#quorum.suspend(now);
     return false;
   }
 
@@ -526,12 +532,13 @@ export class TokenRing {
     const { floor } = this.#change;
     this.#isWaiting = false;
     this.#acceptor.heard(floor);
-    // The ring goes on by itself. A node that has just seen the token waits for the next sign.
+    // A ring that was running continues without `start`. A node that has just seen the token waits
+    // for the next heartbeat.
     if (floor > 0) this.#election.start(now);
     if (this.#isStarted) this.#quorum.begin(now);
   }
 
-  /** The token has come, or was made here. */
+  /** Takes ownership of a token that was received or created here. */
   #take(token: Token, now: Millis): void {
     this.#change.establish();
     this.#firstStart.end();
@@ -545,35 +552,35 @@ export class TokenRing {
     const hop = this.#owner.use(this.#isLeaving, now);
     if (hop !== null) return this.#pass(hop, now);
     if (!this.#owner.isSteppingDown) this.#election.sign(now);
-    this.#dropDead(now); // Its epoch may be used up.
+    this.#dropSuperseded(now); // Its epoch may be used up.
   }
 
-  /** Passes the token on; without others it comes back at once. */
+  /** Passes the token on. Without other members, it returns immediately. */
   #pass(hop: NextHop, now: Millis): void {
-    const back = this.#owner.pass(hop, now);
-    if (back === null) {
-      const doOthersWait = this.#location.handover!.token.waiting.length > 0;
+    const returned = this.#owner.pass(hop, now);
+    if (returned === null) {
+      const areOthersWaiting = this.#location.handover!.token.waiting.length > 0;
       this.#election.sign(now);
-      this.#announcements.passed(doOthersWait, this.#grants.isWanted, now);
+      this.#announcements.passed(areOthersWaiting, this.#grants.isWanted, now);
     } else if (this.#isLeaving) {
-      this.#go();
+      this.#finishLeaving();
     } else {
       RING_LANDMARKS.alone.pass();
-      this.#take(back, now);
+      this.#take(returned, now);
       // Don't spin while alone.
       this.#owner.restUntil = Math.max(this.#owner.restUntil, now + 1);
     }
   }
 
-  /** Makes sure a token in transit arrives. */
-  #pursue(handover: Handover, now: Millis): void {
+  /** Retransmits a token in transit, and handles the handover's timeout. */
+  #retransmit(handover: Handover, now: Millis): void {
     if (!this.#owner.pursue(handover, now)) return;
-    if (this.#isLeaving) this.#go();
+    if (this.#isLeaving) this.#finishLeaving();
     else if (this.#rules.afterSilence === "skip") this.#skip(handover, now);
     else this.#election.challenged(handover.token.epoch, now);
   }
 
-  /** A simulated mistake: acts as if a silent member could not have the token. */
+  /** A planted bug: assumes that a silent member can't have received the token. */
   #skip({ token, to }: Handover, now: Millis): void {
     const members = token.view.members.filter(({ node }) => node !== to.node);
     const view = { number: token.view.number + 1, members };
@@ -581,7 +588,7 @@ export class TokenRing {
     this.#owner.restUntil = now;
   }
 
-  /** Has a new token made: asks the others for votes, and makes it once there are enough. */
+  /** Runs the election: requests votes, and creates a new token once there are enough. */
   #campaign(now: Millis): void {
     if (now < this.#firstStart.until) return;
     const { self, incarnation, next } = this.#options;
@@ -602,7 +609,7 @@ export class TokenRing {
     const { vote, campaign: { epoch, sequence, viewNumber: number, voters } } = victory;
     this.#change.use();
     this.#outbox.store(vote);
-    // All voters are in the view, and the token continues from where the last one was seen.
+    // The view contains all voters, and the sequence continues from the last token seen.
     const members = inRingOrder([...voters, { node: self, incarnation, next }]);
     const waiting = this.#membership.waitingAmong(voters, false, now);
     const view = { number: number + 1, members };
@@ -611,23 +618,25 @@ export class TokenRing {
     this.#use(now);
   }
 
-  /** If there is a higher epoch, our token is void; its lease lasts on while in use. */
-  #dropDead(now: Millis): void {
+  /** Drops a token that is superseded or retired, but not before a current grant has ended. */
+  #dropSuperseded(now: Millis): void {
     const { epoch } = this.#location;
     if (epoch === null) return;
-    const isDoomed = this.#location.isDoomed(epoch);
-    if (!isDoomed && !this.#acceptor.isDead(epoch)) return;
+    const isRetired = this.#location.isDoomed(epoch);
+    if (!isRetired && !this.#acceptor.isDead(epoch)) return;
     if (this.#grants.isInUse && now < this.#grants.deadline) {
       return RING_LANDMARKS.diedInUse.pass();
     }
     this.#location.lost();
     if (this.#grants.isWanted) this.#announcements.lost();
-    if (isDoomed) this.#election.challenged(epoch, now);
+    if (isRetired) this.#election.challenged(epoch, now);
   }
 
-  /** Repeats announcements until they are heard. A node without a quorum doesn't ask for the token. */
+  /**
+   * Repeats `want` and `hello` as they are due. A node without a quorum doesn't ask for the token.
+   */
   #announce(now: Millis): void {
-    if (this.#location.here !== null || this.#isGone || this.#owner.isSteppingDown) return;
+    if (this.#location.here !== null || this.#hasLeft || this.#owner.isSteppingDown) return;
     const { incarnation, next } = this.#options;
     if (!this.#grants.isWanted) this.#announcements.satisfied();
     else if (now >= this.#announcements.wantAt && this.#isStarted) {
@@ -648,9 +657,9 @@ export class TokenRing {
     broadcast(message, this.#options, this.#outbox, except);
   }
 
-  #go(): void {
-    if (this.#isGone) return;
-    this.#isGone = true;
+  #finishLeaving(): void {
+    if (this.#hasLeft) return;
+    this.#hasLeft = true;
     this.#location.release();
     this.#outbox.left();
   }

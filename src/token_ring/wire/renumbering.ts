@@ -1,47 +1,45 @@
 /**
- * Translates the numbers of nodes in a message for a list that has the same machines in another
- * sequence.
- *
- * @module
+ * Translates the node numbers in a message for a list that has the same machines in a different
+ * order.
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import type { RingMessage, RingView } from "../protocol/messages.ts";
 
-/** Gives nodes the numbers that they have in another list. */
 export class Renumbering {
   readonly #numbers: readonly ProcessId[];
-  /** The last view, since most tokens have the same one. */
+  /** Caches the last view, since most tokens carry the same one. */
   #view: RingView | null = null;
   #renumbered: RingView | null = null;
 
-  /** @param numbers The number of each node in that list. */
+  /** @param numbers Each node's number in the target list. */
   constructor(numbers: readonly ProcessId[]) {
     this.#numbers = numbers;
   }
 
-  /** The number of a node in that list. */
   node(node: ProcessId): ProcessId {
     return this.#numbers[node]!;
   }
 
-  /** The message with the numbers of that list. */
+  /** Returns the message with the target list's numbers. */
   message(message: RingMessage): RingMessage {
     switch (message.type) {
       case "token": {
         const { token } = message;
         const waiting = token.waiting.map((node) => this.node(node));
-        return { ...message, token: { ...token, waiting, view: this.#viewOf(token.view) } };
+        return { ...message, token: { ...token, waiting, view: this.#renumberView(token.view) } };
       }
       case "renew":
-        return { ...message, view: this.#viewOf(message.view) };
+        return { ...message, view: this.#renumberView(message.view) };
       case "hello":
       case "want":
         return { ...message, next: this.#next(message.next) };
       case "promise": {
         const { candidate, next } = message;
-        const isFor = candidate === undefined ? {} : { candidate: this.node(candidate) };
-        return { ...message, ...isFor, next: this.#next(next) };
+        const renumberedCandidate = candidate === undefined
+          ? {}
+          : { candidate: this.node(candidate) };
+        return { ...message, ...renumberedCandidate, next: this.#next(next) };
       }
       case "ack":
       case "leave":
@@ -58,7 +56,7 @@ export class Renumbering {
     return next === null ? null : this.node(next);
   }
 
-  #viewOf(view: RingView): RingView {
+  #renumberView(view: RingView): RingView {
     if (this.#view === view) return this.#renumbered!;
     const members = view.members.map(({ node, incarnation, next }) => ({
       node: this.node(node),

@@ -1,9 +1,10 @@
 /**
- * What a token ring node is asked over TCP: by processes on the same machine, and by the node whose
- * successor it is.
+ * The TCP messages of a token ring node. Its clients are processes on the same machine, and its
+ * predecessor in the ring.
  *
- * A connection is one request for the lock, and ends it, so a dead client leaves nothing behind.
- * What `b6ae84b` doesn't know is optional, and only sent to those who say that they know it.
+ * A lock request lasts as long as its connection, so a dead client leaves nothing behind. Fields
+ * and messages that `b6ae84b` doesn't support are optional, and only sent to peers that advertise
+ * support.
  *
  * ```ts
  * import { decodeRingRequest } from "./ring_control_messages.ts";
@@ -11,8 +12,6 @@
  * const request = decodeRingRequest({ type: "alive", sentAt: 12.5 });
  * console.assert(request.type === "alive");
  * ```
- *
- * @module
  */
 
 import { type Refusals, refusals } from "../../core/wire/refusals.ts";
@@ -35,51 +34,56 @@ import {
   text,
 } from "../../core/wire/validation.ts";
 
-/** Which node the client expects. Another one refuses. */
+/** The node that the client expects. Any other node refuses the request. */
 export interface Addressed {
-  /** ID of the list of machines and of the lease. */
+  /** Identifies the machine list and the lease. */
   readonly group: number;
   /** The node's name. */
   readonly node: string;
-  /** What the group stands for, since the node may have the same machines in another sequence. */
+  /**
+   * The configuration behind `group`, since the node may list the same machines in a different
+   * order.
+   */
   readonly terms?: RingTerms | undefined;
 }
 
-/** The connection carries tokens from now on: each further frame is like a datagram. */
+/** Turns the connection into a token link: each further frame is handled like a datagram. */
 export interface RingTokensRequest extends Addressed {
   readonly type: "tokens";
-  /** Who sends them. */
+  /** The sender's name. */
   readonly from: string;
 }
 
-/** What users tell a node, at its prompt or from elsewhere. */
+/** The user commands, given at the node's prompt or from another process. */
 export const RING_COMMANDS = ["start", "lock", "unlock"] as const;
 
-/** A command that a node's user gives. */
 export type RingCommand = (typeof RING_COMMANDS)[number];
 
-/** The node is to do what the same word does at its prompt. Only understood by a node whose status
- * says that it takes commands. A lock that was asked for is kept if the client confirms with `alive`
- * that it knows of it. */
+/**
+ * Runs a command as if it were typed at the node's prompt. Only supported by a node whose status
+ * has `takesCommands`. A granted lock is kept only if the client confirms it with `alive`.
+ */
 export interface RingCommandRequest extends Addressed {
   readonly type: "command";
   readonly command: RingCommand;
 }
 
-/** Another process is to be this node from now on. Only understood by a node whose status says that
- * it is temporary. */
+/**
+ * Asks the node to exit so that another process can take over. Only supported by a node whose
+ * status has `isTemporary`.
+ */
 export interface RingPlaceRequest extends Addressed {
   readonly type: "place";
 }
 
-/** What a client says while it wants or has the lock. */
+/** The messages that a client sends while it waits for or holds the lock. */
 export type RingLockWord =
-  /** It is alive, and its clock shows this. A silent client loses the lock with its lease. */
+  /** A heartbeat with the client's clock. A silent client loses the lock when its lease expires. */
   | { readonly type: "alive"; readonly sentAt: Millis }
-  /** Releases the lock, or stops waiting. What used it has ended. */
+  /** Releases the lock, or stops waiting. The lock's user has stopped. */
   | { readonly type: "unlock" };
 
-/** Asks for the lock, at `sentAt` on its clock. */
+/** Requests the lock. `sentAt` is on the client's clock. */
 export interface RingLockRequest extends Addressed {
   readonly type: "lock";
   readonly sentAt: Millis;
@@ -89,57 +93,59 @@ export interface RingLockRequest extends Addressed {
 export type RingRequest =
   | RingLockRequest
   | RingLockWord
-  /** Asks for the status. */
   | ({ readonly type: "status" } & Addressed)
   | RingTokensRequest
   | RingPlaceRequest
   | RingCommandRequest;
 
-/** What a node knows. */
 export interface RingNodeStatus {
   readonly node: string;
-  /** Whether a token is known to exist, or is to be made. */
+  /** Whether a token is known to exist or has been requested. */
   readonly isStarted: boolean;
   readonly epoch: number;
-  /** The token's value as last seen. */
+  /** The token's sequence number as last seen. */
   readonly value: number;
   readonly view: readonly string[];
-  /** Who has the lock, and its fencing number; null if nobody does, as far as is known. */
+  /** The lock's holder and its fencing number; null if no holder is known. */
   readonly holder: string | null;
   readonly fence: number | null;
   /** Whether a majority answers; null if unknown. */
   readonly hasQuorum: boolean | null;
   readonly reached: number;
   readonly machines: number;
-  /** How many requests wait at this node. */
+  /** The number of lock requests waiting at this node. */
   readonly waiting: number;
-  /** Malformed datagrams. */
+  /** The number of malformed datagrams. */
   readonly malformed: number;
-  /** Whether it is a `lock -- COMMAND`, which gives its place to a node that is to stay. */
+  /** Whether the node belongs to a `lock -- COMMAND`, and so makes way for a permanent node. */
   readonly isTemporary?: boolean | undefined;
-  /** Whether it understands `command`. */
+  /** Whether the node supports `command`. */
   readonly takesCommands?: boolean | undefined;
-  /** Why it takes no part in the ring yet, after a change of the machines file. */
+  /** Why the node takes no part in the ring yet, after a change of the machines file. */
   readonly waitsFor?: string | undefined;
-  /** What it hasn't let in. */
+  /** Counts of what the authenticator has rejected. */
   readonly refused?: Refusals | undefined;
 }
 
 /** Every reply a node may send. */
 export type RingReply =
-  /** The client has the lock. What uses it must have ended at `until` on the client's own clock, so
-   * it doesn't matter how long this took to arrive. */
+  /**
+   * The client holds the lock, and must stop using it by `until`. That time is on the client's own
+   * clock, so the message's delay doesn't matter.
+   */
   | { readonly type: "granted"; readonly fence: number; readonly until: Millis }
-  /** Lease extended. */
   | { readonly type: "extended"; readonly until: Millis }
-  /** The client lost the lock, or won't get it: its lease is over, or the node ends. */
+  /**
+   * The client has lost the lock, or won't get it: its lease has expired, or the node is stopping.
+   */
   | { readonly type: "lost"; readonly reason: string }
-  /** Lock released. */
   | { readonly type: "unlocked" }
-  /** Somebody else has the lock now. Sent repeatedly. */
+  /** Another client holds the lock. Sent repeatedly. */
   | { readonly type: "busy"; readonly holder: string; readonly fence: number }
-  /** Whether a majority answers, and how many of the machines in the file do, including this one.
-   * Without a majority nobody gets the lock. */
+  /**
+   * Whether a majority answers, and how many machines do, including this one. Without a majority
+   * the lock can't be granted.
+   */
   | {
     readonly type: "quorum";
     readonly hasQuorum: boolean;
@@ -150,7 +156,10 @@ export type RingReply =
   }
   /** The answer to `status`. */
   | ({ readonly type: "status" } & RingNodeStatus)
-  /** The command is done; the fencing number is that of a lock. */
+  /**
+   * The command has completed. `story` describes the result for the user; `fence` is set if a lock
+   * was granted.
+   */
   | {
     readonly type: "done";
     readonly story: string;
@@ -163,7 +172,7 @@ export type RingReply =
 
 const MAX = Number.MAX_SAFE_INTEGER;
 const group = integer(0, MAX);
-/** 64 characters of up to two units each. */
+/** Up to 64 characters of up to two UTF-16 code units each. */
 const name = text(1, 128);
 const reason = text(0, 1000);
 const clock: Check<Millis> = number(-MAX, MAX);
@@ -179,9 +188,11 @@ const addressed: Shape<Addressed> = {
   })),
 };
 
-/** Types a decoded request.
+/**
+ * Validates a decoded request.
  *
- * @throws {TypeError} naming the field that is wrong. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export const decodeRingRequest: (value: unknown) => RingRequest = messages<RingRequest>({
   lock: { ...addressed, sentAt: clock },
   alive: { sentAt: clock },
@@ -192,9 +203,11 @@ export const decodeRingRequest: (value: unknown) => RingRequest = messages<RingR
   command: { ...addressed, command: oneOf(RING_COMMANDS) },
 });
 
-/** Types a decoded reply.
+/**
+ * Validates a decoded reply.
  *
- * @throws {TypeError} naming the field that is wrong. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export const decodeRingReply: (value: unknown) => RingReply = messages<RingReply>({
   granted: { fence, until: clock },
   extended: { until: clock },

@@ -1,6 +1,6 @@
 /**
- * The datagrams of a token ring, as specified in docs/PROTOCOL.md: each is one msgpack array that
- * starts with the format's number, the kind, the ring and the sender.
+ * Encodes and decodes the datagrams of a token ring, as specified in docs/PROTOCOL.md. Each is a
+ * msgpack array that starts with the format version, the kind, the ring and the sender.
  *
  * ```ts
  * import { RingDatagrams } from "./ring_datagrams.ts";
@@ -8,13 +8,12 @@
  * const first = new RingDatagrams({ group: 7, self: 0, size: 3 });
  * const second = new RingDatagrams({ group: 7, self: 1, size: 3 });
  * const bytes = first.encode({ type: "leave", incarnation: 5 });
- * const reading = second.decode(bytes);
- * console.assert(typeof reading === "object" && reading.message.type === "leave");
+ * const result = second.decode(bytes);
+ * console.assert(typeof result === "object" && result.message.type === "leave");
  * ```
  *
- * The library encodes all but tokens, of which each hop takes one: see `ring_templates.ts`.
- *
- * @module
+ * The msgpack library encodes everything but tokens, which are sent on every hop and have a fast
+ * path: see `ring_templates.ts`.
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -51,7 +50,7 @@ import {
   wrong,
 } from "../../core/wire/validation.ts";
 
-/** The kinds of ring datagrams, besides those of frames and chats. */
+/** The kinds of ring datagrams. They don't overlap with those of frames and chats. */
 export const RingDatagramKind = {
   token: 16,
   ack: 17,
@@ -67,43 +66,41 @@ export const RingDatagramKind = {
   report: 28,
 } as const satisfies Readonly<Record<RingMessage["type"], number>>;
 
-/** The highest incarnation number. */
 export const MAX_INCARNATION = 0xffff_ffff;
 
-/** The longest wait that may be asked for, in milliseconds: the longest lease. */
+/** The maximum `waitMs`, which is the longest lease. */
 export const MAX_WAIT_MS = 3_600_000;
 
 /** The largest token: a view of 64 members, all of them waiting. */
 export const MAX_TOKEN_BYTES = 2048;
 
-/** Format, kind, ring and sender. */
+/** Format version, kind, ring and sender. */
 const HEADER_ELEMENTS = 4;
 
-/** Whose datagrams they are. */
 export interface RingDatagramOptions {
   /** Identifies the ring: an integer from 0 to 2^53 - 1. */
   readonly group: number;
   readonly self: ProcessId;
-  /** How many machines it has. */
+  /** The number of machines. */
   readonly size: number;
-  /** The number of each node in the list that the datagrams are for, if its sequence is another
-   * one. */
+  /** Each node's number in the list used on the wire, if that has a different order. */
   readonly numbers?: readonly ProcessId[];
-  /** Whether the ring is closed: its promises name their candidate.
+  /**
+   * Whether the ring is closed, in which case promises name their candidate.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly isSealed?: boolean;
 }
 
-/** What {@linkcode RingDatagrams.decode} found. */
 export type RingReading = RingDatagram | "other ring" | "malformed";
 
 /** Encodes and decodes one node's datagrams. */
 export class RingDatagrams {
-  /** Identifies the list of machines whose numbers they use. */
+  /** Identifies the machine list whose numbers are used on the wire. */
   readonly group: number;
   readonly #self: ProcessId;
-  /** From our numbers to those of the datagrams, and back; null if they are the same. */
+  /** Translate from local numbers to wire numbers and back; null if they are the same. */
   readonly #outward: Renumbering | null;
   readonly #inward: Renumbering | null;
   readonly #node: Check<ProcessId>;
@@ -121,10 +118,10 @@ export class RingDatagrams {
       ? null
       : new Renumbering(numbers.map((_, node) => numbers.indexOf(node)));
     this.#node = integer(0, size - 1);
-    this.#bodies = bodiesFor(this.#node, size, isSealed);
+    this.#bodies = messageLayouts(this.#node, size, isSealed);
   }
 
-  /** Encodes a message into its own memory. */
+  /** Encodes a message into a new buffer. */
   encode(message: RingMessage): Uint8Array {
     if (message.type === "token") {
       return this.#scratch.slice(0, this.writeToken(message, this.#scratch, 0));
@@ -135,35 +132,35 @@ export class RingDatagrams {
   /** Writes a token to `target` at `at`, and returns the offset after it. There must be room for
    * {@linkcode MAX_TOKEN_BYTES}. */
   writeToken(message: TokenMessage, target: Uint8Array, at: number): number {
-    const theirs = this.#outward?.message(message) as TokenMessage | undefined;
-    return this.#templates.writeToken(theirs ?? message, this.#self, target, at);
+    const renumbered = this.#outward?.message(message) as TokenMessage | undefined;
+    return this.#templates.writeToken(renumbered ?? message, this.#self, target, at);
   }
 
-  /** Decodes a datagram. All of it is checked before any is returned. */
+  /** Decodes a datagram, and validates all of it before returning anything. */
   decode(bytes: Uint8Array): RingReading {
     const known = this.#templates.read(bytes);
-    if (known !== null) return this.#ours(known);
+    if (known !== null) return this.#toLocal(known);
     try {
-      const reading = this.#read(decodeValue(bytes));
-      if (typeof reading === "string") return reading;
-      this.#templates.learn(bytes, reading);
-      return this.#ours(reading);
+      const result = this.#read(decodeValue(bytes));
+      if (typeof result === "string") return result;
+      this.#templates.learn(bytes, result);
+      return this.#toLocal(result);
     } catch (error) {
       if (error instanceof SyntaxError || error instanceof TypeError) return "malformed";
       throw error;
     }
   }
 
-  /** What was read, with our numbers. */
-  #ours(reading: RingDatagram): RingDatagram {
-    if (this.#inward === null) return reading;
-    const { from, message } = reading;
+  /** Translates a decoded datagram to local node numbers. */
+  #toLocal(result: RingDatagram): RingDatagram {
+    if (this.#inward === null) return result;
+    const { from, message } = result;
     return { from: this.#inward.node(from), message: this.#inward.message(message) };
   }
 
   #write(message: RingMessage): Uint8Array {
     const header = [DATAGRAM_VERSION, RingDatagramKind[message.type], this.group, this.#self];
-    // The library reuses its buffer, but a datagram is kept.
+    // The library reuses its buffer, but the caller keeps the datagram.
     return encodeValue(this.#bodies.write(message, header)).slice();
   }
 
@@ -179,7 +176,7 @@ export class RingDatagrams {
   }
 }
 
-/** The list that a datagram names; it was decoded as one of another ring. */
+/** Returns the list ID of a datagram that was decoded as "other ring". */
 export function groupOf(bytes: Uint8Array): number {
   return (decodeValue(bytes) as readonly number[])[2]!;
 }
@@ -195,8 +192,10 @@ const epochOrNone = integer(0, MAX_EPOCH);
 const machineId = integer(0, 0xffff_ffff);
 const last = new Tuple<TokenAge>({ epoch: epochOrNone, sequence: count });
 
-/** What follows the header in a ring of this size: no node beyond it may be named. */
-function bodiesFor(
+/**
+ * Returns the message layouts for a ring of this size. They reject node numbers outside the ring.
+ */
+function messageLayouts(
   node: Check<ProcessId>,
   size: number,
   isSealed: boolean,
@@ -204,18 +203,18 @@ function bodiesFor(
   const next = nullable(node);
   const nodes = array(node, size);
   const rows = table(new Tuple<RingMember>({ node, incarnation, next }), size);
-  /** At least one. */
+  /** A view has at least one member. */
   const members: Codec<readonly RingMember[]> = {
     write: rows.write,
     read(value, field) {
       const all = rows.read(value, field);
       if (all.length === 0) throw wrong(field, "somebody");
-      refuseTwice(all.map((member) => member.node), field);
+      rejectDuplicates(all.map((member) => member.node), field);
       return all;
     },
   };
   const waiting: Check<readonly ProcessId[]> = (value, field) =>
-    refuseTwice(nodes(value, field), field);
+    rejectDuplicates(nodes(value, field), field);
   const view = new Tuple<RingView>({ number: count, members });
   const grants = integer(0, GRANTS_PER_EPOCH);
   const promise = { epoch, incarnation, next, last, viewNumber: count };
@@ -255,8 +254,8 @@ function bodiesFor(
   });
 }
 
-/** Returns the nodes if there are no duplicates. */
-function refuseTwice(nodes: readonly ProcessId[], field: string): readonly ProcessId[] {
+/** Returns the nodes, or throws if there are duplicates. */
+function rejectDuplicates(nodes: readonly ProcessId[], field: string): readonly ProcessId[] {
   if (new Set(nodes).size === nodes.length) return nodes;
   throw wrong(field, "different nodes");
 }

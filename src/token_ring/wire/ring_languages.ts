@@ -1,59 +1,58 @@
 /**
- * The datagrams of a node that meets several lists of the same machines, in different sequences.
+ * Lets nodes interoperate whose files list the same machines in different orders.
  *
- * A node's number is its place in a list, so a datagram names the list whose numbers it uses. A node
- * begins with its own, and answers each other node in the list that this one used last. So the
- * protocol never notices that there are several.
- *
- * @module
+ * A node's number is its index in a list, so each datagram names the list whose numbers it uses. A
+ * node starts with its own list, and answers each peer in the list that the peer used last. The
+ * protocol only ever sees local numbers.
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import { type RingDatagramOptions, RingDatagrams, type RingReading } from "./ring_datagrams.ts";
 
-/** Encodes and decodes in all lists that a node knows. */
+/** One codec for each known order of the machines. */
 export class RingLanguages {
   readonly #options: RingDatagramOptions;
   readonly #own: RingDatagrams;
-  /** All that are known: its own, and then the latest first. */
+  /** The node's own codec, followed by the others, most recently learned first. */
   #known: readonly RingDatagrams[];
-  /** What each node used last. */
-  readonly #used: RingDatagrams[];
+  /** The codec that each peer used last. */
+  readonly #lastUsed: RingDatagrams[];
 
-  /** Knows the node's own list. */
   constructor(options: RingDatagramOptions) {
     this.#options = options;
     this.#own = new RingDatagrams(options);
     this.#known = [this.#own];
-    this.#used = Array.from({ length: options.size }, () => this.#own);
+    this.#lastUsed = Array.from({ length: options.size }, () => this.#own);
   }
 
-  /** Whether it can read datagrams in this list. */
+  /** Returns whether datagrams that use this list can be decoded. */
   knows(group: number): boolean {
     return this.#known.some((datagrams) => datagrams.group === group);
   }
 
-  /** The datagrams that a node understands. */
+  /** Returns the codec for sending to a node. */
   of(node: ProcessId): RingDatagrams {
-    return this.#used[node]!;
+    return this.#lastUsed[node]!;
   }
 
-  /** Learns a list, which is that of `node`.
+  /**
+   * Adds the list that `node` uses.
    *
-   * @param numbers The number of each node there. */
+   * @param numbers Each node's number in that list.
+   */
   learn(group: number, numbers: readonly ProcessId[], node: ProcessId): void {
     const datagrams = new RingDatagrams({ ...this.#options, group, numbers });
-    // There are never more at a time than nodes.
+    // No more lists than nodes can be in use at a time.
     this.#known = [this.#own, datagrams, ...this.#known.slice(1)].slice(0, this.#options.size + 1);
-    if (node !== this.#options.self) this.#used[node] = datagrams;
+    if (node !== this.#options.self) this.#lastUsed[node] = datagrams;
   }
 
-  /** Decodes a datagram; it is of another ring if its list isn't known. */
+  /** Decodes a datagram. Returns "other ring" if its list is unknown. */
   decode(bytes: Uint8Array): RingReading {
     for (const datagrams of this.#known) {
       const reading = datagrams.decode(bytes);
       if (reading === "other ring") continue;
-      if (reading !== "malformed") this.#used[reading.from] = datagrams;
+      if (reading !== "malformed") this.#lastUsed[reading.from] = datagrams;
       return reading;
     }
     return "other ring";

@@ -1,8 +1,6 @@
 /**
- * How the nodes of a ring tell each other which machines their files list, in which sequence, as
- * specified in docs/PROTOCOL.md. A list takes as many datagrams as it needs.
- *
- * @module
+ * The datagrams in which nodes exchange the machine lists from their files, as specified in
+ * docs/PROTOCOL.md. A long list is split over several datagrams.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -13,45 +11,47 @@ import { boolean, integer, number, text, wrong } from "../../core/wire/validatio
 import { MAX_NODES } from "../protocol/messages.ts";
 import { MAX_WAIT_MS } from "./ring_datagrams.ts";
 
-/** The kind of these datagrams, besides those of `RingDatagramKind`. */
+/** The kind of these datagrams. It doesn't overlap with `RingDatagramKind`. */
 export const LIST_KIND = 26;
 
 /** A line of a machines file. */
 export interface RingMachine {
   readonly name: string;
-  /** Of its UDP and TCP ports. */
+  /** The address of both its UDP and its TCP port. */
   readonly address: Address;
 }
 
-/** What the nodes of a ring must agree on. */
+/** The configuration that the nodes of a ring must agree on. */
 export interface RingTerms {
-  /** In any sequence. */
+  /** In any order. */
   readonly machines: readonly RingMachine[];
   readonly leaseMs: Millis;
 }
 
-/** Part of a list, or none of it. */
+/** A part of a list, possibly empty. */
 export interface RingListPart {
   /** Identifies the list. */
   readonly group: number;
-  /** The sender's number in it. */
+  /** The sender's number in the list. */
   readonly from: ProcessId;
   readonly leaseMs: Millis;
-  /** Whether the sender wants to know the receiver's list. */
+  /** Whether the sender requests the receiver's list. */
   readonly isQuestion: boolean;
-  /** How many machines the list has. */
+  /** The number of machines in the whole list. */
   readonly size: number;
-  /** The number of the first machine here. */
+  /** The number of the first machine in this part. */
   readonly first: ProcessId;
   readonly machines: readonly RingMachine[];
-  /** How long ago the sender first had a quorum, if it has one now. Earlier versions drop a part with
-   * this field. */
+  /**
+   * How long ago the sender first had a quorum, if it has one now. Older releases drop a part with
+   * this field.
+   */
   readonly ageMs?: Millis;
 }
 
-/** Datagrams up to this size arrive wherever those of a ring do, also sealed. */
+/** Small enough, even when encrypted, for any path that carries the ring's other datagrams. */
 const MAX_PART_BYTES = 1184;
-/** What a part takes besides its machines, and a machine besides its texts. */
+/** The encoding overhead of a part, and of each machine. */
 const PART_BYTES = 64;
 const MACHINE_BYTES = 5;
 
@@ -64,27 +64,27 @@ const hostAndPort: Codec<Address> = {
   },
 };
 const row = new Tuple<RingMachine>({ name: text(1, 128), address: hostAndPort });
-const place = integer(0, MAX_NODES - 1);
+const nodeIndex = integer(0, MAX_NODES - 1);
 const part = new Tuple<Omit<RingListPart, "ageMs">>({
   group: integer(0, Number.MAX_SAFE_INTEGER),
-  from: place,
+  from: nodeIndex,
   leaseMs: number(0, MAX_WAIT_MS),
   isQuestion: boolean,
   size: integer(1, MAX_NODES),
-  first: place,
+  first: nodeIndex,
   machines: table(row, MAX_NODES),
 });
 const age = number(0, Number.MAX_SAFE_INTEGER);
-/** Format and kind. */
+/** Format version and kind. */
 const HEADER_ELEMENTS = 2;
 
-/** Encodes a part into its own memory. */
+/** Encodes a part into a new buffer. */
 export function encodeListPart(value: RingListPart): Uint8Array {
   const elements = part.write(value, [DATAGRAM_VERSION, LIST_KIND]);
   return encodeValue(value.ageMs === undefined ? elements : [...elements, value.ageMs]).slice();
 }
 
-/** Decodes a part; null if it is anything else. */
+/** Decodes a part. Returns null for any other datagram. */
 export function decodeListPart(bytes: Uint8Array): RingListPart | null {
   try {
     const value = decodeValue(bytes);
@@ -100,21 +100,21 @@ export function decodeListPart(bytes: Uint8Array): RingListPart | null {
   }
 }
 
-/** Divides a list into parts that fit into datagrams. */
+/** Splits a list into parts that fit into datagrams. */
 export function partsOf(
   machines: readonly RingMachine[],
 ): Pick<RingListPart, "first" | "machines">[] {
   const parts: { first: number; machines: RingMachine[] }[] = [];
-  let left = 0;
+  let bytesLeft = 0;
   for (const [first, machine] of machines.entries()) {
     const { name, address } = machine;
     const bytes = new TextEncoder().encode(name + formatAddress(address)).length + MACHINE_BYTES;
-    if (bytes > left) {
+    if (bytes > bytesLeft) {
       parts.push({ first, machines: [] });
-      left = MAX_PART_BYTES - PART_BYTES;
+      bytesLeft = MAX_PART_BYTES - PART_BYTES;
     }
     parts.at(-1)!.machines.push(machine);
-    left -= bytes;
+    bytesLeft -= bytes;
   }
   return parts;
 }

@@ -1,8 +1,4 @@
-/**
- * mpcomm's end of a guard: starts it, gives it orders, and keeps what it reports.
- *
- * @module
- */
+/** mpcomm's connection to a guard: starts the guard, sends it requests, and records its reports. */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import { CommandError } from "../../../core/host/find_command.ts";
@@ -19,144 +15,146 @@ import { startCopy } from "../../../core/host/self_command.ts";
 
 const SOCKET_NAME = "guard";
 
-/** After this time, a missing guard won't come. */
-const START_MS: Millis = 30_000;
+const START_TIMEOUT_MS: Millis = 30_000;
 
-/** Deno can't hand a terminal to another process group. A shell with job control can, and does so
- * for what it runs in the foreground; afterwards it takes the terminal back for mpcomm's group. It
- * says nothing itself, and survives signals sent to that group. Bash looks for the terminal at its
- * stderr as it starts, dash at /dev/tty. */
+/**
+ * Deno can't hand a terminal to another process group. A shell with job control does so for its
+ * foreground job, and afterwards takes the terminal back for mpcomm's group. This shell prints
+ * nothing, and survives signals sent to that group. Bash looks for the terminal on its stderr at
+ * start-up, dash at /dev/tty.
+ */
 const ON_TERMINAL = `exec 3>&2 2>/dev/tty; exec /bin/sh -mc '
   trap "" HUP INT QUIT TERM; exec 2>/dev/null; (exec "$@" 2>&3 3>&-); exit 0
 ' sh "$@"`;
 
-/** Where a guard and its command run. */
+/** How a guard and its command are attached to the terminal. */
 export interface GuardPlace {
-  /** Whether their process group gets this process's terminal. Otherwise they get their own
-   * session, and no key of the terminal reaches them. */
+  /**
+   * Whether their process group gets this process's terminal. Otherwise they get their own session,
+   * which the terminal's signals don't reach.
+   */
   readonly takesTerminal: boolean;
-  /** Whether they share this process's stdin or have none. */
   readonly stdin: "inherit" | "null";
 }
 
-/** A running guard. */
 export class GuardConnection {
   readonly #process: Deno.ChildProcess;
   readonly #channel: GuardChannel<OrderMessage, ReportMessage>;
   readonly #messages: AsyncGenerator<ReportMessage>;
-  readonly #clockHeard: (() => void)[] = [];
-  #gone: Promise<void> = Promise.resolve();
+  readonly #clockWaiters: (() => void)[] = [];
+  #disconnected: Promise<void> = Promise.resolve();
 
   /** Whether the guard and its command have the terminal. */
   readonly hasTerminal: boolean;
   /** The process group of the guard and the command. */
   group = 0;
-  /** What to add to this process's clock to get the guard's, or a little less. */
+  /** A lower bound on the guard's clock minus this process's clock. */
   clockOffset: Millis = -Infinity;
   /** The command's process ID, once started. */
   pid: number | null = null;
-  /** Why the command could not be started; null if it could. */
+  /** Why the command could not be started, if it couldn't. */
   failure: CommandError | null = null;
-  /** How the command has ended; null while it hasn't, or if nobody knows. */
+  /** How the command exited; null while it is running, or if the guard never reported it. */
   end: EndedMessage | null = null;
-  /** Whether the guard ended the command because of its lease. */
+  /** Whether the guard is terminating the command because of its lease. */
   isEnding = false;
-  /** Whether nothing more will be reported. */
+  /** Whether the connection has closed. */
   isGone = false;
-  /** Called when the command runs. */
+  /** Called when the command has started. */
   onStarted: () => void = () => {};
 
   /**
-   * Starts a guard and waits for it: some 50 ms.
+   * Starts a guard and waits until it is ready, which takes about 50 ms.
    *
-   * @returns Null if it should have taken the terminal but couldn't.
-   * @throws {Error} if it doesn't come.
+   * @returns Null if the guard should have taken the terminal but couldn't.
+   * @throws {Error} if the guard doesn't start.
    */
-  static async open(place: GuardPlace): Promise<GuardConnection | null> {
+  static async open(placement: GuardPlace): Promise<GuardConnection | null> {
     const folder = makeSocketFolder(SOCKET_NAME.length);
     try {
       const path = `${folder}/${SOCKET_NAME}`;
       using listener = Deno.listen({ transport: "unix", path });
-      const child = startProcess(path, place);
+      const child = startProcess(path, placement);
       const connection = await accept(listener, child);
-      const guard = new GuardConnection(child, connection, place);
-      if (await guard.#meet()) return guard;
+      const guard = new GuardConnection(child, connection, placement);
+      if (await guard.#handshake()) return guard;
       await guard.close();
       return null;
     } catch (error) {
-      if (place.takesTerminal) return null; // The shell didn't find the terminal.
+      if (placement.takesTerminal) return null; // The shell didn't find the terminal.
       throw error;
     } finally {
       await Deno.remove(folder, { recursive: true });
     }
   }
 
-  private constructor(child: Deno.ChildProcess, connection: Deno.Conn, place: GuardPlace) {
+  private constructor(child: Deno.ChildProcess, connection: Deno.Conn, placement: GuardPlace) {
     this.#process = child;
     this.#channel = new GuardChannel(connection);
     this.#messages = this.#channel.messages();
-    this.hasTerminal = place.takesTerminal;
+    this.hasTerminal = placement.takesTerminal;
   }
 
-  /** Resolves when nothing more will be reported. */
+  /** Resolves when the connection has closed. */
   async untilGone(): Promise<void> {
-    await this.#gone;
+    await this.#disconnected;
   }
 
-  /** Resolves when the guard's process has ended, and this process's group has the terminal. */
+  /**
+   * Resolves when the guard's process has exited, and this process's group has the terminal again.
+   */
   async untilExited(): Promise<void> {
     await this.#process.status;
   }
 
-  /** Sends an order to the guard. */
-  send(order: OrderMessage): void {
-    this.#channel.send(order);
+  send(request: OrderMessage): void {
+    this.#channel.send(request);
   }
 
   /** Reads the guard's clock again. */
   async askClock(): Promise<void> {
-    const heard = new Promise<void>((resolve) => this.#clockHeard.push(resolve));
+    const replied = new Promise<void>((resolve) => this.#clockWaiters.push(resolve));
     this.send({ type: "clock" });
-    await Promise.race([heard, this.#gone]);
+    await Promise.race([replied, this.#disconnected]);
   }
 
-  /** Drops the guard, which ends the command if it is running. */
+  /** Disconnects from the guard, which then terminates the command if it is running. */
   async close(): Promise<void> {
     this.#channel.close();
     await this.untilExited();
   }
 
-  /** Kills the process between this one and the guard, or the guard itself. */
+  /** Kills the child process: the guard's launcher shell, or the guard itself. */
   kill(): void {
     try {
       this.#process.kill("SIGKILL");
     } catch {
-      // It has ended already.
+      // The process has already exited.
     }
   }
 
-  /** Hears the guard's first words; returns whether it is in its place. */
-  async #meet(): Promise<boolean> {
+  /** Reads the guard's `ready` message. Returns whether the guard leads its own process group. */
+  async #handshake(): Promise<boolean> {
     const first = await this.#messages.next();
     if (first.done) throw new Error("The command's guard exited immediately");
     const { group, clock } = first.value as ReadyMessage;
-    this.#hearClock(clock);
+    this.#updateClockOffset(clock);
     this.group = group ?? 0;
-    this.#gone = this.#listen();
+    this.#disconnected = this.#listen();
     return group !== null;
   }
 
   async #listen(): Promise<void> {
-    for await (const message of this.#messages) this.#hear(message);
+    for await (const message of this.#messages) this.#handle(message);
     this.isGone = true;
   }
 
-  #hear(message: ReportMessage): void {
+  #handle(message: ReportMessage): void {
     switch (message.type) {
       case "ready":
-        return; // That was the first.
+        return; // Handled by `#handshake`.
       case "clock":
-        return this.#hearClock(message.clock);
+        return this.#updateClockOffset(message.clock);
       case "started":
         this.pid = message.pid;
         return this.onStarted();
@@ -172,34 +170,34 @@ export class GuardConnection {
     }
   }
 
-  /** Its clock showed this some time ago: the difference is at least this large. */
-  #hearClock(clock: Millis): void {
+  /** The reading is stale, so it gives a lower bound on the offset. */
+  #updateClockOffset(clock: Millis): void {
     this.clockOffset = Math.max(this.clockOffset, clock - performance.now());
-    for (const resolve of this.#clockHeard.splice(0)) resolve();
+    for (const resolve of this.#clockWaiters.splice(0)) resolve();
   }
 }
 
 function startProcess(socket: string, { takesTerminal, stdin }: GuardPlace): Deno.ChildProcess {
   const streams = { stdin, stdout: "inherit", stderr: "inherit" } as const;
-  const place = takesTerminal
+  const placement = takesTerminal
     ? { wrapper: ["/bin/sh", "-c", ON_TERMINAL, "sh"] }
     : { detached: true };
-  return startCopy(guardWords(socket), { ...streams, ...place });
+  return startCopy(guardWords(socket), { ...streams, ...placement });
 }
 
 async function accept(listener: Deno.UnixListener, child: Deno.ChildProcess): Promise<Deno.Conn> {
-  const tooLate = Promise.withResolvers<never>();
+  const timeout = Promise.withResolvers<never>();
   const timer = setTimeout(() => {
     child.kill("SIGKILL");
-    tooLate.reject(new Error("The command's guard didn't start"));
-  }, START_MS);
+    timeout.reject(new Error("The command's guard didn't start"));
+  }, START_TIMEOUT_MS);
   const ended = child.status.then(({ code }) => {
     throw new Error(`The command's guard exited immediately, with code ${code}`);
   });
   try {
-    return await Promise.race([listener.accept(), ended, tooLate.promise]);
+    return await Promise.race([listener.accept(), ended, timeout.promise]);
   } finally {
     clearTimeout(timer);
-    ended.catch(() => {}); // From now on its end is expected.
+    ended.catch(() => {}); // From now on the guard's exit is expected.
   }
 }

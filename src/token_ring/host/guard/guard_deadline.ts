@@ -1,44 +1,46 @@
-/**
- * When to end a command before its lease is over.
- *
- * @module
- */
+/** Computes when to terminate a command before its lease expires. */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 
-/** How long before the end of its lease a command is asked to end, limited to this share of the
- * lease. More would end commands that a late extension could have saved; less would leave them no
- * time to clean up. */
+/**
+ * How long before the lease expires the command gets SIGTERM, capped at a share of the lease. More
+ * would terminate commands that a late extension could have saved; less would leave no time to
+ * clean up.
+ */
 const TERM_MS: Millis = 300;
 const TERM_SHARE = 0.3;
 
-/** How long before the end of the lease it is killed, limited to this share of it: time for the
- * system to end it, on a busy machine. */
+/**
+ * How long before the lease expires the command gets SIGKILL, capped at a share of the lease. A
+ * busy machine needs this time to kill it.
+ */
 const KILL_MS: Millis = 100;
 const KILL_SHARE = 0.1;
 
-/** A command isn't started with less time than this until it would be asked to end, limited to this
- * share of the lease: it would hardly have run. */
+/**
+ * A command isn't started with less time than this left until SIGTERM, capped at a share of the
+ * lease.
+ */
 const START_MS: Millis = 150;
 const START_SHARE = 0.2;
 
-/** When mpcomm steps in before the end if the guard hasn't ended the command. */
+/** The share of the SIGKILL margin at which mpcomm kills the command if the guard hasn't. */
 const BACKUP_SHARE = 0.5;
 
-/** The end of a lease, and what must happen before it. */
+/** The expiry of a lease, and the deadlines before it. */
 export interface GuardDeadline {
   readonly until: Millis;
-  /** It isn't started after this, unless the lease is extended. */
+  /** The command isn't started after this, unless the lease is extended. */
   readonly startBy: Millis;
-  /** When the command is asked to end: SIGTERM. */
+  /** When the command gets SIGTERM. */
   readonly termAt: Millis;
-  /** When it is killed: SIGKILL. */
+  /** When the command gets SIGKILL. */
   readonly killAt: Millis;
-  /** When somebody else kills it, if the guard hasn't. */
+  /** When mpcomm kills the command if the guard hasn't. */
   readonly backupAt: Millis;
 }
 
-/** For a lease that ends at `until` and was granted for `leaseMs`. */
+/** Returns the deadlines for a lease of `leaseMs` that expires at `until`. */
 export function guardDeadline(until: Millis, leaseMs: Millis): GuardDeadline {
   const killMs = Math.min(KILL_MS, KILL_SHARE * leaseMs);
   const termAt = until - Math.min(TERM_MS, TERM_SHARE * leaseMs);

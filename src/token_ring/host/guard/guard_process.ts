@@ -1,21 +1,19 @@
 /**
- * The guard of a command that runs under a lock: a separate process that starts the command and
- * ends it before the lease is over, whatever happens to mpcomm.
+ * The guard of a command that runs under a lock: a separate process that starts the command, and
+ * terminates it before the lease expires, whatever happens to mpcomm.
  *
- * It is mpcomm itself, started with a hidden word, so there is nothing to install; it is ready
- * after some 50 ms, while mpcomm still waits for the lock. A shell or `setsid` would start sooner.
- * But a shell has no steady clock, needs a new process for each extension, and can't tell a command
- * that died of a signal from one that exits with 128 or more.
+ * The guard is mpcomm itself, started with a hidden flag, so there is nothing to install. It is
+ * ready after about 50 ms, while mpcomm is still waiting for the lock. A shell or `setsid` would
+ * start faster, but a shell has no monotonic clock, needs a new process for each extension, and
+ * can't distinguish death by a signal from an exit code of 128 or more.
  *
- * The guard leads the command's process group: so the group is known before the command exists, and
- * one kill ends all of it at once, guard included. Signals to the group reach the guard too; it
- * ignores all that it can.
+ * The guard leads the command's process group. The group is therefore known before the command
+ * exists, and a single kill ends all of it, including the guard. Signals to the group reach the
+ * guard too, which ignores all that it can.
  *
- * A command may create its own groups, as an interactive shell does. They are ended too, as far as
- * the chain of parents leads to them. Processes that leave it on purpose, as daemons do, aren't
- * found.
- *
- * @module
+ * A command may create its own groups, as an interactive shell does. These are terminated too, if
+ * they can be found through the process tree. Processes that detach on purpose, such as daemons,
+ * aren't found.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -44,24 +42,26 @@ import {
 } from "./guard_protocol.ts";
 import { startProgram } from "../../../core/host/subprocess.ts";
 
-/** How long a process has to end when asked, unless the lease ends before. */
+/** The time between SIGTERM and SIGKILL, unless the lease expires earlier. */
 export const GRACE_MS: Millis = 500;
 
-/** How often to look for new processes while ending them all. */
-const LOOK_MS: Millis = 40;
+/** How often to look for new processes during termination. */
+const POLL_MS: Millis = 40;
 
-/** After mpcomm's death, how long a shell that waited for it has to take the terminal. */
-const TAKE_MS: Millis = 300;
+/** How long after mpcomm's death its parent shell has to take the terminal back. */
+const TERMINAL_TAKEBACK_MS: Millis = 300;
 
-/** When to continue a stopped command on a terminal: it stops a little later than the guard hears
- * of it. */
+/**
+ * The delay before resuming a stopped command on a terminal. The command stops slightly later than
+ * the guard gets the signal.
+ */
 const CONTINUE_MS: Millis = 50;
 
-/** How often to look whether the machine has slept: what is left of the lease is less by that. */
-const SLEEP_LOOK_MS: Millis = 50;
+/** How often to check whether the machine has slept, which shortens the remaining lease. */
+const SLEEP_CHECK_MS: Millis = 50;
 
-/** Signals that end an unprepared process, and those that stop it. SIGUSR1 is ignored already. */
-const CAUGHT: readonly Deno.Signal[] = [
+/** Signals that terminate or stop a process by default. SIGUSR1 is already ignored. */
+const CAUGHT_SIGNALS: readonly Deno.Signal[] = [
   "SIGHUP",
   "SIGINT",
   "SIGQUIT",
@@ -80,7 +80,7 @@ const CAUGHT: readonly Deno.Signal[] = [
   "SIGCHLD",
 ];
 
-/** Guards the command of the mpcomm listening at the socket; returns the exit code. */
+/** Guards the command of the mpcomm process that listens on the socket. Returns the exit code. */
 export async function runGuard(socket: string): Promise<number> {
   const guard = new Guard();
   try {
@@ -88,12 +88,11 @@ export async function runGuard(socket: string): Promise<number> {
     return 0;
   } catch {
     await removeSocket(socket);
-    return 1; // mpcomm is gone and can't be told, and there is no command yet.
+    return 1; // mpcomm has exited, and no command was started.
   }
 }
 
-/** Removes what a killed mpcomm has left of their connection: the socket and its folder, which
- * holds nothing else. */
+/** Removes the socket that a killed mpcomm has left behind, and its otherwise empty folder. */
 async function removeSocket(socket: string): Promise<void> {
   const folder = socket.slice(0, socket.lastIndexOf("/"));
   for (const path of [socket, folder]) await Deno.remove(path).catch(() => {});
@@ -108,46 +107,52 @@ class Guard {
   #hasTerminal = false;
   #isEnding = false;
   #isContinuing = false;
-  #isAlone = false;
-  /** Keys typed before the command existed. */
-  readonly #typed: Deno.Signal[] = [];
-  /** Groups asked to end, besides the guard's own. */
-  readonly #asked = new Set<number>();
-  readonly #over = Promise.withResolvers<void>();
-  /** On a terminal: the shell that returns it when the guard has ended. */
+  #isOrphaned = false;
+  /** Signals from the keyboard that arrived before the command started. */
+  readonly #pendingSignals: Deno.Signal[] = [];
+  /** The groups that were sent SIGTERM, besides the guard's own. */
+  readonly #signaledGroups = new Set<number>();
+  readonly #finished = Promise.withResolvers<void>();
+  /** On a terminal: the shell that hands the terminal back when the guard exits. */
   readonly #launcher = Deno.ppid;
 
   constructor() {
-    for (const signal of CAUGHT) Deno.addSignalListener(signal, () => this.#hear(signal));
+    for (const signal of CAUGHT_SIGNALS) {
+      Deno.addSignalListener(signal, () => this.#onSignal(signal));
+    }
   }
 
-  /** Guards until nothing is left to guard. */
+  /** Runs until the command and its processes have exited. */
   async run(connection: Deno.Conn): Promise<void> {
     this.#channel = new GuardChannel(connection);
-    const leads = groupExists(Deno.pid);
-    this.#report({ type: "ready", group: leads ? Deno.pid : null, clock: performance.now() });
-    void this.#obey();
-    await this.#over.promise;
-    // mpcomm may be stopped and read nothing; don't wait for it.
+    const isGroupLeader = groupExists(Deno.pid);
+    this.#report({
+      type: "ready",
+      group: isGroupLeader ? Deno.pid : null,
+      clock: performance.now(),
+    });
+    void this.#readRequests();
+    await this.#finished.promise;
+    // mpcomm may be stopped and not reading, so limit the wait.
     await Promise.race([this.#channel.flush(), pause(GRACE_MS)]);
   }
 
-  async #obey(): Promise<void> {
-    for await (const order of this.#channel!.messages()) this.#handle(order);
-    this.#isAlone = true; // mpcomm is gone.
-    if (this.#child === null) this.#over.resolve();
-    else this.#end();
+  async #readRequests(): Promise<void> {
+    for await (const request of this.#channel!.messages()) this.#handle(request);
+    this.#isOrphaned = true; // mpcomm has exited.
+    if (this.#child === null) this.#finished.resolve();
+    else this.#terminate();
   }
 
-  #handle(order: OrderMessage): void {
-    switch (order.type) {
+  #handle(request: OrderMessage): void {
+    switch (request.type) {
       case "start":
-        return this.#start(order);
+        return this.#start(request);
       case "extend":
-        this.#setDeadline(order.until, order.leaseMs);
+        this.#setDeadline(request.until, request.leaseMs);
         return this.#report({ type: "clock", clock: performance.now() });
       case "signal":
-        return this.#pass(order.signal);
+        return this.#forward(request.signal);
       case "clock":
         return this.#report({ type: "clock", clock: performance.now() });
     }
@@ -158,10 +163,10 @@ class Guard {
     this.#setDeadline(until, leaseMs);
     if (performance.now() > this.#deadline!.startBy) {
       this.#report({ type: "ending" });
-      return this.#over.resolve();
+      return this.#finished.resolve();
     }
     try {
-      // Variables that aren't text can only be inherited, so `clearEnv` won't do.
+      // Variables that aren't valid text can only be inherited, which rules out `clearEnv`.
       for (const name of Object.keys(Deno.env.toObject())) {
         if (!Object.hasOwn(env, name)) Deno.env.delete(name);
       }
@@ -175,12 +180,12 @@ class Guard {
     } catch (error) {
       const { message, exitCode } = startError(command, error);
       this.#report({ type: "failed", reason: message, exitCode });
-      return this.#over.resolve();
+      return this.#finished.resolve();
     }
     this.#report({ type: "started", pid: this.#child.pid });
     this.#watchSleep();
-    if (hasTerminal) { for (const signal of this.#typed) signalGroup(Deno.pid, signal); }
-    void this.#child.status.then((status) => this.#endRest(status));
+    if (hasTerminal) { for (const signal of this.#pendingSignals) signalGroup(Deno.pid, signal); }
+    void this.#child.status.then((status) => this.#onCommandExit(status));
   }
 
   #setDeadline(until: Millis, leaseMs: Millis): void {
@@ -194,28 +199,28 @@ class Guard {
     setInterval(() => {
       const sleptMs = watch.sleptMs();
       if (sleptMs > 0) this.#setDeadline(this.#lease.until - sleptMs, this.#lease.leaseMs);
-    }, SLEEP_LOOK_MS);
+    }, SLEEP_CHECK_MS);
   }
 
   #watch(): void {
     clearTimeout(this.#timer);
-    if (this.#isEnding) return; // Too late for more.
-    const restMs = this.#deadline!.termAt - performance.now();
-    if (restMs > 0) {
-      this.#timer = setTimeout(() => this.#watch(), Math.ceil(restMs));
+    if (this.#isEnding) return; // Too late for an extension.
+    const delayMs = this.#deadline!.termAt - performance.now();
+    if (delayMs > 0) {
+      this.#timer = setTimeout(() => this.#watch(), Math.ceil(delayMs));
       return;
     }
     this.#report({ type: "ending" });
-    this.#end();
+    this.#terminate();
   }
 
-  /** Ends all processes of the command: SIGTERM, then SIGKILL for those that remain. */
-  #end(): void {
+  /** Terminates all processes of the command: SIGTERM, then SIGKILL for any that remain. */
+  #terminate(): void {
     if (this.#isEnding) return;
     this.#isEnding = true;
-    if (this.#child === null) return; // There is none and won't be one.
+    if (this.#child === null) return; // The command will never start.
     this.#killIn(this.#leftMs);
-    void this.#ask();
+    void this.#sendSigterm();
   }
 
   #killIn(ms: Millis): void {
@@ -226,31 +231,33 @@ class Guard {
     return this.#deadline!.killAt - performance.now();
   }
 
-  /** Asks the guard's group to end, and the groups that the command has made or still makes. Looks
-   * first: a process whose parent has ended can't be found any more. That takes long on a busy
-   * machine, and may take half of the time that is left. */
-  async #ask(): Promise<void> {
-    const firstLookMs = Math.max(LOOK_MS, this.#leftMs / 2);
-    let groups = await Promise.race([this.#otherGroups(), pause(firstLookMs)]);
+  /**
+   * Sends SIGTERM to the guard's group, and to the groups that the command has created or creates
+   * later. Lists the processes first, because a process can't be found once its parent has exited.
+   * That is slow on a busy machine, and may use up to half of the remaining time.
+   */
+  async #sendSigterm(): Promise<void> {
+    const listTimeoutMs = Math.max(POLL_MS, this.#leftMs / 2);
+    let groups = await Promise.race([this.#otherGroups(), pause(listTimeoutMs)]);
     askGroup(Deno.pid, "SIGTERM");
     this.#killIn(GRACE_MS);
     for (;;) {
       for (const group of groups ?? []) {
-        if (this.#asked.has(group)) continue;
-        this.#asked.add(group);
+        if (this.#signaledGroups.has(group)) continue;
+        this.#signaledGroups.add(group);
         askGroup(group, "SIGTERM");
       }
-      await pause(LOOK_MS);
+      await pause(POLL_MS);
       groups = await this.#otherGroups();
     }
   }
 
-  /** The other process groups that contain the command's processes. */
+  /** Returns the other process groups that contain the command's processes. */
   async #otherGroups(): Promise<Set<number>> {
     try {
       return this.#otherGroupsIn(await listProcesses());
     } catch {
-      return new Set(); // The guard's own group, which matters most, needs no list.
+      return new Set(); // The guard's own group, which matters most, is known without the process table.
     }
   }
 
@@ -261,70 +268,74 @@ class Guard {
   }
 
   async #kill(): Promise<void> {
-    const table = await Promise.race([listProcesses().catch(() => {}), pause(LOOK_MS)]);
+    const table = await Promise.race([listProcesses().catch(() => {}), pause(POLL_MS)]);
     if (table !== undefined) {
-      this.#leaveTerminal(table);
-      for (const group of this.#otherGroupsIn(table)) this.#asked.add(group);
+      this.#yieldTerminal(table);
+      for (const group of this.#otherGroupsIn(table)) this.#signaledGroups.add(group);
     }
-    for (const group of this.#asked) signalGroup(group, "SIGKILL");
-    signalGroup(Deno.pid, "SIGKILL"); // The last thing this process does.
+    for (const group of this.#signaledGroups) signalGroup(group, "SIGKILL");
+    signalGroup(Deno.pid, "SIGKILL"); // This kills the guard too.
   }
 
-  /** Keeps the launcher from returning the terminal if somebody else has it: a shell takes it when
-   * mpcomm was killed or stopped. Returns whether that is so. */
-  #leaveTerminal(table: ProcessTable): boolean {
+  /**
+   * Keeps the launcher from handing the terminal back if another process has taken it, as a shell
+   * does when mpcomm is killed or stopped. Returns whether the terminal was taken.
+   */
+  #yieldTerminal(table: ProcessTable): boolean {
     if (!isTerminalTaken(table, Deno.pid, this.#launcher)) return false;
     if (table.get(Deno.pid)?.parent === this.#launcher) Deno.kill(this.#launcher, "SIGKILL");
     return true;
   }
 
-  /** A shell that waited for mpcomm takes the terminal just after mpcomm's death; a script never
-   * does, and needs the launcher. */
-  async #untilTerminalIsLeft(): Promise<void> {
-    const endAt = performance.now() + TAKE_MS;
-    while (!this.#leaveTerminal(await listProcesses())) {
-      if (!this.#isAlone || performance.now() >= endAt) return;
-      await pause(LOOK_MS);
+  /**
+   * An interactive shell that waited for mpcomm takes the terminal just after mpcomm's death. A
+   * script never does, and needs the launcher to hand it back.
+   */
+  async #waitForTerminalTakeback(): Promise<void> {
+    const endAt = performance.now() + TERMINAL_TAKEBACK_MS;
+    while (!this.#yieldTerminal(await listProcesses())) {
+      if (!this.#isOrphaned || performance.now() >= endAt) return;
+      await pause(POLL_MS);
     }
   }
 
-  /** The command has ended. What remains of its group must not go on without the lock. */
-  async #endRest({ code, signal }: Deno.CommandStatus): Promise<void> {
+  /** Handles the command's exit. The rest of its group must not keep running without the lock. */
+  async #onCommandExit({ code, signal }: Deno.CommandStatus): Promise<void> {
     this.#report({ type: "ended", code, signal });
-    while (await this.#restLives()) {
-      this.#end();
-      await pause(LOOK_MS);
+    while (await this.#hasSurvivors()) {
+      this.#terminate();
+      await pause(POLL_MS);
     }
-    if (this.#hasTerminal) await this.#untilTerminalIsLeft().catch(() => {}); // No list was had.
-    this.#over.resolve();
+    if (this.#hasTerminal) await this.#waitForTerminalTakeback().catch(() => {}); // The process table was unavailable.
+    this.#finished.resolve();
   }
 
-  async #restLives(): Promise<boolean> {
-    for (const group of this.#asked) if (await groupLives(group)) return true;
+  async #hasSurvivors(): Promise<boolean> {
+    for (const group of this.#signaledGroups) if (await groupLives(group)) return true;
     return await groupLives(Deno.pid, Deno.pid);
   }
 
-  /** Passes a signal on, even if the command has made its own group. */
-  #pass(signal: Deno.Signal): void {
+  /** Forwards a signal, even if the command has created its own group. */
+  #forward(signal: Deno.Signal): void {
     if (this.#child === null) return;
     askGroup(Deno.pid, signal);
     const { pid } = this.#child;
     void listProcesses().then((table) => {
       const group = table.get(pid)?.group ?? Deno.pid;
       if (group !== Deno.pid) askGroup(group, signal);
-    }).catch(() => {}); // Then the guard's group has it, and that must do.
+    }).catch(() => {}); // The guard's own group has received the signal regardless.
   }
 
-  /** A signal came that was meant for the command, or is about it. */
-  #hear(signal: Deno.Signal): void {
+  /** Handles a signal that was meant for the command, or that reports a change of its state. */
+  #onSignal(signal: Deno.Signal): void {
     if (this.#child === null) {
-      if (signal === "SIGINT" || signal === "SIGQUIT") this.#typed.push(signal);
+      if (signal === "SIGINT" || signal === "SIGQUIT") this.#pendingSignals.push(signal);
       return;
     }
     const mayHaveStopped = signal === "SIGTSTP" || signal === "SIGCHLD";
     if (!mayHaveStopped || !this.#hasTerminal || this.#isContinuing) return;
-    // Ctrl-Z would lose the lock, and any unsaved work with it: nobody could get the shell back
-    // without stopping mpcomm, which must not stop while it has the lock.
+    // Ctrl-Z would lose the lock, and any unsaved work with it: the user can't get the shell back
+    // without stopping mpcomm, which must keep running while it holds the lock.
     this.#isContinuing = true;
     setTimeout(() => {
       this.#isContinuing = false;

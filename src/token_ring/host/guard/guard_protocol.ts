@@ -1,100 +1,97 @@
 /**
- * How mpcomm becomes the guard of a command, and what the two say to each other: JSON lines on a
- * Unix socket. When the connection ends, each knows that the other is gone, for whatever reason.
+ * The protocol between mpcomm and a command's guard: JSON lines on a Unix socket. When the
+ * connection closes, each side knows that the other has exited.
  *
- * A pipe would be simpler. But a guard's standard streams are the command's, and Deno can't keep
- * any other inherited pipe from the command.
+ * A pipe would be simpler, but the guard shares its standard streams with the command, and Deno
+ * can't keep the command from inheriting any other pipe.
  *
- * Times in messages are on the guard's clock: mpcomm translates. It can, because the guard says
- * what its clock shows. As that takes time to arrive, the guard's clock is by then further than
- * mpcomm thinks, so the end of a lease is translated into a moment slightly too early, never too
- * late, however long a message took.
- *
- * @module
+ * Times in messages are on the guard's clock. The guard reports its clock, and mpcomm converts. The
+ * report is stale when it arrives, so the converted end of a lease is slightly early, never late,
+ * however long a message took.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 
-/** The variable that gives the command its fencing number. */
+/** The environment variable that gives the command its fencing number. */
 export const FENCE_VARIABLE = "MPCOMM_FENCE";
 
-/** Run it, now that we have the lock. */
+/** Starts the command, once the lock has been granted. */
 export interface StartMessage {
   readonly type: "start";
-  /** The program's path, and what the user called it. */
+  /** The program's resolved path. `command` is the name that the user gave. */
   readonly path: string;
   readonly command: string;
   readonly args: readonly string[];
-  /** The user's variables that are text. The guard's own have passed through a shell. */
+  /**
+   * The user's environment variables that are valid text. The guard's own environment has passed
+   * through a shell.
+   */
   readonly env: Readonly<Record<string, string>>;
   readonly fence: number;
-  /** When the lease ends. */
+  /** When the lease expires. */
   readonly until: Millis;
-  /** The lease's length from when this was sent. */
+  /** The remaining lease when this was sent. */
   readonly leaseMs: Millis;
   /** Whether the guard's process group has the terminal. */
   readonly hasTerminal: boolean;
 }
 
-/** From mpcomm. */
+/** Messages from mpcomm to the guard. */
 export type OrderMessage =
   | StartMessage
-  /** Lease extended. */
   | { readonly type: "extend"; readonly until: Millis; readonly leaseMs: Millis }
-  /** Pass this signal on to the command. */
+  /** Forwards a signal to the command. */
   | { readonly type: "signal"; readonly signal: Deno.Signal }
-  /** What does your clock show? */
+  /** Requests the guard's clock. */
   | { readonly type: "clock" };
 
-/** The guard is there. */
+/** The guard's first message. */
 export interface ReadyMessage {
   readonly type: "ready";
-  /** The process group of guard and command; null if the guard has none of its own. */
+  /** The process group of the guard and the command; null if the guard doesn't lead a group. */
   readonly group: number | null;
   readonly clock: Millis;
 }
 
-/** The command has ended. */
+/** The command has exited. */
 export interface EndedMessage {
   readonly type: "ended";
   readonly code: number;
   readonly signal: string | null;
 }
 
-/** From the guard. */
+/** Messages from the guard to mpcomm. */
 export type ReportMessage =
   | ReadyMessage
-  /** What the guard's clock shows. */
   | { readonly type: "clock"; readonly clock: Millis }
-  /** The command runs. */
   | { readonly type: "started"; readonly pid: number }
   /** The command could not be started. */
   | { readonly type: "failed"; readonly reason: string; readonly exitCode: number }
-  /** The lease is about to end, so the guard ends the command. */
+  /** The lease is about to expire, so the guard is terminating the command. */
   | { readonly type: "ending" }
   | EndedMessage;
 
-/** One side of the connection: sends `Sent`, receives `Received`. */
+/** One end of the connection. */
 export class GuardChannel<Sent extends object, Received extends object> {
   readonly #connection: Deno.Conn;
   readonly #writer: WritableStreamDefaultWriter<Uint8Array>;
   readonly #encoder = new TextEncoder();
-  /** Resolves when all is sent so far. */
+  /** Resolves when the last message has been written. */
   #sent: Promise<void> = Promise.resolve();
 
-  /** Takes over the connection. */
+  /** Takes ownership of the connection. */
   constructor(connection: Deno.Conn) {
     this.#connection = connection;
     this.#writer = connection.writable.getWriter();
   }
 
-  /** Sends a message, unless the other side is gone. */
+  /** Sends a message. Does nothing if the other side has exited. */
   send(message: Sent): void {
     this.#sent = this.#writer.write(this.#encoder.encode(`${JSON.stringify(message)}\n`))
-      .catch(() => {}); // The reader reports that the other side is gone.
+      .catch(() => {}); // `messages` reports the closed connection.
   }
 
-  /** Resolves when the system has taken it all. */
+  /** Resolves when all messages have been handed to the kernel. */
   async flush(): Promise<void> {
     await this.#sent;
   }
@@ -110,12 +107,11 @@ export class GuardChannel<Sent extends object, Received extends object> {
         for (const line of lines) yield JSON.parse(line) as Received;
       }
     } catch (error) {
-      // A broken connection counts as ended. A line that isn't JSON is our own mistake.
+      // A broken connection counts as closed. A line that isn't JSON is a bug.
       if (error instanceof SyntaxError) throw error;
     }
   }
 
-  /** Ends it. */
   close(): void {
     try {
       this.#connection.close();

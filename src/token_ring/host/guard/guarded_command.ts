@@ -1,5 +1,5 @@
 /**
- * Runs a command while a lock is held, and never for longer than the lock's lease lasts.
+ * Runs a command while a lock is held, and never beyond the lock's lease.
  *
  * ```ts
  * import { GuardedCommand } from "./guarded_command.ts";
@@ -11,22 +11,20 @@
  * }
  * ```
  *
- * The command runs under a guard, another process (`guard_process.ts`), and the two watch each
- * other. If this process is killed, the guard ends the command; if this process is stopped, the
- * guard ends it before the lease is over; if the guard is killed or stopped, this process does. If
- * both are killed at once, nobody does.
+ * The command runs under a guard process (`guard_process.ts`), and the guard and this process
+ * monitor each other. If this process is killed, the guard terminates the command. If this process
+ * is stopped, the guard does so before the lease expires. If the guard is killed or stopped, this
+ * process terminates the command. If both are killed together, the command keeps running.
  *
- * On a terminal that this process need not share, the command gets the terminal, as from a shell:
- * Ctrl-C goes to it and not to this process. Ctrl-Z can't stop it there: it is continued at once.
- * Elsewhere the command has its own session, without a terminal: Ctrl-C goes to this process, which
- * passes it on with {@linkcode GuardedCommand.signal}. A command in the background of a terminal
- * reads nothing.
+ * If this process has a terminal to itself, the command gets the terminal, as it would from a
+ * shell: Ctrl-C goes to the command, not to this process. Ctrl-Z has no effect, because the command
+ * is resumed immediately. Otherwise the command runs in its own session without a terminal: Ctrl-C
+ * goes to this process, which forwards it with {@linkcode GuardedCommand.signal}. A command in the
+ * background of a terminal gets no input.
  *
- * Whatever the command leaves running in its process group is ended with it. A process that left
- * the group is ended if its parent is a process of the command that is still running at the end; a
- * daemon is not.
- *
- * @module
+ * Processes left in the command's process group are terminated with it. A process that has left the
+ * group is terminated if its parent is one of the command's processes that is still running at the
+ * end; a daemon is not.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -44,16 +42,15 @@ import {
 } from "../../../core/host/process_table.ts";
 import { userEnvironment } from "../../../core/host/environment.ts";
 
-/** How often to check whether killed processes are gone. */
-const LOOK_MS: Millis = 10;
+/** How often to check whether killed processes have exited. */
+const POLL_MS: Millis = 10;
 
-/** The longest wait for a killed process: it may hang in the system. */
-const GONE_MS: Millis = 2000;
+/** The longest wait for a killed process, which may be stuck in the kernel. */
+const EXIT_TIMEOUT_MS: Millis = 2000;
 
 /** The exit status of a killed process. */
 const KILLED = { code: 137, signal: "SIGKILL" } as const;
 
-/** A command and its arguments. */
 export interface CommandLine {
   /** A path, or a name to look up in PATH. */
   readonly command: string;
@@ -64,56 +61,56 @@ export interface CommandLine {
 export interface CommandGrant {
   /** The fencing number; the command gets it in MPCOMM_FENCE. */
   readonly fence: number;
-  /** How long the lease lasts. */
+  /** The remaining lease. */
   readonly remainingMs: Millis;
-  /** When that was counted from, on the clock of `performance.now()`; now by default. If
-   * `remainingMs` was computed from a clock, this is when the clock was read: the process may be
-   * stopped in between. */
+  /**
+   * The `performance.now()` that `remainingMs` is relative to; now by default. Pass the clock
+   * reading that `remainingMs` was computed from, because the process may be stopped in between.
+   */
   readonly countedFrom?: Millis;
 }
 
-/** How a command has ended. */
 export interface CommandEnd {
-  /** Its exit code; 128 + n if signal number n ended it. */
+  /** The exit code; 128 + n if signal n killed the command. */
   readonly code: number;
-  /** The signal that ended it, or null. */
   readonly signal: string | null;
-  /** Why it was ended early: its lease was about to end, or its guard was killed. Null if it ended
-   * by itself, or by a signal from elsewhere. */
+  /**
+   * Why the command was terminated early: its lease was about to expire, or its guard was killed.
+   * Null if it exited by itself or on another process's signal.
+   */
   readonly wasEnded: "lease" | "guard" | null;
 }
 
-/** A command under a lock. */
 export class GuardedCommand {
   readonly #line: CommandLine;
   readonly #path: string;
   #ended = Promise.withResolvers<CommandEnd>();
-  #begun = Promise.withResolvers<boolean>();
-  /** Signals that came too early for the command. */
+  #launched = Promise.withResolvers<boolean>();
+  /** Signals received before the command started. */
   #signals: Deno.Signal[] = [];
   #guard: GuardConnection | null;
-  /** The end of the lease on this process's clock, and its length. */
+  /** The lease's expiry on this process's clock, and its length. */
   #lease: { until: Millis; leaseMs: Millis } | null = null;
-  #backup: ReturnType<typeof setTimeout> | undefined;
+  #backupTimer: ReturnType<typeof setTimeout> | undefined;
   #isStarted = false;
   #isRunning = false;
-  /** Whether the guard was told to start the command. */
+  /** Whether the guard was sent the `start` message. */
   #wasSent = false;
   #isOverdue = false;
   #isLost = false;
 
   /**
-   * Finds the command and does all slow work, so that it can start at once when the lock is
-   * granted. If the command is to have the terminal, its guard can't start before that; then some
-   * 50 ms are left for later.
+   * Finds the command and does all the slow work, so that it can start as soon as the lock is
+   * granted. If the command is to get the terminal, its guard can't start before the grant, which
+   * adds about 50 ms then.
    *
-   * @throws {CommandError} if there is no such command, or if it can't be run.
-   * @throws {Error} if it can't be guarded.
+   * @throws {CommandError} if the command doesn't exist or can't be run.
+   * @throws {Error} if the guard can't be started.
    */
   static async prepare(line: CommandLine): Promise<GuardedCommand> {
     const path = await findCommand(line.command);
-    const place = await choosePlace();
-    const guard = place.takesTerminal ? null : await GuardConnection.open(place);
+    const placement = await choosePlacement();
+    const guard = placement.takesTerminal ? null : await GuardConnection.open(placement);
     return new GuardedCommand(line, path, guard);
   }
 
@@ -121,83 +118,88 @@ export class GuardedCommand {
     this.#line = line;
     this.#path = path;
     this.#guard = guard;
-    this.ended.catch(() => {}); // Those who await it are told.
+    this.ended.catch(() => {}); // Callers that await `ended` still get the error.
   }
 
   /**
-   * Resolves when the command has ended, and all that is known to belong to it.
+   * Resolves when the command and all its known descendants have exited.
    *
-   * Rejects with a {@linkcode CommandError} if it could not be started, and with an `Error` if its
-   * guard could not.
+   * Rejects with a {@linkcode CommandError} if the command could not be started, and with an
+   * `Error` if its guard could not.
    */
   get ended(): Promise<CommandEnd> {
     return this.#ended.promise;
   }
 
-  /** Resolves with true when the command runs, or may have run; with false if it never did, because
-   * its lease was over or its lock was lost before. Then it may be started again. */
+  /**
+   * Resolves with true when the command runs or may have run. Resolves with false if the lease
+   * expired or the lock was lost before it ran, in which case it may be started again.
+   */
   get begun(): Promise<boolean> {
-    return this.#begun.promise;
+    return this.#launched.promise;
   }
 
-  /** Runs it under the lock. */
   start({ fence, remainingMs, countedFrom = performance.now() }: CommandGrant): void {
     if (this.#isStarted) throw new Error("The command was started already");
     this.#isStarted = true;
     this.#setLease(remainingMs, countedFrom);
     const ended = this.#ended;
-const begun = this.#begun;
+    const launched = this.#launched;
     this.#run(fence).then((end) => {
       if (this.#neverRan) this.#reset();
-      begun.resolve(this.#isStarted);
+      launched.resolve(this.#isStarted);
       ended.resolve(end);
     }, (error) => {
-      begun.resolve(true);
+      launched.resolve(true);
       ended.reject(error);
     });
   }
 
-  /** Extends the lease by `remainingMs`, counted as in {@linkcode CommandGrant}. */
+  /** Sets the remaining lease, counted as in {@linkcode CommandGrant}. */
   extend(remainingMs: Millis, countedFrom: Millis = performance.now()): void {
     if (!this.#isStarted) throw new Error("The command was not started");
     this.#setLease(remainingMs, countedFrom);
     if (this.#isRunning) this.#guard!.send({ type: "extend", ...this.#guardLease() });
   }
 
-  /** Passes a signal on to the command's process group; does nothing before its start or after its
-   * end. */
+  /**
+   * Forwards a signal to the command's process group. Does nothing before `start` or after the
+   * command has exited.
+   */
   signal(signal: Deno.Signal): void {
     if (!this.#isStarted) return;
     if (this.#isRunning) this.#guard!.send({ type: "signal", signal });
     else this.#signals.push(signal);
   }
 
-  /** The lock is lost: asks the command to end, or doesn't start it. A process that was suspended
-   * hears of grant and loss at once. */
+  /**
+   * Handles the loss of the lock: sends SIGTERM to the command, or prevents its start. A process
+   * that was suspended receives the grant and the loss together.
+   */
   lose(): void {
     if (this.#isRunning) this.signal("SIGTERM");
     else this.#isLost = true;
   }
 
-  /** Drops the guard of a command that won't be started. Ends one that is running. */
+  /** Closes the guard, which terminates the command if it is running. */
   async abandon(): Promise<void> {
     await this.#guard?.close();
   }
 
   /** Waits for an extension if little of the lease is left, as after a suspension. Returns whether
    * the command may start. */
-  async #untilWorthwhile(): Promise<boolean> {
+  async #waitForEnoughLease(): Promise<boolean> {
     for (;;) {
       const { until, leaseMs } = this.#lease!;
       const { startBy, termAt } = guardDeadline(until, leaseMs);
       const now = performance.now();
       if (this.#isLost || now >= termAt) return false;
       if (now < startBy) return true;
-      await pause(LOOK_MS);
+      await pause(POLL_MS);
     }
   }
 
-  /** Either it wasn't told to start, or the guard says so. If the guard was killed, nobody knows. */
+  /** Whether the command certainly never ran. If the guard was killed, that can't be determined. */
   get #neverRan(): boolean {
     const { pid, isEnding } = this.#guard!;
     return !this.#wasSent || (pid === null && isEnding);
@@ -206,7 +208,7 @@ const begun = this.#begun;
   #reset(): void {
     this.#ended = Promise.withResolvers();
     this.ended.catch(() => {});
-    this.#begun = Promise.withResolvers();
+    this.#launched = Promise.withResolvers();
     this.#signals = [];
     this.#isStarted =
       this.#wasSent =
@@ -217,30 +219,30 @@ const begun = this.#begun;
 
   #setLease(remainingMs: Millis, countedFrom: Millis): void {
     this.#lease = { until: countedFrom + remainingMs, leaseMs: remainingMs };
-    this.#setBackup();
+    this.#setBackupTimer();
   }
 
-  /** The lease in guard time. */
+  /** Returns the lease on the guard's clock. */
   #guardLease(): { until: Millis; leaseMs: Millis } {
     const { until, leaseMs } = this.#lease!;
     return { until: until + this.#guard!.clockOffset, leaseMs };
   }
 
-  #setBackup(): void {
-    clearTimeout(this.#backup);
+  #setBackupTimer(): void {
+    clearTimeout(this.#backupTimer);
     const { until, leaseMs } = this.#lease!;
-    const restMs = guardDeadline(until, leaseMs).backupAt - performance.now();
-    this.#backup = setTimeout(() => this.#killLate(), Math.max(0, Math.floor(restMs)));
+    const delayMs = guardDeadline(until, leaseMs).backupAt - performance.now();
+    this.#backupTimer = setTimeout(() => this.#killLate(), Math.max(0, Math.floor(delayMs)));
   }
 
   async #run(fence: number): Promise<CommandEnd> {
     try {
       const guard = await this.#openGuard();
       this.#guard = guard;
-      guard.onStarted = () => this.#begun.resolve(true);
+      guard.onStarted = () => this.#launched.resolve(true);
       await guard.askClock();
-      if (!await this.#untilWorthwhile() || this.#isLost) {
-        if (guard.hasTerminal) await guard.close(); // Whoever waits needs the keys.
+      if (!await this.#waitForEnoughLease() || this.#isLost) {
+        if (guard.hasTerminal) await guard.close(); // Return the terminal to the user during the wait.
         return { ...KILLED, wasEnded: "lease" };
       }
       guard.send({
@@ -255,66 +257,70 @@ const begun = this.#begun;
       this.#isRunning = this.#wasSent = true;
       for (const signal of this.#signals) guard.send({ type: "signal", signal });
       await guard.untilGone();
-      return await this.#endOf(guard);
+      return await this.#finish(guard);
     } finally {
       this.#isRunning = false;
-      clearTimeout(this.#backup);
+      clearTimeout(this.#backupTimer);
     }
   }
 
-  /** The existing guard or a new one, on the terminal if that is still available. */
+  /** Returns the existing guard or starts a new one, on the terminal if that is still available. */
   async #openGuard(): Promise<GuardConnection> {
     if (this.#guard !== null && !this.#guard.isGone) return this.#guard;
-    const place = await choosePlace();
-    const guard = await GuardConnection.open(place) ??
-      await GuardConnection.open({ ...place, takesTerminal: false });
+    const placement = await choosePlacement();
+    const guard = await GuardConnection.open(placement) ??
+      await GuardConnection.open({ ...placement, takesTerminal: false });
     return guard!;
   }
 
-  /** The guard is gone. Makes sure the command is too, and says how it ended. */
-  async #endOf(guard: GuardConnection): Promise<CommandEnd> {
+  /**
+   * After the guard has disconnected, makes sure that the command has exited too, and returns how.
+   */
+  async #finish(guard: GuardConnection): Promise<CommandEnd> {
     const { end, failure, isEnding } = guard;
-    if (end === null && failure === null) await this.#endAll(guard);
-    await Promise.race([guard.untilExited(), pause(GONE_MS)]);
+    if (end === null && failure === null) await this.#terminateAll(guard);
+    await Promise.race([guard.untilExited(), pause(EXIT_TIMEOUT_MS)]);
     guard.kill();
     if (failure !== null) throw failure;
-    await untilGone([guard.group], performance.now() + GONE_MS);
+    await waitForExit([guard.group], performance.now() + EXIT_TIMEOUT_MS);
     const { code, signal } = end ?? KILLED;
-    if (signal === "SIGINT" && guard.hasTerminal) await interruptOthers();
+    if (signal === "SIGINT" && guard.hasTerminal) await interruptOwnGroup();
     if (isEnding || this.#isOverdue) return { code, signal, wasEnded: "lease" };
     return { code, signal, wasEnded: end === null ? "guard" : null };
   }
 
-  /** Does the work of a killed guard. */
-  async #endAll(guard: GuardConnection): Promise<void> {
+  /** Terminates the command's processes in place of a killed guard. */
+  async #terminateAll(guard: GuardConnection): Promise<void> {
     const { until, leaseMs } = this.#lease!;
     const { killAt } = guardDeadline(until, leaseMs);
-    const isHasty = guard.isEnding || this.#isOverdue;
-    const endAt = isHasty ? 0 : Math.min(killAt, performance.now() + GRACE_MS);
-    const groups = await groupsOf(guard);
+    const isUrgent = guard.isEnding || this.#isOverdue;
+    const endAt = isUrgent ? 0 : Math.min(killAt, performance.now() + GRACE_MS);
+    const groups = await listGroups(guard);
     for (const group of groups) askGroup(group, "SIGTERM");
-    await untilGone(groups, endAt);
+    await waitForExit(groups, endAt);
     for (const group of groups) signalGroup(group, "SIGKILL");
   }
 
-  /** The lease is nearly over, and the guard hasn't acted. */
+  /** Kills the command when the lease has nearly expired and the guard hasn't acted. */
   async #killLate(): Promise<void> {
     this.#isOverdue = true;
     const guard = this.#guard;
-    // If the command isn't running yet, the guard won't start it so late.
+    // If the command isn't running yet, the guard won't start it this late.
     if (!this.#isRunning || guard === null) return;
     if (guard.pid === null) await this.#awaitReport(guard);
     if (guard.isGone) return;
-    // The guard dies with it, and nobody else knows all processes of the command. But a busy
-    // machine may take longer to list them than the lease lasts.
+    // The guard dies with the command, so list the command's processes first. On a busy machine
+    // that may take longer than the lease has left.
     const leftMs = this.#lease!.until - performance.now();
-    const groups = await Promise.race([groupsOf(guard), pause(leftMs / 2)]);
+    const groups = await Promise.race([listGroups(guard), pause(leftMs / 2)]);
     for (const group of groups ?? [guard.group]) signalGroup(group, "SIGKILL");
   }
 
-  /** The guard hasn't said whether it started the command. If this process was suspended, that is only
-   * unread. But the guard may be the one that was stopped, while the command runs: so the wait stays
-   * within the lease, or is no longer than this process is late already. */
+  /**
+   * Waits for the guard to report whether it started the command. If this process was suspended,
+   * the report is merely unread. But the guard may be the stopped process while the command runs,
+   * so the wait stays within the lease, or is no longer than this process is already overdue.
+   */
   async #awaitReport(guard: GuardConnection): Promise<void> {
     const leftMs = this.#lease!.until - performance.now();
     const waitMs = leftMs > 0 ? leftMs / 3 : Math.min(GRACE_MS, -leftMs);
@@ -322,39 +328,41 @@ const begun = this.#begun;
   }
 }
 
-/** The process groups known to belong to a guard's command. */
-async function groupsOf({ group, pid }: GuardConnection): Promise<Set<number>> {
+/** Returns the process groups known to belong to a guard's command. */
+async function listGroups({ group, pid }: GuardConnection): Promise<Set<number>> {
   try {
     return new Set([group, ...pid === null ? [] : groupsBelow(await listProcesses(), pid)]);
   } catch {
-    return new Set([group]); // The most important one needs no list.
+    return new Set([group]); // The main group is known without the process table.
   }
 }
 
-/** Waits until nothing lives in these groups, or until `endAt`. */
-async function untilGone(groups: Iterable<number>, endAt: Millis): Promise<void> {
+/** Waits until these groups have no live processes, or until `endAt`. */
+async function waitForExit(groups: Iterable<number>, endAt: Millis): Promise<void> {
   for (const group of groups) {
-    while (performance.now() < endAt && await groupLives(group)) await pause(LOOK_MS);
+    while (performance.now() < endAt && await groupLives(group)) await pause(POLL_MS);
   }
 }
 
-/** Ctrl-C has ended the command. A script that runs mpcomm would have got it too, had it had the
- * terminal at that moment, and would otherwise go on with its next line. */
-async function interruptOthers(): Promise<void> {
+/**
+ * Forwards a Ctrl-C that killed the command to this process's group. A script that runs mpcomm
+ * didn't have the terminal at that moment, and would otherwise continue with its next line.
+ */
+async function interruptOwnGroup(): Promise<void> {
   const group = (await listProcesses()).get(Deno.pid)?.group ?? Deno.pid;
   if (group !== Deno.pid) signalGroup(group, "SIGINT");
 }
 
-/** Where to run guard and command, given how this process was started. */
-async function choosePlace(): Promise<GuardPlace> {
+/** Decides whether the guard and the command get the terminal and stdin. */
+async function choosePlacement(): Promise<GuardPlace> {
   const streams = [Deno.stdin, Deno.stdout, Deno.stderr];
   if (!streams.some((stream) => stream.isTerminal())) {
     return { takesTerminal: false, stdin: "inherit" };
   }
   const table = await listProcesses();
-  const isDeaf = Deno.stdin.isTerminal() && isInBackground(table, Deno.pid);
+  const isBackgroundJob = Deno.stdin.isTerminal() && isInBackground(table, Deno.pid);
   return {
     takesTerminal: mayHandOnTerminal(table, Deno.pid),
-    stdin: isDeaf ? "null" : "inherit",
+    stdin: isBackgroundJob ? "null" : "inherit",
   };
 }
