@@ -1,5 +1,6 @@
 /** Checks the contents of the rumor stores, and that all nodes eventually get all rumors. */
 
+import { sumBy } from "../../core/protocol/sum.ts";
 import { HeardRumors } from "../history/heard_rumors.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
 import {
@@ -74,14 +75,14 @@ function checkStore(
 ): StoreError | null {
   const dropped = heard.length - kept.length;
   const list = `at the end, the list of node ${node}`;
-  for (const [place, rumor] of kept.entries()) {
-    const expected = heard[dropped + place];
+  for (const [index, rumor] of kept.entries()) {
+    const expected = heard[dropped + index];
     if (expected !== undefined && rumorKey(expected.rumor) === rumorKey(rumor)) continue;
-    const witness = `${list} had ${formatRumor(rumor)} at position ${place + 1}, where ` +
+    const witness = `${list} had ${formatRumor(rumor)} at position ${index + 1}, where ` +
       (expected === undefined ? "nothing" : formatRumor(expected.rumor)) + " should be";
     return { witness, rumor };
   }
-  const bytes = heard.slice(dropped).reduce((sum, { text }) => sum + 2 * text.length, 0);
+  const bytes = sumBy(heard.slice(dropped), ({ text }) => 2 * text.length);
   if (kept.length > keepRumors || bytes > keepBytes) {
     const witness = `${list} had ${kept.length} rumors of ${bytes} bytes, which is too many`;
     return { witness, rumor: null };

@@ -1,10 +1,8 @@
 /** `mpcomm gossip`: spreads rumors from node to node until all nodes have them. */
 
-import { object } from "@optique/core/constructs";
 import type { Command } from "../../core/cli/command.ts";
 import { checkReaction } from "./mongering_options.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { file } from "../../core/cli/values/path.ts";
 import { type GossipOptions, parser } from "./gossip_command_options.ts";
 
 export const command: Command<GossipOptions> = {

@@ -1,5 +1,6 @@
 /** The measures for comparing gossip settings, from one node's point of view. */
 
+import { sum } from "../../core/protocol/sum.ts";
 import type { GossipReport } from "../host/gossip_host.ts";
 
 export interface MeanAndMax {
@@ -98,10 +99,6 @@ function meanAndMax(numbers: readonly number[]): MeanAndMax | null {
   if (numbers.length === 0) return null;
   const mean = sum(numbers) / numbers.length;
   return { mean: rounded(mean), max: rounded(Math.max(...numbers)) };
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
 }
 
 /** Rounds to four significant digits. */

@@ -3,6 +3,7 @@
  * the tables of Demers et al.
  */
 
+import { plural } from "../../core/protocol/plural.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { formatNumberRange, type NumberRange } from "../../core/cli/values/numbers.ts";
@@ -51,7 +52,7 @@ export async function runEpidemics(
   const { nodes, mode, stop, fanout, trials } = options;
   const reaction = reactionOf(options);
   const epidemics = new Epidemics(options, terminal, signals.stop);
-  const count = trials === 1 ? "1 trial" : `${grouped(trials)} trials`;
+  const count = plural(trials, "trial", "trials");
   terminal.say(
     `Simulating a rumor among ${grouped(nodes)} nodes (${mode}, ${reaction}, ${stop}), ${count} ` +
       `for each k, from seed ${epidemics.seed}`,

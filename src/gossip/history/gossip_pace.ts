@@ -61,15 +61,15 @@ class PropagationTracker {
         return isSettled ? this.#cameUp(node, run, at) : undefined;
       case "ended":
         this.#up.delete(run);
-        for (const propagations of this.#all) this.#forget(propagations, event, event.isGoodbye);
+        for (const propagation of this.#all) this.#forget(propagation, event, event.isGoodbye);
         return isSettled ? this.#wentDown(node, at) : undefined;
       case "said":
         return isSettled ? this.#said({ origin: node, run, seq: event.seq }, at) : undefined;
       case "heard": {
-        const propagations = this.#rumors.get(rumorKey(event.rumor));
-        if (propagations === undefined) return;
-        propagations.isOut ||= event.by !== "self";
-        return this.#markInformed(propagations, run, at);
+        const propagation = this.#rumors.get(rumorKey(event.rumor));
+        if (propagation === undefined) return;
+        propagation.isOut ||= event.by !== "self";
+        return this.#markInformed(propagation, run, at);
       }
       case "peer":
         return this.#observePeer(run, event.other, event.isUp, at);
@@ -77,8 +77,8 @@ class PropagationTracker {
   }
 
   #said(rumor: SaidRumor, at: Millis): void {
-    const propagations = this.#add("rumor", rumor.origin, rumor, at, [...this.#up.values()]);
-    this.#rumors.set(rumorKey(rumor), propagations);
+    const propagation = this.#add("rumor", rumor.origin, rumor, at, [...this.#up.values()]);
+    this.#rumors.set(rumorKey(rumor), propagation);
   }
 
   #cameUp(node: ProcessId, run: number, at: Millis): void {
@@ -126,7 +126,7 @@ class PropagationTracker {
   ): Tidings {
     const missing = new Map(unaware.map((observer) => [observer.run, observer.node]));
     const knownAt = missing.size === 0 ? at : Infinity;
-    const propagations = {
+    const propagation = {
       what,
       node,
       rumor,
@@ -136,21 +136,21 @@ class PropagationTracker {
       isOut: rumor === null,
       isLost: false,
     };
-    this.#all.add(propagations);
-    return propagations;
+    this.#all.add(propagation);
+    return propagation;
   }
 
-  #markInformed(propagations: Tidings, run: number, at: Millis): void {
-    if (propagations.missing.delete(run) && propagations.missing.size === 0) {
-      propagations.knownAt = at;
+  #markInformed(propagation: Tidings, run: number, at: Millis): void {
+    if (propagation.missing.delete(run) && propagation.missing.size === 0) {
+      propagation.knownAt = at;
     }
   }
 
   /** Stops waiting for a process that has exited. */
-  #forget(propagations: Tidings, { run, at }: NodeRun & { at: Millis }, isGoodbye: boolean): void {
-    const isLost = !propagations.isOut && propagations.rumor?.run === run;
-    if (isLost && !isGoodbye) this.#all.delete(propagations);
-    this.#markInformed(propagations, run, at);
-    propagations.isLost ||= isLost && propagations.missing.size > 0;
+  #forget(propagation: Tidings, { run, at }: NodeRun & { at: Millis }, isGoodbye: boolean): void {
+    const isLost = !propagation.isOut && propagation.rumor?.run === run;
+    if (isLost && !isGoodbye) this.#all.delete(propagation);
+    this.#markInformed(propagation, run, at);
+    propagation.isLost ||= isLost && propagation.missing.size > 0;
   }
 }

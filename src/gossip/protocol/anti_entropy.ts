@@ -102,13 +102,13 @@ export class AntiEntropy {
 
   /**
    * Returns the partner for an exchange that is due, and counts it as started: an address,
-   * "anybody" for a random member, or null if no exchange is due.
+   * "random" for a random member, or null if no exchange is due.
    */
-  due(now: Millis): string | "anybody" | null {
+  due(now: Millis): string | "random" | null {
     if (now >= this.#answerBy && this.#tries < MAX_ATTEMPTS) {
       GOSSIP_LANDMARKS.askedAnother.pass();
       this.#expectAnswer(now);
-      return "anybody";
+      return "random";
     }
     if (now >= this.#answerBy) this.#answerBy = Infinity;
     if (now < this.#at) return null;
@@ -120,7 +120,7 @@ export class AntiEntropy {
       : this.#nextExchangeAt(now);
     this.#tries = 0;
     this.#expectAnswer(now);
-    return address ?? "anybody";
+    return address ?? "random";
   }
 
   /** Returns the digest that opens an exchange. */

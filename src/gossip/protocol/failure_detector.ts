@@ -98,7 +98,7 @@ export class FailureDetector {
   /** Handles a change of a member's record. */
   changed(record: MemberRecord, change: MemberChange, now: Millis): void {
     const { name, state } = record;
-    if (change === "came") this.#order.add(name);
+    if (change === "up") this.#order.add(name);
     if (state === "suspect") this.#suspicions.begin(name, now);
     else this.#suspicions.end(name);
     this.#refusals.changed(record);

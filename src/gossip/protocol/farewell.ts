@@ -137,7 +137,7 @@ export class LastWords {
    *
    * @param isAlone Whether the node has no other member and no contact.
    */
-  due(now: Millis, isAlone: boolean): "tell" | "leave" | "nothing" {
+  due(now: Millis, isAlone: boolean): "repeat" | "leave" | "nothing" {
     if (this.#timeoutAt === Infinity) return "nothing";
     if (this.#unconfirmed.size === 0 || isAlone) return this.#end();
     if (now >= this.#timeoutAt) {
@@ -146,7 +146,7 @@ export class LastWords {
     }
     if (now < this.#repeatAt) return "nothing";
     this.#repeatAt = now + REPEAT_INTERVAL_MS;
-    return "tell";
+    return "repeat";
   }
 
   /** A node that has requested a large rumor stays silent until its request times out. */

@@ -230,7 +230,7 @@ export class GossipNode {
     const isAlone = !this.#hasContact && this.members.length === 1;
     const due = this.#unconfirmed.due(this.#now, isAlone);
     if (due === "leave") this.#membership.leave(this.#now);
-    if (due !== "tell") return;
+    if (due !== "repeat") return;
     const rumors = this.#unconfirmed.next((key) => this.#store.get(key) !== undefined)
       .map((key) => ({ ...this.#store.get(key)!, hops: 1 }));
     for (const { address } of this.#membership.draw(this.#options.fanout)) {
@@ -465,7 +465,7 @@ export class GossipNode {
   // --- anti-entropy
 
   #startExchange(partner: string): void {
-    const address = partner === "anybody" ? this.#membership.draw(1)[0]?.address : partner;
+    const address = partner === "random" ? this.#membership.draw(1)[0]?.address : partner;
     if (address !== undefined) this.#send(address, this.#antiEntropy.question());
   }
 

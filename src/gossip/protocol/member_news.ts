@@ -82,8 +82,8 @@ export class MemberNews {
   /** Returns whether any update has been transmitted too few times for a network of this size. */
   isUrgent(members: number): boolean {
     const urgentTransmits = URGENT_FACTOR * epidemicTellings(members);
-    return this.#byTransmits.some((update, transmits) =>
-      transmits < urgentTransmits && update.size > 0
+    return this.#byTransmits.some((updates, transmits) =>
+      transmits < urgentTransmits && updates.size > 0
     );
   }
 

@@ -12,7 +12,7 @@ import { MAX_MEMBERS, type MemberRecord, type MemberState, type NodeName } from 
 /**
  * The effect of a record: no change, the member came up, it went down, or only its record changed.
  */
-export type MemberChange = "nothing" | "came" | "went" | "changed";
+export type MemberChange = "nothing" | "up" | "down" | "changed";
 
 /** At equal incarnations, a higher rank overrides a lower one. */
 const RANK: Readonly<Record<MemberState, number>> = { alive: 0, suspect: 1, dead: 2, left: 3 };
@@ -91,7 +91,7 @@ export class MemberTable {
     if (isUp === wasUp) return "changed";
     if (isUp) this.#markUp(entry);
     else this.#markDown(entry);
-    return isUp ? "came" : "went";
+    return isUp ? "up" : "down";
   }
 
   /**
@@ -117,7 +117,7 @@ export class MemberTable {
     this.#entries.set(record.name, entry);
     if (isUp) this.#markUp(entry);
     else this.#down.set(record.name, entry);
-    return isUp ? "came" : "changed";
+    return isUp ? "up" : "changed";
   }
 
   /** Evicts the member that has been down longest. Returns whether there was one. */

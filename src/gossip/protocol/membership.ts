@@ -16,6 +16,7 @@
  * All timeouts use lag-free time (`lag_free_clock.ts`), so a pause of this process extends them.
  */
 
+import { Backoff } from "../../core/protocol/backoff.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { type Contact, Contacts } from "./contacts.ts";
@@ -94,8 +95,7 @@ export class Membership {
   /** When to push fresh updates; Infinity if no update is urgent. */
   #pushAt: Millis = Infinity;
   #syncAt: Millis;
-  #syncMs: Millis = MIN_SYNC_MS;
-  readonly #maxSyncMs: Millis;
+  readonly #syncBackoff: Backoff;
   #gracefulLeave: Farewell | null = null;
   /** Lag-free time of the latest call. */
   #time: Millis;
@@ -132,7 +132,7 @@ export class Membership {
       now,
     );
     this.#lost = new LostMembers(this.#table, random, now, options.retryMs);
-    this.#maxSyncMs = options.exchangeMaxMs ?? MAX_SYNC_MS;
+    this.#syncBackoff = new Backoff(MIN_SYNC_MS, options.exchangeMaxMs ?? MAX_SYNC_MS);
     this.#pushMs = probeIntervalMs / PUSHES_PER_INTERVAL;
     this.#remindMs = probeTimeoutMs / 2;
     this.#claimantMs = CLAIMANT_INTERVALS * probeIntervalMs;
@@ -318,7 +318,7 @@ export class Membership {
       if (isDisputed) this.#lost.dispute(name, now);
     }
     if (this.#table.upCount <= upCount) return;
-    this.#syncMs = MIN_SYNC_MS;
+    this.#syncBackoff.reset();
     this.#syncAt = Math.min(this.#syncAt, this.#nextSyncAt(now));
   }
 
@@ -368,8 +368,8 @@ export class Membership {
     if (shouldSpread) this.#spread(record, now);
     this.#detector.changed(record, change, now);
     if (isUpState(state)) this.#contacts.seenAt(name, address);
-    if (change === "went") this.#contacts.gone(name, now);
-    if (change === "came" || change === "went") {
+    if (change === "down") this.#contacts.gone(name, now);
+    if (change === "up" || change === "down") {
       this.#outbox.peer(name, isUpState(state), address);
     }
   }
@@ -437,14 +437,14 @@ export class Membership {
   #sync(now: Millis): void {
     for (const record of this.#table.draw(1)) {
       this.#sendJoin(record);
-      this.#syncMs = Math.min(2 * this.#syncMs, this.#maxSyncMs);
+      this.#syncBackoff.next();
     }
     this.#syncAt = this.#nextSyncAt(now);
   }
 
   /** Returns the time of the next state sync, with jitter. */
   #nextSyncAt(now: Millis): Millis {
-    return now + this.#random.between(0.75, 1.25) * this.#syncMs;
+    return now + this.#random.between(0.75, 1.25) * this.#syncBackoff.delayMs;
   }
 
   #sendJoin({ name, address }: Contact): void {

@@ -91,7 +91,7 @@ export class RumorTracker {
 
   /** Returns the inquiries that are due: the sequence numbers to ask each node about. */
   questions(now: Millis): ReadonlyMap<NodeName, readonly number[]> {
-    const takeInquiries = new Map<NodeName, number[]>();
+    const inquiries = new Map<NodeName, number[]>();
     this.#deadline = Infinity;
     for (const [seq, tracked] of this.#tracked) {
       const { others, byRumor, bySupply } = tracked;
@@ -104,12 +104,12 @@ export class RumorTracker {
         for (const name of others) {
           if (byRumor.has(name) || bySupply.has(name)) continue;
           GOSSIP_LANDMARKS.inquired.pass();
-          takeInquiries.getOrInsertComputed(name, () => []).push(seq);
+          inquiries.getOrInsertComputed(name, () => []).push(seq);
         }
       }
       this.#deadline = Math.min(this.#deadline, tracked.askAt);
     }
-    return takeInquiries;
+    return inquiries;
   }
 
   /** Records a receipt. Ignores nodes that joined after the rumor was created. */

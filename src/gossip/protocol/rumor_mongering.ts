@@ -106,13 +106,13 @@ export class RumorMongering<Rumor> {
   #count(rumor: Rumor): void {
     const previous = this.#counts?.get(rumor);
     if (previous === undefined) return;
-    const counts = previous + 1;
-    if (this.#rules.losesInterest && this.#shouldStop(counts)) this.forget(rumor);
-    else this.#counts!.set(rumor, counts);
+    const count = previous + 1;
+    if (this.#rules.losesInterest && this.#shouldStop(count)) this.forget(rumor);
+    else this.#counts!.set(rumor, count);
   }
 
-  #shouldStop(counts: number): boolean {
+  #shouldStop(count: number): boolean {
     const { stop, k } = this.#options;
-    return stop === "counter" ? counts >= k : this.#random.below(k) === 0;
+    return stop === "counter" ? count >= k : this.#random.below(k) === 0;
   }
 }

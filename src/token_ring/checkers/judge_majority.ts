@@ -11,10 +11,10 @@ import { type Finding, findingAt } from "./finding.ts";
  * Finds a way in which the minority disrupted the majority, or a node that misreports its quorum.
  * Returns null if the run had no persistent fault.
  */
-export function findDisruption({ events, lasting }: RingHistory): Finding | null {
-  if (lasting === undefined) return null;
-  return findBlocked(events, lasting) ?? findLostToken(events, lasting) ??
-    findWrongQuorum(lasting);
+export function findDisruption({ events, lasting: persistentFault }: RingHistory): Finding | null {
+  if (persistentFault === undefined) return null;
+  return findBlocked(events, persistentFault) ?? findLostToken(events, persistentFault) ??
+    findWrongQuorum(persistentFault);
 }
 
 /** Finds a request in the majority that waited too long while the lock was free. */

@@ -6,7 +6,6 @@
 
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { name } from "../../core/cli/values/words.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { wordBeforeSeparator } from "../../core/cli/user_command.ts";
 import { refuseOnWindows } from "../../core/cli/windows.ts";

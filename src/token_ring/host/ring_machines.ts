@@ -3,6 +3,7 @@
  * addresses.
  */
 
+import { fnv1a } from "../../core/protocol/fnv.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { type MachineId, MAX_NODES } from "../protocol/messages.ts";
 import {
@@ -71,9 +72,7 @@ export function addressIn(line: string): string {
 
 /** Returns the ID of the machine in a line: the line's 32-bit FNV-1a hash. */
 export function machineIdOf(line: string): MachineId {
-  let hash = 0x811c9dc5;
-  for (const byte of new TextEncoder().encode(line)) hash = Math.imul(hash ^ byte, 0x01000193);
-  return hash >>> 0;
+  return fnv1a(new TextEncoder().encode(line));
 }
 
 function hashMachines(machines: readonly RingMachine[]): Promise<Uint8Array<ArrayBuffer>> {

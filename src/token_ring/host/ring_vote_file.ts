@@ -26,7 +26,6 @@ import {
   listsAfterSwitch,
   withList,
 } from "./ring_lineage.ts";
-import { boolean, number } from "../../core/wire/validation.ts";
 import { replaceDurably } from "../../core/host/durable_file.ts";
 import { fileReason, readBoundedFile } from "../../core/host/files.ts";
 import { inFolder } from "../../core/host/new_paths.ts";

@@ -3,6 +3,7 @@
  * token, and `hello` while it is in no view.
  */
 
+import { Backoff } from "../../core/protocol/backoff.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { RingTimes } from "./ring_options.ts";
 
@@ -10,7 +11,7 @@ export class Announcements {
   readonly #times: RingTimes;
   /** When to send `want` next; Infinity if no request is waiting. */
   wantAt: Millis = Infinity;
-  #wantBackoffMs: Millis;
+  readonly #wantBackoff: Backoff;
   /**
    * Until then the token will probably arrive without a `want`, because other nodes are waiting for
    * it too.
@@ -21,14 +22,14 @@ export class Announcements {
 
   constructor(times: RingTimes, now: Millis) {
     this.#times = times;
-    this.#wantBackoffMs = times.wantFirstMs;
+    this.#wantBackoff = new Backoff(times.wantFirstMs, times.wantLastMs);
     this.helloAt = now;
   }
 
   /** The lock was requested here. */
   wanted(now: Millis): void {
     this.wantAt = Math.max(now, this.#tokenExpectedUntil);
-    this.#wantBackoffMs = this.#times.wantFirstMs;
+    this.#wantBackoff.reset();
   }
 
   /** The token has arrived, or no request is waiting. */
@@ -39,7 +40,7 @@ export class Announcements {
   /** The token was passed on. If other nodes are waiting for it, it will return soon. */
   passed(areOthersWaiting: boolean, isWaiting: boolean, now: Millis): void {
     if (areOthersWaiting) this.#tokenExpectedUntil = now + this.#times.flightMs;
-    if (isWaiting) this.wantAt = now + this.#wantBackoffMs;
+    if (isWaiting) this.wantAt = now + this.#wantBackoff.delayMs;
   }
 
   /** The token was dropped. Its next owner must learn of the request immediately. */
@@ -48,8 +49,7 @@ export class Announcements {
   }
 
   saidWant(now: Millis): void {
-    this.wantAt = now + this.#wantBackoffMs;
-    this.#wantBackoffMs = Math.min(2 * this.#wantBackoffMs, this.#times.wantLastMs);
+    this.wantAt = now + this.#wantBackoff.next();
   }
 
   saidHello(isStarting: boolean, now: Millis): void {

@@ -376,7 +376,7 @@ export class TokenRing {
   }
 
   /**
-   * An older release that has voted for this node in the first epoch mistakes each pre-vote for a
+   * An older release that has voted for this node in the first epoch treats each pre-vote as a
    * new proposal, and postpones its own campaign. A node that receives nothing therefore sends no
    * pre-votes during every second lease period.
    */

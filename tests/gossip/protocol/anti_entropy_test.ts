@@ -99,7 +99,7 @@ Deno.test("an exchange is due about every interval, with anybody", () => {
     const at = side.antiEntropy.deadline;
     assert.ok(at - last >= 5000 && at - last <= 15_000);
     assert.equal(side.antiEntropy.due(at - 0.001), null);
-    assert.equal(side.antiEntropy.due(at), "anybody");
+    assert.equal(side.antiEntropy.due(at), "random");
     side.answered();
     last = at;
   }
@@ -125,7 +125,7 @@ Deno.test("when rumors have come to rest exchanges come soon, and the next in it
   assert.ok(side.antiEntropy.deadline <= at, "not later");
   for (let next = at, i = 0; i < 2; i++, next = side.antiEntropy.deadline) {
     assert.ok(next <= at + i * 1500, "soon");
-    assert.equal(side.antiEntropy.due(next), "anybody");
+    assert.equal(side.antiEntropy.due(next), "random");
     side.answered();
   }
   assert.ok(side.antiEntropy.deadline >= at + 5000, "and then in their time");

@@ -25,17 +25,17 @@ Deno.test("of two processes of one name and incarnation, all prefer the same one
 
 Deno.test("a change is told once: coming, going, and neither", () => {
   const table = new MemberTable(new Random(1));
-  assert.equal(table.put(record("ada")), "came");
+  assert.equal(table.put(record("ada")), "up");
   assert.equal(table.put(record("ada")), "nothing");
   assert.equal(table.put(record("ada", "suspect")), "changed");
   assert.equal(table.isUp("ada"), true);
   assert.equal(table.put(record("ada", "alive", 1)), "nothing");
-  assert.equal(table.put(record("ada", "dead")), "went");
+  assert.equal(table.put(record("ada", "dead")), "down");
   assert.equal(table.isUp("ada"), false);
   assert.deepEqual(table.dead, [record("ada", "dead")]);
   assert.equal(table.put(record("ada", "left")), "changed");
   assert.deepEqual(table.dead, []);
-  assert.equal(table.put(record("ada", "suspect", 2)), "came");
+  assert.equal(table.put(record("ada", "suspect", 2)), "up");
   assert.equal(table.upCount, 1);
   assert.deepEqual(table.get("ada"), record("ada", "suspect", 2));
 });
@@ -86,9 +86,9 @@ Deno.test("when it is full, who has been gone for longest makes place for who co
   table.put(record("ben", "dead"));
   table.put(record("ada", "left"));
   assert.equal(table.put(record("dan", "dead")), "nothing", "nobody makes place for the dead");
-  assert.equal(table.put(record("dan")), "came");
+  assert.equal(table.put(record("dan")), "up");
   assert.deepEqual(table.records.map(({ name }) => name).toSorted(), ["ada", "cyd", "dan"]);
-  assert.equal(table.put(record("eve")), "came");
+  assert.equal(table.put(record("eve")), "up");
   assert.equal(table.get("ada"), undefined);
 });
 
