@@ -1,75 +1,83 @@
 /**
- * The answers to the latest million requests: a hash table of constant size that forgets the oldest
- * by itself.
+ * Deduplicates requests: a fixed-size hash table of the answers to the last million requests, which
+ * evicts the oldest entry.
  *
- * It takes 32 bytes per request and no objects, so it costs the same at any load. Requests that
- * share a slot form a chain from the latest back, as in a compressor's window: an entry is followed
- * only while it is younger than what the window has forgotten.
+ * It uses 32 bytes per request and allocates no objects, so its cost is independent of load.
+ * Requests that share a slot form a chain from newest to oldest, like the hash chains of an LZ77
+ * window. A lookup stops at the first entry that has been evicted.
  *
- * A request is known by a hash of 96 bits. The chance of taking a new one for any of a million
- * others is 2^-76: once in 20 billion years, at 100,000 requests a second.
- *
- * @module
+ * A request is identified by a 96-bit hash. The probability that a new request collides with any of
+ * a million others is 2^-76: once in 20 billion years at 100,000 requests per second.
  */
 
-/** How many answers are remembered by default; a power of two. */
+/** The default capacity. Must be a power of two. */
 export const ANSWERS_KEPT = 2 ** 20;
 
-/** An entry's words: three of the hash, and how far back the previous entry of its slot is. */
-const WORDS = 4;
+/**
+ * 32-bit words per entry: three for the hash, and one for the distance to the previous entry in the
+ * same slot.
+ */
+const ENTRY_WORDS = 4;
 
-/** Message numbers by request. Answers count from 1. */
+/** Maps request keys to sequence numbers. Answers are numbered from 1. */
 export class AnswerIndex {
   readonly #mask: number;
   readonly #seed: number;
-  /** The latest answer of each slot; 0 if there is none. */
+  /** The newest answer in each slot, or 0 if the slot is empty. */
   readonly #latest: Float64Array;
   readonly #entries: Int32Array;
   readonly #seqs: Float64Array;
   #count = 0;
   /** Answers up to this one have been overwritten. */
-  #forgotten = 0;
-  /** The request that was hashed last: most are looked for, and then added. */
+  #evicted = 0;
+  /**
+   * The most recently hashed request. It is cached because `add` usually follows `find` for the
+   * same request.
+   */
   #request: string | null = null;
   readonly #hash = new Int32Array(3);
 
-  /** @param capacity How many answers it remembers: a power of two.
-   * @param seed What makes its hashes hard to guess. */
+  /**
+   * @param capacity The number of answers to keep. Must be a power of two.
+   * @param seed Makes the hashes hard to predict.
+   */
   constructor(capacity: number, seed: number) {
     this.#mask = capacity - 1;
     this.#seed = seed;
     this.#latest = new Float64Array(capacity);
-    this.#entries = new Int32Array(WORDS * capacity);
+    this.#entries = new Int32Array(ENTRY_WORDS * capacity);
     this.#seqs = new Float64Array(capacity);
   }
 
-  /** How many answers it was given. */
+  /** The number of answers added so far. */
   get count(): number {
     return this.#count;
   }
 
-  /** Notes the answer to a request. */
   add(request: string, seq: number): void {
-    const hash = this.#hashOf(request);
+    const hash = this.#computeHash(request);
     const answer = ++this.#count;
     const capacity = this.#mask + 1;
     const slot = hash[0]! & this.#mask;
-    const at = WORDS * (answer & this.#mask);
+    const at = ENTRY_WORDS * (answer & this.#mask);
     this.#entries[at] = hash[0]!;
     this.#entries[at + 1] = hash[1]!;
     this.#entries[at + 2] = hash[2]!;
     this.#entries[at + 3] = Math.min(answer - this.#latest[slot]!, capacity);
     this.#seqs[answer & this.#mask] = seq;
     this.#latest[slot] = answer;
-    this.#forgotten = Math.max(this.#forgotten, answer - capacity);
+    this.#evicted = Math.max(this.#evicted, answer - capacity);
   }
 
-  /** The number that answered a request; undefined if there was none, or if it is forgotten. */
+  /**
+   * Returns the sequence number that answered a request, or undefined if the request is unknown or
+   * has been evicted.
+   */
   find(request: string): number | undefined {
-    const hash = this.#hashOf(request);
+    const hash = this.#computeHash(request);
     const entries = this.#entries;
-    for (let answer = this.#latest[hash[0]! & this.#mask]!; answer > this.#forgotten;) {
-      const at = WORDS * (answer & this.#mask);
+    for (let answer = this.#latest[hash[0]! & this.#mask]!; answer > this.#evicted;) {
+      const at = ENTRY_WORDS * (answer & this.#mask);
       if (entries[at] === hash[0] && entries[at + 1] === hash[1] && entries[at + 2] === hash[2]) {
         return this.#seqs[answer & this.#mask];
       }
@@ -78,20 +86,23 @@ export class AnswerIndex {
     return undefined;
   }
 
-  /** Takes back all answers but the first `count`. */
+  /** Removes all answers except the first `count`. */
   cutBack(count: number): void {
-    if (count < this.#forgotten) {
+    if (count < this.#evicted) {
       this.#latest.fill(0);
-      this.#count = this.#forgotten = count;
+      this.#count = this.#evicted = count;
     }
     for (; this.#count > count; this.#count--) {
-      const at = WORDS * (this.#count & this.#mask);
+      const at = ENTRY_WORDS * (this.#count & this.#mask);
       this.#latest[this.#entries[at]! & this.#mask] = this.#count - this.#entries[at + 3]!;
     }
   }
 
-  /** Three lanes that multiply and rotate with different constants, and feed each other. */
-  #hashOf(request: string): Int32Array {
+  /**
+   * Hashes with three multiply-rotate lanes that use different constants and are mixed into each
+   * other.
+   */
+  #computeHash(request: string): Int32Array {
     const hash = this.#hash;
     if (request === this.#request) return hash;
     this.#request = request;
@@ -105,7 +116,7 @@ export class AnswerIndex {
       b = rotate(Math.imul(b + word | 0, 0x85eb_ca77), 17) + c | 0;
       c = rotate(Math.imul(c ^ word, 0xc2b2_ae3d), 15) + a | 0;
     }
-    hash[0] = a = scramble(a) + scramble(b) + scramble(c) | 0;
+    hash[0] = a = avalanche(a) + avalanche(b) + avalanche(c) | 0;
     hash[1] = b ^ a;
     hash[2] = c ^ a;
     return hash;
@@ -116,8 +127,8 @@ function rotate(word: number, bits: number): number {
   return word << bits | word >>> 32 - bits;
 }
 
-/** Lets each bit of a word change half of the others. */
-function scramble(word: number): number {
+/** The avalanche step: each input bit flips about half of the output bits. */
+function avalanche(word: number): number {
   word = Math.imul(word ^ word >>> 16, 0x2c1b_3c6d);
   word = Math.imul(word ^ word >>> 15, 0x297a_2d39);
   return word ^ word >>> 15;

@@ -1,21 +1,19 @@
 /**
- * The coordinator of a persistent multicast: it keeps messages for members that are offline, and
- * delivers them to those that are online.
+ * The coordinator of a persistent multicast. It stores messages for offline members and delivers
+ * them to online members.
  *
- * A host feeds it network input and ends each turn of its event loop with `endTurn`. That makes
- * everything from the turn durable as one batch, then answers, then acts: opens and closes
- * connections, and pushes messages. So an answer means that it is on disk, and nobody sees anything
- * that might still be lost.
+ * The host feeds it network input and calls `endTurn` at the end of each event loop iteration.
+ * `endTurn` commits the turn's writes as one batch (group commit), then sends the replies, and then
+ * opens and closes connections and pushes messages. A reply therefore means that the request is on
+ * disk, and no participant sees data that could still be lost.
  *
- * - Getters: `deadline`, `delivered`, `members`, `awaits`.
+ * - Getters: `deadline`, `delivered`, `members`, `expectsConnection`.
  * - Network input: `request`, `linkOpened`, `linkFailed`, `acknowledged`, `linkClosed`.
- * - The store: `messagesLoaded`.
+ * - Store input: `messagesLoaded`.
  * - Time: `tick` when the deadline is reached, before `endTurn`; `clockSetAhead`.
  *
- * Times are milliseconds since the epoch, on a clock that never goes back during a run. It may jump
- * ahead: then the machine has slept, or the host says that it was set.
- *
- * @module
+ * Times are milliseconds since the epoch, on a clock that never goes back during a run. The clock
+ * may jump ahead, either because the machine slept or because it was set, which the host reports.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -43,13 +41,15 @@ import {
 } from "./messages.ts";
 import { cursorAfterReturn, latestTime, prunable, SteadyClock } from "./td_rule.ts";
 
-/** A delivery connection without so many heartbeats is closed and reopened. */
-const LINK_TIMEOUT_SIGNS = 10;
+/** A delivery connection is closed and reopened after this many missed heartbeats. */
+const LINK_TIMEOUT_HEARTBEATS = 10;
 
-/** When there are no messages to prune, old answers are pruned this many times while one is kept. */
+/**
+ * When there are no messages to prune, old answers are pruned this many times per retention period.
+ */
 const ANSWER_PRUNINGS = 5;
 
-/** The parts of a coordinator that a simulated mistake replaces. */
+/** The parts of a coordinator that the simulator replaces to inject bugs. */
 export interface CoordinatorParts {
   readonly cursorAfterReturn: typeof cursorAfterReturn;
   makeLink(link: number, session: string, position: number): DeliveryLink;
@@ -57,7 +57,7 @@ export interface CoordinatorParts {
   makeRecovery(...parameters: ConstructorParameters<typeof Recovery>): Recovery;
 }
 
-/** The real parts. */
+/** The production implementations. */
 export const COORDINATOR_PARTS: CoordinatorParts = {
   cursorAfterReturn,
   makeLink: (link, session, position) => new DeliveryLink(link, session, position),
@@ -65,39 +65,50 @@ export const COORDINATOR_PARTS: CoordinatorParts = {
   makeRecovery: (...parameters) => new Recovery(...parameters),
 };
 
-/** How a coordinator works. */
 export interface CoordinatorOptions extends PushOptions {
   /** The persistence threshold. Fractions of a millisecond are ignored. */
   readonly tdMs: Millis;
   readonly log: MessageLog;
-  /** Identifies this run: no other run of any coordinator has it. At most 22 characters of printable
-   * ASCII, without spaces or `+`. */
+  /**
+   * Identifies this run, uniquely among all runs of all coordinators. At most 22 printable ASCII
+   * characters, without spaces or `+`.
+   */
   readonly epoch: string;
-  /** Those that aren't the usual ones. */
+  /** Overrides for the default limits. */
   readonly limits?: Partial<CoordinatorLimits>;
 }
 
 /** A member as `status` shows it. */
 export interface MemberView {
   readonly id: MemberId;
-  /** Where it listens, or listened before it went offline. */
+  /** The address that the member listens on, or listened on before it went offline. */
   readonly address: Address;
   readonly state: "online" | "offline";
-  /** Whether a delivery connection to it is up. */
+  /** Whether its delivery connection is open. */
   readonly connected: boolean;
-  /** Stored messages that it hasn't acknowledged; if it is offline, those that it would get if it came
-   * back now. */
+  /**
+   * The number of stored messages that the member hasn't acknowledged. For an offline member, the
+   * number that it would receive if it reconnected now.
+   */
   readonly backlog: number;
-  /** How many of those are in flight. */
+  /** The part of the backlog that is in flight. */
   readonly inFlight: number;
-  /** Since its last heartbeat; null if none since the coordinator started. */
+  /**
+   * The time since the member's last heartbeat, or null if it has sent none since the coordinator
+   * started.
+   */
   readonly lastAckAgeMs: Millis | null;
-  /** How long it has counted as offline; null if it doesn't. A process that seems to have died counts
-   * as offline too, though its state is `online`: it may still be alive, and then it goes on. */
+  /**
+   * How long the member has counted as offline, or null if it doesn't. A suspected process also
+   * counts as offline although its state is `online`; it resumes if it turns out to be alive.
+   */
   readonly offlineMs: Millis | null;
 }
 
-/** What a host needs of a coordinator, whether that has its store to itself or not. */
+/**
+ * The interface that a host drives, for both a single coordinator and the leader of a replicated
+ * store.
+ */
 export type CoordinatorCore = Pick<
   Coordinator,
   | "deadline"
@@ -113,47 +124,50 @@ export type CoordinatorCore = Pick<
   | "endTurn"
 >;
 
-/** An answer that waits for the batch. */
+/** A reply that is held until the batch commits. */
 interface HeldReply {
   readonly connection: number;
   readonly reply: Reply;
   readonly request: Request;
 }
 
-/** The coordinator. */
 export class Coordinator {
   readonly #options: CoordinatorOptions;
   readonly #log: MessageLog;
   readonly #outbox: CoordinatorOutbox;
   readonly #parts: CoordinatorParts;
   readonly #presence: Presence;
-  /** The messages by their age, whatever the clock showed at the time. */
+  /** Looks up messages by their real age, correcting for clock jumps. */
   readonly #ages: Pick<MessageLog, "firstSince">;
   readonly #startedAt: Millis;
   readonly #roster: Roster;
   readonly #rules: MembershipRules;
   readonly #tokens: FencingTokens;
   readonly #recovery: Recovery;
-  /** The store's history when the latest turn ended. */
+  /** The store's history at the end of the last turn. */
   #history: StoreHistory;
   readonly #pushes: Pushes;
   readonly #limits: CoordinatorLimits;
-  readonly #giveUpMs: Millis;
+  readonly #offlineTimeoutMs: Millis;
   readonly #links: DeliveryLinks;
   /** The messages of the open batch. */
   #batch: Message[] = [];
   #isBatchOpen = false;
   #replies: HeldReply[] = [];
-  /** The members whose messages found no room in this turn, and why. */
+  /**
+   * The members that had a message refused in this turn because the store is full, with the reason.
+   */
   readonly #refusedSenders = new Map<MemberId, string>();
-  #upkeepAt: Millis;
-  /** 0 after a failed batch, which may have included the pruning. */
+  #maintenanceAt: Millis;
+  /** Reset to 0 after a failed batch, which may have included the pruning. */
   #prunedUpTo = 0;
   #prunedAt: Millis;
 
-  /** Connects to online members.
+  /**
+   * Starts connecting to the online members.
    *
-   * @param now The host's clock. */
+   * @param now The host's clock.
+   */
   constructor(
     options: CoordinatorOptions,
     outbox: CoordinatorOutbox,
@@ -185,9 +199,9 @@ export class Coordinator {
       this.#recovery,
     );
     this.#pushes = new Pushes(log, outbox, options, limits);
-    this.#giveUpMs = Math.max(options.tdMs, limits.giveUpMs);
+    this.#offlineTimeoutMs = Math.max(options.tdMs, limits.giveUpMs);
     this.#prunedAt = this.#startedAt;
-    this.#upkeepAt = now + limits.signOfLifeMs;
+    this.#maintenanceAt = now + limits.signOfLifeMs;
     this.#links = new DeliveryLinks({
       recovery: this.#recovery,
       outbox,
@@ -201,16 +215,15 @@ export class Coordinator {
 
   /** When `tick` must be called next, on the host's clock. */
   get deadline(): Millis {
-    return Math.min(this.#upkeepAt, this.#links.deadline, this.#pushes.deadline);
+    return Math.min(this.#maintenanceAt, this.#links.deadline, this.#pushes.deadline);
   }
 
-  /** Messages acknowledged by members since the start; one that three members have counts three
-   * times. */
+  /** The number of messages acknowledged since the start, counted once per member. */
   get delivered(): number {
     return this.#links.delivered;
   }
 
-  /** All members, in the order of their IDs. */
+  /** Returns all members, sorted by ID. */
   members(now: Millis): MemberView[] {
     const at = this.#presence.time(now);
     const views: MemberView[] = [];
@@ -234,8 +247,10 @@ export class Coordinator {
     return views.sort((one, other) => (one.id < other.id ? -1 : 1));
   }
 
-  /** Whether this is a member's current session, and gets its messages over a connection that the
-   * participant opens. */
+  /**
+   * Whether `session` is the member's current session and uses a delivery connection that the
+   * participant opens.
+   */
   awaits(id: MemberId, session: string): boolean {
     const record = this.#roster.get(id)?.record;
     return record?.state === "online" && record.session === session && isOutbound(record.address);
@@ -243,7 +258,7 @@ export class Coordinator {
 
   // --- requests
 
-  /** Takes a request; it is answered when the turn ends. */
+  /** Handles a request. The reply is sent at the end of the turn. */
   request(connection: number, request: Request, now: Millis): void {
     const token = this.#tokens.check(request);
     if (token !== null) {
@@ -253,7 +268,7 @@ export class Coordinator {
       return;
     }
     const key = requestKey(request);
-    const seq = this.#answerTo(request, key);
+    const seq = this.#findAnswer(request, key);
     if (seq !== undefined) PERSISTENT_LANDMARKS.answeredAgain.pass();
     const reply = seq === undefined
       ? this.#perform(request, key, this.#presence.time(now))
@@ -261,8 +276,8 @@ export class Coordinator {
     this.#replies.push({ connection, reply, request });
   }
 
-  /** The number that has answered a request before, if any. */
-  #answerTo(request: Request, key: string): number | undefined {
+  /** Returns the sequence number of the earlier answer if the request is a duplicate. */
+  #findAnswer(request: Request, key: string): number | undefined {
     if (request.type === "msend" && request.queued) {
       const queued = this.#roster.get(request.id)?.record?.queued;
       if (queued?.request === request.request) return queued.seq;
@@ -277,7 +292,7 @@ export class Coordinator {
     }
     const refusal = this.#rules.refuse(request, now);
     if (refusal !== null) return { type: "error", request: request.request, ...refusal };
-    const full = request.type === "msend" ? this.#makeRoom(request) : null;
+    const full = request.type === "msend" ? this.#reserveSpace(request) : null;
     if (full !== null) return notStored(request.request, full);
     this.#isBatchOpen = true;
     if (request.type === "msend") return this.#ok(request.request, this.#append(request, key, now));
@@ -286,8 +301,12 @@ export class Coordinator {
     return this.#ok(request.request, seq);
   }
 
-  /** Returns why there is no room for a message, or null. A smaller one doesn't overtake it in its turn. */
-  #makeRoom({ id, payload }: MsendRequest): string | null {
+  /**
+   * Reserves space for a message. Returns the reason if the store is full, otherwise null. After a
+   * refusal, the sender's other messages in this turn are refused too, so that a smaller one can't
+   * overtake.
+   */
+  #reserveSpace({ id, payload }: MsendRequest): string | null {
     const reason = this.#refusedSenders.get(id) ?? this.#log.makeRoom?.(payload.length) ?? null;
     if (reason !== null) this.#refusedSenders.set(id, reason);
     return reason;
@@ -309,10 +328,12 @@ export class Coordinator {
 
   // --- delivery connections
 
-  /** A delivery connection is up: the participant has everything up to `logged`.
+  /**
+   * Handles a newly opened delivery connection. The participant has all messages up to `logged`.
    *
-   * @param at When that message was sent, if the participant says so.
-   * @param diverged Where its log ends, if that contradicts the store's history. */
+   * @param at The send time of that message, if the participant reports it.
+   * @param diverged The end of the participant's log, if it contradicts the store's history.
+   */
   linkOpened(
     link: number,
     id: MemberId,
@@ -325,59 +346,64 @@ export class Coordinator {
     this.#links.opened(link, id, session, logged, now, at, diverged);
   }
 
-  /** An attempt to connect failed.
+  /**
+   * Handles a failed connection attempt.
    *
-   * @param isGone There is proof that the process has exited, so its messages are kept only for td. A
-   * refused connection is no proof: a firewall, NAT or proxy can refuse for a living process. */
+   * @param isGone Whether the process is known to have exited, so that its messages are kept only
+   * for td. A refused connection doesn't prove this: a firewall, NAT or proxy can refuse on behalf
+   * of a live process.
+   */
   linkFailed(id: MemberId, session: string, now: Millis, isGone = false): void {
     this.#links.failed(id, session, now, isGone);
   }
 
-  /** A participant has everything up to `seq`. */
+  /** Handles a cumulative acknowledgement of all messages up to `seq`. */
   acknowledged(link: number, seq: number, now: Millis): void {
     this.#links.acknowledged(link, seq, now);
   }
 
-  /** A delivery connection ended. */
   linkClosed(link: number, now: Millis): void {
     this.#links.closed(link, now);
   }
 
-  /** The store has fetched messages that it didn't have at hand. */
+  /** Called when the store has fetched messages that weren't cached. */
   messagesLoaded(): void {
     for (const member of this.#links.members()) this.#pushes.wake(member);
   }
 
   // --- time
 
-  /** Somebody has set the machine's clock ahead by `ms`: see {@linkcode Presence.clockSetAhead}. */
+  /**
+   * Called when the system clock has been set ahead by `ms`. See {@linkcode
+   * Presence.clockSetAhead}.
+   */
   clockSetAhead(ms: Millis, now: Millis): void {
     this.#presence.clockSetAhead(ms, now);
   }
 
-  /** Maintains members, connections and the store, if that is due. */
+  /** Runs the periodic maintenance of members, connections and the store, if it is due. */
   tick(now: Millis): void {
-    if (now < this.#upkeepAt) return;
-    this.#upkeepAt = now + this.#limits.signOfLifeMs;
+    if (now < this.#maintenanceAt) return;
+    this.#maintenanceAt = now + this.#limits.signOfLifeMs;
     const at = this.#presence.time(now);
     for (const member of this.#roster.values()) {
-      if (member.record?.state === "online") this.#lookAfter(member, at, now);
+      if (member.record?.state === "online") this.#checkMember(member, at, now);
     }
     this.#prune(at);
   }
 
-  #lookAfter(member: Member, at: Millis, now: Millis): void {
+  #checkMember(member: Member, at: Millis, now: Millis): void {
     const silentMs = at - member.aliveAt;
     if (silentMs > this.#presence.silenceMs) {
       PERSISTENT_LANDMARKS.seemedDead.pass();
       this.#presence.lost(member);
     }
-    if (silentMs > LINK_TIMEOUT_SIGNS * this.#limits.signOfLifeMs && member.link !== null) {
+    if (silentMs > LINK_TIMEOUT_HEARTBEATS * this.#limits.signOfLifeMs && member.link !== null) {
       PERSISTENT_LANDMARKS.silentDropped.pass();
       this.#links.reopen(member, "silent", now);
     }
     const { lostSince, cursor, record } = member;
-    if (lostSince !== null && at - lostSince > this.#giveUpMs) {
+    if (lostSince !== null && at - lostSince > this.#offlineTimeoutMs) {
       PERSISTENT_LANDMARKS.gaveUp.pass();
       this.#roster.save(member, { state: "offline", offlineSince: lostSince });
     } else if (cursor > record!.cursor || lostSince !== record!.offlineSince) {
@@ -385,26 +411,30 @@ export class Coordinator {
     }
   }
 
-  /** Cursors have just been saved, so nothing is pruned that a saved cursor still needs. */
+  /**
+   * Runs right after the cursors are saved, so it never prunes a message that a saved cursor still
+   * needs.
+   */
   #prune(at: Millis): void {
     const { tdMs } = this.#options;
     const upTo = Math.min(
       prunable(this.#roster.values(), this.#log, tdMs, this.#ages),
-      this.#recovery.keptAbove(tdMs, this.#giveUpMs, this.#ages),
+      this.#recovery.keptAbove(tdMs, this.#offlineTimeoutMs, this.#ages),
     );
-    const isMuch = upTo > this.#prunedUpTo;
+    const hasPrunable = upTo > this.#prunedUpTo;
     const { rememberMs } = this.#limits;
-    if (!isMuch && at - this.#prunedAt < rememberMs / ANSWER_PRUNINGS) return;
-    // Clients from before the start may be retrying only now.
-    const isLongEnough = at - this.#startedAt > rememberMs;
-    if (isMuch) PERSISTENT_LANDMARKS.pruned.pass();
-    if (isLongEnough) PERSISTENT_LANDMARKS.answersForgotten.pass();
-    this.#log.prune(upTo, isLongEnough ? at - rememberMs : 0);
+    if (!hasPrunable && at - this.#prunedAt < rememberMs / ANSWER_PRUNINGS) return;
+    // Keep old answers for a while after a restart: clients of the previous run may still be
+    // retrying.
+    const mayPruneAnswers = at - this.#startedAt > rememberMs;
+    if (hasPrunable) PERSISTENT_LANDMARKS.pruned.pass();
+    if (mayPruneAnswers) PERSISTENT_LANDMARKS.answersForgotten.pass();
+    this.#log.prune(upTo, mayPruneAnswers ? at - rememberMs : 0);
     for (const member of this.#roster.values()) {
       if (member.record === null || member.cursor >= upTo) continue;
       PERSISTENT_LANDMARKS.prunedPast.pass();
-      // It has been silent for longer than td, so it won't get these, even if it turns out to be
-      // alive; unless the batch fails.
+      // The member has been silent for longer than td, so it loses these messages even if it turns
+      // out to be alive, unless the batch fails.
       this.#roster.save(member, { cursor: upTo });
     }
     this.#prunedUpTo = upTo;
@@ -412,10 +442,12 @@ export class Coordinator {
     this.#isBatchOpen = true;
   }
 
-  // --- the end of a turn
+  // --- end of turn
 
-  /** Commits the turn's batch, then answers and acts. If the store fails, those who asked are told,
-   * and nothing has changed. */
+  /**
+   * Commits the turn's batch, then sends replies and messages. If the commit fails, the batch is
+   * rolled back and its requests get errors.
+   */
   endTurn(now: Millis): void {
     const isChanged = this.#isBatchOpen || this.#roster.isChanged ||
       this.#log.history !== this.#history;
@@ -426,7 +458,7 @@ export class Coordinator {
     this.#replies = [];
     if (this.#refusedSenders.size > 0) this.#refusedSenders.clear();
     for (const held of replies) {
-      const reply = failure === null ? held.reply : this.#failed(held, failure);
+      const reply = failure === null ? held.reply : this.#replyAfterFailure(held, failure);
       const isGranted = reply.type === "ok" && isStart(held.request);
       this.#outbox.reply(
         held.connection,
@@ -438,7 +470,7 @@ export class Coordinator {
     this.#pushes.push(now, (member, last) => this.#links.skip(member, last, now));
   }
 
-  /** Returns why it failed, or null. */
+  /** Returns the reason if the commit fails, otherwise null. */
   #commit(now: Millis): string | null {
     const batch = this.#batch;
     this.#batch = [];
@@ -454,9 +486,12 @@ export class Coordinator {
     return null;
   }
 
-  /** A request that was already answered earlier stays done. */
-  #failed({ reply, request }: HeldReply, failure: string): Reply {
-    const isDone = this.#answerTo(request, requestKey(request)) !== undefined;
+  /**
+   * Returns the reply to send after a failed commit. A request that was committed in an earlier
+   * batch still succeeds.
+   */
+  #replyAfterFailure({ reply, request }: HeldReply, failure: string): Reply {
+    const isDone = this.#findAnswer(request, requestKey(request)) !== undefined;
     if (reply.type === "error" || isDone) return reply;
     return notStored(reply.request, failure);
   }
@@ -466,7 +501,10 @@ function notStored(request: string, failure: string): Reply {
   return { type: "error", request, reason: `Not stored: ${failure}` };
 }
 
-/** Request IDs are unique per member. A member's ID has no white space. */
+/**
+ * Request IDs are only unique per member. The key is unambiguous because member IDs contain no
+ * white space.
+ */
 function requestKey({ id, request }: Request): string {
   return `${id} ${request}`;
 }

@@ -1,8 +1,6 @@
 /**
- * One delivery connection, as the coordinator sees it: what was sent, what was acknowledged, and
- * how much more may be in flight.
- *
- * @module
+ * The coordinator's side of one delivery connection: a sliding window of sent and acknowledged
+ * messages.
  */
 
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
@@ -10,29 +8,28 @@ import type { Message } from "./messages.ts";
 import type { MessageLog } from "./message_log.ts";
 import type { RecentMessages } from "./recent_messages.ts";
 
-/** How much may be in flight to one member. */
+/** The limit on the data in flight to one member. */
 export interface Window {
   readonly messages: number;
-  /** Payloads. A longer message goes alone. */
+  /** Payload bytes. A larger message is sent on its own. */
   readonly bytes: number;
 }
 
-/** What a link sends from. */
+/** Where a link reads its messages. */
 export interface Source {
   readonly log: MessageLog;
   readonly recent: RecentMessages;
 }
 
-/** One delivery connection. */
 export class DeliveryLink {
-  /** The host's number for it. */
+  /** The connection ID that the host assigned. */
   readonly link: number;
-  /** The session of the member it leads to. */
+  /** The member's session. */
   readonly session: string;
-  /** Everything up to here was sent, or needn't be. Never below `#acknowledged`. */
+  /** All messages up to this one have been sent or skipped. Invariant: `#sent >= #acknowledged`. */
   #sent: number;
   #acknowledged: number;
-  /** What is in flight, as it was sent; anything partly acknowledged counts in full. */
+  /** The pages in flight. A partly acknowledged page counts in full. */
   readonly #inFlight: { readonly last: number; readonly bytes: number }[] = [];
   #inFlightBytes = 0;
   #missingUpTo: number | null = null;
@@ -43,24 +40,28 @@ export class DeliveryLink {
     this.#sent = this.#acknowledged = position;
   }
 
-  /** Everything up to here was sent, or needn't be. */
+  /** All messages up to this one have been sent or skipped. */
   get sent(): number {
     return this.#sent;
   }
 
-  /** How many messages are in flight. */
+  /** The number of messages in flight. */
   get inFlight(): number {
     return this.#sent - this.#acknowledged;
   }
 
-  /** Once everything before messages that the store has lost is acknowledged: the last of those.
-   * Otherwise null. */
+  /**
+   * If the store has lost the next messages and all earlier ones are acknowledged, the last lost
+   * sequence number. Otherwise null.
+   */
   get skipTo(): number | null {
     return this.inFlight === 0 ? this.#missingUpTo : null;
   }
 
-  /** Returns the next messages to send and counts them as sent; null if there are none or the
-   * window is full. */
+  /**
+   * Returns the next messages to send and marks them as sent. Returns null if there is nothing to
+   * send or the window is full.
+   */
   next({ log, recent }: Source, window: Window): readonly Message[] | null {
     this.#missingUpTo = null;
     if (this.#sent >= recent.lastSeq) return null;
@@ -77,7 +78,8 @@ export class DeliveryLink {
       this.#missingUpTo = missingUpTo(this.#sent + 1, page, log);
       if (this.#missingUpTo !== null) return null;
     }
-    // Others get the same page, encoded once for all: so don't cut it to fit if it will fit later.
+    // Members share pages, and each page is encoded once. So don't split a page that will fit the
+    // window later.
     if (page.length > window.messages) page = page.slice(0, window.messages);
     const pageBytes = payloadBytes(page);
     const fits = page.length <= messages && pageBytes <= bytes;
@@ -86,8 +88,10 @@ export class DeliveryLink {
     return page;
   }
 
-  /** Everything up to `seq` was acknowledged, which may have been sent on an earlier connection. Returns
-   * false if there is no such message. */
+  /**
+   * Records a cumulative acknowledgement, which may cover messages sent on an earlier connection.
+   * Returns false if message `seq` doesn't exist.
+   */
   acknowledge(seq: number, lastSeq: number): boolean {
     if (seq > lastSeq) return false;
     this.#sent = Math.max(this.#sent, seq);
@@ -105,7 +109,7 @@ export class DeliveryLink {
   }
 }
 
-/** The end of the gap if a store that was asked for the message `seq` no longer has it; otherwise null. */
+/** Returns the end of the gap if the store no longer has message `seq`, otherwise null. */
 function missingUpTo(seq: number, [next]: readonly Message[], log: MessageLog): number | null {
   if (next !== undefined) return next.seq > seq ? next.seq - 1 : null;
   return log.history.deletions.find(({ first, last }) => first <= seq && seq <= last)?.last ?? null;

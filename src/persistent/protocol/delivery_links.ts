@@ -1,7 +1,6 @@
 /**
- * The coordinator's delivery connections: one to each member that is online, made anew when it ends.
- *
- * @module
+ * The coordinator's delivery connections. There is one per online member, and it is reopened when
+ * it closes.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -16,7 +15,6 @@ import type { Recovery } from "./recovery.ts";
 import type { Member, Roster } from "./roster.ts";
 import type { LogPosition } from "./store_history.ts";
 
-/** What the connections depend on. */
 export interface DeliveryLinksWorld {
   readonly recovery: Recovery;
   readonly outbox: CoordinatorOutbox;
@@ -26,48 +24,47 @@ export interface DeliveryLinksWorld {
   makeLink(link: number, session: string, position: number): DeliveryLink;
 }
 
-/** A connection that came up too late. */
+/** A connection that opened after its session had ended. */
 interface LateLink {
   readonly link: number;
   readonly id: MemberId;
   readonly session: string;
 }
 
-/** The connections. */
 export class DeliveryLinks {
-  readonly #world: DeliveryLinksWorld;
-  /** Those that are open, with their members. */
+  readonly #context: DeliveryLinksWorld;
+  /** The members by the IDs of their open connections. */
   readonly #links = new Map<number, Member>();
-  /** Those that nobody wants any more, unless the batch fails. */
+  /** Connections that are no longer needed, unless the batch fails. */
   #late: LateLink[] = [];
   #retryAt: Millis = Infinity;
   #delivered = 0;
-  /** The store's name that the open connections were told. */
+  /** The store name that was sent on the open connections. */
   #store: string;
 
-  constructor(world: DeliveryLinksWorld) {
-    this.#world = world;
-    this.#store = world.recovery.timeline.store;
+  constructor(context: DeliveryLinksWorld) {
+    this.#context = context;
+    this.#store = context.recovery.timeline.store;
   }
 
-  /** When `retry` has something to do. */
+  /** When `retry` must be called next. */
   get deadline(): Millis {
     return this.#retryAt;
   }
 
-  /** Messages that were acknowledged, each counted once for each member that has it. */
+  /** The number of acknowledged messages, counted once per member. */
   get delivered(): number {
     return this.#delivered;
   }
 
-  /** Members whose connection is open. */
+  /** Returns the members that have an open connection. */
   members(): Iterable<Member> {
     return this.#links.values();
   }
 
-  // --- what happens to them
+  // --- connection events
 
-  /** One is up: see {@linkcode Coordinator.linkOpened}. */
+  /** See {@linkcode Coordinator.linkOpened}. */
   opened(
     link: number,
     id: MemberId,
@@ -77,10 +74,10 @@ export class DeliveryLinks {
     at?: Millis,
     diverged?: LogPosition,
   ): void {
-    const { outbox, roster, presence, pushes, makeLink } = this.#world;
+    const { outbox, roster, presence, pushes, makeLink } = this.#context;
     const member = roster.get(id);
     if (member?.connecting === session) member.connecting = null;
-    if (member === undefined || !isWanted(member, session) || member.link !== null) {
+    if (member === undefined || !isCurrentSession(member, session) || member.link !== null) {
       PERSISTENT_LANDMARKS.openedTooLate.pass();
       this.#late.push({ link, id, session });
     } else if (!this.#isConsistent(member, logged, presence.time(now), at, diverged)) {
@@ -96,7 +93,10 @@ export class DeliveryLinks {
     }
   }
 
-  /** Whether a participant's answer to `open` fits the store. If not, it gets another `open`. */
+  /**
+   * Whether a participant's reply to `open` is consistent with the store. If not, the coordinator
+   * sends another `open`.
+   */
   #isConsistent(
     member: Member,
     logged: number,
@@ -104,7 +104,7 @@ export class DeliveryLinks {
     at: Millis | undefined,
     diverged: LogPosition | undefined,
   ): boolean {
-    const { recovery, pushes } = this.#world;
+    const { recovery, pushes } = this.#context;
     if (diverged !== undefined) {
       recovery.checkLog(diverged, time);
       return false;
@@ -113,22 +113,22 @@ export class DeliveryLinks {
       logged <= pushes.lastSeq;
   }
 
-  /** An attempt to connect failed: see {@linkcode Coordinator.linkFailed}. */
+  /** See {@linkcode Coordinator.linkFailed}. */
   failed(id: MemberId, session: string, now: Millis, isGone: boolean): void {
-    const { roster, presence } = this.#world;
+    const { roster, presence } = this.#context;
     const member = roster.get(id);
     if (member === undefined || member.connecting !== session) return;
     member.connecting = null;
-    if (!isWanted(member, session)) return;
+    if (!isCurrentSession(member, session)) return;
     presence.time(now);
     member.isGone = isGone;
     presence.lost(member);
     this.#retryLater(member, now);
   }
 
-  /** A participant has everything up to `seq`. */
+  /** See {@linkcode Coordinator.acknowledged}. */
   acknowledged(link: number, seq: number, now: Millis): void {
-    const { presence, pushes } = this.#world;
+    const { presence, pushes } = this.#context;
     const member = this.#links.get(link);
     if (member === undefined) return; // Closed in the meantime.
     if (!member.link!.acknowledge(seq, pushes.lastSeq)) {
@@ -136,62 +136,67 @@ export class DeliveryLinks {
       presence.lost(member);
       return;
     }
-    // Another session's log doesn't matter to this one.
-    if (!isWanted(member, member.link!.session)) return;
+    // Acknowledgements from an old session don't apply to the current one.
+    if (!isCurrentSession(member, member.link!.session)) return;
     this.#delivered += Math.max(0, seq - member.cursor);
     member.cursor = Math.max(member.cursor, seq);
     if (member.link!.sent < pushes.lastSeq) pushes.wake(member);
     presence.heard(member, presence.time(now));
   }
 
-  /** One has ended. */
   closed(link: number, now: Millis): void {
-    const { presence } = this.#world;
+    const { presence } = this.#context;
     const member = this.#links.get(link);
-    if (member === undefined) return; // We closed it.
+    if (member === undefined) return; // The coordinator closed it.
     const { session } = member.link!;
     this.#links.delete(link);
     member.link = null;
-    if (!isWanted(member, session)) return;
+    if (!isCurrentSession(member, session)) return;
     presence.time(now);
     presence.lost(member);
     this.#retryLater(member, now);
   }
 
-  // --- what the coordinator does with them
+  // --- actions
 
-  /** Closes a member's connection, and makes another one a little later. */
+  /** Closes a member's connection and schedules a reconnection. */
   reopen(member: Member, why: LinkEnd, now: Millis): void {
     this.#drop(member, why);
     this.#retryLater(member, now);
   }
 
-  /** A member's next messages, up to `last`, are no longer in the store. A new connection begins after
-   * them, which tells the participant. */
+  /**
+   * Skips a member's messages up to `last`, which are no longer in the store. The participant
+   * learns of the gap from the new connection, which starts after them.
+   */
   skip(member: Member, last: number, now: Millis): void {
     PERSISTENT_LANDMARKS.deletedSkipped.pass();
     member.cursor = Math.max(member.cursor, last);
     this.reopen(member, "invalid", now);
   }
 
-  /** Makes connections match what is durable about the store's name, and about members that a batch has
-   * changed, or would have changed. */
+  /**
+   * Reconciles the connections with the committed store name, and with the members that the batch
+   * changed or would have changed.
+   */
   settle(changed: Iterable<Member>, store: string, now: Millis): void {
     for (const { link, id, session } of this.#late) {
-      const member = this.#world.roster.get(id);
-      const isOver = member === undefined || !isWanted(member, session);
-      this.#world.outbox.closeLink(link, isOver ? whyOver(member) : "invalid");
+      const member = this.#context.roster.get(id);
+      const isOver = member === undefined || !isCurrentSession(member, session);
+      this.#context.outbox.closeLink(link, isOver ? endReason(member) : "invalid");
     }
     this.#late = [];
-    for (const member of changed) this.#settle(member);
+    for (const member of changed) this.#reconcile(member);
     if (store === this.#store) return;
     this.#store = store;
     for (const member of this.#links.values()) this.reopen(member, "invalid", now);
   }
 
-  #settle(member: Member): void {
+  #reconcile(member: Member): void {
     const { record, link } = member;
-    if (link !== null && !isWanted(member, link.session)) this.#drop(member, whyOver(member));
+    if (link !== null && !isCurrentSession(member, link.session)) {
+      this.#drop(member, endReason(member));
+    }
     if (record?.state !== "online") {
       member.retryAt = Infinity;
     } else if (
@@ -201,7 +206,7 @@ export class DeliveryLinks {
       member.backoff.reset();
       this.#connect(member);
     } else if (member.link === null && member.connecting === null && member.retryAt === Infinity) {
-      this.#connect(member); // A failed batch would have replaced this session.
+      this.#connect(member); // A failed batch tried to replace this session.
     }
   }
 
@@ -209,7 +214,7 @@ export class DeliveryLinks {
   retry(now: Millis): void {
     if (now < this.#retryAt) return;
     this.#retryAt = Infinity;
-    for (const member of this.#world.roster.values()) {
+    for (const member of this.#context.roster.values()) {
       if (member.retryAt <= now) this.#connect(member);
       this.#retryAt = Math.min(this.#retryAt, member.retryAt);
     }
@@ -220,31 +225,32 @@ export class DeliveryLinks {
     member.retryAt = Infinity;
     member.dialed = member.connecting = session;
     member.isAwaited = isOutbound(address);
-    const { timeline } = this.#world.recovery;
+    const { timeline } = this.#context.recovery;
     member.dialedStore = timeline.store;
-    this.#world.outbox.connect(id, address, session, member.cursor, timeline);
+    this.#context.outbox.connect(id, address, session, member.cursor, timeline);
   }
 
   #drop(member: Member, why: LinkEnd): void {
     const { link } = member.link!;
-    this.#world.outbox.closeLink(link, why);
+    this.#context.outbox.closeLink(link, why);
     this.#links.delete(link);
     member.link = null;
   }
 
   #retryLater(member: Member, now: Millis): void {
-    // Waiting costs nothing, and a participant that connects has a backoff of its own.
+    // No backoff is needed for an outbound participant: waiting is free, and the participant backs
+    // off itself.
     member.retryAt = member.isAwaited ? now : member.backoff.after(now);
     this.#retryAt = Math.min(this.#retryAt, member.retryAt);
   }
 }
 
-/** Whether the member should have a delivery connection of this session. */
-function isWanted({ record }: Member, session: string): boolean {
+/** Whether the member should have a delivery connection for this session. */
+function isCurrentSession({ record }: Member, session: string): boolean {
   return record?.state === "online" && record.session === session;
 }
 
-/** Why a session of a member, or of one that was, is over. */
-function whyOver(member: Member | undefined): LinkEnd {
+/** Returns the reason why a current or former member's session has ended. */
+function endReason(member: Member | undefined): LinkEnd {
   return member?.record?.state === "online" ? "replaced" : "left";
 }

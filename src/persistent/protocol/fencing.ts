@@ -1,15 +1,15 @@
 /**
- * Fencing tokens, which keep a request that its client has given up from taking effect after a later one.
+ * Fencing tokens, which prevent a request that its client has abandoned from taking effect after a
+ * later one.
  *
- * On each new connection, a client sends its first request with an empty token. The coordinator doesn't
- * carry that out, but issues a new token for the member, and from then on refuses all others. So
- * whatever is still under way on earlier connections is dead before the new one has any effect.
+ * On each new connection, a client sends its first request with an empty token. The coordinator
+ * doesn't execute that request. It issues a new token for the member and refuses all other tokens
+ * from then on. Requests still in flight on earlier connections are thus fenced off before the new
+ * connection has any effect.
  *
- * A client that is refused, and still waits, repeats its request with the current token. So several
- * processes can send for one member. It also makes forgetting a token safe: nothing is stored, and a
- * restart or a new leader fences off all earlier requests.
- *
- * @module
+ * A client that is refused and is still waiting retries with the current token, so several
+ * processes can send for one member. This also makes it safe to forget tokens: they aren't stored,
+ * and a restart or a new leader fences off all earlier requests.
  */
 
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
@@ -18,24 +18,24 @@ import { MAX_MEMBERS, type MemberId, type Reply, type Request } from "./messages
 /** Asks for a new token. */
 const NO_TOKEN = "";
 
-/** Those that aren't members have tokens too, such as for `register`. */
+/** Larger than the member limit, because non-members need tokens too, for example to `register`. */
 const TOKENS_KEPT = 4 * MAX_MEMBERS;
 
 /** The coordinator's side: the current token of each member. */
 export class FencingTokens {
   readonly #epoch: string;
-  /** The most recently issued last. */
+  /** Ordered from oldest to newest. */
   readonly #tokens = new Map<MemberId, string>();
   #issued = 0;
 
-  /** @param epoch No other run of any coordinator has this ID. */
+  /** @param epoch Unique among all runs of all coordinators. */
   constructor(epoch: string) {
     this.#epoch = epoch;
   }
 
-  /** Null if a request may be carried out; otherwise the token to repeat it with. */
+  /** Returns null if the request may be executed, otherwise the token to retry it with. */
   check({ id, token }: Request): string | null {
-    if (token === undefined) return null; // Its client doesn't use tokens.
+    if (token === undefined) return null; // The client doesn't use tokens.
     const current = this.#tokens.get(id);
     if (token === current) return null;
     if (token !== NO_TOKEN) PERSISTENT_LANDMARKS.fenced.pass();
@@ -51,22 +51,25 @@ export class FencingTokens {
   }
 }
 
-/** A client's side of one connection. */
+/** The client's side: the token of one connection. */
 export class ConnectionFence {
-  /** Null if the coordinator doesn't know tokens. */
+  /** Null if the coordinator doesn't support tokens. */
   #token: string | null = NO_TOKEN;
 
-  /** Whether the first answer has come. Until then, only one request may be sent. */
+  /** Whether the first reply has arrived. Until then, only one request may be sent. */
   get isEstablished(): boolean {
     return this.#token !== NO_TOKEN;
   }
 
-  /** The request as it is sent. */
+  /** Returns the request with the current token added. */
   stamp(request: Request): Request {
     return this.#token === null ? request : { ...request, token: this.#token };
   }
 
-  /** Takes an answer. If it says to repeat the request, so do the answers to all that were sent since. */
+  /**
+   * Processes a reply, and returns whether the request must be retried. If so, all requests sent
+   * after it must be retried too.
+   */
   mustRepeat(reply: Reply): boolean {
     if (reply.type === "error" && reply.token !== undefined) {
       this.#token = reply.token;

@@ -1,32 +1,33 @@
 /**
- * The times and sizes that a coordinator keeps to. Hosts use the usual ones; the simulator also draws
- * smaller ones, because what happens after an hour or a thousand messages doesn't fit into a run.
- *
- * @module
+ * The coordinator's timeouts and size limits. Hosts use the defaults. The simulator also draws
+ * smaller values, because a run is too short to reach an hour or a thousand messages.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { MAX_TEXT_BYTES } from "./messages.ts";
 
-/** What a coordinator keeps to. */
 export interface CoordinatorLimits {
-  /** How often participants send a heartbeat. How long to wait for one is a multiple of this. */
+  /** The participants' heartbeat interval. The heartbeat timeouts are multiples of it. */
   readonly signOfLifeMs: Millis;
-  /** How long to keep answers for clients that ask again: longer than any retries. */
+  /** How long answers are kept to deduplicate retries. Must be longer than any client retries. */
   readonly rememberMs: Millis;
-  /** An online member that is silent for td, but at least this long, goes offline: until then, it
-   * keeps its messages from being pruned. Its machine may be asleep, or the network down. */
+  /**
+   * An online member is marked offline after it has been silent for td, but at least this long.
+   * Until then its messages aren't pruned, since its machine may be asleep or the network down.
+   */
   readonly giveUpMs: Millis;
   /** At most this many payload bytes are in flight to one member. */
   readonly windowBytes: number;
-  /** The most messages that members are sent at once: a fraction of a member's window, so that a
-   * nearly full window still takes them. */
+  /**
+   * The maximum number of messages in a page. It is a fraction of the window, so that a page still
+   * fits a nearly full window.
+   */
   readonly pageMessages: number;
-  /** How many of the latest messages to keep in memory: many times what a turn brings. */
+  /** How many recent messages to cache in memory: many turns' worth. */
   readonly keptMessages: number;
 }
 
-/** The usual ones. */
+/** The defaults. */
 export const COORDINATOR_LIMITS: CoordinatorLimits = {
   signOfLifeMs: 1000,
   rememberMs: 300_000,
@@ -36,9 +37,11 @@ export const COORDINATOR_LIMITS: CoordinatorLimits = {
   keptMessages: 8192,
 };
 
-/** One that sends no heartbeat for this many times the usual interval may be dead: then another
- * process may take its place without being told to. */
+/**
+ * A process is suspected after this many missed heartbeats. Another process may then replace it
+ * without `takeOver`.
+ */
 export const SILENT_SIGNS = 3;
 
-/** {@linkcode SILENT_SIGNS}, as a time. */
+/** {@linkcode MISSED_HEARTBEATS} as a duration. */
 export const SILENCE_MS: Millis = SILENT_SIGNS * COORDINATOR_LIMITS.signOfLifeMs;

@@ -1,8 +1,6 @@
 /**
- * Messages that were read from a store, for members that are far behind. Those that are equally far
- * get the same pages, which are read and encoded once.
- *
- * @module
+ * A cache of messages read from the store, for members that are far behind. Members at the same
+ * position share pages, which are read and encoded once.
  */
 
 import type { Message } from "./messages.ts";
@@ -11,21 +9,22 @@ import { type Page, pagesOf } from "./recent_messages.ts";
 /** A page has at most this many messages. */
 const PAGE_MESSAGES = 256;
 
-/** How much to read at once: what a member's window takes. */
+/** The size of one read: a full window. */
 export const LOAD_MESSAGES = 4096;
 export const LOAD_BYTES = 1024 * 1024;
 
-/** How much to keep: several such loads. */
+/** The cache's capacity: several reads. */
 const KEPT_PAGES = 128;
 const KEPT_BYTES = 8 * 1024 * 1024;
 
-/** The latest reads. */
 export class LoadedMessages {
   /** In the order in which they were read. */
   readonly #pages: Page[] = [];
   #bytes = 0;
 
-  /** Keeps the first of these messages, which have no gaps: as many as are read at once. */
+  /**
+   * Caches a prefix of `messages`, up to the size of one read. The messages must be consecutive.
+   */
   add(messages: readonly Message[]): void {
     for (const page of pagesOf(upTo(messages, 0, LOAD_MESSAGES, LOAD_BYTES), PAGE_MESSAGES)) {
       this.#pages.push(page);
@@ -36,8 +35,10 @@ export class LoadedMessages {
     }
   }
 
-  /** Some messages above a number, within both limits, but at least one; null if the next one isn't
-   * here. */
+  /**
+   * Returns messages after `seq` within both limits, but at least one. Returns null if the next
+   * message isn't cached.
+   */
   after(seq: number, maxMessages: number, maxBytes: number): readonly Message[] | null {
     const page = this.#pages.findLast(({ messages }) =>
       messages[0]!.seq <= seq + 1 && seq < messages.at(-1)!.seq
@@ -50,7 +51,7 @@ export class LoadedMessages {
   }
 }
 
-/** The messages above a number, within both limits, but at least one if there is any. */
+/** Returns the messages after `after` within both limits, but at least one if any exists. */
 export function upTo(
   source: Iterable<Message>,
   after: number,

@@ -1,8 +1,6 @@
 /**
- * What a participant's log says besides its messages: remarks, the state that they amount to, and the
- * gaps that its user is told of.
- *
- * @module
+ * The metadata in a participant's log: its marker lines, the state that they add up to, and the
+ * gaps that are reported to the user.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -17,88 +15,93 @@ import {
   type Timeline,
 } from "./store_history.ts";
 
-/** What a log says at its end. */
+/** The state at the end of a log. */
 export interface LogState {
-  /** The store that its latest messages came from; null if it never had any. */
+  /** The store that the latest messages came from, or null for a new log. */
   readonly store: string | null;
-  /** The last message of that store: it has this one and needs none before. */
+  /** The log needs no message from that store up to and including this one. */
   readonly logged: number;
-  /** When that message was sent, if the log has it. */
+  /** The send time of that message, if it is in the log. */
   readonly at?: Millis | undefined;
-  /** Whether it was a member when its process ended. */
+  /** Whether the participant was a member when its process exited. */
   readonly isMember: boolean;
   /** That store's latest epochs, if a coordinator has sent any. */
   readonly epochs?: readonly Epoch[] | undefined;
 }
 
-/** A line of a log that isn't a message. */
+/** A log line that isn't a message. */
 export type Remark =
-  /** From here on, messages are from this store; those up to `after` aren't needed. */
+  /** The following messages are from this store. Those up to `after` aren't needed. */
   | {
     readonly type: "store";
     readonly store: string;
     readonly after: number;
     readonly id: MemberId;
   }
-  /** The epochs of the store that was named last. */
+  /** The epochs of the most recently named store. */
   | { readonly type: "epochs"; readonly epochs: readonly Epoch[] }
   /** The membership has ended. */
   | { readonly type: "deregistered" }
-  /** The coordinator has a store that knows nothing of the earlier one. */
+  /** The coordinator has a new store that is unrelated to the previous one. */
   | { readonly type: "replaced" }
   | LossRemark;
 
-/** What the store has lost. */
+/** Messages that the store has lost. */
 export type LossRemark =
   | ({ readonly type: "restored" } & Loss)
   | ({ readonly type: "deleted" } & Deletion);
 
-/** What a participant's log lacks when it has come online. */
+/** Messages that are missing from a participant's log when it comes online. */
 export type Gap =
-  /** Messages from the log's own store: too old, or from before a new membership. */
+  /** Messages from the log's own store that are older than td or predate a new membership. */
   | {
     readonly type: "missed";
     readonly first: number;
     readonly last: number;
     readonly isNewMember: boolean;
   }
-  /** What the member got before, because the log is new. */
+  /** The log is new, so it doesn't have the messages that the member received earlier. */
   | { readonly type: "new log"; readonly last: number }
-  /** What the member missed in the log's own store, because the coordinator has another one. */
+  /**
+   * The coordinator has a different store, so the remaining messages of the log's store are lost.
+   */
   | { readonly type: "other store" }
   | LossRemark;
 
-/** What the host must append to the log, and tell its user. */
+/**
+ * The markers that the host must append to the log, and the gaps that it must report to the user.
+ */
 export interface LogUpdate {
   readonly remarks: readonly Remark[];
   readonly gaps: readonly Gap[];
 }
 
-/** Nothing to write or tell. */
 export const NO_UPDATE: LogUpdate = { remarks: [], gaps: [] };
 
-/** A coordinator offers the messages above `after`. */
+/** A coordinator's offer to deliver the messages after `after`. */
 export interface Offer extends Timeline {
   readonly id: MemberId;
   readonly after: number;
-  /** The request that is being granted, which showed the coordinator where the log ends; null within a
-   * session. */
+  /**
+   * The request being granted, which told the coordinator where the log ends. Null within a
+   * session.
+   */
   readonly granted: "register" | "reconnect" | null;
 }
 
-/** How a log goes on. */
+/** The result of applying an offer to a log. */
 export interface Continuation extends LogUpdate {
-  /** Up to here, the messages in the log are those of the offered store. */
+  /** The log agrees with the offered store up to this message. */
   readonly kept: number;
 }
 
-/** The state after a remark. */
-export function applyRemark(state: LogState, remark: Remark): LogState {
-  switch (remark.type) {
+/** Returns the state after a marker. */
+export function applyRemark(state: LogState, marker: Remark): LogState {
+  switch (marker.type) {
     case "store":
-      return { store: remark.store, logged: remark.after, isMember: true };
+      return { store: marker.store, logged: marker.after, isMember: true };
     case "epochs":
-      return { ...state, epochs: remark.epochs };
+      return { ...state, epochs: marker.epochs };
     case "deregistered":
       return { ...state, isMember: false };
     case "restored":
@@ -108,24 +111,26 @@ export function applyRemark(state: LogState, remark: Remark): LogState {
   }
 }
 
-/** The remarks with which a new file continues a log. */
+/** Returns the markers that start a new file of an existing log. */
 export function remarksOf({ store, logged, isMember, epochs = [] }: LogState, id: MemberId) {
-  const remarks: Remark[] = [];
-  if (store === null) return remarks;
-  remarks.push({ type: "store", store, after: logged, id });
-  if (epochs.length > 0) remarks.push({ type: "epochs", epochs });
-  if (!isMember) remarks.push({ type: "deregistered" });
-  return remarks;
+  const markers: Remark[] = [];
+  if (store === null) return markers;
+  markers.push({ type: "store", store, after: logged, id });
+  if (epochs.length > 0) markers.push({ type: "epochs", epochs });
+  if (!isMember) markers.push({ type: "deregistered" });
+  return markers;
 }
 
-/** Where a log ends; undefined if it is new. */
+/** Returns the end position of a log, or undefined if the log is new. */
 export function positionOf(state: LogState): LogPosition | undefined {
   const { store, logged, at, isMember, epochs = [] } = state;
   if (store === null) return undefined;
   return { store, logged, isMember, epochs, ...(at === undefined ? {} : { at }) };
 }
 
-/** How a log takes an offer. Null if it can't: the store was restored and doesn't know it yet. */
+/**
+ * Applies an offer to a log. Returns null if the store was restored and hasn't recorded that yet.
+ */
 export function continueLog(state: LogState, offer: Offer): Continuation | null {
   const position = positionOf(state);
   const relation: Relation = position ? relate(position, offer) : { type: "unrelated" };
@@ -135,25 +140,25 @@ export function continueLog(state: LogState, offer: Offer): Continuation | null 
     : relation.type === "restored"
     ? relation.kept
     : 0;
-  const gaps = gapsOf(state, offer, relation, kept);
-  const remarks: Remark[] = gaps.filter((gap) => gap.type === "restored" || gap.type === "deleted");
-  if (relation.type === "unrelated" && state.store !== null) remarks.push({ type: "replaced" });
+  const gaps = findGaps(state, offer, relation, kept);
+  const markers: Remark[] = gaps.filter((gap) => gap.type === "restored" || gap.type === "deleted");
+  if (relation.type === "unrelated" && state.store !== null) markers.push({ type: "replaced" });
 
   const { store, id, after } = offer;
   const isNewSection = relation.type !== "same" || !state.isMember || after > kept;
-  if (isNewSection) remarks.push({ type: "store", store, after: Math.max(after, kept), id });
+  if (isNewSection) markers.push({ type: "store", store, after: Math.max(after, kept), id });
 
   const before = isNewSection ? [] : state.epochs ?? [];
   // A log without epochs may have diverged unnoticed, unless the coordinator has checked its end.
   const isVerified = before.length > 0 || isNewSection || offer.granted !== null || after === kept;
   const epochs = offer.history?.epochs ?? [];
   if (isVerified && epochs.at(-1)?.id !== before.at(-1)?.id) {
-    remarks.push({ type: "epochs", epochs });
+    markers.push({ type: "epochs", epochs });
   }
-  return { remarks, gaps, kept };
+  return { remarks: markers, gaps, kept };
 }
 
-function gapsOf(state: LogState, offer: Offer, relation: Relation, kept: number): Gap[] {
+function findGaps(state: LogState, offer: Offer, relation: Relation, kept: number): Gap[] {
   const { after, granted, history } = offer;
   const gaps: Gap[] = relation.type === "restored"
     ? relation.losses.map((loss) => ({ type: "restored", ...loss }))
@@ -161,7 +166,7 @@ function gapsOf(state: LogState, offer: Offer, relation: Relation, kept: number)
   const isNewMember = granted === "register";
   if (isNewMember && !state.isMember) return gaps;
   if (state.store === null) {
-    // A member that has acknowledged nothing since a restore may not have been told of it.
+    // A member that has acknowledged nothing since a restore may not have been notified of it.
     for (const restore of history?.restores ?? []) {
       if (after > restore.after) continue;
       gaps.push({ type: "restored", after: restore.after, upTo: restore.upTo });

@@ -1,8 +1,4 @@
-/**
- * Who may ask the coordinator for what, and how it changes a member.
- *
- * @module
- */
+/** Validates membership requests and applies them to the roster. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -21,7 +17,6 @@ import { describePlace } from "./outbound_address.ts";
 import type { Presence } from "./presence.ts";
 import type { Recovery } from "./recovery.ts";
 
-/** Why a request is refused. */
 export interface Refusal {
   readonly reason: string;
   readonly standing?: Standing;
@@ -30,7 +25,6 @@ export interface Refusal {
 /** A request to change the membership. */
 export type MembershipRequest = Exclude<Request, { readonly type: "msend" }>;
 
-/** The rules. */
 export class MembershipRules {
   readonly #tdMs: Millis;
   readonly #log: MessageLog;
@@ -58,44 +52,47 @@ export class MembershipRules {
     this.#cursorAfterReturn = rule;
   }
 
-  /** Redoes a registration or deregistration that the requester's log has, but a restore has undone. */
+  /**
+   * Replays a registration or deregistration that is in the requester's log but was undone by a
+   * restore.
+   */
   reconcile(request: RegisterRequest | ReconnectRequest, now: Millis): void {
     const { id, position, address } = request;
     const relation = this.#recovery.restoreAfter(id, position);
     if (relation === undefined || position === undefined) return;
     const member = this.#roster.get(id);
     if (member?.record) {
-      // A process with another log may have taken the member over.
+      // A process with a different log may have taken over the member.
       if (position.isMember || member.isHeard) return;
       PERSISTENT_LANDMARKS.revivedRemoved.pass();
       this.#remove(member);
       return;
     }
-    // A log that ends before the backup does is that of a member that was removed before it.
+    // A log that ends before the backup belongs to a member that was removed before the backup.
     const { restore, isAhead } = relation;
     const cursor = restore.membersAfter ?? restore.after;
     const hasJoinedSince = position.isMember &&
       (isAhead || position.logged >= Math.min(cursor, restore.after));
-    if (!hasJoinedSince || this.#refuseNewcomer() !== null) return;
+    if (!hasJoinedSince || this.#refuseIfFull() !== null) return;
     PERSISTENT_LANDMARKS.readmitted.pass();
     const session = request.request;
     const offlineSince = restore.at;
     this.#roster.begin({ id, address, state: "offline", session, cursor, offlineSince }, now);
   }
 
-  /** Returns why a request must be refused, or null. */
+  /** Returns the reason to refuse a request, or null if it is allowed. */
   refuse(request: Request, now: Millis): Refusal | null {
     const { type, id } = request;
     const member = this.#roster.get(id);
     const record = member?.record ?? null;
-    if (type === "register" && record === null) return this.#refuseNewcomer();
+    if (type === "register" && record === null) return this.#refuseIfFull();
     if (member === undefined || record === null) {
       return { reason: `${id} is not registered: register first`, standing: "unknown" };
     }
     if (type === "register" || type === "reconnect") {
       const isAlive = this.#presence.isAlive(member, now);
-      return (isAlive ? refusePlace(member, request) : null) ??
-        this.#refuseLoss(member, request, now);
+      return (isAlive ? refuseSecondProcess(member, request) : null) ??
+        this.#refuseIfPending(member, request, now);
     }
     if (request.session !== undefined && request.session !== record.session) {
       PERSISTENT_LANDMARKS.replacedRefused.pass();
@@ -104,24 +101,24 @@ export class MembershipRules {
     const isLeaving = type === "disconnect" || type === "deregister";
     if (isLeaving && request.session === undefined && this.#presence.isAlive(member, now)) {
       PERSISTENT_LANDMARKS.strangerRefused.pass();
-      return refuseStranger(member, type);
+      return refuseWithoutSession(member, type);
     }
     if (type === "deregister" || record.state === "online") return null;
     const reason = isLeaving ? `${id} is already offline` : `${id} is offline: reconnect first`;
     return { reason, standing: "offline" };
   }
 
-  #refuseNewcomer(): Refusal | null {
+  #refuseIfFull(): Refusal | null {
     if (this.#roster.size < MAX_MEMBERS) return null;
     return { reason: `There are already ${MAX_MEMBERS} members, which is the limit` };
   }
 
-  /** How many messages the member would get if it came back now. */
+  /** Returns the number of messages that the member would receive if it reconnected now. */
   waitingFor(member: Member, now: Millis): number {
-    return this.#log.lastSeq - this.#cursorOf(member, now);
+    return this.#log.lastSeq - this.#resumeCursor(member, now);
   }
 
-  #refuseLoss(
+  #refuseIfPending(
     member: Member,
     request: RegisterRequest | ReconnectRequest,
     now: Millis,
@@ -134,16 +131,16 @@ export class MembershipRules {
     return { reason, standing: "offline" };
   }
 
-  /** Grants a request. Returns the number to answer with. */
+  /** Applies a request and returns the sequence number for the reply. */
   apply(request: MembershipRequest, now: Millis): number {
     switch (request.type) {
       case "register":
         this.#recovery.noteChange(request.id);
-        return this.#begin(request, this.#log.lastSeq, now);
+        return this.#startSession(request, this.#log.lastSeq, now);
       case "reconnect":
-        return this.#return(request, this.#roster.get(request.id)!, now);
+        return this.#reconnect(request, this.#roster.get(request.id)!, now);
       case "move":
-        // The next attempt to connect goes there.
+        // The next connection attempt uses the new address.
         PERSISTENT_LANDMARKS.moved.pass();
         this.#roster.save(this.#roster.get(request.id)!, { address: request.address });
         return this.#log.lastSeq;
@@ -163,15 +160,15 @@ export class MembershipRules {
     this.#roster.remove(member);
   }
 
-  #return(request: ReconnectRequest, member: Member, now: Millis): number {
-    const cursor = this.#cursorOf(member, now);
+  #reconnect(request: ReconnectRequest, member: Member, now: Millis): number {
+    const cursor = this.#resumeCursor(member, now);
     const { returnedInTime, returnedLate } = PERSISTENT_LANDMARKS;
     (cursor === member.cursor ? returnedInTime : returnedLate).pass();
-    return this.#begin(request, cursor, now);
+    return this.#startSession(request, cursor, now);
   }
 
-  /** Begins a session that gets the messages above `cursor`. */
-  #begin(request: RegisterRequest | ReconnectRequest, cursor: number, now: Millis): number {
+  /** Starts a session that receives the messages after `cursor`. */
+  #startSession(request: RegisterRequest | ReconnectRequest, cursor: number, now: Millis): number {
     const { id, address, request: session } = request;
     const before = this.#roster.get(id)?.record;
     this.#roster.begin(
@@ -181,14 +178,16 @@ export class MembershipRules {
     return cursor;
   }
 
-  #cursorOf(member: Member, arrival: Millis): number {
+  #resumeCursor(member: Member, arrival: Millis): number {
     const { cursor } = member;
     const since = this.#offlineSince(member, arrival);
     return this.#cursorAfterReturn({ cursor, since, arrival, tdMs: this.#tdMs }, this.#ages);
   }
 
-  /** Since when a member counts as offline: now if it seems to be alive; if it has died, since its
-   * last heartbeat. */
+  /**
+   * Returns the time since which a member counts as offline: `now` if it appears alive, and its
+   * last heartbeat if it has died.
+   */
   #offlineSince(member: Member, now: Millis): Millis {
     const { state, offlineSince } = member.record!;
     if (state === "offline") return offlineSince!;
@@ -196,19 +195,21 @@ export class MembershipRules {
   }
 }
 
-/** A process may have only one place, and a place only one process. */
-function refusePlace(
-  living: Member,
+/** Refuses a second process for a live member, unless it takes over or has the same address. */
+function refuseSecondProcess(
+  liveMember: Member,
   { id, address, takeOver }: RegisterRequest | ReconnectRequest,
 ): Refusal | null {
-  const { address: other } = living.record!;
-  if (takeOver || isSame(address, other)) return null;
+  const { address: other } = liveMember.record!;
+  if (takeOver || isSameAddress(address, other)) return null;
   PERSISTENT_LANDMARKS.placeRefused.pass();
   return { reason: `${id} is already online ${describePlace(other)}`, standing: "online" };
 }
 
-/** Without a session, a request may come from an old process: it must not end a living one. */
-function refuseStranger({ id, record }: Member, type: "disconnect" | "deregister"): Refusal {
+/**
+ * A request without a session may come from an old process, so it must not disconnect a live one.
+ */
+function refuseWithoutSession({ id, record }: Member, type: "disconnect" | "deregister"): Refusal {
   const { address } = record!;
   return {
     reason: `${id} is online ${describePlace(address)}: only the process there can ${type} it`,
@@ -216,6 +217,6 @@ function refuseStranger({ id, record }: Member, type: "disconnect" | "deregister
   };
 }
 
-function isSame(one: Address, other: Address): boolean {
+function isSameAddress(one: Address, other: Address): boolean {
   return one.host === other.host && one.port === other.port;
 }

@@ -1,8 +1,6 @@
 /**
- * A message log in memory, for tests and the simulator: it can lose its open batch, as a store does
- * when its process dies, and can be told to fail.
- *
- * @module
+ * An in-memory message log for tests and the simulator. It can drop its open batch, as a store does
+ * in a crash, and can be made to fail.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -15,19 +13,19 @@ interface Answer {
   readonly at: Millis;
 }
 
-/** A message log that outlives its coordinator, but not the process. */
+/** A message log that survives a simulated restart of its coordinator. */
 export class MemoryMessageLog implements MessageLog {
   store: string;
   history: StoreHistory = EMPTY_HISTORY;
-  /** Why the next commits fail; null if they don't. */
+  /** If not null, commits fail with this reason. */
   failure: string | null = null;
-  /** In order and without gaps; the first one has the number `#first`. */
+  /** Consecutive messages, starting at sequence number `#first`. */
   #messages: Message[] = [];
   #first = 1;
   #lastAt: Millis = 0;
   #answers = new Map<string, Answer>();
   #members = new Map<MemberId, MemberRecord>();
-  /** How to undo the open batch, in reverse order. */
+  /** The undo log of the open batch, applied in reverse order. */
   #undo: (() => void)[] = [];
   /** Pruned when the batch is committed. */
   #pruneUpTo = 0;
@@ -120,7 +118,7 @@ export class MemoryMessageLog implements MessageLog {
     this.#prune();
   }
 
-  /** Replaces everything by the contents of another log. Neither may have an open batch. */
+  /** Replaces the contents with those of another log. Neither log may have an open batch. */
   copyFrom(other: MemoryMessageLog): void {
     this.store = other.store;
     this.history = other.history;

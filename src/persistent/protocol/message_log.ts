@@ -1,105 +1,132 @@
-/**
- * What the coordinator needs of its host: a store and a network.
- *
- * @module
- */
+/** The interfaces that the coordinator requires from its host: a store and a network. */
 
 import type { Address } from "../../core/protocol/address.ts";
 import type { LinkEnd, MemberId, Message, Reply } from "./messages.ts";
 import type { HistoryLog, Timeline } from "./store_history.ts";
 
-/** A member's record. */
+/** The stored state of a member. */
 export interface MemberRecord {
   readonly id: MemberId;
-  /** Where it listens, or listened before it went offline. */
+  /** The address that the member listens on, or listened on before it went offline. */
   readonly address: Address;
-  /** As of its last request; a process that died without a word is still `online`. */
+  /** As of the member's last request. A process that crashed is still `online`. */
   readonly state: "online" | "offline";
-  /** The request that began its session. */
+  /** The ID of the request that started the session. */
   readonly session: string;
-  /** It needs no message up to this number. Acknowledgements from the last second may be missing:
-   * after a restart those messages come again, and the participant drops them. */
+  /**
+   * The member needs no message up to this sequence number. The last second's acknowledgements may
+   * be missing; after a restart those messages are resent, and the participant drops them.
+   */
   readonly cursor: number;
-  /** Since when it counts as offline, in milliseconds since the epoch: since it disconnected, or,
-   * if its process seems to have died, since its last acknowledgement. Null while it seems to be
-   * alive. */
+  /**
+   * The time since which the member counts as offline, in milliseconds since the epoch: its
+   * disconnection, or its last acknowledgement if its process is suspected. Null while it appears
+   * alive.
+   */
   readonly offlineSince: number | null;
-  /** Its latest request that came from a queue, and the number that answered it. */
+  /** The answer to the member's latest queued request. */
   readonly queued?: Answer | undefined;
 }
 
-/** A request, and the number that answered it. */
+/** A request and the sequence number in its reply, stored to deduplicate retries. */
 export interface Answer {
   readonly request: string;
   readonly seq: number;
 }
 
-/** A store of messages, members and answered requests, for one coordinator at a time. All writes go
- * into an open batch, which `commit` makes durable as a whole. Reads see it too. */
+/**
+ * A store of messages, members and answered requests, for one coordinator at a time. All writes go
+ * into an open batch, which `commit` makes durable atomically. Reads see the open batch.
+ */
 export interface MessageLog extends HistoryLog {
-  /** The latest message's number, including the open batch; 0 before the first. It stays when the
-   * message itself is pruned. */
+  /**
+   * The latest sequence number, including the open batch, or 0 before the first message. Pruning
+   * doesn't change it.
+   */
   readonly lastSeq: number;
-  /** The latest message's time, likewise; 0 before the first. */
+  /** The time of the latest message, or 0 before the first. */
   readonly lastAt: number;
 
-  /** Sets space aside for a message. Returns why there is none, or null. A full store refuses messages
-   * here, so that the other requests of the batch still succeed. */
+  /**
+   * Reserves space for a message. Returns the reason if the store is full, otherwise null. A full
+   * store refuses messages here, so that the batch's other requests still succeed.
+   */
   makeRoom?(payloadBytes: number): string | null;
-  /** Adds a message, the answer to the request of this key. Its number is `lastSeq + 1`. */
+  /**
+   * Appends a message with sequence number `lastSeq + 1`, and records it as the answer to
+   * `request`.
+   */
   append(message: Message, request: string): void;
-  /** Keeps an answer that is no message, for the request with this key. `at` is when it was given,
-   * in ms since the epoch. */
+  /**
+   * Records the answer to a request that creates no message. `at` is the time of the answer, in ms
+   * since the epoch.
+   */
   remember(request: string, seq: number, at: number): void;
-  /** The number that answered the request with this key; undefined if there was none, or if it is
-   * forgotten. */
+  /**
+   * Returns the sequence number that answered the request with this key, or undefined if it is
+   * unknown or has been pruned.
+   */
   seqOfRequest(request: string): number | undefined;
 
-  /** Messages above `after`, in order and without gaps, from the first one that the store still has. At
-   * most this many messages and payload bytes, but at least one message if there is any. A store on other
-   * machines may have none at hand: it fetches them, and `Coordinator.messagesLoaded` follows. A store
-   * that has lost messages records that in its history, so that members can be told why they skip them. */
+  /**
+   * Returns consecutive messages after `after`, starting at the first one that the store still has.
+   * The result is within both limits, but has at least one message if any exists. A remote store
+   * may return nothing while it fetches them, and then calls `Coordinator.messagesLoaded`. A store
+   * that has lost messages records that in its history, so that members can be told why they are
+   * skipped.
+   */
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[];
-  /** The lowest number of a stored message whose `at` is this time or later; `lastSeq + 1` if there
-   * is none. A store on other machines may say a lower number, unless it has looked up this time. */
+  /**
+   * Returns the sequence number of the first stored message sent at or after `at`, or `lastSeq + 1`
+   * if there is no such message. A remote store may return a lower number unless it has looked up
+   * this time.
+   */
   firstSince(at: number): number;
 
-  /** All members. */
   members(): Iterable<MemberRecord>;
-  /** Adds a member, or replaces its record. */
+  /** Adds or replaces a member's record. */
   saveMember(record: MemberRecord): void;
-  /** Forgets a member. */
   removeMember(id: MemberId): void;
 
-  /** Messages up to this number, and answers from before this time, can't be needed any more. May
-   * be done later and in parts. */
+  /**
+   * Allows the store to delete the messages up to `upTo` and the answers older than
+   * `answersBefore`. It may do so later and incrementally.
+   */
   prune(upTo: number, answersBefore: number): void;
 
   /**
    * Makes the open batch durable.
    *
-   * @throws {Error} If that fails, with a clear sentence as its message. Then nothing in the batch
-   * counts, and the next batch is open.
+   * @throws {Error} If the commit fails, with a message for users. The batch is then rolled back,
+   * and a new one is open.
    */
   commit(): void;
 }
 
-/** The network around a coordinator. It never calls back in. */
+/**
+ * The coordinator's network output. Its methods never call back into the coordinator synchronously.
+ */
 export interface CoordinatorOutbox {
-  /** Answers a request on its own connection. A one-shot connection is then closed. */
+  /** Sends a reply on the request's connection. A one-shot connection is then closed. */
   reply(connection: number, reply: Reply): void;
-  /** Connects to a participant and says `open` with these words. Ends in exactly one call:
-   * `linkOpened` with the participant's answer, or `linkFailed`, whatever goes wrong, within some
-   * seconds. There is no second attempt for a session before that. A refusal is a failure too.
+  /**
+   * Connects to a participant and sends `open` with these fields. Within a few seconds, the host
+   * makes exactly one call: `linkOpened` with the participant's reply, or `linkFailed` after any
+   * failure, including a refusal. The coordinator makes no second attempt for a session before
+   * that.
    *
-   * For an outbound address, it waits for the participant to connect, however long that takes. An
-   * attempt is dropped without a call if another follows for the member, and either one is outbound.
+   * For an outbound address, the host waits indefinitely for the participant to connect. If another
+   * attempt follows for the same member and either is outbound, the earlier one is dropped without
+   * a call.
    *
-   * @param after Messages above this number will come. */
+   * @param after Delivery starts after this sequence number.
+   */
   connect(id: MemberId, address: Address, session: string, after: number, timeline: Timeline): void;
-  /** Sends messages, in order and without gaps. All members at the same point get the same array,
-   * so that it can be encoded once. It must not be changed. */
+  /**
+   * Sends consecutive messages. All members at the same position get the same array, so that it can
+   * be encoded once. The host must not modify it.
+   */
   deliver(link: number, messages: readonly Message[]): void;
-  /** Says why, and closes the connection; `linkClosed` need not follow. */
+  /** Sends the reason and closes the connection. The host need not call `linkClosed`. */
   closeLink(link: number, why: LinkEnd): void;
 }

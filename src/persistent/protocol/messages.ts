@@ -1,8 +1,6 @@
 /**
- * The messages of the persistent multicast: requests to the coordinator, its answers, and what is
- * multicast.
- *
- * @module
+ * The message types of persistent multicast: requests to the coordinator, its replies, and the
+ * multicast messages.
  */
 
 import type { Address } from "../../core/protocol/address.ts";
@@ -14,58 +12,67 @@ export const MAX_ID = 64;
 /** The longest request ID, in characters. */
 export const MAX_REQUEST = 64;
 
-/** The longest message in bytes: with its envelope, it fits a frame of 1 MiB. */
+/** The maximum payload size. With its envelope, a message fits a 1 MiB frame. */
 export const MAX_TEXT_BYTES = 1024 * 1024 - 1024;
 
-/** The most members registered at the same time. */
+/** The maximum number of registered members. */
 export const MAX_MEMBERS = 1000;
 
-/** What an acknowledgement can mean, from the least to the most: the message is in the coordinator's
- * memory; more than half of the servers have it, but maybe not on disk; it is on disk, at more than
- * half of the servers if there are any. */
+/**
+ * The durability levels of an acknowledgement, from weakest to strongest: the message is in the
+ * coordinator's memory; a majority of the servers has it, possibly not on disk; it is on disk, at a
+ * majority of the servers if the store is replicated.
+ */
 export const ACKNOWLEDGEMENTS = ["memory", "majority", "disk"] as const;
 
 /** A member's name: 1 to `MAX_ID` characters, no white space or control characters. */
 export type MemberId = string;
 
-/** What all requests have. */
+/** The fields common to all requests. */
 interface RequestHead {
-  /** Chosen by the client, and unique among the member's requests: a retry after a lost answer uses
-   * the same ID, so that the request is done only once. 1 to `MAX_REQUEST` characters. */
+  /**
+   * An idempotency key of 1 to `MAX_REQUEST` characters, chosen by the client and unique among the
+   * member's requests. A retry reuses it, so that the request is executed only once.
+   */
   readonly request: string;
-  /** Who asks. */
+  /** The requesting member. */
   readonly id: MemberId;
-  /** The member's fencing token; empty to ask for a new one. Without the field, a request that is
-   * delayed may take effect after later ones. */
+  /**
+   * The member's fencing token, or empty to request a new one. Without this field, a delayed
+   * request may take effect after later ones.
+   */
   readonly token?: string | undefined;
 }
 
-/** Asks for messages to be delivered to an address. The request's ID names the session that it
- * begins. */
+/** Starts a session that delivers messages to an address. The request ID becomes the session ID. */
 interface SessionRequest extends RequestHead {
   readonly address: Address;
-  /** Whether it may replace a living process with the same ID. */
+  /** Whether the request may replace a live process with the same ID. */
   readonly takeOver: boolean;
-  /** Where its log ends, unless that is new. */
+  /** The end of the participant's log, unless the log is new. */
   readonly position?: LogPosition | undefined;
 }
 
 /** A request within a session. */
 interface RequestInSession extends RequestHead {
-  /** The session it belongs to: refused if another has begun since. May be left out, but then only
-   * `msend` is granted while a process of the member is alive. */
+  /**
+   * The request is refused if another session has started since. If this field is omitted, only
+   * `msend` is allowed while the member has a live process.
+   */
   readonly session?: string;
 }
 
-/** A fresh start: messages from now on, none from before. */
+/** Starts a new membership, which receives only messages sent from now on. */
 export interface RegisterRequest extends SessionRequest {
   readonly type: "register";
-  /** Whether to refuse it while messages are waiting for the member, which would lose them. Without
-   * it, as in clients that don't know this field, they are discarded. */
+  /**
+   * Whether to refuse the request if the member has pending messages. Otherwise they are discarded,
+   * as for older clients that don't send this field.
+   */
   readonly unlessWaiting?: boolean;
 }
 
-/** Online again: missed messages come first, as far as td reaches. */
+/** Brings a member back online. Missed messages are delivered first, subject to the td rule. */
 export interface ReconnectRequest extends SessionRequest {
   readonly type: "reconnect";
 }
@@ -74,50 +81,59 @@ export interface ReconnectRequest extends SessionRequest {
 export interface MsendRequest extends RequestInSession {
   readonly type: "msend";
   readonly payload: Uint8Array;
-  /** Whether it has waited in a participant's queue, and may be repeated at any later time. The answer
-   * to a member's latest such request is remembered for as long as it is a member. */
+  /**
+   * Whether the message comes from a participant's offline queue, and so may be retried at any
+   * later time. The coordinator keeps the answer to a member's latest queued request for the whole
+   * membership.
+   */
   readonly queued?: boolean;
 }
 
-/** The session goes on at another address. Unlike after `reconnect`, the td rule doesn't apply: the
- * process has been online all along. */
+/**
+ * Continues the session at another address. Unlike with `reconnect`, the td rule doesn't apply,
+ * because the process has stayed online.
+ */
 export interface MoveRequest extends RequestHead {
   readonly type: "move";
   readonly session: string;
   readonly address: Address;
 }
 
-/** What a participant may ask of the coordinator. */
+/** A request from a participant to the coordinator. */
 export type Request =
   | RegisterRequest
   | ReconnectRequest
   | MoveRequest
-  /** Go offline, stay a member. */
+  /** Goes offline but remains a member. */
   | ({ readonly type: "disconnect" } & RequestInSession)
-  /** End the membership. */
+  /** Ends the membership. */
   | ({ readonly type: "deregister" } & RequestInSession)
   | MsendRequest;
 
-/** What the coordinator knows about the requester.
+/**
+ * The requester's state according to the coordinator.
  *
- * - `unknown`: no member.
- * - `replaced`: a member, but another process has its place. */
+ * - `unknown`: not a member.
+ * - `replaced`: a member, but another process has taken over.
+ */
 export type Standing = "online" | "offline" | "unknown" | "replaced";
 
-/** Done, and on disk. */
+/** The request was executed and is on disk. */
 export interface OkReply {
   readonly type: "ok";
   readonly request: string;
-  /** For `msend`, the message's number. For `register` and `reconnect`, messages with higher
-   * numbers will come. Otherwise, the latest message's number. */
+  /**
+   * For `msend`, the message's sequence number. For `register` and `reconnect`, delivery starts
+   * after this number. Otherwise, the latest sequence number.
+   */
   readonly seq: number;
-  /** Identifies the store: numbers from another mean nothing. */
+  /** Identifies the store. Sequence numbers from different stores aren't comparable. */
   readonly store: string;
   /** For `register` and `reconnect`. */
   readonly history?: History | undefined;
 }
 
-/** Refused: nothing was changed. */
+/** The request was refused, and nothing was changed. */
 export interface ErrorReply {
   readonly type: "error";
   readonly request: string;
@@ -125,18 +141,17 @@ export interface ErrorReply {
   readonly reason: string;
   /** Identifies the error for programs. Only `no_leader` is defined; clients accept unknown codes. */
   readonly code?: string | undefined;
-  /** Left out if it is unrelated to the reason. */
+  /** Omitted if it is unrelated to the reason. */
   readonly standing?: Standing;
-  /** If the request lacks the current fencing token: the one to repeat it with. */
+  /** The fencing token to retry with, if the request didn't have the current one. */
   readonly token?: string | undefined;
 }
 
-/** The coordinator's answer to a request. */
 export type Reply = OkReply | ErrorReply;
 
-/** What was multicast. */
+/** A multicast message. */
 export interface Message {
-  /** Counts all messages of a store from 1, without gaps. */
+  /** Numbers the messages of a store consecutively from 1. */
   readonly seq: number;
   /** When the request was handled: whole milliseconds since the epoch on the coordinator's clock.
    * It never decreases. */
@@ -145,26 +160,27 @@ export interface Message {
   readonly payload: Uint8Array;
 }
 
-/** Why the coordinator ends a delivery connection.
+/**
+ * Why the coordinator closes a delivery connection.
  *
- * - `replaced`: another session of the member has begun.
- * - `left`: the member disconnected or deregistered, or was given up.
- * - `silent`: no heartbeat for too long; it will be retried.
- * - `invalid`: the participant said something impossible, or needs a new `open`; it will be retried. */
+ * - `replaced`: another session of the member has started.
+ * - `left`: the member disconnected, deregistered, or was marked offline.
+ * - `silent`: the heartbeat timed out. The coordinator will reconnect.
+ * - `invalid`: the participant sent something invalid, or needs a new `open`. The coordinator will
+ *   reconnect.
+ */
 export type LinkEnd = "replaced" | "left" | "silent" | "invalid";
 
-/** Whether a request begins a session. */
 export function isStart(request: Request): request is RegisterRequest | ReconnectRequest {
   return request.type === "register" || request.type === "reconnect";
 }
 
-/** Whether a text is a valid member ID. */
 export function isMemberId(text: string): boolean {
   // deno-lint-ignore no-control-regex -- control characters are what it looks for.
   return text.length >= 1 && text.length <= MAX_ID && !/[\s\u0000-\u001f\u007f-\u009f]/.test(text);
 }
 
-/** `message 3`, `messages 3 to 5`. */
+/** Formats a range as `message 3` or `messages 3 to 5`. */
 export function describeRange(first: number, last: number): string {
   return first === last ? `message ${first}` : `messages ${first} to ${last}`;
 }

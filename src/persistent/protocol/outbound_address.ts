@@ -1,19 +1,21 @@
 /**
- * The address of a participant that has no reachable port. It connects to the coordinator itself, and
- * gets its messages over that outbound connection.
+ * The placeholder address of a participant that has no reachable port. Such a participant connects
+ * to the coordinator and receives its messages over that outbound connection.
  *
- * Such an address is a name under `.invalid`, which never resolves (RFC 6761, section 6.4). So stores,
- * relays and `status` of any version can carry it. It is unique, because the address tells two processes
- * with one ID apart, and machines behind different NATs often have the same private one.
- *
- * @module
+ * The address is a name under `.invalid`, which never resolves (RFC 6761, section 6.4), so stores,
+ * relays and `status` of any version can carry it. It must be unique, because the address
+ * distinguishes two processes with the same ID, and machines behind different NATs often have the
+ * same private address.
  */
 
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 
 const DOMAIN = ".outbound.invalid";
 
-/** @param label A DNS label that no other session has. It is public, so it must not be the session's ID. */
+/**
+ * @param label A DNS label that is unique to the session. It is public, so it must not be the
+ * session ID.
+ */
 export function outboundAddress(label: string): Address {
   return { host: `${label}${DOMAIN}`, port: 1 };
 }
@@ -23,7 +25,7 @@ export function isOutbound({ host }: Address): boolean {
   return host.endsWith(DOMAIN);
 }
 
-/** Where a member is online: `at HOST:PORT`, or `over an outbound connection`. */
+/** Returns `at HOST:PORT` or `over an outbound connection`. */
 export function describePlace(address: Address): string {
   return isOutbound(address) ? "over an outbound connection" : `at ${formatAddress(address)}`;
 }

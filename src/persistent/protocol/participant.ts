@@ -1,19 +1,17 @@
 /**
- * A participant of a persistent multicast: what it asks for, and which messages it writes to its
- * log.
+ * A participant in a persistent multicast. It builds the requests, and decides which messages go
+ * into the log.
  *
- * The host keeps the log. It writes what `deliver` returns, makes it durable, reports that with
- * `logged`, and then sends the `acknowledgement`: so acknowledged messages are on disk, and
- * repeated ones aren't written again. `open` and `answered` return remarks, which it appends in the
- * same order.
+ * The host owns the log. It writes the messages that `deliver` returns, syncs them, calls `logged`,
+ * and then sends the `acknowledgement`. Acknowledged messages are therefore on disk, and duplicates
+ * aren't written again. `open` and `answered` return markers, which the host appends in the same
+ * order.
  *
  * - Getters: `state`, `isListening`, `queues`, `session`, `sessionStart`, `deadline`.
- * - User commands: `command`, and its outcome: `answered` or `unanswered`.
- * - Status: `changes` when asking for it; `standingOf`, `told` and `move` when it is answered.
+ * - User commands: `command`, followed by `answered` or `unanswered`.
+ * - Status: `changes` before the request; `statusFrom`, `applyStatus` and `move` after the reply.
  * - Delivery connections: `open`, `deliver`, `linkClosed`.
  * - Log and clock: `logged`, `acknowledgement`.
- *
- * @module
  */
 
 import { assert } from "../../core/protocol/assert.ts";
@@ -48,14 +46,14 @@ import {
 } from "./participant_states.ts";
 import type { LogPosition, Timeline } from "./store_history.ts";
 
-/** How often participants usually send a heartbeat. */
+/** The default heartbeat interval. */
 export const SIGN_OF_LIFE_MS: Millis = 1000;
 
 /** A command with its arguments. */
 export type Command =
   | {
     readonly type: "join" | "register" | "reconnect";
-    /** Where the host listens already. */
+    /** The address that the host is already listening on. */
     readonly address: Address;
     readonly takeOver: boolean;
   }
@@ -63,121 +61,135 @@ export type Command =
   | {
     readonly type: "msend";
     readonly payload: Uint8Array;
-    /** The request ID that it got when it was queued, if it was. */
+    /** The request ID that was assigned when the message was queued, if it was. */
     readonly queued?: string;
   };
 
-/** What the coordinator says first on a delivery connection. */
+/** The fields of `open`, the coordinator's first message on a delivery connection. */
 export interface OpenWords extends Timeline {
-  /** The member expected here. */
+  /** The member that the coordinator expects at this address. */
   readonly id: MemberId;
-  /** The `request` of the registration or reconnection to be served. */
+  /** The ID of the `register` or `reconnect` request that started the session. */
   readonly session: string;
-  /** Messages above this number will come. */
+  /** Delivery starts after this sequence number. */
   readonly after: number;
 }
 
-/** How to respond. */
+/** The participant's response to `open`. */
 export type OpenAnswer =
   | {
     readonly type: "opened";
-    /** What to answer. */
+    /** The position to report to the coordinator. */
     readonly logged: number;
-    /** To be written to the log before any message of this connection. */
+    /** Must be written to the log before any message from this connection. */
     readonly update: LogUpdate;
-    /** The old connection, to be closed. */
+    /** The previous connection, which the host must close. */
     readonly replaces: number | null;
   }
-  /** The log shows that the store was restored. The coordinator is told, and opens another connection. */
+  /**
+   * The log shows that the store was restored. The host reports this to the coordinator, which
+   * opens another connection.
+   */
   | { readonly type: "diverged"; readonly position: LogPosition }
   | { readonly type: "refused"; readonly reason: string };
 
-/** A participant. */
 export class Participant {
   readonly #id: MemberId;
   readonly #signOfLifeMs: Millis;
   #state: ParticipantState;
-  /** Where a refused command leads back to. */
-  #before: ParticipantState;
-  /** The request still unanswered. Any number of `msend` may also be waiting. */
+  /** The state to return to if the pending command is refused. */
+  #previousState: ParticipantState;
+  /** The ID of the pending request. Any number of `msend` requests may also be pending. */
   #pending: string | null = null;
-  /** The request that began the session, granted or pending; null before the first. */
+  /**
+   * The ID of the request that started the session, granted or pending. Null before the first
+   * session.
+   */
   #session: string | null = null;
-  /** The session before, which a refusal restores. */
-  #sessionBefore: string | null = null;
-  /** The addresses that it has given for the latest session. The coordinator may have any of them. */
+  /** The previous session, which is restored after a refusal. */
+  #previousSession: string | null = null;
+  /** The addresses announced in the current session. The coordinator may have any of them. */
   #addresses: Address[] = [];
-  /** The log with all that the host was given, on disk or not. Its end is never below `#logged`. */
+  /**
+   * The log state including everything passed to the host, synced or not. Its end is never below
+   * `#logged`.
+   */
   #log: LogState;
-  /** On disk up to here. */
+  /** The log is on disk up to this message. */
   #logged = 0;
-  /** Where the log stood when the latest session began; null until a coordinator has said so. */
+  /**
+   * The log's position when the current session started. Null until a coordinator has confirmed it.
+   */
   #sessionStart: number | null = null;
-  /** Counts what may make an answer to `status` outdated. */
+  /** Counts the state changes that can make a `status` reply stale. */
   #changes = 0;
   #link: number | null = null;
-  /** The coordinator has asked for another session, and not for this one since. */
-  #isMistaken = false;
-  /** Another process has taken its place, and it hasn't been online since. */
+  /** Whether the coordinator's latest `open` was for a different session. */
+  #hasSessionMismatch = false;
+  /** Whether another process has taken over, and this one hasn't been online since. */
   #isReplaced = false;
   #acknowledged = -1;
   #acknowledgeAt: Millis = Infinity;
 
-  /** @param signOfLifeMs How often to send a heartbeat when there is nothing else to say. */
+  /** @param heartbeatMs How often to send a heartbeat when there is nothing to acknowledge. */
   constructor(id: MemberId, log: LogState, signOfLifeMs: Millis = SIGN_OF_LIFE_MS) {
     this.#signOfLifeMs = signOfLifeMs;
     this.#id = id;
-    this.#state = this.#before = "unregistered";
+    this.#state = this.#previousState = "unregistered";
     this.#log = log;
     this.begin(log);
   }
 
-  /** Starts from what the log says. Called again if another process has used the log since. */
+  /** Initializes the state from the log. Called again if another process has used the log since. */
   begin(log: LogState): void {
-    this.#state = this.#before = log.isMember ? "offline" : "unregistered";
+    this.#state = this.#previousState = log.isMember ? "offline" : "unregistered";
     this.#log = log;
     this.#logged = log.logged;
   }
 
-  /** Its state in its own view. */
+  /** The local state, which may differ from the coordinator's view. */
   get state(): ParticipantState {
     return this.#state;
   }
 
-  /** Whether its port must be open. The host opens it before giving the command `register` or
-   * `reconnect`, and closes it once this is false. */
+  /**
+   * Whether the port must be open. The host opens it before `register` or `reconnect`, and closes
+   * it once this is false.
+   */
   get isListening(): boolean {
     return LISTENING.has(this.#state);
   }
 
-  /** Whether `msend` goes to the queue. Not after another process has taken over: a script that goes on
-   * here must learn that its messages won't go out. */
+  /**
+   * Whether `msend` goes to the offline queue. False after another process has taken over, so that
+   * a script that continues here learns that its messages won't be sent.
+   */
   get queues(): boolean {
     return "queues" in COMMAND_TABLE[this.#state].msend && !this.#isReplaced;
   }
 
-  /** The request that began its latest session; null before the first. */
+  /** The ID of the request that started the latest session, or null before the first. */
   get session(): string | null {
     return this.#session;
   }
 
-  /** The latest session brings the messages above this number; null if that isn't known yet. */
+  /** The latest session delivers the messages after this number. Null if it isn't known yet. */
   get sessionStart(): number | null {
     return this.#sessionStart;
   }
 
-  /** When to ask for the next `acknowledgement`. */
+  /** When `acknowledgement` must be called next. */
   get deadline(): Millis {
     return this.#link === null ? Infinity : this.#acknowledgeAt;
   }
 
   // --- commands
 
-  /** Why a command can't be sent to the coordinator now, as a sentence; null if it can. */
+  /** Returns the reason why a command isn't allowed in the current state, or null if it is. */
   refusal(command: CommandName): string | null {
     const row = COMMAND_TABLE[this.#state][command];
     if ("refused" in row && this.#state === "unregistered" && this.#log.store === null) {
-      // The coordinator may well have a member of this ID, with another log.
+      // The coordinator may have a member with this ID that uses another log.
       return "This log doesn't belong to a member yet: join first";
     }
     if ("queues" in row) return `${this.#id} is offline: join first`;
@@ -185,46 +197,46 @@ export class Participant {
   }
 
   /**
-   * Takes a command. Returns the request to send, repeatedly until it is answered.
+   * Starts a command. Returns the request, which the host resends until it is answered.
    *
-   * @param request The new request's ID.
-   * @throws {BrokenInvariant} If it would be refused.
+   * @param request The ID for the new request.
+   * @throws {BrokenInvariant} If the command isn't allowed.
    */
   command(command: Command, request: string): Exclude<Request, MoveRequest> {
     const row = COMMAND_TABLE[this.#state][command.type];
-    assert("waits" in row && !row.queues, "a command is only given where it isn't refused");
+    assert("waits" in row && !row.queues, "the command is allowed in this state");
     const head = { request, id: this.#id };
     if (command.type === "msend") {
       const { payload, queued } = command;
       const msend = { type: "msend", ...head, ...this.#inSession(), payload } as const;
       return queued === undefined ? msend : { ...msend, request: queued, queued: true };
     }
-    this.#before = this.#state;
+    this.#previousState = this.#state;
     this.#changes++;
     this.#state = row.waits;
     this.#pending = request;
     if (!("address" in command)) return { type: command.type, ...head, ...this.#inSession() };
-    this.#sessionBefore = this.#session;
+    this.#previousSession = this.#session;
     this.#session = request;
     const { type, address, takeOver } = command;
     this.#addresses = [address];
     this.#sessionStart = null;
     const position = positionOf(this.#log);
-    const where = { ...head, address, takeOver, ...(position === undefined ? {} : { position }) };
-    if (type === "register") return { type, ...where, unlessWaiting: true };
-    return { type: "reconnect", ...where };
+    const fields = { ...head, address, takeOver, ...(position === undefined ? {} : { position }) };
+    if (type === "register") return { type, ...fields, unlessWaiting: true };
+    return { type: "reconnect", ...fields };
   }
 
-  /** An answer came. */
+  /** Handles a reply. */
   answered(reply: Reply): LogUpdate {
     let update = NO_UPDATE;
     if (reply.request === this.#pending) {
       if (reply.type === "ok") update = this.#granted(reply);
       this.#pending = null;
       if (reply.type === "error" && this.#session === reply.request) {
-        this.#session = this.#sessionBefore;
+        this.#session = this.#previousSession;
       }
-      this.#enter(reply.type === "ok" ? OK_TABLE[this.#state]! : this.#before);
+      this.#enter(reply.type === "ok" ? OK_TABLE[this.#state]! : this.#previousState);
     }
     if (reply.type === "error" && this.#pending === null) this.#adopt(reply.standing);
     return update;
@@ -233,61 +245,65 @@ export class Participant {
   #granted({ store, history, seq: after }: OkReply): LogUpdate {
     if (this.#state === "deregistering") {
       if (!this.#log.isMember) return NO_UPDATE;
-      const remark = { type: "deregistered" } as const;
-      this.#log = applyRemark(this.#log, remark);
-      return { remarks: [remark], gaps: [] };
+      const marker = { type: "deregistered" } as const;
+      this.#log = applyRemark(this.#log, marker);
+      return { remarks: [marker], gaps: [] };
     }
-    // A delivery connection that has overtaken the answer is more up to date.
+    // If the delivery connection opened before the reply arrived, its information is more recent.
     if (this.#starting === null || this.#sessionStart !== null) return NO_UPDATE;
     return this.#continueLog({ store, history, after }) ?? NO_UPDATE;
   }
 
-  /** The pending request, if it begins a session. */
+  /** The type of the pending request, if it starts a session. */
   get #starting(): Offer["granted"] {
     if (this.#state === "registering") return "register";
     return this.#state === "reconnecting" ? "reconnect" : null;
   }
 
-  /** Goes on with a store's messages above `after`. Null if the log has diverged from that store. */
+  /**
+   * Continues the log with a store's messages after `after`. Returns null if the log has diverged
+   * from that store.
+   */
   #continueLog({ store, history, after }: Omit<Offer, "id" | "granted">): LogUpdate | null {
     const granted = this.#sessionStart === null ? this.#starting : null;
     const next = continueLog(this.#log, { store, history, after, id: this.#id, granted });
     if (next === null) return null;
     this.#log = next.remarks.reduce(applyRemark, this.#log);
-    // Whatever is still being written below `after` won't come again anyway.
+    // Messages up to `after` won't be redelivered, even if they are still being written.
     this.#logged = Math.max(after, Math.min(this.#logged, next.kept));
     this.#sessionStart ??= this.#log.logged;
     return { remarks: next.remarks, gaps: next.gaps };
   }
 
-  /** All attempts went unanswered: it may or may not have been granted. */
+  /** Handles a request that timed out. It may or may not have been executed. */
   unanswered(request: string): void {
     if (request !== this.#pending) return;
     this.#pending = null;
-    this.#enter(this.#before);
+    this.#enter(this.#previousState);
   }
 
-  /** A different number after each change of state. */
+  /** A counter that increases with every state change. */
   get changes(): number {
     return this.#changes;
   }
 
-  /** How it stands, given its entry in the coordinator's status. */
+  /** Returns this process's status, given the member's entry in the coordinator's status. */
   standingOf(
     member: { readonly state: "online" | "offline"; readonly address: Address } | undefined,
   ): Standing {
     if (member?.state !== "online") return member?.state ?? "unknown";
     const isElsewhere = this.#addresses.length > 0 &&
-      !this.#addresses.some((address) => isAt(address, member.address));
+      !this.#addresses.some((address) => matchesAddress(address, member.address));
     return isElsewhere ? "replaced" : "online";
   }
 
   /**
-   * The request that tells a coordinator which doesn't connect where this process listens now; null if
-   * it knows that. The standing in a refusal goes to `told`.
+   * Returns a `move` request with this process's current address, for a coordinator that isn't
+   * connecting. Returns null if the coordinator already has the address. If the request is refused,
+   * the host passes the reply's `standing` to `applyStatus`.
    *
    * @param known The address in the coordinator's status.
-   * @param request The new request's ID.
+   * @param request The ID for the new request.
    */
   move(address: Address, known: Address, request: string): MoveRequest | null {
     const isSame = ({ host, port }: Address) => host === address.host && port === address.port;
@@ -296,28 +312,32 @@ export class Participant {
     return { type: "move", request, id: this.#id, session: this.#session!, address };
   }
 
-  /** The coordinator's status says how it sees this member. Ignored if there were `changes` since
-   * it was asked for. */
+  /**
+   * Applies the coordinator's view of this member. Ignored if `changes` has increased since the
+   * status was requested.
+   */
   told(standing: Standing, changes: number): void {
     const isSettled = this.#state === "online" || this.#state === "offline";
     if (!isSettled || changes !== this.#changes) return;
-    this.#adopt(standing === "online" && this.#isMistaken ? "replaced" : standing);
+    this.#adopt(standing === "online" && this.#hasSessionMismatch ? "replaced" : standing);
   }
 
-  /** Left out while unknown: an earlier process may have begun it, or another one that is alive.
-   * The coordinator finds out. */
+  /**
+   * The session is omitted while it is unknown. It may belong to an earlier process or to another
+   * live one, and the coordinator decides which.
+   */
   #inSession(): { session?: string } {
     return this.#session === null ? {} : { session: this.#session };
   }
 
-  /** The coordinator knows better. */
+  /** The coordinator's view overrides the local state. */
   #adopt(standing: Standing | undefined): void {
-    const before = this.#state;
+    const previousState = this.#state;
     if (standing === "unknown") this.#enter("unregistered");
     if (standing === "replaced") this.#enter("offline");
     this.#isReplaced ||= standing === "replaced";
     if (standing === "offline" && this.#state === "online") this.#enter("offline");
-    if (this.#state !== before) PERSISTENT_LANDMARKS.toldOtherwise.pass();
+    if (this.#state !== previousState) PERSISTENT_LANDMARKS.toldOtherwise.pass();
   }
 
   #enter(state: ParticipantState): void {
@@ -329,17 +349,17 @@ export class Participant {
 
   // --- deliveries
 
-  /** A delivery connection was opened with these words. */
+  /** Handles `open` on a new delivery connection. */
   open(link: number, { store, history, id, session, after }: OpenWords, now: Millis): OpenAnswer {
     if (id !== this.#id) return refuse(`This is ${this.#id}, not ${id}`);
     if (!this.isListening || session !== this.#session) {
-      // An attempt from before a disconnection, or meant for an earlier process. If that happens
-      // again, the coordinator's store was restored from an older copy.
+      // The attempt predates a disconnection, or is meant for an earlier process. If it recurs, the
+      // coordinator's store was restored from an older copy.
       PERSISTENT_LANDMARKS.attemptRefused.pass();
-      this.#isMistaken = this.#link === null;
+      this.#hasSessionMismatch = this.#link === null;
       return refuse(`${this.#id} hasn't asked for this session`);
     }
-    this.#isMistaken = false;
+    this.#hasSessionMismatch = false;
     const update = this.#continueLog({ store, history, after });
     if (update === null) return { type: "diverged", position: positionOf(this.#log)! };
     const replaces = this.#link;
@@ -350,8 +370,10 @@ export class Participant {
     return { type: "opened", logged: this.#logged, update, replaces };
   }
 
-  /** Takes messages. Returns those to write to the log; null if they can't be right: then the
-   * connection must be closed. */
+  /**
+   * Handles delivered messages and returns those to append to the log. Returns null if there is a
+   * gap, in which case the host must close the connection.
+   */
   deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
     if (link !== this.#link) return [];
     const first = messages[0]!.seq;
@@ -364,14 +386,13 @@ export class Participant {
     return fresh;
   }
 
-  /** Everything up to `seq` is in the log, and on disk. */
+  /** Records that all messages up to `seq` are on disk. */
   logged(seq: number): void {
     if (seq > this.#log.logged) return; // From the previous store.
     this.#logged = Math.max(this.#logged, seq);
   }
 
-  /** Returns what to acknowledge now, and on which connection; null if there is nothing to say. It
-   * counts as sent. */
+  /** Returns the acknowledgement to send now and marks it as sent. Returns null if none is due. */
   acknowledgement(now: Millis): { readonly link: number; readonly seq: number } | null {
     if (this.#link === null) return null;
     if (this.#logged === this.#acknowledged && now < this.#acknowledgeAt) return null;
@@ -380,7 +401,7 @@ export class Participant {
     return { link: this.#link, seq: this.#logged };
   }
 
-  /** A delivery connection ended. `why` is the coordinator's reason, or null. */
+  /** Handles a closed delivery connection. `why` is the coordinator's reason, if it gave one. */
   linkClosed(link: number, why: LinkEnd | null): void {
     if (link !== this.#link) return;
     this.#link = null;
@@ -390,9 +411,11 @@ export class Participant {
   }
 }
 
-/** Whether the coordinator connects to where it was told to. It fills in the host if that is unspecified. */
-function isAt(told: Address, { host, port }: Address): boolean {
-  return port === told.port && (host === told.host || isUnspecified(told.host));
+/**
+ * Whether the coordinator has the announced address. It fills in the host if that was unspecified.
+ */
+function matchesAddress(announced: Address, { host, port }: Address): boolean {
+  return port === announced.port && (host === announced.host || isUnspecified(announced.host));
 }
 
 function refuse(reason: string): OpenAnswer {

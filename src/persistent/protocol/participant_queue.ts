@@ -1,49 +1,49 @@
 /**
- * The messages that a member has multicast while it was offline, until the coordinator has them.
+ * The queue of messages that a member multicasts while it is offline.
  *
- * Each goes out once, because:
+ * Each message is stored exactly once, because:
  *
- * - its request ID is on disk before its sender is told ok, so every attempt has the same one;
- * - the next is sent only when this one is done on disk, so only the first can be in doubt;
- * - the coordinator remembers its answer to a member's latest queued request.
- *
- * @module
+ * - its request ID is on disk before `msend` succeeds, so every attempt uses the same ID;
+ * - the next message is sent only after this one is marked done on disk, so only the first can be
+ *   in doubt;
+ * - the coordinator keeps its answer to a member's latest queued request.
  */
 
 import { assert } from "../../core/protocol/assert.ts";
 
-/** The most messages in a queue. They go out one at a time, and later commands wait for them. */
+/**
+ * The maximum number of queued messages. They are sent one at a time, and later commands wait for
+ * them.
+ */
 export const QUEUE_MESSAGES_MAX = 10_000;
 
-/** The most payload in a queue, which is also held in memory. */
+/** The maximum total payload size. The queue is also held in memory. */
 export const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** A message that waits. */
 export interface QueuedMessage {
   readonly request: string;
   readonly payload: Uint8Array;
-  /** Whether it may have been sent, so that the coordinator may have it. */
+  /** Whether the message may have been sent, so that the coordinator may already have it. */
   readonly isTried: boolean;
 }
 
-/** A queue, oldest message first. The host changes it after the same change is on disk. */
+/** A FIFO queue. The host applies each change after writing it to disk. */
 export class MessageQueue {
   readonly #messages: QueuedMessage[] = [];
   #bytes = 0;
 
-  /** Those that wait. */
   get messages(): readonly QueuedMessage[] {
     return this.#messages;
   }
 
-  /** Why there is no room for this payload; null if there is. */
+  /** Returns the reason why this payload doesn't fit, or null if it does. */
   refusal(payload: Uint8Array): string | null {
     const limit = this.#messages.length >= QUEUE_MESSAGES_MAX
       ? `${QUEUE_MESSAGES_MAX} messages`
       : this.#bytes + payload.length > QUEUE_BYTES_MAX
       ? `${QUEUE_BYTES_MAX / 2 ** 20} MiB`
       : null;
-    return limit && `The queue holds at most ${limit}: join to send what waits`;
+    return limit && `The queue holds at most ${limit}: join to send the queued messages`;
   }
 
   add(message: QueuedMessage): void {
@@ -51,17 +51,17 @@ export class MessageQueue {
     this.#bytes += message.payload.length;
   }
 
-  /** The first is about to be sent. */
+  /** Marks the first message as about to be sent. */
   tried(): void {
     const [first] = this.#messages;
-    assert(first !== undefined, "only a message that waits is sent");
+    assert(first !== undefined, "the queue has a message to send");
     this.#messages[0] = { ...first, isTried: true };
   }
 
-  /** The coordinator has stored the first. */
+  /** Removes the first message, which the coordinator has stored. */
   done(): void {
     const first = this.#messages.shift();
-    assert(first !== undefined, "only a message that waits is stored");
+    assert(first !== undefined, "the queue has a message to remove");
     this.#bytes -= first.payload.length;
   }
 }

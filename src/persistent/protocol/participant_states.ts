@@ -1,11 +1,9 @@
 /**
- * The states of a participant, as a table: what each command and outcome does in each state. The
- * diagram in the documentation is made from it.
- *
- * @module
+ * The participant's state machine as a transition table. The diagram in the documentation is
+ * generated from it.
  */
 
-/** A participant's state in its own view. States ending in "ing" wait for an answer. */
+/** The participant's local states. In those that end in "ing", it is waiting for a reply. */
 export const PARTICIPANT_STATES = [
   "unregistered",
   "registering",
@@ -17,10 +15,8 @@ export const PARTICIPANT_STATES = [
   "deregistered",
 ] as const;
 
-/** A participant's state in its own view. */
 export type ParticipantState = (typeof PARTICIPANT_STATES)[number];
 
-/** The commands a participant takes. */
 export const COMMANDS = [
   "join",
   "register",
@@ -30,11 +26,13 @@ export const COMMANDS = [
   "msend",
 ] as const;
 
-/** A command a participant takes. */
 export type CommandName = (typeof COMMANDS)[number];
 
-/** What a command does: either sends a request and enters this state until it is answered, or is
- * refused for this reason. A command that `queues` sends nothing for now. */
+/**
+ * The effect of each command in one state. A command either sends a request and enters the state
+ * `waits` until the reply arrives, or is refused with a reason. A command that `queues` sends
+ * nothing yet.
+ */
 export type CommandRow = Readonly<
   Record<
     CommandName,
@@ -47,11 +45,10 @@ const waits = (state: ParticipantState) => ({ waits: state });
 
 const NO_MEMBER = refused("not registered: join first");
 const DEREGISTERED = refused("deregistered: join first");
-/** Asks to come back. The coordinator says if it has no such member, which then registers. */
+/** `join` tries to reconnect first, and registers if the coordinator doesn't know the member. */
 const JOINS = waits("reconnecting");
-const BUSY: CommandRow = all(refused("still waiting for the answer to another command"));
+const BUSY: CommandRow = forAllCommands(refused("still waiting for the answer to another command"));
 
-/** What commands do. */
 export const COMMAND_TABLE: Readonly<Record<ParticipantState, CommandRow>> = {
   unregistered: {
     join: JOINS,
@@ -91,8 +88,10 @@ export const COMMAND_TABLE: Readonly<Record<ParticipantState, CommandRow>> = {
   },
 };
 
-/** Where the answer `ok` leads from a waiting state. Any other answer, or none, leads back to the
- * state before the command, unless the coordinator says that the participant is in another. */
+/**
+ * The state that an `ok` reply leads to from each waiting state. After an error or a timeout, the
+ * participant returns to its previous state, unless the coordinator reports a different one.
+ */
 export const OK_TABLE: Readonly<Partial<Record<ParticipantState, ParticipantState>>> = {
   registering: "online",
   disconnecting: "offline",
@@ -100,12 +99,14 @@ export const OK_TABLE: Readonly<Partial<Record<ParticipantState, ParticipantStat
   deregistering: "deregistered",
 };
 
-/** In these states messages may come, so the participant listens: even before it asks, and until it is
- * told that it has left. */
+/**
+ * The states in which messages may arrive. The participant listens from before its request until
+ * its departure is confirmed.
+ */
 export const LISTENING: ReadonlySet<ParticipantState> = new Set(
   ["registering", "reconnecting", "online", "disconnecting", "deregistering"] as const,
 );
 
-function all(what: CommandRow[CommandName]): CommandRow {
-  return Object.fromEntries(COMMANDS.map((command) => [command, what])) as CommandRow;
+function forAllCommands(effect: CommandRow[CommandName]): CommandRow {
+  return Object.fromEntries(COMMANDS.map((command) => [command, effect])) as CommandRow;
 }

@@ -1,8 +1,4 @@
-/**
- * Which members seem to be alive, by their heartbeats and a clock that may jump.
- *
- * @module
- */
+/** A heartbeat failure detector for the members, which tolerates pauses and clock jumps. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Member, Roster } from "./roster.ts";
@@ -10,35 +6,36 @@ import type { SteadyClock } from "./td_rule.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
 import { SILENT_SIGNS } from "./limits.ts";
 
-/** If this much more time has passed since the clock was last read than there is between two signs of
- * life, the coordinator was suspended or its machine slept, so it couldn't hear anybody. Otherwise
- * it reads the clock at least that often. */
-const STALL_SIGNS = 1.5;
+/**
+ * The coordinator reads the clock at least once per heartbeat interval. A gap of more than this
+ * many intervals means that it was suspended or its machine slept, so it couldn't receive
+ * heartbeats.
+ */
+const STALL_HEARTBEATS = 1.5;
 
-/** Notes heartbeats, and their absence. */
 export class Presence {
   readonly #roster: Roster;
   readonly #clock: SteadyClock;
   readonly #stallMs: Millis;
-  /** A member that is silent for this long may be dead. */
+  /** A member is suspected after being silent for this long. */
   readonly silenceMs: Millis;
   /** When the clock was last read. */
   #readAt: Millis;
 
   constructor(roster: Roster, clock: SteadyClock, now: Millis, signOfLifeMs: Millis) {
-    this.#stallMs = STALL_SIGNS * signOfLifeMs;
+    this.#stallMs = STALL_HEARTBEATS * signOfLifeMs;
     this.silenceMs = SILENT_SIGNS * signOfLifeMs;
     this.#roster = roster;
     this.#clock = clock;
     this.#readAt = now;
   }
 
-  /** Reads the clock. */
+  /** Reads the clock, and detects whether the coordinator has been paused. */
   time(now: Millis): Millis {
     const at = this.#clock.read(now);
     if (at - this.#readAt > this.#stallMs) {
       PERSISTENT_LANDMARKS.overslept.pass();
-      // Members that seemed alive before still count as alive, as after a restart.
+      // Don't count the pause as silence: members that appeared alive still do, as after a restart.
       for (const member of this.#roster.values()) {
         if (member.lostSince === null) member.aliveAt = at;
       }
@@ -46,8 +43,10 @@ export class Presence {
     return this.#readAt = at;
   }
 
-  /** Somebody has set the machine's clock ahead by `ms`, so members have been offline for less time
-   * than it shows. */
+  /**
+   * Handles the system clock being set ahead by `ms`. Members have then been offline for less time
+   * than the clock suggests.
+   */
   clockSetAhead(ms: Millis, now: Millis): void {
     const jumpMs = this.#clock.setAhead(ms, now);
     const at = this.time(now);
@@ -60,7 +59,7 @@ export class Presence {
     }
   }
 
-  /** A heartbeat. */
+  /** Records a heartbeat. */
   heard(member: Member, now: Millis): void {
     member.aliveAt = now;
     member.isHeard = true;
@@ -69,12 +68,12 @@ export class Presence {
     if (member.record!.offlineSince !== null) this.#roster.save(member, { offlineSince: null });
   }
 
-  /** Whether its process seems to be alive and reachable. */
+  /** Whether the member's process appears to be alive and reachable. */
   isAlive({ record, aliveAt, lostSince }: Member, now: Millis): boolean {
     return record!.state === "online" && lostSince === null && now - aliveAt <= this.silenceMs;
   }
 
-  /** It seems to have died: if so, right after its last heartbeat. */
+  /** Marks a member as suspected, as of its last heartbeat. */
   lost(member: Member): void {
     if (member.lostSince !== null) return;
     member.lostSince = member.aliveAt;

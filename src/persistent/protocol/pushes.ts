@@ -1,12 +1,11 @@
 /**
- * When which members are sent new messages.
+ * Schedules the delivery of new messages to members.
  *
- * A lone message goes to all at once. In a steady flow they take turns, and each gets what has gathered
- * since its last one: that is less work for everybody, and on a machine that they share with the
- * coordinator, they don't all want a processor at the same moment. Whoever lacks half a window
- * doesn't wait, or it would fall behind.
- *
- * @module
+ * A single message goes to all members immediately. Under a steady load, members are served
+ * round-robin, and each gets the messages that have accumulated since its last turn. This batching
+ * saves work on both sides, and members on the coordinator's machine don't all compete for a CPU at
+ * the same moment. A member that is more than half a window behind skips the wait, so that it
+ * doesn't fall further behind.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -17,48 +16,57 @@ import type { Message } from "./messages.ts";
 import { RecentMessages } from "./recent_messages.ts";
 import type { Member } from "./roster.ts";
 
-/** The longest that it takes until all members have had a turn, however many they are. */
+/** The maximum duration of a round, regardless of the number of members. */
 const ROUND_MAX_MS: Millis = 10;
 
-/** Batches follow each other closely if they are less than this apart, on average over some. */
+/**
+ * The coordinator counts as busy if the moving average of the gap between batches is below this.
+ */
 const BUSY_GAP_MS: Millis = 4;
 const GAPS_AVERAGED = 8;
 
 /** A larger batch counts as several: under full load, batches get larger, not more frequent. */
 const BATCH_MESSAGES = 64;
 
-/** How much is sent at once, and how often. */
 export interface PushOptions {
-  /** The most messages in flight to one member: more helps on long paths and with slow disks, fewer
-   * saves memory (default: 256). */
+  /**
+   * The maximum number of messages in flight to one member. A larger window helps with high latency
+   * and slow disks; a smaller one saves memory (default: 256).
+   */
   readonly windowMessages?: number;
-  /** How far apart the members' turns are, unless a round would take more than ten milliseconds
-   * (default: 0). */
+  /**
+   * The pause between two members' turns, shortened so that a round takes at most ten milliseconds
+   * (default: 0).
+   */
   readonly pushPauseMs?: Millis;
-  /** How many times as far they are apart while batches follow each other closely, so that senders get
-   * more of the coordinator's time (default: 1). */
+  /**
+   * Multiplies the pause while the coordinator is busy, which leaves more time for senders
+   * (default: 1).
+   */
   readonly busyPauseTimes?: number;
 }
 
-/** Pushes messages that are on disk. */
+/** Pushes committed messages to members. */
 export class Pushes {
   readonly #log: MessageLog;
   readonly #outbox: CoordinatorOutbox;
   readonly #recent: RecentMessages;
   readonly #window: Window;
   readonly #pauseMs: Millis;
-  readonly #busyTimes: number;
-  /** When the latest batch came, and how far apart they have been of late. */
+  readonly #busyFactor: number;
+  /** When the latest batch arrived, and the moving average of the gap between batches. */
   #addedAt: Millis = -Infinity;
   #gapMs: Millis = Infinity;
   /** Members that may need a push, in the order of their turns. */
   readonly #ready = new Set<Member>();
-  /** Whether any of them may be far behind. */
-  #mayHurry = false;
-  /** How many members the latest messages were for. */
+  /** Whether any ready member may be far behind. */
+  #mayBeUrgent = false;
+  /** The number of recipients of the latest messages. */
   #members = 1;
-  /** When the turns that have been used would be over, had they been taken one by one. Those of one
-   * round may be used in advance. */
+  /**
+   * When the turns used so far would have ended if taken one after another. Up to one round of
+   * turns may be used in advance.
+   */
   #usedUntil: Millis = -Infinity;
 
   constructor(
@@ -72,26 +80,29 @@ export class Pushes {
     this.#recent = new RecentMessages(log.lastSeq, limits);
     this.#window = { messages: windowMessages, bytes: limits.windowBytes };
     this.#pauseMs = pushPauseMs;
-    this.#busyTimes = busyPauseTimes;
+    this.#busyFactor = busyPauseTimes;
   }
 
-  /** The number of the latest message that may be sent. */
+  /** The latest sequence number that may be sent. */
   get lastSeq(): number {
     return this.#recent.lastSeq;
   }
 
-  /** When `push` has something to do. */
+  /** When `push` must be called next. */
   get deadline(): Millis {
     return this.#ready.size > 0 ? this.#nextTurn : Infinity;
   }
 
-  /** The message of a number, if it is at hand. The store is asked last: it reads thousands at once. */
+  /**
+   * Returns the message `seq` if it is available. The cache is tried first, because the store reads
+   * thousands of messages at a time.
+   */
   messageAt(seq: number): Message | undefined {
     const [message] = this.#recent.after(seq - 1) ?? this.#log.read(seq - 1, 1, Infinity);
     return message?.seq === seq ? message : undefined;
   }
 
-  /** Adds messages that are on disk, for these members. */
+  /** Adds committed messages for these members. */
   add(messages: readonly Message[], members: Iterable<Member>, now: Millis): void {
     this.#recent.add(messages);
     const before = Math.min(this.#gapMs, 2 * BUSY_GAP_MS);
@@ -106,33 +117,35 @@ export class Pushes {
     this.#members = Math.max(1, count);
   }
 
-  /** This member may need older messages, or has room for more. */
+  /** Schedules a member that may need older messages, or has room in its window. */
   wake(member: Member): void {
     this.#ready.add(member);
-    this.#mayHurry ||= this.#isBehind(member);
+    this.#mayBeUrgent ||= this.#isBehind(member);
   }
 
-  /** Sends what members lack and have room for, as far as their turns have come.
+  /**
+   * Sends pending messages to the members whose turn has come, as far as their windows allow.
    *
-   * @param onMissing A member's next messages, up to `last`, are no longer in the store. */
+   * @param onMissing Called if a member's next messages, up to `last`, are no longer in the store.
+   */
   push(now: Millis, onMissing: (member: Member, last: number) => void): void {
     for (const member of this.#ready) {
-      const isHurried = this.#isBehind(member);
-      if (isHurried || now >= this.#nextTurn) {
+      const isUrgent = this.#isBehind(member);
+      if (isUrgent || now >= this.#nextTurn) {
         this.#ready.delete(member);
         const hasPushed = this.#pushTo(member);
         const last = member.link?.skipTo ?? null;
         if (last !== null) onMissing(member, last);
-        if (hasPushed && !isHurried) {
+        if (hasPushed && !isUrgent) {
           this.#usedUntil = Math.max(this.#usedUntil, now) + this.#turnMs;
         }
-      } else if (!this.#mayHurry) break;
+      } else if (!this.#mayBeUrgent) break;
     }
-    this.#mayHurry = false;
+    this.#mayBeUrgent = false;
   }
 
   get #turnMs(): Millis {
-    const times = this.#gapMs < BUSY_GAP_MS ? this.#busyTimes : 1;
+    const times = this.#gapMs < BUSY_GAP_MS ? this.#busyFactor : 1;
     return times * Math.min(this.#pauseMs, ROUND_MAX_MS / this.#members);
   }
 

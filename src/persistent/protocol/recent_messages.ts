@@ -1,28 +1,26 @@
 /**
- * The latest messages, in pages that all members share: those that keep up are served without
- * reading the store.
- *
- * @module
+ * A cache of the latest messages, in pages that all members share. Members that keep up are served
+ * without reading the store.
  */
 
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
 import type { CoordinatorLimits } from "./limits.ts";
 import type { Message } from "./messages.ts";
 
-/** The most payload bytes, unless a single message has more. */
+/** The maximum payload size of a page, unless a single message is larger. */
 const PAGE_BYTES = 128 * 1024;
 
-/** The most payload bytes to keep. */
+/** The cache's capacity in payload bytes. */
 const KEPT_BYTES = 4 * 1024 * 1024;
 
-/** Messages that are kept together. */
+/** Consecutive messages that are cached and sent together. */
 export interface Page {
   readonly messages: readonly Message[];
-  /** Of their payloads. */
+  /** The total payload size. */
   readonly bytes: number;
 }
 
-/** Cuts messages into pages of at most so many. */
+/** Splits messages into pages of at most `pageMessages`. */
 export function pagesOf(messages: readonly Message[], pageMessages: number): Page[] {
   const pages: Page[] = [];
   let bytes = 0;
@@ -40,9 +38,10 @@ export function pagesOf(messages: readonly Message[], pageMessages: number): Pag
   return pages;
 }
 
-/** The latest messages. Older ones are in the store. */
 export class RecentMessages {
-  /** In order, without gaps. Those below `#begin` are gone; the array is compacted now and then. */
+  /**
+   * Consecutive pages. Those below `#begin` have been evicted; the array is compacted periodically.
+   */
   #pages: Page[] = [];
   #begin = 0;
   #messages = 0;
@@ -50,18 +49,18 @@ export class RecentMessages {
   #lastSeq: number;
   readonly #limits: CoordinatorLimits;
 
-  /** @param lastSeq The number of the latest message in the store. */
+  /** @param lastSeq The latest sequence number in the store. */
   constructor(lastSeq: number, limits: CoordinatorLimits) {
     this.#limits = limits;
     this.#lastSeq = lastSeq;
   }
 
-  /** The number of the latest message that may be sent. */
+  /** The latest sequence number that may be sent. */
   get lastSeq(): number {
     return this.#lastSeq;
   }
 
-  /** Adds messages that are on disk. */
+  /** Adds committed messages. */
   add(messages: readonly Message[]): void {
     for (const page of pagesOf(messages, this.#limits.pageMessages)) {
       this.#pages.push(page);
@@ -69,10 +68,12 @@ export class RecentMessages {
       this.#bytes += page.bytes;
       this.#lastSeq = page.messages.at(-1)!.seq;
     }
-    this.#forget();
+    this.#evict();
   }
 
-  /** The messages of a page above a number; null if they must be read from the store. */
+  /**
+   * Returns the rest of the page after `seq`, or null if the messages must be read from the store.
+   */
   after(seq: number): readonly Message[] | null {
     const page = this.#find(seq + 1);
     if (page === null) return null;
@@ -80,14 +81,16 @@ export class RecentMessages {
     return first === seq + 1 ? page.messages : page.messages.slice(seq + 1 - first);
   }
 
-  /** About how many payload bytes the messages above a number have, if they are as large as those
-   * here; Infinity if the next one isn't here. */
+  /**
+   * Estimates the payload size of the messages after `seq` from the average size in the cache.
+   * Returns Infinity if the next message isn't cached.
+   */
   bytesAfter(seq: number): number {
     const count = this.#lastSeq - seq;
     return count > this.#messages ? Infinity : count && count * this.#bytes / this.#messages;
   }
 
-  #forget(): void {
+  #evict(): void {
     while (this.#messages > this.#limits.keptMessages || this.#bytes > KEPT_BYTES) {
       PERSISTENT_LANDMARKS.recentForgotten.pass();
       const { messages, bytes } = this.#pages[this.#begin++]!;
@@ -100,7 +103,7 @@ export class RecentMessages {
     }
   }
 
-  /** Finds a page by bisection. */
+  /** Finds the page that contains `seq` by binary search. */
   #find(seq: number): Page | null {
     let low = this.#begin;
     let high = this.#pages.length - 1;

@@ -1,27 +1,41 @@
 /**
- * The coordinator's part in restores: it keeps the store's epochs, notices a restore in a participant's
- * log, and reconciles the memberships that a restore has undone.
- *
- * @module
+ * How the coordinator handles restores. It maintains the store's epochs, detects a restore from a
+ * participant's log, and reconciles the memberships that a restore has undone.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
 import type { MessageLog } from "./message_log.ts";
 import type { MemberId, Message } from "./messages.ts";
-import { type Epoch, type LogPosition, type Loss, MAX_CHANGED, recordRestore, relate, type Relation, type Restore, type Timeline, withEpoch } from "./store_history.ts";
+import {
+  type Epoch,
+  type LogPosition,
+  type Loss,
+  MAX_CHANGED,
+  recordRestore,
+  relate,
+  type Relation,
+  type Restore,
+  type Timeline,
+  withEpoch,
+} from "./store_history.ts";
 
-/** How many restores one run records at most, so that a faulty participant can't keep disturbing the
- * others. */
+/**
+ * The maximum number of restores that one run records, so that a faulty participant can't keep
+ * disturbing the others.
+ */
 const RESTORES_PER_RUN = 4;
 
-/** The history of a store during one run of its coordinator. All of it is in the store, so a batch that
- * fails leaves nothing to undo. */
+/**
+ * The history of a store during one run of its coordinator. All state is in the store, so a failed
+ * batch leaves nothing to undo here.
+ */
 export class Recovery {
   readonly #log: MessageLog;
-  /** This run's first epoch. It is stored with its first message, so a start writes nothing. */
+  /**
+   * This run's first epoch. It is stored with its first message, so that starting writes nothing.
+   */
   readonly #epoch: Epoch;
-  /** The message of a number, if the store has it. */
   readonly #messageAt: (seq: number) => Message | undefined;
 
   constructor(log: MessageLog, epoch: string, messageAt: (seq: number) => Message | undefined) {
@@ -30,13 +44,16 @@ export class Recovery {
     this.#messageAt = messageAt;
   }
 
-  /** What participants are told, including the open batch. */
+  /** The store name and history that are sent to participants, including the open batch. */
   get timeline(): Timeline {
     const { store, history: { restores, deletions } } = this.#log;
     return { store, history: { epochs: this.#epochs, restores, deletions } };
   }
 
-  /** Puts the current epoch into the open batch, unless it is stored. Called before a message is added. */
+  /**
+   * Adds the current epoch to the open batch unless it is already stored. Called before a message
+   * is appended.
+   */
   saveEpoch(): void {
     const { store, history } = this.#log;
     const epochs = this.#epochs;
@@ -48,34 +65,39 @@ export class Recovery {
     return this.#restoresInRun === null ? withEpoch(epochs, this.#epoch) : epochs;
   }
 
-  /** Each one begins an epoch `ID+COUNT`. Null if no epoch of this run is stored. */
+  /**
+   * The number of restores recorded in this run; each starts an epoch `ID+COUNT`. Null if no epoch
+   * of this run is stored.
+   */
   get #restoresInRun(): number | null {
     const [id, count = 0] = this.#log.history.epochs.at(-1)?.id.split("+") ?? [];
     return id === this.#epoch.id ? Number(count) : null;
   }
 
-  // --- noticing a restore
+  // --- detecting a restore
 
-  /** Whether a log contradicts the store. If so, the restore is recorded in the open batch. */
+  /** Returns whether a log contradicts the store. If so, records the restore in the open batch. */
   checkLog(position: LogPosition, now: Millis): boolean {
     const relation = relate(position, this.timeline);
     if (relation.type === "same") return this.checkLastMessage(position.logged, position.at, now);
     if (relation.type !== "diverged") return false;
     const { loss } = relation;
-    // If the log began an epoch there, it may be the one that branched off, after an earlier restore. The
-    // store's messages up to this run may then be from before a lost member registered.
+    // If the log has an epoch that starts there, the log itself may have branched off after an
+    // earlier restore. The store's messages before this run may then predate the registration of a
+    // lost member.
     const mayBeOlder = position.epochs.some(({ after }) => after === loss.after);
     this.#record(mayBeOlder ? { ...loss, membersAfter: this.#epoch.after } : loss, now);
     return true;
   }
 
-  /** The same for a log of this store of which only the last message is known. */
+  /** Like `checkLog`, for a log of this store of which only the last message is known. */
   checkLastMessage(seq: number, at: Millis | undefined, now: Millis): boolean {
     const stored = at === undefined ? undefined : this.#messageAt(seq);
     if (seq <= this.#log.lastSeq && (stored === undefined || stored.at === at)) return false;
-    // The latest start before that message is the likeliest moment of the restore.
+    // The restore most likely happened at the last restart before that message.
     const after = this.#epochs.findLast((epoch) => epoch.after < seq)?.after ?? 0;
-    // After the first one, no log can have an earlier state of the store under its current name.
+    // After the first restore, no log can have an earlier state of the store under its current
+    // name.
     if (!this.#restoresInRun) this.#record({ after, upTo: seq }, now);
     return true;
   }
@@ -93,8 +115,10 @@ export class Recovery {
 
   // --- memberships
 
-  /** How a restore may have undone what a log says about its membership; undefined if there was none,
-   * or if the member has registered or deregistered since. */
+  /**
+   * Returns the restore that may have undone the membership recorded in a log. Returns undefined if
+   * there was no restore, or if the member has registered or deregistered since.
+   */
   restoreAfter(
     id: MemberId,
     position: LogPosition | undefined,
@@ -104,7 +128,7 @@ export class Recovery {
     return relation.type === "restored" ? relation : undefined;
   }
 
-  /** A member registers or deregisters in the open batch. */
+  /** Records in the open batch that a member has registered or deregistered. */
   noteChange(id: MemberId): void {
     const { store, history } = this.#log;
     if (history.restores.length === 0 || this.#hasChanged(id)) return;
@@ -116,14 +140,17 @@ export class Recovery {
     return changed.length >= MAX_CHANGED || changed.includes(id);
   }
 
-  /** Messages above this number are kept for members that joined after the backup was made, which the
-   * store doesn't know. They count as offline since the restore, and are waited for as long as a silent
-   * member is. Like {@linkcode prunable}, this goes by the time of the latest message. */
-  keptAbove(tdMs: Millis, giveUpMs: Millis, ages: Pick<MessageLog, "firstSince">): number {
+  /**
+   * Returns the sequence number above which messages are kept for members that joined after the
+   * backup, and that the store therefore doesn't know. They count as offline since the restore, and
+   * get the same timeout as a silent member. Like {@linkcode prunableUpTo}, this uses the time of
+   * the latest message.
+   */
+  keptAbove(tdMs: Millis, offlineTimeoutMs: Millis, ages: Pick<MessageLog, "firstSince">): number {
     const now = this.#log.lastAt;
     let above = Infinity;
     for (const { at, after, membersAfter = after } of this.#log.history.restores) {
-      if (now - at > giveUpMs) continue;
+      if (now - at > offlineTimeoutMs) continue;
       const old = now - at > tdMs ? ages.firstSince(now - Math.floor(tdMs)) - 1 : 0;
       above = Math.min(above, Math.max(membersAfter, old));
     }

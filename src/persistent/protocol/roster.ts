@@ -1,8 +1,6 @@
 /**
- * The members, and what a batch has changed about them: kept if the batch becomes durable, undone
- * if it doesn't.
- *
- * @module
+ * The members, with the open batch's changes to them. The changes are kept if the batch commits,
+ * and undone if it fails.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -11,34 +9,35 @@ import type { DeliveryLink } from "./delivery_link.ts";
 import type { MemberId } from "./messages.ts";
 import type { MemberRecord, MessageLog } from "./message_log.ts";
 
-/** How far a member's session has got. */
+/** The progress of a member's session. */
 interface Progress {
-  /** It needs nothing up to this number. Never below the record's. */
+  /** The member needs no message up to this one. Never below the record's cursor. */
   cursor: number;
-  /** Its last heartbeat. */
+  /** The time of the last heartbeat. */
   aliveAt: Millis;
-  /** Since when its process has seemed dead; null while it seems alive. Only while it is online.
-   * The record has it too, unless the store has failed since. */
+  /**
+   * The time since which an online member has been suspected, or null while it appears alive. The
+   * record has the same value, unless the store has failed since.
+   */
   lostSince: Millis | null;
 }
 
-/** A member, or a recent one. */
+/** The in-memory state of a current or just removed member. */
 export class Member implements Progress {
   readonly id: MemberId;
-  /** Its record in the store, including the open batch; null if it isn't a member. */
+  /** The stored record, including the open batch. Null if it isn't a member. */
   record: MemberRecord | null;
   cursor: number;
   aliveAt: Millis;
   lostSince: Millis | null;
-  /** Whether it has sent a heartbeat since the coordinator started. */
+  /** Whether the member has sent a heartbeat since the coordinator started. */
   isHeard = false;
-  /** Whether its process is known to have ended. */
+  /** Whether the member's process is known to have exited. */
   isGone = false;
-  /** Its delivery connection. */
   link: DeliveryLink | null = null;
-  /** The session that is being connected, if any. */
+  /** The session for which a connection attempt is in progress, if any. */
   connecting: string | null = null;
-  /** The session that was last tried. */
+  /** The session of the last connection attempt. */
   dialed: string | null = null;
   /** The store's name at that attempt. */
   dialedStore: string | null = null;
@@ -57,10 +56,10 @@ export class Member implements Progress {
   }
 }
 
-/** What to undo if a batch fails. */
-interface Before {
+/** The state to restore if a batch fails. */
+interface UndoRecord {
   readonly record: MemberRecord | null;
-  /** Null if the batch began no session. */
+  /** Null if the batch started no session. */
   progress: Progress | null;
 }
 
@@ -68,8 +67,8 @@ interface Before {
 export class Roster {
   readonly #log: MessageLog;
   readonly #members = new Map<MemberId, Member>();
-  /** The state, before the open batch, of members it changed. */
-  readonly #before = new Map<Member, Before>();
+  /** The previous state of the members that the open batch has changed. */
+  readonly #before = new Map<Member, UndoRecord>();
   #size = 0;
 
   constructor(log: MessageLog, now: Millis) {
@@ -80,33 +79,32 @@ export class Roster {
     }
   }
 
-  /** The number of members, with the open batch. */
+  /** The number of members, including the open batch. */
   get size(): number {
     return this.#size;
   }
 
-  /** Whether the open batch has changed any. */
+  /** Whether the open batch has changed any member. */
   get isChanged(): boolean {
     return this.#before.size > 0;
   }
 
-  /** All known members; one with a null record isn't one. */
+  /** Returns all entries. Those with a null record aren't members. */
   values(): IterableIterator<Member> {
     return this.#members.values();
   }
 
-  /** Finds a member. */
   get(id: MemberId): Member | undefined {
     return this.#members.get(id);
   }
 
-  /** Begins a session of a new or known member, with a heartbeat. */
+  /** Starts a session for a new or existing member. This counts as a heartbeat. */
   begin(record: MemberRecord, now: Millis): void {
     const member = this.#members.get(record.id) ?? new Member(record.id, null, now);
     this.#members.set(record.id, member);
-    const before = this.#keep(member);
-    const { cursor, aliveAt, lostSince } = member;
-    before.progress ??= { cursor, aliveAt, lostSince };
+    const before = this.#saveUndo(member);
+    const { cursor, aliveAt, lostSince: suspectedSince } = member;
+    before.progress ??= { cursor, aliveAt, lostSince: suspectedSince };
     if (member.record === null) this.#size++;
     member.record = record;
     member.cursor = record.cursor;
@@ -116,22 +114,24 @@ export class Roster {
     this.#log.saveMember(record);
   }
 
-  /** Changes a member's record, and saves its progress too. */
+  /** Updates a member's record, including its current cursor. */
   save(member: Member, change: Partial<MemberRecord>): void {
-    this.#keep(member);
+    this.#saveUndo(member);
     member.record = { ...member.record!, cursor: member.cursor, ...change };
     this.#log.saveMember(member.record);
   }
 
-  /** Forgets a member. */
   remove(member: Member): void {
-    this.#keep(member);
+    this.#saveUndo(member);
     this.#size--;
     member.record = null;
     this.#log.removeMember(member.id);
   }
 
-  /** The batch is durable. Returns the members it changed, and forgets those that have left. */
+  /**
+   * Keeps the batch's changes and drops removed members. Returns the members that the batch
+   * changed.
+   */
   commit(): Member[] {
     const changed = [...this.#before.keys()];
     this.#before.clear();
@@ -142,7 +142,10 @@ export class Roster {
     return changed;
   }
 
-  /** The batch has failed. Returns the members it had changed. Heartbeats still count. */
+  /**
+   * Undoes the batch's changes, except for heartbeats. Returns the members that the batch had
+   * changed.
+   */
   rollBack(): Member[] {
     for (const [member, { record, progress }] of this.#before) {
       this.#size += Number(record !== null) - Number(member.record !== null);
@@ -152,7 +155,7 @@ export class Roster {
     return this.commit();
   }
 
-  #keep(member: Member): Before {
+  #saveUndo(member: Member): UndoRecord {
     const known = this.#before.get(member);
     if (known !== undefined) return known;
     const before = { record: member.record, progress: null };

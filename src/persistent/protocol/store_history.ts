@@ -1,18 +1,16 @@
 /**
  * The history of a store, and how a participant's log relates to it.
  *
- * A store that is restored from a backup gives the numbers of the lost messages to new ones, and may
- * not even know that it was restored. So each run of a coordinator stores its messages in an **epoch**
- * with a unique ID, and participants keep the latest epochs in their logs. Two lists of epochs show
- * exactly where a log and a store diverge, without any clock, like Kafka's leader epochs or
- * PostgreSQL's timelines.
- *
- * @module
+ * A store that is restored from a backup reuses the sequence numbers of the lost messages, and may
+ * not even know that it was restored. So each run of a coordinator stores its messages in an
+ * **epoch** with a unique ID, and participants keep the latest epochs in their logs. Comparing the
+ * two lists shows exactly where a log and a store diverge, without any clock, like Kafka's leader
+ * epochs or PostgreSQL's timelines.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** The longest ID of an epoch: printable ASCII without spaces. */
+/** The maximum length of an epoch ID, which is printable ASCII without spaces. */
 export const MAX_EPOCH_ID = 24;
 
 /** How many of the latest epochs, restores and deletions a store remembers. */
@@ -20,10 +18,10 @@ export const MAX_EPOCHS = 128;
 export const MAX_RESTORES = 16;
 export const MAX_DELETIONS = 64;
 
-/** How many members a store lists that have changed since a restore. */
+/** The maximum length of a store's list of members that have changed since a restore. */
 export const MAX_CHANGED = 256;
 
-/** How much of a store's first name its later names begin with. A name has at most 64 characters. */
+/** The length of the prefix that all names of a store share. A name has at most 64 characters. */
 const ORIGIN_LENGTH = 24;
 
 /** The messages that one run of a coordinator stored: from `after` + 1 to the next epoch's `after`. */
@@ -32,18 +30,20 @@ export interface Epoch {
   readonly after: number;
 }
 
-/** The store went back to an earlier state, and was renamed. */
+/** A rollback of the store to an earlier state. The store is renamed each time. */
 export interface Restore {
-  /** Its name before that. */
+  /** The store's previous name. */
   readonly store: string;
   /** The last message that survived. */
   readonly after: number;
   /** Messages at least up to this one were lost; equal to `after` if no lost message is known. */
   readonly upTo: number;
-  /** When it was noticed, on the coordinator's clock. */
+  /** When the restore was detected, on the coordinator's clock. */
   readonly at: Millis;
-  /** Members that the store has lost get the messages above this number, if not above `after`. It is lower
-   * if a repair has lost members that were behind, and higher if a backup brought lost messages back. */
+  /**
+   * Members that the store has lost resume after this message instead of `after`. It is lower if a
+   * repair lost members that were behind, and higher if a backup brought lost messages back.
+   */
   readonly membersAfter?: number | undefined;
 }
 
@@ -53,7 +53,7 @@ export interface Deletion {
   readonly last: number;
 }
 
-/** What participants are told of a store's history. Each list is oldest first. */
+/** The part of a store's history that is sent to participants. Each list is oldest first. */
 export interface History {
   /** `after` increases strictly. */
   readonly epochs: readonly Epoch[];
@@ -61,10 +61,12 @@ export interface History {
   readonly deletions: readonly Deletion[];
 }
 
-/** What a store keeps of its history. */
+/** The history as the store keeps it. */
 export interface StoreHistory extends History {
-  /** Those that have registered or deregistered since the latest restore: for them the store knows
-   * better than a log from before it. A full list stands for everybody. */
+  /**
+   * The IDs of the members that have registered or deregistered since the latest restore. For them,
+   * the store overrides a log from before the restore. A full list stands for all members.
+   */
   readonly changed: readonly string[];
 }
 
@@ -74,41 +76,44 @@ export const EMPTY_HISTORY: StoreHistory = { epochs: [], restores: [], deletions
 /** A store as participants see it. The last epoch is the current one. */
 export interface Timeline {
   readonly store: string;
-  /** Coordinators of earlier versions send none. */
+  /** Older coordinators omit it. */
   readonly history?: History | undefined;
 }
 
 /** The part of a store that has its name and history. */
 export interface HistoryLog {
-  /** Identifies the store: no other has this name. Includes the open batch. */
+  /** The store's globally unique name. Includes the open batch. */
   readonly store: string;
   /** Includes the open batch. */
   readonly history: StoreHistory;
-  /** Replaces the name and the history, with the open batch. */
+  /** Replaces the name and the history in the open batch. */
   saveHistory(store: string, history: StoreHistory): void;
 }
 
 /** Where a participant's log ends. */
 export interface LogPosition {
   readonly store: string;
-  /** The last message of that store that it has, or doesn't need. */
+  /** The last message of that store that the log has or doesn't need. */
   readonly logged: number;
-  /** When that message was sent, if the log has it. */
+  /** The send time of that message, if it is in the log. */
   readonly at?: Millis | undefined;
-  /** The store's latest epochs when it was last connected; none if no coordinator has sent any. */
+  /**
+   * The store's latest epochs when the participant was last connected. Empty if no coordinator has
+   * sent any.
+   */
   readonly epochs: readonly Epoch[];
   /** False after `deregister`. */
   readonly isMember: boolean;
 }
 
-/** Messages above `after`, at least up to `upTo`, that a restore has lost. */
+/** The messages lost in a restore: those after `after`, at least up to `upTo`. */
 export type Loss = Pick<Restore, "after" | "upTo">;
 
 /** How a log relates to a store. */
 export type Relation =
   | { readonly type: "same" }
   | { readonly type: "unrelated" }
-  /** The store was restored since. The log agrees with it up to `kept`. */
+  /** The store has been restored since the log was written. They agree up to `kept`. */
   | {
     readonly type: "restored";
     readonly kept: number;
@@ -118,7 +123,7 @@ export type Relation =
     /** Whether the log has seen a state of the store that was lost. */
     readonly isAhead: boolean;
   }
-  /** The log proves a restore that the store's history lacks. */
+  /** The log proves a restore that isn't in the store's history. */
   | { readonly type: "diverged"; readonly loss: Loss };
 
 /** Appends an epoch. It replaces those that have no messages. */
@@ -126,10 +131,12 @@ export function withEpoch(epochs: readonly Epoch[], epoch: Epoch): readonly Epoc
   return [...epochs.filter(({ after }) => after < epoch.after), epoch].slice(-MAX_EPOCHS);
 }
 
-/** Records in the open batch that the store was restored.
+/**
+ * Records in the open batch that the store was restored.
  *
- * @param name The end of the store's new name: at most 39 characters that no other name ends with. Clients
- * that don't know epochs learn from the new name that numbers are reused. */
+ * @param name A unique suffix of at most 39 characters for the store's new name. Clients that don't
+ * support epochs learn from the new name that sequence numbers are reused.
+ */
 export function recordRestore(
   log: HistoryLog,
   name: string,
@@ -140,41 +147,47 @@ export function recordRestore(
   const members = membersAfter === undefined ? {} : { membersAfter };
   const restore = { store, after, upTo, at: Math.floor(at), ...members };
   const restores = [...history.restores, restore].slice(-MAX_RESTORES);
-  log.saveHistory(`${originOf(store)}~${name}`, { ...history, restores, changed: [] });
+  log.saveHistory(`${namePrefix(store)}~${name}`, { ...history, restores, changed: [] });
 }
 
 /** Records in the open batch that messages are missing from the store. */
 export function recordDeletion(log: HistoryLog, { first, last }: Deletion): void {
-  const apart: Deletion[] = [];
+  const disjoint: Deletion[] = [];
   for (const other of log.history.deletions) {
     if (other.last < first - 1 || other.first > last + 1) {
-      apart.push(other);
+      disjoint.push(other);
     } else {
       first = Math.min(first, other.first);
       last = Math.max(last, other.last);
     }
   }
-  const deletions = [...apart, { first, last }].slice(-MAX_DELETIONS);
+  const deletions = [...disjoint, { first, last }].slice(-MAX_DELETIONS);
   log.saveHistory(log.store, { ...log.history, deletions });
 }
 
-/** What all names of a store begin with. It relates a log and a store that share no epoch and no name. */
-function originOf(store: string): string {
+/**
+ * Returns the prefix that all names of a store share. It relates a log and a store that have no
+ * epoch or name in common.
+ */
+function namePrefix(store: string): string {
   return store.split("~")[0]!.slice(0, ORIGIN_LENGTH);
 }
 
-/** Whether a store's name and last number alone show that it was restored since a log was last connected. */
+/**
+ * Whether a store's name and last sequence number alone show that it was restored since a log was
+ * last connected.
+ */
 export function showsRestore(position: LogPosition, store: string, lastSeq: number): boolean {
   if (store === position.store) return lastSeq < position.logged;
-  return originOf(store) === originOf(position.store);
+  return namePrefix(store) === namePrefix(position.store);
 }
 
-/** Compares a log with a store. The coordinator and the participant come to the same result. */
+/** Compares a log with a store. The coordinator and the participant reach the same result. */
 export function relate(position: LogPosition, { store, history }: Timeline): Relation {
   const isSameName = position.store === store;
   if (history === undefined) return { type: isSameName ? "same" : "unrelated" };
   const fork = findFork(position.epochs, history.epochs);
-  // The start of its latest epoch also shows how many messages the store had.
+  // The start of the log's latest epoch also shows how many messages the store had.
   const known = Math.max(position.logged, position.epochs.at(-1)?.after ?? 0);
 
   if (isSameName) {
@@ -184,9 +197,9 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
 
   const { restores } = history;
   const first = restores.findLastIndex((restore) => restore.store === position.store);
-  // The log has a name that was itself lost in a restore, unless it is from another store.
+  // Either the log's store name was itself lost in a restore, or the log is from another store.
   const isNameLost = first < 0;
-  if (isNameLost && fork === null && originOf(position.store) !== originOf(store)) {
+  if (isNameLost && fork === null && namePrefix(position.store) !== namePrefix(store)) {
     return { type: "unrelated" };
   }
   const later = restores.slice(isNameLost ? -1 : first);
@@ -194,7 +207,7 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
   const recorded = restores.findLast((restore) => restore.after === after);
   // The restored state had at least the rest of the last epoch that the log shares.
   const fitting = restores.slice(Math.max(0, first)).find((each) =>
-    endOf(each) >= (fork?.theirs ?? 0)
+    restoredEnd(each) >= (fork?.theirs ?? 0)
   );
   if (isNameLost && (fitting === undefined || known > after && recorded === undefined)) {
     return { type: "diverged", loss: { after, upTo: Math.max(known, after) } };
@@ -216,12 +229,12 @@ export function relate(position: LogPosition, { store, history }: Timeline): Rel
   };
 }
 
-/** The last message that a restored state had, as far as that is known. */
-function endOf({ after, membersAfter = after }: Restore): number {
+/** Returns the last message that a restored state is known to have had. */
+function restoredEnd({ after, membersAfter = after }: Restore): number {
   return Math.max(after, membersAfter);
 }
 
-/** Where the last epoch that two lists share ends; Infinity where it is the current one. */
+/** The end of the last epoch that two lists share. Infinity if it is the current epoch. */
 interface Fork {
   /** The last message number that they agree on. */
   readonly shared: number;
@@ -229,7 +242,7 @@ interface Fork {
   readonly theirs: number;
 }
 
-/** Null if the lists have no epoch in common. */
+/** Returns null if the lists have no epoch in common. */
 function findFork(ours: readonly Epoch[], theirs: readonly Epoch[]): Fork | null {
   for (let i = ours.length - 1; i >= 0; i--) {
     const j = theirs.findLastIndex(({ id }) => id === ours[i]!.id);
@@ -240,9 +253,12 @@ function findFork(ours: readonly Epoch[], theirs: readonly Epoch[]): Fork | null
   return null;
 }
 
-/** For a log and a renamed store that share no epoch: up to which number they agree.
+/**
+ * Returns the sequence number up to which a log and a renamed store agree, if they share no epoch.
  *
- * @param later The restores since the store had the log's name; the latest one if that name was lost. */
+ * @param later The restores since the store had the log's name, or only the latest if that name was
+ * lost.
+ */
 function agreedWithoutEpochs(
   [oldest]: readonly Epoch[],
   { epochs }: History,
@@ -252,22 +268,25 @@ function agreedWithoutEpochs(
   const recorded = Math.min(...later.map(({ after }) => after));
   const remembered = epochs[0]?.after ?? 0;
   if (oldest === undefined || oldest.after < remembered) {
-    // The epochs can't be compared. Without a record, the start of this run is the likeliest moment.
+    // The epochs can't be compared. Without a recorded restore, the start of this run is the most
+    // likely point.
     return later.length > 0 ? recorded : epochs.at(-1)?.after ?? 0;
   }
-  // The log may have forgotten the epoch in which they part, and any restore may be the one that lost its
-  // name. Then a lower bound is safest: the log repeats messages, but misses none.
+  // The log may have dropped the epoch in which they diverge, and any restore may be the one that
+  // lost its name. A lower bound is then safest: the log may repeat messages, but won't miss any.
   return Math.min(recorded, isNameLost ? remembered : oldest.after);
 }
 
-/** For a log and a store of one name that share no epoch: a lower bound of where they diverge. Infinity
- * if the log ends before the oldest epoch that the store remembers, or has no epochs. */
+/**
+ * Returns a lower bound on where a log and a store diverge, if they have the same name but share no
+ * epoch. Returns Infinity if the log has no epochs, or ends before the store's oldest epoch.
+ */
 function firstComparable(ours: readonly Epoch[], theirs: readonly Epoch[], known: number): number {
   if (ours[0] === undefined || theirs[0] === undefined || known <= theirs[0].after) return Infinity;
   return Math.min(ours[0].after, theirs[0].after);
 }
 
-/** Whether a history says that all of these messages were deleted. */
+/** Whether a history records all of these messages as deleted. */
 export function isRecorded({ deletions }: StoreHistory, { first, last }: Deletion): boolean {
   return deletions.some((known) => known.first <= first && last <= known.last);
 }

@@ -1,10 +1,8 @@
 /**
- * Stored messages as frames of a delivery connection, as specified in docs/PROTOCOL.md.
+ * Encodes and decodes the `deliver` frames specified in docs/PROTOCOL.md.
  *
- * They are written and read by hand, because this is the hot path: the library would need an array of
- * all fields of all messages. The bytes are the same as the library's.
- *
- * @module
+ * This is the hot path, so it bypasses the msgpack library, which would need an array of all fields
+ * of all messages. The bytes are the same as the library's.
  */
 
 import { isMemberId, MAX_TEXT_BYTES, type Message } from "../protocol/messages.ts";
@@ -13,8 +11,10 @@ import { MsgpackReader } from "../../core/wire/msgpack_reader.ts";
 import { MsgpackWriter } from "../../core/wire/msgpack_writer.ts";
 import { MESSAGE_HEADER_BYTES, writeColumns } from "./message_columns.ts";
 
-/** A frame ends before exceeding this, unless a single message is larger: so participants decode
- * little at a time. */
+/**
+ * The maximum frame size, unless a single message is larger. It limits how much a participant
+ * decodes at a time.
+ */
 const FRAME_BYTES = 256 * 1024;
 
 const encoder = new TextEncoder();
@@ -22,13 +22,14 @@ const encoder = new TextEncoder();
 const HEAD = Uint8Array.fromHex("83a474797065a764656c69766572a56669727374");
 const MESSAGES = encoder.encode("messages");
 
-/** Writes `deliver` frames. */
 export class DeliverFrames {
   readonly #out = new MsgpackWriter(4 + MAX_FRAME_BYTES);
 
-  /** Encodes `messages`, numbered without gaps, into frames in their own memory.
+  /**
+   * Encodes consecutive messages into newly allocated frames.
    *
-   * @throws {RangeError} A message is larger than a frame may be. */
+   * @throws {RangeError} If a message exceeds the frame size limit.
+   */
   encode(messages: readonly Message[]): Uint8Array[] {
     const frames: Uint8Array[] = [];
     for (let next = 0; next < messages.length;) {
@@ -52,26 +53,28 @@ export class DeliverFrames {
 
 const reader = new MsgpackReader();
 
-/** The messages in a `deliver` as it is written here, from senders whose IDs are ASCII; null for
- * anything else, which is left to the library. Payloads are views into `body`. */
+/**
+ * The fast path for a `deliver` in the layout written here, with ASCII sender IDs. Returns null for
+ * anything else, which the library then decodes. Payloads are views into `body`.
+ */
 export function readDeliver(body: Uint8Array): Message[] | null {
   if (body.length < HEAD.length || HEAD.some((byte, i) => body[i] !== byte)) return null;
   const first = reader.begin(body, HEAD.length, body.length).count();
   const count = reader.skip(MESSAGES) ? reader.array() / 3 : 0;
   const messages: Message[] = [];
-  let known: string | null = null;
+  let previousSender: string | null = null;
   while (messages.length < count) {
     const at = reader.count();
-    const sender: string | null = reader.ascii(known);
+    const sender: string | null = reader.ascii(previousSender);
     const payload = reader.binary();
     if (sender === null || payload === null || payload.length > MAX_TEXT_BYTES) return null;
-    if (sender !== known && !isMemberId(sender)) return null;
-    messages.push({ seq: first + messages.length, at, sender: known = sender, payload });
+    if (sender !== previousSender && !isMemberId(sender)) return null;
+    messages.push({ seq: first + messages.length, at, sender: previousSender = sender, payload });
   }
   return reader.isDone && first > 0 && count > 0 && messages.length === count ? messages : null;
 }
 
-/** The first message that doesn't fit into the frame starting at index `from`. */
+/** Returns the index of the first message that doesn't fit into the frame starting at `from`. */
 function endOfFrame(messages: readonly Message[], from: number): number {
   let sizeBytes = 0;
   let end = from;

@@ -1,8 +1,4 @@
-/**
- * Checks for a store's history and a log's position, on the wire and in stores.
- *
- * @module
- */
+/** Validators for a store's history and a log's position, on the wire and in stores. */
 
 import {
   array,
@@ -15,13 +11,25 @@ import {
   text,
   wrong,
 } from "../../core/wire/validation.ts";
-import { type Deletion, type Epoch, type History, type LogPosition, MAX_CHANGED, MAX_DELETIONS, MAX_EPOCH_ID, MAX_EPOCHS, MAX_RESTORES, type Restore, type StoreHistory } from "../protocol/store_history.ts";
+import {
+  type Deletion,
+  type Epoch,
+  type History,
+  type LogPosition,
+  MAX_CHANGED,
+  MAX_DELETIONS,
+  MAX_EPOCH_ID,
+  MAX_EPOCHS,
+  MAX_RESTORES,
+  type Restore,
+  type StoreHistory,
+} from "../protocol/store_history.ts";
 import { memberId } from "./message_columns.ts";
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const store = text(1, 64);
 
-/** It is written to logs as it is. */
+/** Restricted because epoch IDs are written to logs without escaping. */
 const epochId: Check<string> = (value, field) => {
   if (typeof value === "string" && value.length <= MAX_EPOCH_ID && /^[!-~]+$/.test(value)) {
     return value;
@@ -45,16 +53,13 @@ const HISTORY: Shape<History> = {
   deletions: array(record<Deletion>({ first: count, last: count }), MAX_DELETIONS),
 };
 
-/** What participants are told of a store's history. */
 export const history: Check<History> = record<History>(HISTORY);
 
-/** What a store keeps of its history. */
 export const storeHistory: Check<StoreHistory> = record<StoreHistory>({
   ...HISTORY,
   changed: array(memberId, MAX_CHANGED),
 });
 
-/** Where a participant's log ends. */
 export const logPosition: Check<LogPosition> = record<LogPosition>({
   store,
   logged: count,

@@ -1,8 +1,4 @@
-/**
- * Messages as one flat array, on the wire and in stores: for each its time, its sender and its payload.
- *
- * @module
- */
+/** Encodes messages as one flat array of time, sender and payload, on the wire and in stores. */
 
 import type { MsgpackWriter } from "../../core/wire/msgpack_writer.ts";
 import { bytes, type Check, integer } from "../../core/wire/validation.ts";
@@ -14,7 +10,6 @@ import {
   type Message,
 } from "../protocol/messages.ts";
 
-/** Checks a member's ID. */
 export const memberId: Check<MemberId> = (value, field) => {
   if (typeof value === "string" && isMemberId(value)) return value;
   throw new TypeError(
@@ -25,7 +20,9 @@ export const memberId: Check<MemberId> = (value, field) => {
 const time = integer(0, Number.MAX_SAFE_INTEGER);
 const payload = bytes(MAX_TEXT_BYTES);
 
-/** The most that a message takes besides its payload: a time, a sender of 64 characters, lengths. */
+/**
+ * The maximum overhead of a message: a time, a sender of 64 characters, and the length prefixes.
+ */
 export const MESSAGE_HEADER_BYTES = 9 + (2 + 3 * MAX_ID) + 5;
 
 /** Writes the columns of the messages from index `from` to `end`, without building the array. */
@@ -44,19 +41,20 @@ export function writeColumns(
   }
 }
 
-/** The columns of messages. */
 export function columnsOf(messages: readonly Message[]): unknown[] {
   const columns: unknown[] = [];
   for (const { at, sender, payload } of messages) columns.push(at, sender, payload);
   return columns;
 }
 
-/** The messages in decoded columns, numbered from `first`.
+/**
+ * Converts decoded columns to messages, numbered from `first`.
  *
- * @throws {TypeError} naming the element that is wrong. */
+ * @throws {TypeError} naming the invalid element.
+ */
 export function messagesOf(first: number, columns: readonly unknown[]): Message[] {
   const result: Message[] = [];
-  // Neighbours often share a sender, whose characters are then checked once.
+  // Consecutive messages often have the same sender, which is then validated only once.
   let sender: MemberId | undefined;
   let i = 0;
   try {
@@ -67,7 +65,7 @@ export function messagesOf(first: number, columns: readonly unknown[]): Message[
       i++;
     }
   } catch (error) {
-    // Only now, since the names of all elements would cost more than to check them.
+    // Build the element's name only on failure, since that costs more than the validation.
     throw new TypeError((error as Error).message.replace("Field ", `Field messages[${i}]`));
   }
   return result;

@@ -1,7 +1,8 @@
 /**
- * What participants and the coordinator of a persistent multicast say to each other, over two kinds
- * of connections: requests, which a participant opens to the coordinator, and deliveries, which the
- * coordinator opens to the participant's port, or a participant without a port opens with `receive`.
+ * The wire messages between participants and the coordinator of a persistent multicast. There are
+ * two kinds of connections. A participant opens request connections to the coordinator. The
+ * coordinator opens delivery connections to the participant's port, or a participant without a port
+ * opens one with `receive`.
  *
  * ```ts
  * import { decodeCoordinatorRequest } from "./persistent_messages.ts";
@@ -14,8 +15,6 @@
  * });
  * console.assert(request.type === "msend");
  * ```
- *
- * @module
  */
 
 import { type ProcessIdentity, processIdentity } from "../../core/wire/process_identity.ts";
@@ -53,42 +52,40 @@ import type { LogPosition } from "../protocol/store_history.ts";
 import { history, logPosition } from "./history_fields.ts";
 import { memberId, messagesOf } from "./message_columns.ts";
 
-/** The highest message number, and the latest time. */
+/** The upper bound for sequence numbers and times. */
 const MAX_COUNT = Number.MAX_SAFE_INTEGER;
 
 // --- requests: participant to coordinator
 
-/** Every request to a coordinator: `status` asks about it and its members. */
+/** Any request to a coordinator. `status` asks about the coordinator and its members. */
 export type CoordinatorRequest = Request | { readonly type: "status" };
 
 /** The coordinator's throughput in the last few seconds. */
 export interface Rates {
-  /** Messages stored a second. */
   readonly storedPerSecond: number;
-  /** Messages acknowledged by members a second; one that three have counts three times. */
+  /** Acknowledged messages per second, counted once per member. */
   readonly deliveredPerSecond: number;
 }
 
-/** A server that has a replicated store. */
+/** A server of a replicated store. */
 export interface ServerView {
   readonly name: string;
   readonly state: "leader" | "follower" | "away";
-  /** Whether it has on disk what it confirms; null if that is unknown. */
+  /** Whether the server syncs writes to disk before confirming them, or null if that is unknown. */
   readonly syncs: boolean | null;
 }
 
-/** What an acknowledgement means. */
+/** The durability that an acknowledgement guarantees. */
 export interface Acknowledgement {
   readonly means: (typeof ACKNOWLEDGEMENTS)[number];
-  /** Those of a replicated store. */
+  /** Only for a replicated store. */
   readonly servers?: readonly ServerView[] | undefined;
-  /** Why it doesn't mean `disk` there. */
+  /** Why the level isn't `disk` on these servers. */
   readonly why?: string | undefined;
 }
 
-/** A coordinator's status. */
 export interface CoordinatorStatus {
-  /** Identifies the store: a fresh one has another. */
+  /** Identifies the store. It changes when the store is reset. */
   readonly store: string;
   /** The persistence threshold in milliseconds. */
   readonly tdMs: number;
@@ -99,25 +96,25 @@ export interface CoordinatorStatus {
   /** Milliseconds since the coordinator started. */
   readonly uptimeMs: number;
   readonly rates: Rates;
-  /** In order of their IDs. */
+  /** Sorted by ID. */
   readonly members: readonly MemberView[];
-  /** What it hasn't let in. */
+  /** The connections that the coordinator has refused. */
   readonly refused?: Refusals | undefined;
-  /** Earlier versions don't say it. */
+  /** Earlier versions omit it. */
   readonly acknowledgement?: Acknowledgement | undefined;
-  /** With a replicated store: `HOST:PORT` of the coordinator that leads, whose status this is. */
+  /** For a replicated store, the `HOST:PORT` of the leader, whose status this is. */
   readonly leader?: string | undefined;
-  /** Where the store is: an absolute path, a URL without a login, or `:memory:`. Earlier versions don't
-   * say it. */
+  /** An absolute path, a URL without credentials, or `:memory:`. Earlier versions omit it. */
   readonly location?: string | undefined;
-  /** Whether it understands `move`. Earlier versions don't. */
+  /** Whether the coordinator supports `move`. Earlier versions don't. */
   readonly acceptsMove?: boolean | undefined;
-  /** Whether it understands outbound addresses and `receive`. Earlier versions don't. */
+  /** Whether the coordinator supports outbound addresses and `receive`. Earlier versions don't. */
   readonly acceptsReceive?: boolean | undefined;
 }
 
-/** Every reply of a coordinator. An error's `request` is empty if the request itself could not be
- * read. */
+/**
+ * Any reply from a coordinator. An error's `request` is empty if the request couldn't be parsed.
+ */
 export type CoordinatorReply = Reply | ({ readonly type: "status" } & CoordinatorStatus);
 
 // --- deliveries: coordinator to participant
@@ -133,17 +130,19 @@ export interface Receive {
 /** Opens a delivery connection: messages after number `after` will follow. */
 export interface Open extends OpenWords {
   readonly type: "open";
-  /** Whether the coordinator will say `alive` every second to a participant that watches for it. */
+  /** Whether the coordinator will send `alive` every second to a participant that asks for it. */
   readonly alive?: boolean;
 }
 
-/** A sign of life. */
+/** The coordinator's heartbeat. */
 export interface Alive {
   readonly type: "alive";
 }
 
-/** Messages in order, without gaps between them; the first may have any number above the last one
- * delivered. On the wire they are columns in one flat array. */
+/**
+ * Consecutive messages. The first may have any sequence number above the last one delivered. On the
+ * wire they are columns in one flat array.
+ */
 export interface Deliver {
   readonly type: "deliver";
   readonly messages: readonly Message[];
@@ -155,34 +154,43 @@ export interface Close {
   readonly why: LinkEnd;
 }
 
-/** What the coordinator says on a delivery connection. */
+/** The coordinator's messages on a delivery connection. */
 export type DeliveryMessage = Open | Deliver | Close | Alive;
 
-/** What a participant says on a delivery connection. */
+/** The participant's messages on a delivery connection. */
 export type DeliveryReply =
-  /** It is the one `open` named. All messages up to `logged` are in its log, or not meant for
-   * it. */
+  /**
+   * Accepts `open`. All messages up to `logged` are in the participant's log, or weren't meant for
+   * it.
+   */
   | {
     readonly type: "opened";
     readonly id: MemberId;
     readonly session: string;
     readonly logged: number;
-    /** When the message `logged` was sent, if it is in the log: another message of this number has
-     * another time. */
+    /**
+     * The send time of message `logged`, if it is in the log. A different message with the same
+     * sequence number has a different time.
+     */
     readonly at?: number;
-    /** Where its log ends, if that contradicts the store's history. It then takes no messages. */
+    /**
+     * The end of the log, if it contradicts the store's history. The participant then accepts no
+     * messages.
+     */
     readonly diverged?: LogPosition | undefined;
-    /** Whether it understands `alive`, and takes silence to mean that the coordinator is gone. */
+    /**
+     * Whether the participant expects `alive`, and treats silence as a failure of the coordinator.
+     */
     readonly watches?: boolean;
     /** Lets a coordinator on the same machine ask the kernel whether this process has exited. */
     readonly process?: ProcessIdentity | undefined;
   }
-  /** All messages up to `seq` are in its log. Repeated every second as a sign of life. */
+  /** Acknowledges all messages up to `seq`. Repeated every second as a heartbeat. */
   | { readonly type: "logged"; readonly seq: number }
-  /** It refuses what came and closes the connection. */
+  /** Refuses the last message. The participant then closes the connection. */
   | { readonly type: "error"; readonly reason: string };
 
-// --- checks
+// --- validation
 
 const request: Check<string> = text(1, MAX_REQUEST);
 const session = request;
@@ -192,19 +200,22 @@ const reason = text(0, 1000);
 const token = optional(text(0, MAX_REQUEST));
 const position = optional(logPosition);
 
-/** False if it is missing. */
+/** Defaults to false. */
 const flag: Check<boolean> = (value, field) => nullable(boolean)(value, field) ?? false;
 
-const STANDINGS = ["online", "offline", "unknown", "replaced"] as const;
-const LINK_ENDS = ["replaced", "left", "silent", "invalid"] as const;
+const MEMBER_STATUSES = ["online", "offline", "unknown", "replaced"] as const;
+const LINK_CLOSE_REASONS = ["replaced", "left", "silent", "invalid"] as const;
 
-/** Types a decoded request. Its payload is a view into the message it came in.
+/**
+ * Validates a decoded request. Its payload is a view into the received frame.
  *
- * @throws {TypeError} naming the field that is wrong. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = messages<
   CoordinatorRequest
 >({
-  // An earlier version may have stored members with a damaged ID: these can go on.
+  // Only `register` checks for valid UTF-8, so that members with a malformed ID that an earlier
+  // version stored keep working.
   register: {
     request,
     id: inUtf8(memberId),
@@ -229,9 +240,11 @@ export const decodeCoordinatorRequest: (value: unknown) => CoordinatorRequest = 
   status: {},
 });
 
-/** Types a decoded reply.
+/**
+ * Validates a decoded reply.
  *
- * @throws {TypeError} naming the field that is wrong. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = messages<
   CoordinatorReply
 >({
@@ -240,7 +253,7 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
     request: text(0, MAX_REQUEST),
     reason,
     code: optional(text(1, 64)),
-    standing: optional(oneOf(STANDINGS)),
+    standing: optional(oneOf(MEMBER_STATUSES)),
     token: optional(text(1, MAX_REQUEST)),
   },
   status: {
@@ -286,16 +299,20 @@ export const decodeCoordinatorReply: (value: unknown) => CoordinatorReply = mess
   },
 });
 
-/** Types a decoded `receive`.
+/**
+ * Validates a decoded `receive`.
  *
- * @throws {TypeError} naming the field that is wrong. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export const decodeReceive: (value: unknown) => Receive = messages<Receive>({
   receive: { id: memberId, session },
 });
 
-/** Types what a participant says on a delivery connection.
+/**
+ * Validates a participant's message on a delivery connection.
  *
- * @throws {TypeError} naming the field that is wrong. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export const decodeDeliveryReply: (value: unknown) => DeliveryReply = messages<DeliveryReply>({
   opened: {
     id: memberId,
@@ -327,7 +344,7 @@ const decodeColumns = messages<Open | DeliverColumns | Close | Alive>({
     alive: optional(boolean),
   },
   alive: {},
-  close: { why: oneOf(LINK_ENDS) },
+  close: { why: oneOf(LINK_CLOSE_REASONS) },
   deliver: {
     first: integer(1, MAX_COUNT),
     messages: (value, field) => {
@@ -339,10 +356,12 @@ const decodeColumns = messages<Open | DeliverColumns | Close | Alive>({
   },
 });
 
-/** Types what the coordinator says on a delivery connection. Payloads are views into the message
- * they came in.
+/**
+ * Validates the coordinator's message on a delivery connection. Payloads are views into the
+ * received frame.
  *
- * @throws {TypeError} naming the field that is wrong. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export function decodeDeliveryMessage(value: unknown): DeliveryMessage {
   const decoded = decodeColumns(value);
   if (decoded.type !== "deliver") return decoded;

@@ -1,11 +1,9 @@
 /**
- * The frames of a request connection, as the coordinator reads and writes them.
+ * The coordinator's fast path for the frames of a request connection.
  *
- * `msend` and `ok` are read and written by hand, since they are nearly all that it handles: the library
- * would make several objects of each. Whatever is unusual in any way is left to the library, and so
- * are all complaints.
- *
- * @module
+ * `msend` and `ok` are nearly all of its traffic, so they bypass the msgpack library, which would
+ * allocate several objects for each. Anything unusual falls back to the library, which also reports
+ * all errors.
  */
 
 import { encodeFrame, HEADER_BYTES } from "../../core/wire/framing.ts";
@@ -31,15 +29,16 @@ const SEQ = encoder.encode("seq");
 const STORE = encoder.encode("store");
 const OK = encoder.encode("ok");
 
-/** Reads the usual `msend`. */
 export class MsendReader {
   readonly #in = new MsgpackReader();
-  /** The latest ID that was found valid. */
+  /** The last ID that passed validation. */
   #id: string | null = null;
   #token: string | null = null;
 
-  /** Reads the message from `begin` to `end`; null if it is anything but a plain and valid `msend`. Its
-   * payload is a view into `bytes`. */
+  /**
+   * Decodes the bytes from `begin` to `end`. Returns null unless they are a plain, valid `msend`.
+   * The payload is a view into `bytes`.
+   */
   read(bytes: Uint8Array, begin: number, end: number): MsendRequest | null {
     const reader = this.#in.begin(bytes, begin, end);
     let isMsend = false;
@@ -72,21 +71,20 @@ function isRequestId(text: string | null): text is string {
   return text !== null && text.length >= 1 && text.length <= MAX_REQUEST;
 }
 
-/** More than an answer takes, with the longest history. */
+/** An upper bound on the size of a reply, including the longest history. */
 const REPLY_BYTES = 16 * 1024;
 
-/** Gathers answers that go out together. */
+/** Buffers replies that are sent together. */
 export class ReplyFrames {
   readonly #out = new MsgpackWriter(64 * 1024 + REPLY_BYTES);
   #store = "";
   #storeBytes: Uint8Array = new Uint8Array();
 
-  /** Whether they must be taken before another one is added. */
+  /** Whether `take` must be called before another reply is added. */
   get isFull(): boolean {
     return this.#out.length + REPLY_BYTES > this.#out.buffer.length;
   }
 
-  /** Adds the frame of an answer. */
   add(reply: Reply): void {
     const out = this.#out;
     if (reply.type !== "ok" || reply.history !== undefined) return out.raw(encodeFrame(reply));
@@ -105,7 +103,7 @@ export class ReplyFrames {
     out.view.setUint32(begin, out.length - begin - HEADER_BYTES);
   }
 
-  /** Returns the frames in memory of their own, and begins anew. */
+  /** Returns a copy of the buffered frames, and clears the buffer. */
   take(): Uint8Array {
     const frames = this.#out.buffer.slice(0, this.#out.length);
     this.#out.length = 0;

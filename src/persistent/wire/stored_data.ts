@@ -1,10 +1,9 @@
 /**
- * What stores keep, as msgpack: pages of messages and of answers in a file (formats 2 and 3), and the entries
- * and the checkpoint of a replicated store (format 1). Also what its coordinators tell each other.
+ * The msgpack encoding of stored data: pages of messages and answers in a file (formats 2 and 3),
+ * and the entries and checkpoints of a replicated store (format 1). It also covers the pongs
+ * between coordinators.
  *
- * Messages and answers are columns in one flat array, so they cost no map each.
- *
- * @module
+ * Messages and answers are stored as columns in one flat array, which avoids a map per item.
  */
 
 import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
@@ -45,16 +44,19 @@ const name = text(0, 64);
 
 const ARRAY_HEADER_BYTES = 5;
 
-/** The most that an answer takes besides the characters of its request: their length, and a number. */
+/** The maximum overhead of an answer: the length prefix of its request, and a number. */
 const ANSWER_HEADER_BYTES = 3 + 9;
 
-/** The most bytes that a UTF-16 unit takes. */
+/** The maximum number of UTF-8 bytes per UTF-16 code unit. */
 const CHARACTER_BYTES = 3;
 
-/** Pages are written by hand, since each commit has two. It grows to the largest page so far. */
+/**
+ * Pages bypass the msgpack library, since every commit writes two. The buffer grows to fit the
+ * largest page so far.
+ */
 let pageWriter = new MsgpackWriter(0);
 
-/** The page writer, empty and with room for an array of this size. */
+/** Returns the page writer, cleared and with room for an array of this size. */
 function writerFor(bytes: number): MsgpackWriter {
   const size = ARRAY_HEADER_BYTES + bytes;
   if (size > pageWriter.buffer.length) pageWriter = new MsgpackWriter(2 * size);
@@ -71,9 +73,11 @@ export function encodeMessages(messages: readonly Message[]): Uint8Array {
   return out.buffer.subarray(0, out.length);
 }
 
-/** Decodes messages, of which the last has this number. Payloads are views into `bytes`.
+/**
+ * Decodes a page of messages that ends with `lastSeq`. Payloads are views into `bytes`.
  *
- * @throws {SyntaxError | TypeError} If they are damaged. */
+ * @throws {SyntaxError | TypeError} If the page is damaged.
+ */
 export function decodeMessages(bytes: Uint8Array, lastSeq: number): Message[] {
   return messagesUpTo(columns(3)(decodeValue(bytes), "messages"), lastSeq);
 }
@@ -93,50 +97,44 @@ export function encodeAnswers(answers: readonly Answer[]): Uint8Array {
   return out.buffer.subarray(0, out.length);
 }
 
-/** Decodes answers.
- *
- * @throws {SyntaxError | TypeError} If they are damaged. */
+/** @throws {SyntaxError | TypeError} If the page is damaged. */
 export function decodeAnswers(bytes: Uint8Array): Answer[] {
   return answers(decodeValue(bytes), "answers");
 }
 
-/** Encodes an entry, in memory of its own. */
+/** Encodes an entry into a new buffer. */
 export function encodeEntry(entry: Entry): Uint8Array {
   const { messages, answers } = entry;
   return encodeValue({ ...entry, messages: columnsOf(messages), answers: answerColumns(answers) })
     .slice();
 }
 
-/** Decodes an entry. Payloads are views into `bytes`.
+/**
+ * Decodes an entry. Payloads are views into `bytes`.
  *
- * @throws {SyntaxError | TypeError} If it is something else. */
+ * @throws {SyntaxError | TypeError} If the data is invalid.
+ */
 export function decodeEntry(bytes: Uint8Array): Entry {
   const decoded = entry(decodeValue(bytes), "entry");
   return { ...decoded, messages: messagesUpTo(decoded.messages, decoded.lastSeq) };
 }
 
-/** Decodes a store's history.
- *
- * @throws {SyntaxError | TypeError} If it is something else. */
+/** @throws {SyntaxError | TypeError} If the data is invalid. */
 export function decodeHistory(bytes: Uint8Array): StoreHistory {
   return storeHistory(decodeValue(bytes), "history");
 }
 
-/** Encodes a checkpoint, a pong or a history, in memory of its own. */
+/** Encodes a checkpoint, a pong or a history into a new buffer. */
 export function encodePlain(value: Checkpoint | Pong | StoreHistory): Uint8Array {
   return encodeValue(value).slice();
 }
 
-/** Decodes a checkpoint.
- *
- * @throws {SyntaxError | TypeError} If it is something else. */
+/** @throws {SyntaxError | TypeError} If the data is invalid. */
 export function decodeCheckpoint(bytes: Uint8Array): Checkpoint {
   return checkpoint(decodeValue(bytes), "checkpoint");
 }
 
-/** Decodes a pong.
- *
- * @throws {SyntaxError | TypeError} If it is something else. */
+/** @throws {SyntaxError | TypeError} If the data is invalid. */
 export function decodePong(bytes: Uint8Array): Pong {
   return pong(decodeValue(bytes), "pong");
 }
@@ -169,7 +167,6 @@ const answers: Check<Answer[]> = (value, field) => {
   return result;
 };
 
-/** Checks a member's record. */
 export const memberRecord: Check<MemberRecord> = record<MemberRecord>({
   id: memberId,
   address,
@@ -180,7 +177,7 @@ export const memberRecord: Check<MemberRecord> = record<MemberRecord>({
   queued: optional(record<Answer>({ request, seq: count })),
 });
 
-const MARK: Shape<Mark> = {
+const POSITION: Shape<Mark> = {
   index: count,
   lastSeq: count,
   lastAt: count,
@@ -192,7 +189,7 @@ const MARK: Shape<Mark> = {
 const leader = nullable(record<Leader>({ name, address, tdMs: time }));
 
 const entry = record<Omit<Entry, "messages"> & { readonly messages: readonly unknown[] }>({
-  ...MARK,
+  ...POSITION,
   term: name,
   messages: columns(3),
   answers,
@@ -208,7 +205,7 @@ const entry = record<Omit<Entry, "messages"> & { readonly messages: readonly unk
 });
 
 const checkpoint = record<Checkpoint>({
-  ...MARK,
+  ...POSITION,
   reserve: optional(array(count, Infinity)),
   term: name,
   store: name,

@@ -1,14 +1,14 @@
 /**
- * What a replicated store consists of: a stream of entries, and a bucket with two checkpoints.
+ * The data model of a replicated store: a stream of entries, and a bucket with two checkpoints.
  *
- * An entry is what a coordinator made durable in one step. Entries never change, and each one is
- * appended on the condition that the stream ends where its author thinks it does. So whoever appends
- * has seen everything before: that alone keeps two coordinators from contradicting each other.
+ * An entry holds the changes that a coordinator committed in one step. Entries are immutable, and
+ * each append is conditional on the stream ending where the writer expects (compare-and-swap). A
+ * successful writer has therefore seen all earlier entries, which is enough to keep two
+ * coordinators from contradicting each other.
  *
- * The roster (the members, and the store's name and history) is stored twice, because an operator may
- * delete either copy: the stream always has a snapshot entry, and the bucket has the latest change.
- *
- * @module
+ * The roster (the members, and the store's name and history) is stored twice, because an operator
+ * may delete either copy: the stream always has a snapshot entry, and the bucket has the latest
+ * change.
  */
 
 import type { Address } from "../../../core/protocol/address.ts";
@@ -17,82 +17,87 @@ import type { Answer, MemberRecord } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
 import type { StoreHistory } from "../store_history.ts";
 
-/** Where the store stands after an entry. None of these numbers ever decreases. */
+/** The store's position after an entry. None of these numbers ever decreases. */
 export interface Mark {
-  /** The entry's place in the stream, from 1. */
+  /** The entry's index in the stream, from 1. */
   readonly index: number;
-  /** The latest message's number and time; 0 before the first. */
+  /** The latest message's sequence number and time, or 0 before the first. */
   readonly lastSeq: number;
   readonly lastAt: Millis;
-  /** The group's time when it was written. */
+  /** The group time when the entry was written. */
   readonly time: Millis;
-  /** How many requests have been answered. */
+  /** The number of requests answered so far. */
   readonly answered: number;
-  /** Messages up to this number aren't needed any more. */
+  /** Messages up to this sequence number are no longer needed. */
   readonly prunedUpTo: number;
 }
 
-/** The coordinator that appends entries, and delivers messages. */
+/** The coordinator that appends entries and delivers messages. */
 export interface Leader {
-  /** Identifies its process. */
+  /** Identifies the leader's process. */
   readonly name: string;
-  /** Where other coordinators pass requests on to. */
+  /** The address to which followers relay requests. */
   readonly address: Address;
   readonly tdMs: Millis;
 }
 
-/** One step. */
 export interface Entry extends Mark {
-  /** Identifies its author's time as the leader. A term has one entry for an index. */
+  /** Identifies the writer's term as leader. A term writes at most one entry per index. */
   readonly term: string;
-  /** The last one has the number `lastSeq`. */
+  /** The last message has the sequence number `lastSeq`. */
   readonly messages: readonly Message[];
   readonly answers: readonly Answer[];
-  /** New records; and members that are gone. No member is in both. */
+  /** Updated records and removed members. No member is in both lists. */
   readonly members: readonly MemberRecord[];
   readonly removed: readonly MemberId[];
-  /** The store's new name, if it gets one. */
+  /** The store's new name, if it changes. */
   readonly store: string | null;
-  /** The store's new history, if that changes. */
+  /** The store's new history, if it changes. */
   readonly history?: StoreHistory | undefined;
-  /** Only in the first entry of a term. */
+  /** Set only in the first entry of a term. */
   readonly leader: Leader | null;
-  /** It has the whole roster, and replaces whatever came before. Its messages and answers, if any, are
-   * copies of those in entries that were deleted. Earlier versions write none. */
+  /**
+   * A snapshot has the whole roster and supersedes all earlier entries. Any messages and answers in
+   * it are copies from deleted entries. Earlier versions write no snapshots.
+   */
   readonly isSnapshot?: boolean | undefined;
-  /** The latest earlier entry that changed the roster, other than by a member's progress. It tells a
-   * reader whether missing entries matter. Earlier versions write none. */
+  /**
+   * The index of the last earlier entry that changed the roster, not counting members' progress. A
+   * reader uses it to decide whether missing entries matter. Earlier versions omit it.
+   */
   readonly rosterIndex?: number | undefined;
-  /** Only takes up space, which is freed by deleting the entry when the store is full. */
+  /** Reserves space, which is freed by deleting the entry when the store is full. */
   readonly padding?: Uint8Array | undefined;
-  /** The earlier entries with padding that may still exist, if that changes. */
+  /**
+   * The indexes of the earlier padding entries that may still exist. Set only if the list changes.
+   */
   readonly reserve?: readonly number[] | undefined;
 }
 
-/** What the entries up to a mark amount to, without their messages and answers. */
+/** The state that results from the entries up to a position, without messages and answers. */
 export interface Checkpoint extends Mark {
   readonly term: string;
-  /** Identifies the store; empty until a migration has filled it. */
+  /** Identifies the store. Empty until a migration to it has finished. */
   readonly store: string;
-  /** Earlier versions write none. */
+  /** Earlier versions omit it. */
   readonly history?: StoreHistory | undefined;
   readonly leader: Leader | null;
   readonly members: readonly MemberRecord[];
-  /** The entries with padding that may still exist. Earlier versions write none. */
+  /** The indexes of the padding entries that may still exist. Earlier versions omit it. */
   readonly reserve?: readonly number[] | undefined;
 }
 
-/** What a coordinator says when another one asks whether it still leads. */
+/** A coordinator's reply when a follower asks whether it is still the leader. */
 export interface Pong {
-  /** Its term; null if it doesn't lead. */
+  /** Its term, or null if it isn't the leader. */
   readonly term: string | null;
-  /** Its latest entry. */
+  /** The index of its latest entry. */
   readonly index: number;
-  /** The group's time. */
+  /** The group time. */
   readonly time: Millis;
 }
 
-/** Before the first entry. */
+/** The position before the first entry. */
 export const BEGINNING: Mark = {
   index: 0,
   lastSeq: 0,
@@ -102,7 +107,6 @@ export const BEGINNING: Mark = {
   prunedUpTo: 0,
 };
 
-/** The state of a store of which nothing is known. */
 export const UNKNOWN_STATE: Checkpoint = {
   ...BEGINNING,
   term: "",
@@ -111,17 +115,20 @@ export const UNKNOWN_STATE: Checkpoint = {
   members: [],
 };
 
-/** Whether one mark was written after another. Indexes alone don't tell, since a restore reuses them. */
+/**
+ * Whether one position was written after another. Indexes alone don't decide this, since a restore
+ * reuses them.
+ */
 export function isLater(one: Mark, other: Mark): boolean {
   return one.time === other.time ? one.index > other.index : one.time > other.time;
 }
 
-/** The mark alone, so that keeping it keeps no messages. */
+/** Copies only the position, so that holding it doesn't retain the entry's messages. */
 export function markOf({ index, lastSeq, lastAt, time, answered, prunedUpTo }: Mark): Mark {
   return { index, lastSeq, lastAt, time, answered, prunedUpTo };
 }
 
-/** An entry that follows a mark and changes nothing. */
+/** Returns an entry that follows `before` and changes nothing. */
 export function emptyEntry(before: Mark, term: string, time: Millis): Entry {
   return {
     ...markOf(before),
@@ -137,7 +144,7 @@ export function emptyEntry(before: Mark, term: string, time: Millis): Entry {
   };
 }
 
-/** A snapshot entry that follows a state. */
+/** Returns a snapshot entry that follows `state`. */
 export function snapshotEntry(state: Checkpoint, term: string, time: Millis): Entry {
   const { members, store, history } = state;
   const reserve = state.reserve?.filter((index) => index <= state.index) ?? [];

@@ -1,8 +1,7 @@
 /**
- * The stream of entries, over calls that fail and servers that lag: appends with a certain outcome,
- * reads, and finds entries without reading those between. Any entry may have been deleted or damaged.
- *
- * @module
+ * The stream of entries, on top of calls that can fail and servers that can lag. It provides
+ * appends with a definite outcome, reads, and binary search. Any entry may have been deleted or
+ * damaged.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -22,56 +21,62 @@ import {
   type Task,
 } from "./tasks.ts";
 
-/** The most entries to ask for at once. Each may have a megabyte, and a server drops a client that
- * leaves 64 MB unread. */
-const RUN_MAX = 24;
+/**
+ * The maximum number of entries per read. Each can be a megabyte, and a server drops a client that
+ * leaves 64 MB unread.
+ */
+const MAX_READ_ENTRIES = 24;
 
-/** What a stream needs of its coordinator. */
 export interface StreamWorld {
   readonly limits: ReplicationLimits;
   /** The host's clock at the latest input. */
   now(): Millis;
-  /** Says why the store can't be used at the moment; null: it can. */
+  /** Reports why the store is unavailable, or null once it is available again. */
   trouble(reason: string | null): void;
 }
 
-/** What follows a message: some messages without a gap, or else those that the stream has lost. */
+/** The result of a read: either consecutive messages, or the range that the stream has lost. */
 export interface Following {
   readonly messages: readonly Message[];
   readonly missing: Deletion | null;
 }
 
-/** The stream. Its tasks throw a {@linkcode StreamFailure} when their patience is over. */
+/** Its tasks throw a {@linkcode StreamFailure} once they have retried for the failure timeout. */
 export class EntryStream {
-  readonly #world: StreamWorld;
-  readonly #runMessages: number;
-  /** Of some entries, by index: the more recent, the more of them. */
-  #marks: Mark[] = [];
+  readonly #context: StreamWorld;
+  readonly #batchMessages: number;
+  /**
+   * The positions of a sample of entries, sorted by index. Recent entries are sampled more densely.
+   */
+  #positions: Mark[] = [];
   /** Entries before this one are known to be deleted. */
   #first = 1;
   #holes = 0;
-  /** The latest entry that this coordinator has deleted singly. */
+  /** The latest entry that this coordinator has deleted individually. */
   #deletedUpTo = 0;
   /** The indexes of another program's messages, and those that a refused append may have used up. */
   readonly #foreign = new Set<number>();
-  /** Null unless the stream didn't exist when its bounds were last asked for. */
+  /** Set if the stream didn't exist at the last `bounds` call. */
   #missing: MissingFailure | null = null;
   #wasDeleted = false;
-  /** How many entries to ask for next. */
-  #runLength = 2;
+  /** The number of entries to request in the next read. */
+  #batchLength = 2;
 
-  /** @param runMessages About how many messages or answers to read at once. */
-  constructor(world: StreamWorld, runMessages: number = LOAD_MESSAGES) {
-    this.#world = world;
-    this.#runMessages = runMessages;
+  /** @param batchMessages The approximate number of messages or answers per read. */
+  constructor(context: StreamWorld, batchMessages: number = LOAD_MESSAGES) {
+    this.#context = context;
+    this.#batchMessages = batchMessages;
   }
 
-  /** Whether the servers have said that the stream doesn't exist, since it was last read or appended to. */
+  /**
+   * Whether the servers have reported the stream as missing since the last successful read or
+   * append.
+   */
   get wasDeleted(): boolean {
     return this.#wasDeleted;
   }
 
-  /** Where it begins and ends, or did a moment ago. */
+  /** Returns the stream's first and last index, which may be slightly stale. */
   *bounds(): Task<Bounds> {
     const bounds = yield* attempt("bounds", {});
     this.#missing = bounds instanceof MissingFailure ? bounds : null;
@@ -79,20 +84,23 @@ export class EntryStream {
     if (bounds instanceof StreamFailure) throw bounds;
     this.#first = Math.max(1, bounds.first);
     this.#holes = bounds.holes;
-    this.#marks.splice(0, this.#countWhile(({ index }) => index < this.#first));
+    this.#positions.splice(0, this.#countWhile(({ index }) => index < this.#first));
     return bounds;
   }
 
-  /** Appends an entry. Returns false if another coordinator has written meanwhile, or if the stream has
-   * lost its end. It may be stored all the same.
+  /**
+   * Appends an entry. Returns false if another coordinator has written in the meantime, or if the
+   * stream has lost its tail. The entry may be stored even then.
    *
-   * Repeating it is safe, since only one attempt can find the stream's end where it is expected. If a
-   * repetition is refused, the entry at that index shows whose it is.
+   * Retrying is safe, since only one attempt can find the stream's end at the expected index. If a
+   * retry is refused, the entry at that index shows who wrote it.
    *
-   * @throws {FullFailure} At once, if there is no room. Another entry may then take its index. */
+   * @throws {FullFailure} Immediately, if the servers are full. Another entry may then take the
+   * index.
+   */
   *append(entry: Entry): Task<boolean> {
-    const since = this.#world.now();
-    // A term's first entry is a snapshot, which relies on no other.
+    const since = this.#context.now();
+    // A term's first entry is a snapshot, which doesn't depend on the previous entry.
     const needsPrevious = entry.leader === null && entry.index - 1 > this.#deletedUpTo;
     for (let isInDoubt = false;; isInDoubt = true) {
       const outcome = yield* attempt("append", { entry, needsPrevious });
@@ -106,7 +114,7 @@ export class EntryStream {
       const found = outcome === false ? yield* attempt("get", { index: entry.index }) : outcome;
       if (found === null && !(yield* this.#mayHave(entry.index - 1))) return false;
       if (found === null || found instanceof StreamFailure) {
-        yield* this.#waitAfter(found ?? lacking(entry.index), since);
+        yield* this.#waitToRetry(found ?? missingEntryFailure(entry.index), since);
         continue;
       }
       const isOwn = typeof found === "object" && found.term === entry.term;
@@ -124,22 +132,24 @@ export class EntryStream {
   /** Deletes entries, if they exist. */
   *delete(indexes: readonly number[]): Task<void> {
     this.#deletedUpTo = Math.max(this.#deletedUpTo, ...indexes);
-    const since = this.#world.now();
+    const since = this.#context.now();
     for (const index of indexes) {
       for (let outcome; (outcome = yield* attempt("delete", { index })) !== null;) {
-        yield* this.#waitAfter(outcome, since);
+        yield* this.#waitToRetry(outcome, since);
       }
     }
   }
 
-  /** Reads an entry that has been appended; null if it has been deleted or damaged since. */
+  /**
+   * Reads an entry that has been appended. Returns null if it has since been deleted or damaged.
+   */
   get(index: number): Task<Entry | null> {
     return this.next(index, index);
   }
 
-  /** Reads the first entry from `from` to `last` that is still there; null if none is. */
+  /** Reads the first remaining entry from `from` to `last`, or returns null if none remains. */
   *next(from: number, last: number): Task<Entry | null> {
-    let since = this.#world.now();
+    let since = this.#context.now();
     for (let index = Math.max(from, this.#first); index <= last;) {
       const outcome = yield* attempt("get", { index });
       if (isEntry(outcome)) return this.note(outcome);
@@ -148,22 +158,28 @@ export class EntryStream {
       if (outcome === null) next = yield* this.skipDeleted(index, since);
       if (next > index) {
         index = next;
-        since = this.#world.now();
+        since = this.#context.now();
       } else {
-        yield* this.#waitAfter(outcome instanceof StreamFailure ? outcome : lacking(index), since);
+        yield* this.#waitToRetry(
+          outcome instanceof StreamFailure ? outcome : missingEntryFailure(index),
+          since,
+        );
       }
     }
     return null;
   }
 
-  /** Where to go on when a server doesn't have an entry: at the same index, if that server may lag.
+  /**
+   * Returns the index to try next when a server doesn't have an entry. That is the same index if
+   * the server may be lagging.
    *
-   * @param since When the entry was first asked for. */
+   * @param since When the entry was first requested.
+   */
   protected *skipDeleted(index: number, since: Millis): Task<number> {
     const { last, holes } = yield* this.bounds();
     if (index < this.#first) return this.#first;
     // A server that can't read a block of its disk may still count the entries in it.
-    const isOverdue = this.#world.now() - since >= this.#world.limits.silenceMs;
+    const isOverdue = this.#context.now() - since >= this.#context.limits.silenceMs;
     if (index > last || holes === 0 && !isOverdue) return index;
     return (yield* call("locate", { index })) ?? index + 1;
   }
@@ -174,11 +190,14 @@ export class EntryStream {
     return from > last;
   }
 
-  /** Reads the next few entries from `from` to `last` that are still there. None, if none is. */
+  /**
+   * Reads the next few remaining entries from `from` to `last`. The result is empty if none
+   * remains.
+   */
   *run(from: number, last: number): Task<Entry[]> {
     from = Math.max(from, this.#first);
     if (from > last) return [];
-    const length = Math.min(this.#runLength, last - from + 1);
+    const length = Math.min(this.#batchLength, last - from + 1);
     const outcomes = yield Array.from({ length }, (_, i) => ({ type: "get", index: from + i }));
     const entries: Entry[] = [];
     let load = 0;
@@ -187,20 +206,20 @@ export class EntryStream {
       const entry = isEntry(outcome) ? this.note(outcome) : yield* this.next(from + i, last);
       if (entry === null) break;
       entries.push(entry);
-      // The entries of a copy have answers without their messages.
-      load += Math.max(0, entry.answers.length - entry.messages.length) / this.#runMessages;
+      // Entries written by a store copy have answers without their messages.
+      load += Math.max(0, entry.answers.length - entry.messages.length) / this.#batchMessages;
       for (const { payload } of entry.messages) {
-        load += Math.max(payload.length / LOAD_BYTES, 1 / this.#runMessages);
+        load += Math.max(payload.length / LOAD_BYTES, 1 / this.#batchMessages);
       }
     }
-    this.#runLength = Math.max(1, Math.min(RUN_MAX, Math.floor(length / load) || 1));
+    this.#batchLength = Math.max(1, Math.min(MAX_READ_ENTRIES, Math.floor(length / load) || 1));
     return entries;
   }
 
-  /** Reads what follows a message, which must be before the last one of `end`. */
+  /** Reads the messages that follow `after`, which must be less than `end.lastSeq`. */
   *messagesAfter(after: number, end: Mark): Task<Following> {
     const isBeyond = (mark: Mark) => mark.lastSeq > after;
-    // A member that catches up usually needs the entries after those that it got last.
+    // A member that is catching up usually needs the entries right after its last read.
     const previous = this.#endingWith(after);
     let entries = previous === undefined ? [] : yield* this.run(previous + 1, end.index);
     if (!entries.some(isBeyond)) {
@@ -221,7 +240,7 @@ export class EntryStream {
     return { messages, missing };
   }
 
-  /** The messages that are known to be missing just before an entry; null if none are. */
+  /** Returns the messages known to be missing right before an entry, or null. */
   *missingBefore({ index, lastSeq, messages }: Entry): Task<Deletion | null> {
     if (index > this.#first && this.#holes === 0) return null;
     let previous: Entry | null = null;
@@ -230,12 +249,14 @@ export class EntryStream {
     return missing.first <= missing.last ? missing : null;
   }
 
-  /** The index from which on the entries that are there have reached something, by bisection. The entry
-   * `last` must have. */
+  /**
+   * Finds by binary search the index from which all remaining entries satisfy `hasReached`. The
+   * entry `last` must satisfy it.
+   */
   *find(hasReached: (mark: Mark) => boolean, last: number): Task<number> {
     const before = this.#countWhile((mark) => !hasReached(mark));
-    let low = this.#marks[before - 1]?.index ?? 0;
-    let high = Math.min(last, this.#marks[before]?.index ?? last);
+    let low = this.#positions[before - 1]?.index ?? 0;
+    let high = Math.min(last, this.#positions[before]?.index ?? last);
     for (;;) {
       low = Math.max(low, this.#first - 1);
       if (high <= low + 1) return low + 1;
@@ -247,41 +268,41 @@ export class EntryStream {
     }
   }
 
-  /** The latest entry known to end with this message; undefined if none is known. */
+  /** Returns the index of the latest known entry that ends with message `seq`, if any. */
   #endingWith(seq: number): number | undefined {
-    const mark = this.#marks[this.#countWhile(({ lastSeq }) => lastSeq <= seq) - 1];
+    const mark = this.#positions[this.#countWhile(({ lastSeq }) => lastSeq <= seq) - 1];
     return mark?.lastSeq === seq ? mark.index : undefined;
   }
 
-  /** Remembers the mark of an entry that is in the stream. */
+  /** Records the position of an entry that is in the stream. */
   note(entry: Entry): Entry {
     this.#wasDeleted = false;
     if (this.#foreign.size > 0) this.#foreign.delete(entry.index);
-    if (this.#marks.length >= this.#world.limits.marksKept) {
-      this.#marks = this.#marks.filter((_, i) => i % 2 === 0);
+    if (this.#positions.length >= this.#context.limits.marksKept) {
+      this.#positions = this.#positions.filter((_, i) => i % 2 === 0);
     }
     const at = this.#countWhile(({ index }) => index < entry.index);
-    if (this.#marks[at]?.index !== entry.index) this.#marks.splice(at, 0, markOf(entry));
+    if (this.#positions[at]?.index !== entry.index) this.#positions.splice(at, 0, markOf(entry));
     return entry;
   }
 
-  /** For how many marks, from the first on, something holds. */
-  #countWhile(holds: (mark: Mark) => boolean): number {
+  /** Returns the number of leading positions that satisfy a predicate. */
+  #countWhile(predicate: (mark: Mark) => boolean): number {
     let low = 0;
-    let high = this.#marks.length;
+    let high = this.#positions.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      if (holds(this.#marks[middle]!)) low = middle + 1;
+      if (predicate(this.#positions[middle]!)) low = middle + 1;
       else high = middle;
     }
     return low;
   }
 
-  *#waitAfter(failure: StreamFailure, since: Millis): Task<void> {
-    const { patienceMs, retryMs, silenceMs } = this.#world.limits;
-    const waitedMs = this.#world.now() - since;
+  *#waitToRetry(failure: StreamFailure, since: Millis): Task<void> {
+    const { patienceMs, retryMs, silenceMs } = this.#context.limits;
+    const waitedMs = this.#context.now() - since;
     if (this.#missing !== null || waitedMs >= patienceMs) throw this.#missing ?? failure;
-    if (waitedMs >= silenceMs) this.#world.trouble(failure.message);
+    if (waitedMs >= silenceMs) this.#context.trouble(failure.message);
     yield* call("pause", { ms: retryMs });
   }
 }
@@ -290,6 +311,6 @@ function isEntry(outcome: unknown): outcome is Entry {
   return typeof outcome === "object" && outcome !== null && !(outcome instanceof StreamFailure);
 }
 
-function lacking(index: number): StreamFailure {
+function missingEntryFailure(index: number): StreamFailure {
   return new StreamFailure(`the servers don't have entry ${index} of the stream`);
 }

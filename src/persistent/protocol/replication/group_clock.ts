@@ -1,50 +1,54 @@
 /**
- * The time that the td rule goes by when coordinators take turns: the leader's clock, which the next
- * leader continues. So their machines needn't agree on the time.
- *
- * @module
+ * The clock that the td rule uses in a replicated store: the leader's clock, which the next leader
+ * continues. The coordinators' system clocks therefore needn't agree.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 
-/** The group's time, as one coordinator knows it. Until it hears a leader, that is its own. */
+/**
+ * One coordinator's estimate of the group time. Until it hears from a leader, it uses its own
+ * clock.
+ */
 export class GroupClock {
-  /** Add this to the host's clock. */
+  /** The group time minus the host's time. */
   #offsetMs: Millis = 0;
-  /** How long the answer took from which that is known, and when it came. */
+  /** The round-trip time and arrival time of the sample that determined the offset. */
   #roundTripMs: Millis = Infinity;
-  #heardAt: Millis = 0;
+  #sampledAt: Millis = 0;
   #latest: Millis = 0;
 
-  /** The time when the host's clock shows `now`. It doesn't go back during a term. */
+  /** Returns the group time for the host time `now`. It never goes back during a term. */
   read(now: Millis): Millis {
     return this.#latest = Math.max(this.#latest, now + this.#offsetMs);
   }
 
-  /** The leader's clock showed `time` between two readings of the host's. If both clocks may agree,
-   * they are taken to; so the time is wrong by a round trip at most. */
+  /**
+   * Adds a sample: the leader's clock showed `time` between the host times `askedAt` and `now`. If
+   * the sample allows the clocks to be equal, they are assumed to be. The error is at most one
+   * round trip.
+   */
   heard(time: Millis, askedAt: Millis, now: Millis): void {
-    const least = time - now;
-const most = time - askedAt;
-    // A slow answer says little, unless it contradicts what is known.
-    const isKnownBetter = this.#roundTripMs + DRIFT * (now - this.#heardAt) < now - askedAt;
-    if (isKnownBetter && least <= this.#offsetMs && this.#offsetMs <= most) return;
-    this.#offsetMs = Math.min(Math.max(0, least), most);
+    const minOffsetMs = time - now;
+    const maxOffsetMs = time - askedAt;
+    // Ignore a slow sample unless it contradicts the current estimate.
+    const hasBetterSample = this.#roundTripMs + DRIFT * (now - this.#sampledAt) < now - askedAt;
+    if (hasBetterSample && minOffsetMs <= this.#offsetMs && this.#offsetMs <= maxOffsetMs) return;
+    this.#offsetMs = Math.min(Math.max(0, minOffsetMs), maxOffsetMs);
     this.#roundTripMs = now - askedAt;
-    this.#heardAt = now;
+    this.#sampledAt = now;
   }
 
-  /** A term begins, in a store whose latest time is this. */
+  /** Starts a term in a store whose latest timestamp is `latest`. */
   begin(latest: Millis, now: Millis): void {
     this.#offsetMs = Math.max(this.#offsetMs, latest - now);
     this.#latest = latest;
   }
 
-  /** Somebody has set the machine's clock ahead by `ms`: that much time hasn't passed. */
+  /** Compensates for the system clock being set ahead by `ms`. */
   setAhead(ms: Millis): void {
     this.#offsetMs -= ms;
   }
 }
 
-/** How fast the clocks of two machines may drift apart. */
+/** The maximum relative drift between the clocks of two machines. */
 const DRIFT = 0.001;

@@ -1,8 +1,6 @@
 /**
- * What the entries of a replicated store amount to: every coordinator keeps that, the leader as it
- * writes them and the others as they read them.
- *
- * @module
+ * The state machine of a replicated store: the result of applying its entries. The leader applies
+ * entries as it writes them, and followers as they read them.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -13,30 +11,35 @@ import { EMPTY_HISTORY, type StoreHistory } from "../store_history.ts";
 import { type Checkpoint, type Entry, type Leader, type Mark, markOf } from "./entries.ts";
 import { MAX_ENTRY_BYTES, type ReplicationLimits } from "./limits.ts";
 
-/** Drafts are at most this share of the remembered answers apart: a coordinator that starts reads
- * that much more than it needs. */
-const DRAFT_SHARE = 1 / 16;
+/**
+ * The maximum distance between checkpoint candidates, as a fraction of the answers kept. A starting
+ * coordinator reads at most that fraction more than it needs.
+ */
+const CANDIDATE_SPACING = 1 / 16;
 
-/** The most drafts: more than are made while answers are remembered. */
-const DRAFTS_KEPT = 128;
+/** The maximum number of candidates: more than are created during the answers' retention period. */
+const MAX_CANDIDATES = 128;
 
-/** Roughly what an entry, and an answer with its message, take in memory besides payloads. */
+/** The approximate memory overhead of an entry, or of an answer with its message. */
 const ITEM_BYTES = 64;
 
-/** Members, answers and the leader, as of an entry. */
+/** The members, answers and leader as of an entry. */
 export class Ledger {
   readonly #limits: ReplicationLimits;
   readonly #members = new Map<MemberId, MemberRecord>();
   readonly #answers: AnswerIndex;
-  /** Checkpoints that can be written once their answers are forgotten, oldest first. */
-  #drafts: Checkpoint[] = [];
-  /** The latest one that can. */
-  #ripe: Checkpoint | undefined;
-  /** The latest entries with messages or answers, about as much as one entry takes, in two halves. */
+  /** Checkpoints that can be written once their answers have expired, oldest first. */
+  #candidates: Checkpoint[] = [];
+  /** The latest checkpoint that can be written. */
+  #eligible: Checkpoint | undefined;
+  /**
+   * The latest entries with messages or answers, in two generations of about one maximum entry
+   * size.
+   */
   #recent: Entry[] = [];
-  #lessRecent: Entry[] = [];
+  #previousRecent: Entry[] = [];
   #recentBytes = 0;
-  #mark!: Mark;
+  #position!: Mark;
   #term!: string;
   #store!: string;
   #history!: StoreHistory;
@@ -45,61 +48,66 @@ export class Ledger {
   #reserve!: readonly number[];
   #isComplete!: boolean;
 
-  /** @param checkpoint Has no store's name if the roster is unknown.
-   * @param seed Any 32 bits. */
+  /**
+   * @param checkpoint Its store name is empty if the roster is unknown.
+   * @param seed Any 32 bits.
+   */
   constructor(checkpoint: Checkpoint, limits: ReplicationLimits, seed: number) {
     this.#limits = limits;
     this.#answers = new AnswerIndex(limits.answersKept, seed);
     this.adopt(checkpoint);
-    if (this.#isComplete) this.#drafts.push(this.#ripe = checkpoint);
+    if (this.#isComplete) this.#candidates.push(this.#eligible = checkpoint);
   }
 
-  /** That of the latest entry. */
+  /** The position of the latest entry. */
   get mark(): Mark {
-    return this.#mark;
+    return this.#position;
   }
 
-  /** That of the latest entry. */
+  /** The term of the latest entry. */
   get term(): string {
     return this.#term;
   }
 
-  /** The store's name. */
   get store(): string {
     return this.#store;
   }
 
-  /** The store's history. */
   get history(): StoreHistory {
     return this.#history;
   }
 
-  /** Who has led last; null if nobody has. */
+  /** The most recent leader, or null if there hasn't been one. */
   get leader(): Leader | null {
     return this.#leader;
   }
 
-  /** All members. */
   members(): Iterable<MemberRecord> {
     return this.#members.values();
   }
 
-  /** The number that answered a request; undefined if there was none, or if it is forgotten. */
+  /**
+   * Returns the sequence number that answered a request, or undefined if the request is unknown or
+   * has expired.
+   */
   seqOfRequest(request: string): number | undefined {
     return this.#answers.find(request);
   }
 
-  /** The latest entry that has changed the roster, other than by a member's progress; or a later one. */
+  /**
+   * An upper bound on the index of the last entry that changed the roster, not counting members'
+   * progress.
+   */
   get rosterIndex(): number {
     return this.#rosterIndex;
   }
 
-  /** The entries with padding that may still exist. */
+  /** The indexes of the padding entries that may still exist. */
   get reserve(): readonly number[] {
     return this.#reserve;
   }
 
-  /** How many members there are. */
+  /** The number of members. */
   get size(): number {
     return this.#members.size;
   }
@@ -109,20 +117,20 @@ export class Ledger {
     return this.#isComplete;
   }
 
-  /** Everything but the answers. */
+  /** The state without the answers. */
   get state(): Checkpoint {
-    const { mark, term, store, history, leader, reserve } = this;
-    return { ...mark, term, store, history, leader, reserve, members: [...this.members()] };
+    const { mark: position, term, store, history, leader, reserve } = this;
+    return { ...position, term, store, history, leader, reserve, members: [...this.members()] };
   }
 
   /** The latest entries that have messages or answers, oldest first. */
   get recent(): readonly Entry[] {
-    return [...this.#lessRecent, ...this.#recent];
+    return [...this.#previousRecent, ...this.#recent];
   }
 
-  /** Whether an entry continues this ledger, with nothing between them but members' progress. */
+  /** Whether an entry continues this ledger, with at most members' progress missing in between. */
   isNext(entry: Entry): boolean {
-    const { index, lastSeq, answered } = this.#mark;
+    const { index, lastSeq, answered } = this.#position;
     if (entry.isSnapshot) {
       return entry.index > index && entry.lastSeq === lastSeq && entry.answered === answered;
     }
@@ -133,10 +141,10 @@ export class Ledger {
   }
 
   #hasRosterBefore({ index, rosterIndex = index - 1 }: Entry): boolean {
-    return rosterIndex <= this.#mark.index;
+    return rosterIndex <= this.#position.index;
   }
 
-  /** Takes a later entry: the next one, unless some are missing. */
+  /** Applies a later entry. That is the next one, unless entries are missing. */
   apply(entry: Entry): void {
     if (entry.isSnapshot) this.#beginSnapshot(entry);
     else if (!this.#hasRosterBefore(entry)) this.#isComplete = false;
@@ -144,7 +152,7 @@ export class Ledger {
     for (const { request, seq } of entry.answers) this.#answers.add(request, seq);
     for (const record of entry.members) this.#members.set(record.id, record);
     for (const id of entry.removed) this.#members.delete(id);
-    this.#mark = markOf(entry);
+    this.#position = markOf(entry);
     this.#leader = entry.leader ?? (entry.term === this.#term ? this.#leader : null);
     this.#term = entry.term;
     this.#store = entry.store ?? this.#store;
@@ -152,18 +160,20 @@ export class Ledger {
     this.#reserve = entry.reserve ?? this.#reserve;
     if (entry.padding !== undefined) this.#reserve = [...this.#reserve, entry.index];
     this.#keepRecent(entry);
-    const { time = -Infinity, answered = 0 } = this.#drafts.at(-1) ?? {};
+    const { time = -Infinity, answered = 0 } = this.#candidates.at(-1) ?? {};
     const { upkeepMs, answersKept } = this.#limits;
-    if (entry.time - time >= upkeepMs || entry.answered - answered >= DRAFT_SHARE * answersKept) {
-      this.#draft();
+    if (
+      entry.time - time >= upkeepMs || entry.answered - answered >= CANDIDATE_SPACING * answersKept
+    ) {
+      this.#addCandidate();
     }
   }
 
-  /** Replaces everything but the answers. */
+  /** Replaces all state except the answers. */
   adopt(state: Checkpoint): void {
     this.#members.clear();
     for (const record of state.members) this.#members.set(record.id, record);
-    this.#mark = markOf(state);
+    this.#position = markOf(state);
     this.#term = state.term;
     this.#store = state.store;
     this.#history = state.history ?? EMPTY_HISTORY;
@@ -176,10 +186,10 @@ export class Ledger {
   #beginSnapshot({ index, term }: Entry): void {
     this.#members.clear();
     this.#isComplete = true;
-    if (index > this.#mark.index || term === this.#term) return;
-    // The stream has begun again, so earlier checkpoints refer to entries of another one.
-    this.#drafts = [];
-    this.#ripe = undefined;
+    if (index > this.#position.index || term === this.#term) return;
+    // The stream has been recreated, so earlier checkpoints refer to the old stream.
+    this.#candidates = [];
+    this.#eligible = undefined;
   }
 
   #changesRoster({ store, members, removed }: Entry): boolean {
@@ -194,7 +204,7 @@ export class Ledger {
     const { messages, answers } = entry;
     if (messages.length === 0 && answers.length === 0) return;
     if (this.#recentBytes >= MAX_ENTRY_BYTES) {
-      this.#lessRecent = this.#recent;
+      this.#previousRecent = this.#recent;
       this.#recent = [];
       this.#recentBytes = 0;
     }
@@ -203,28 +213,33 @@ export class Ledger {
     for (const { payload } of messages) this.#recentBytes += payload.length;
   }
 
-  /** The latest checkpoint all of whose answers are too many, or from before this time; at least the
-   * one that it began with. */
+  /**
+   * Returns the latest checkpoint whose answers have all been evicted or are older than
+   * `answersBefore`. Falls back to the checkpoint that the ledger started from.
+   */
   checkpoint(answersBefore: Millis): Checkpoint | undefined {
-    if (this.#drafts.at(-1)?.index !== this.#mark.index) this.#draft();
-    const tooMany = this.#mark.answered - this.#limits.answersKept;
-    const ripe = this.#drafts.findLastIndex(({ time, answered }) =>
-      time < answersBefore || answered <= tooMany
+    if (this.#candidates.at(-1)?.index !== this.#position.index) this.#addCandidate();
+    const evictedUpTo = this.#position.answered - this.#limits.answersKept;
+    const eligible = this.#candidates.findLastIndex(({ time, answered }) =>
+      time < answersBefore || answered <= evictedUpTo
     );
-    if (ripe < 0) return this.#ripe;
-    this.#drafts.splice(0, ripe);
-    return this.#ripe = this.#drafts[0];
+    if (eligible < 0) return this.#eligible;
+    this.#candidates.splice(0, eligible);
+    return this.#eligible = this.#candidates[0];
   }
 
-  /** The latest entry is a snapshot with nothing before it in the stream, so it is a checkpoint at once. */
+  /**
+   * Makes the current state a checkpoint immediately. Called when the latest entry is a snapshot
+   * and the first entry in the stream.
+   */
   ripen(): void {
-    this.#drafts = [this.#ripe = this.state];
+    this.#candidates = [this.#eligible = this.state];
   }
 
-  #draft(): void {
+  #addCandidate(): void {
     if (!this.#isComplete) return;
-    this.#drafts.push(this.state);
-    // The oldest stays, or none might ever get old enough.
-    if (this.#drafts.length > DRAFTS_KEPT) this.#drafts.splice(1, 1);
+    this.#candidates.push(this.state);
+    // Keep the oldest, or no candidate might ever get old enough.
+    if (this.#candidates.length > MAX_CANDIDATES) this.#candidates.splice(1, 1);
   }
 }

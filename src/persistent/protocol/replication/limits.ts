@@ -1,48 +1,63 @@
 /**
- * The times and sizes that coordinators of a replicated store keep to. The stream is safe with any
- * of them. The simulator also draws smaller ones.
- *
- * @module
+ * The timeouts and size limits for the coordinators of a replicated store. Safety doesn't depend on
+ * their values. The simulator also draws smaller ones.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import { ANSWERS_KEPT } from "../answer_index.ts";
 
-/** What they keep to. */
 export interface ReplicationLimits {
-  /** How often the others ask the leader whether it is there, and read what it has written. */
+  /** How often followers ping the leader and read its new entries. */
   readonly pingMs: Millis;
-  /** A leader that neither answers nor writes for this long is replaced. Less replaces a stopped one
-   * sooner, and a busy one needlessly. One whose process has ended is replaced at once. */
+  /**
+   * A leader that neither answers nor writes for this long is replaced. A lower value replaces a
+   * paused leader sooner, but may replace a busy one needlessly. A leader whose process has exited
+   * is replaced immediately.
+   */
   readonly silenceMs: Millis;
-  /** The pause before a call that has failed is made again. */
+  /** The delay before a failed call is retried. */
   readonly retryMs: Millis;
-  /** A leader that can't reach the stream for this long gives up: longer than the servers need to
-   * elect a leader of their own, which is up to nine seconds. */
+  /**
+   * A leader that can't reach the stream for this long steps down. It must exceed the servers' own
+   * leader election, which takes up to nine seconds.
+   */
   readonly patienceMs: Millis;
-  /** How often a coordinator looks at its clock. If twice as much has passed, it was stopped: that must
-   * be less than clients wait before they go to another one. */
+  /**
+   * How often a coordinator reads its clock. A gap of twice this interval means that it was paused.
+   * That gap must be shorter than the time after which clients fail over.
+   */
   readonly pulseMs: Millis;
-  /** For how long it then neither follows nor takes over: longer than its host keeps a connection
-   * waiting for a leader. */
+  /**
+   * How long a coordinator neither follows nor takes over after a pause. It must exceed the time
+   * for which its host keeps a connection waiting for a leader.
+   */
   readonly aloofMs: Millis;
-  /** How often the leader looks for what can be deleted. */
+  /** How often the leader looks for entries to delete. */
   readonly upkeepMs: Millis;
-  /** How long a deleted stream or bucket is left for an operator to restore, before it is created
-   * again. Without the stream, the group waits that long, so it is well below a request's default timeout. */
+  /**
+   * How long an operator has to restore a deleted stream or bucket before it is recreated. The
+   * group is blocked while the stream is missing, so this is well below a request's default
+   * timeout.
+   */
   readonly recreateMs: Millis;
-  /** An entry takes no further message beyond this size. */
+  /** An entry of this size accepts no more messages. */
   readonly entryBytes: number;
-  /** The space that is kept for all but messages when the servers are full, besides what grows with the
-   * members. A quarter of it holds the latest answers when their entries are deleted early. */
+  /**
+   * The space reserved for everything except messages when the servers are full, in addition to the
+   * space per member. A quarter of it holds the latest answers when their entries are deleted
+   * early.
+   */
   readonly reserveBytes: number;
-  /** The most answers to remember: a power of two. */
+  /** The maximum number of answers kept. Must be a power of two. */
   readonly answersKept: number;
-  /** The most marks to remember. With fewer, finding an old entry takes more calls. */
+  /**
+   * The maximum number of cached entry positions. With fewer, finding an old entry takes more
+   * calls.
+   */
   readonly marksKept: number;
 }
 
-/** The usual ones. */
+/** The defaults. */
 export const REPLICATION_LIMITS: ReplicationLimits = {
   pingMs: 200,
   silenceMs: 2500,
@@ -58,5 +73,5 @@ export const REPLICATION_LIMITS: ReplicationLimits = {
   marksKept: 16_384,
 };
 
-/** The largest entry: what NATS takes by default, less room for two headers. */
+/** The maximum entry size: NATS's default message limit, minus room for two headers. */
 export const MAX_ENTRY_BYTES = 1024 * 1024 - 128;

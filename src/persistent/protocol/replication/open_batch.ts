@@ -1,10 +1,8 @@
 /**
- * A leader's open batch, cut into entries that the servers take.
+ * The leader's open batch, split into entries that fit the servers' size limit.
  *
- * Most batches are one entry. A larger one is cut between two requests, so if its leader dies halfway,
- * the stream has what a shorter batch would have left.
- *
- * @module
+ * Most batches are one entry. A larger batch is split between requests, so if the leader crashes
+ * halfway, the stream looks as if the batch had been shorter.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -14,69 +12,67 @@ import type { StoreHistory } from "../store_history.ts";
 import { emptyEntry, type Entry, type Mark } from "./entries.ts";
 import { MAX_ENTRY_BYTES } from "./limits.ts";
 
-/** The most that these take when they are encoded, besides their texts and payloads. */
+/** Upper bounds on the encoded sizes, excluding strings and payloads. */
 const HEAD_BYTES = 285;
 const MESSAGE_BYTES = 16;
 const ANSWER_BYTES = 12;
 const RECORD_BYTES = 132;
 
-/** The most that a store's name and history take when they are encoded. */
+/** An upper bound on the encoded size of a store's name and history. */
 const HISTORY_BYTES = 64 * 1024;
 
-/** The most that a snapshot entry's leader and reserve take. */
+/** An upper bound on the size of a snapshot entry's leader and reserve. */
 const SNAPSHOT_BYTES = 2048;
 
-/** The most that a UTF-16 unit takes. */
+/** The maximum number of UTF-8 bytes per UTF-16 code unit. */
 const UNIT_BYTES = 3;
 
-/** The most that an answer takes with its text: an ID, a space, and a request. */
+/** An upper bound on the size of an answer with its key: a member ID, a space and a request ID. */
 const ANSWER_MAX_BYTES = ANSWER_BYTES + UNIT_BYTES * (MAX_ID + MAX_REQUEST) + 1;
 
-/** What goes into one entry. */
+/** The contents of one entry. */
 interface Part {
   readonly messages: Message[];
   readonly answers: Answer[];
-  /** Null for a member that is gone. */
+  /** Null for a removed member. */
   readonly changes: Map<MemberId, MemberRecord | null>;
-  naming: Naming | null;
+  naming: StoreIdentity | null;
   bytes: number;
 }
 
-/** A store's name and history. */
-interface Naming {
+interface StoreIdentity {
   readonly store: string;
   readonly history: StoreHistory;
 }
 
-/** What has been written since the latest commit. */
+/** The writes since the last commit. */
 export class OpenBatch {
-  /** The latest that was saved, if any. */
-  naming: Naming | null = null;
+  /** The most recently saved name and history, if any. */
+  naming: StoreIdentity | null = null;
   prunedUpTo = 0;
-  /** In order. */
   readonly messages: Message[] = [];
   readonly #seqs = new Map<string, number>();
   readonly #parts: Part[] = [emptyPart()];
   readonly #entryBytes: number;
-  /** The latest message's number, until a record is changed. */
+  /** The sequence number of the last appended message. Reset when a record changes. */
   #justAppended: number | null = null;
 
-  /** @param entryBytes An entry takes no further message beyond this size. */
+  /** @param entryBytes An entry of this size accepts no more messages. */
   constructor(entryBytes: number) {
     this.#entryBytes = entryBytes;
   }
 
-  /** Whether it is more than one entry. */
+  /** Whether the batch has more than one entry. */
   get isLarge(): boolean {
     return this.#parts.length > 1;
   }
 
-  /** Whether it changes anything after this mark. */
+  /** Whether the batch changes anything relative to this position. */
   changes({ prunedUpTo }: Mark): boolean {
     return this.#parts[0]!.bytes > HEAD_BYTES || this.prunedUpTo > prunedUpTo;
   }
 
-  /** Adds a message, the answer to a request. */
+  /** Appends a message and records it as the answer to `request`. */
   append(message: Message, request: string): void {
     this.#partFor(messageBytes(message), this.#entryBytes).messages.push(message);
     this.messages.push(message);
@@ -84,7 +80,7 @@ export class OpenBatch {
     this.#justAppended = message.seq;
   }
 
-  /** Adds an answer, to the entry that has what its request has changed. */
+  /** Adds an answer to the entry that holds its request's changes. */
   remember(request: string, seq: number): void {
     const part = this.#parts.at(-1)!;
     part.answers.push({ request, seq });
@@ -92,18 +88,21 @@ export class OpenBatch {
     this.#seqs.set(request, seq);
   }
 
-  /** Replaces a member's record; null removes it. */
+  /** Replaces a member's record, or removes the member if `record` is null. */
   change(id: MemberId, record: MemberRecord | null): void {
     const bytes = recordBytes(id, record);
-    // That a message came from a queue belongs to its entry, and no answer follows that needs room.
+    // The record update for a queued message belongs in that message's entry, and no answer follows
+    // that would need space.
     const seq = this.#justAppended;
-    const isOfMessage = seq !== null && record?.queued?.seq === seq;
+    const belongsToMessage = seq !== null && record?.queued?.seq === seq;
     this.#justAppended = null;
-    const limitBytes = MAX_ENTRY_BYTES - (isOfMessage ? 0 : ANSWER_MAX_BYTES);
+    const limitBytes = MAX_ENTRY_BYTES - (belongsToMessage ? 0 : ANSWER_MAX_BYTES);
     this.#partFor(bytes, limitBytes).changes.set(id, record);
   }
 
-  /** Replaces the store's name and history, no later than what is added afterwards. */
+  /**
+   * Replaces the store's name and history. The change is stored no later than subsequent writes.
+   */
   saveHistory(store: string, history: StoreHistory): void {
     const bytes = this.#parts.at(-1)!.naming === null ? HISTORY_BYTES : 0;
     const part = bytes === 0
@@ -112,13 +111,15 @@ export class OpenBatch {
     this.naming = part.naming = { store, history };
   }
 
-  /** The number that has answered a request in this batch, if any. */
+  /** Returns the sequence number that answered a request in this batch, if any. */
   seqOfRequest(request: string): number | undefined {
     return this.#seqs.get(request);
   }
 
-  /** Its entries, which follow a mark: at least one. Messages are pruned by the last, which has the
-   * cursors that allow it. */
+  /**
+   * Returns the batch's entries, at least one, to follow `before`. Only the last entry prunes
+   * messages, because it has the cursors that allow it.
+   */
   entries(before: Mark, term: string, time: Millis): Entry[] {
     return this.#parts.map((part) => {
       const { messages, answers, changes } = part;
@@ -140,7 +141,9 @@ export class OpenBatch {
     });
   }
 
-  /** The part that takes so many more bytes: a new one, if the last would exceed a limit. */
+  /**
+   * Returns the part to add `bytes` to. Starts a new part if the last one would exceed the limit.
+   */
   #partFor(bytes: number, limitBytes: number): Part {
     let part = this.#parts.at(-1)!;
     if (part.bytes > HEAD_BYTES && part.bytes + bytes > limitBytes) {
@@ -151,26 +154,30 @@ export class OpenBatch {
   }
 }
 
-/** Adds to a snapshot entry as many of the latest answers and messages of some entries as fit. It gets
- * only messages that lead up to its `lastSeq` without a gap, and that aren't pruned.
+/**
+ * Copies into a snapshot entry as many of the latest answers and messages of `sources` as fit. It
+ * only copies unpruned messages that lead up to the snapshot's `lastSeq` without a gap.
  *
- * @param maxBytes The most that the copies may take. */
+ * @param maxBytes The maximum size of the copies.
+ */
 export function withCopies(snapshot: Entry, sources: readonly Entry[], maxBytes = Infinity): Entry {
-  let room = MAX_ENTRY_BYTES - HEAD_BYTES - SNAPSHOT_BYTES - HISTORY_BYTES;
-  for (const record of snapshot.members) room -= recordBytes(record.id, record);
-  room = Math.min(room, maxBytes);
+  let freeBytes = MAX_ENTRY_BYTES - HEAD_BYTES - SNAPSHOT_BYTES - HISTORY_BYTES;
+  for (const record of snapshot.members) freeBytes -= recordBytes(record.id, record);
+  freeBytes = Math.min(freeBytes, maxBytes);
   const messages: Message[] = [];
   const answers = new Map<string, Answer>();
   for (const source of sources.toReversed()) {
     for (const answer of source.answers.toReversed()) {
-      if (answers.has(answer.request) || answerBytes(answer.request) > room) continue;
-      room -= answerBytes(answer.request);
+      if (answers.has(answer.request) || answerBytes(answer.request) > freeBytes) continue;
+      freeBytes -= answerBytes(answer.request);
       answers.set(answer.request, answer);
     }
     for (const message of source.messages.toReversed()) {
       const isNext = message.seq === snapshot.lastSeq - messages.length;
-      if (!isNext || message.seq <= snapshot.prunedUpTo || messageBytes(message) > room) continue;
-      room -= messageBytes(message);
+      if (!isNext || message.seq <= snapshot.prunedUpTo || messageBytes(message) > freeBytes) {
+        continue;
+      }
+      freeBytes -= messageBytes(message);
       messages.push(message);
     }
   }
@@ -178,24 +185,24 @@ export function withCopies(snapshot: Entry, sources: readonly Entry[], maxBytes 
 }
 
 function messageBytes({ sender, payload }: Message): number {
-  return MESSAGE_BYTES + bytesOf(sender) + payload.length;
+  return MESSAGE_BYTES + maxUtf8Bytes(sender) + payload.length;
 }
 
 function answerBytes(request: string): number {
-  return ANSWER_BYTES + bytesOf(request);
+  return ANSWER_BYTES + maxUtf8Bytes(request);
 }
 
 function recordBytes(id: MemberId, record: MemberRecord | null): number {
   const texts = [id, record?.session, record?.queued?.request, record?.address.host];
-  return texts.reduce((sum, text = "") => sum + bytesOf(text), RECORD_BYTES);
+  return texts.reduce((sum, text = "") => sum + maxUtf8Bytes(text), RECORD_BYTES);
 }
 
 function emptyPart(): Part {
   return { messages: [], answers: [], changes: new Map(), naming: null, bytes: HEAD_BYTES };
 }
 
-/** The most that a text takes in UTF-8. */
-function bytesOf(text: string): number {
+/** Returns an upper bound on a string's size in UTF-8. */
+function maxUtf8Bytes(text: string): number {
   let bytes = text.length;
   for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) bytes += UNIT_BYTES - 1;
   return bytes;

@@ -1,19 +1,18 @@
 /**
- * One of several coordinators that share a replicated store. One of them leads: it answers requests
- * and delivers messages (`term.ts`). The others read what it writes, ask whether it is still there,
- * and take over if it isn't.
+ * Leader election among the coordinators that share a replicated store. The leader answers requests
+ * and delivers messages (`term.ts`). The followers read its entries, ping it, and take over if it
+ * fails.
  *
- * To take over is to append an entry, which only succeeds for a coordinator that has read all before
- * it. The previous leader's next entry is then refused. So no clock and no lease decides who leads:
- * a wrong suspicion costs a moment, and nothing else.
+ * A coordinator takes over by appending an entry, which only succeeds if it has read all earlier
+ * entries. The previous leader's next append is then refused. Safety thus depends on neither clocks
+ * nor leases, and a false suspicion only causes a short delay.
  *
- * A coordinator that was stopped has requests waiting whose clients have long gone to another one, and
- * asked for other things there. Passing such a `register` on would undo those. So unless it still leads,
- * it knows no leader for a while, and its host closes these connections.
+ * A coordinator that was paused may have buffered requests whose clients have long since failed
+ * over and sent later requests elsewhere. Relaying such a stale `register` would undo those. So
+ * unless it is still the leader, it enters a quarantine: it reports no leader for a while, and its
+ * host closes these connections.
  *
  * - Input: `answered`, `pinged`, `moved`, `clockSetAhead`.
- *
- * @module
  */
 
 import { type Address, formatAddress } from "../../../core/protocol/address.ts";
@@ -47,61 +46,68 @@ import {
 } from "./tasks.ts";
 import { Term, type TermWorld } from "./term.ts";
 
-/** The most ranges of lost messages that one warning names. */
-const GAPS_NAMED = 8;
+/** The maximum number of lost ranges listed in one warning. */
+const MAX_LISTED_GAPS = 8;
 
-/** How a replica works. */
 export interface ReplicaOptions extends Omit<CoordinatorOptions, "log" | "epoch"> {
-  /** Identifies this process: no other ever has this name, or its last 12 characters. At most 40
-   * characters of printable ASCII, without spaces or `+`. */
+  /**
+   * Identifies this process. The name, and also its last 12 characters, must be globally unique. At
+   * most 40 printable ASCII characters, without spaces or `+`.
+   */
   readonly name: string;
-  /** Where other coordinators reach this one, until it has `moved`. */
+  /** The address at which other coordinators reach this one, until `moved` is called. */
   readonly address: Address;
   /** Any 32 bits. */
   readonly seed: number;
-  /** Those that aren't the usual ones. */
+  /** Overrides for the default limits. */
   readonly replication?: Partial<ReplicationLimits>;
 }
 
-/** The world around a replica. */
 export interface ReplicaOutbox {
-  /** Makes a call. It ends in exactly one `answered`, later, and within some seconds. */
+  /**
+   * Starts a call. The host calls `answered` exactly once, asynchronously and within a few seconds.
+   */
   call(number: number, call: Call): void;
-  /** This coordinator leads now. The host calls `begin` at once, and drives the term that it gets. */
+  /**
+   * This coordinator has become the leader. The host calls `begin` immediately and drives the
+   * returned term.
+   */
   lead(begin: (outbox: CoordinatorOutbox) => Term): void;
-  /** Another coordinator leads now; null if none is known to. If this one has led, its term is over:
-   * all connections of it must be closed without a word. */
+  /**
+   * Another coordinator has become the leader, or none is known (null). If this one was the leader,
+   * its term is over, and the host must close the term's connections without sending anything.
+   */
   follow(leader: Leader | null): void;
-  /** Why the store can't be used at the moment; null: it can again. */
+  /** Reports why the store is unavailable, or null once it is available again. */
   trouble(reason: string | null): void;
-  /** The store was found damaged, or has been repaired. */
+  /** Reports that the store was found damaged or has been repaired. */
   warn(reason: string): void;
 }
 
-/** The parts of a replica that a simulated bug replaces. */
+/** The parts of a replica that the simulator replaces to inject bugs. */
 export interface ReplicaParts {
   makeCoordinator(options: CoordinatorOptions, outbox: CoordinatorOutbox, now: Millis): Coordinator;
-  makeStream(world: StreamWorld): EntryStream;
+  makeStream(context: StreamWorld): EntryStream;
   makeLog(
     ledger: Ledger,
     stream: EntryStream,
     space: StoreSpace,
     entryBytes: number,
   ): ReplicatedLog;
-  makeSpace(...words: ConstructorParameters<typeof StoreSpace>): StoreSpace;
+  makeSpace(...args: ConstructorParameters<typeof StoreSpace>): StoreSpace;
   makeClock(): GroupClock;
-  makeUpkeep(world: UpkeepWorld): StoreUpkeep;
+  makeUpkeep(context: UpkeepWorld): StoreUpkeep;
   salvage(reader: StoreReader, ownTerm: string | null): Salvage;
 }
 
-/** The real parts. */
+/** The production implementations. */
 export const REPLICA_PARTS: ReplicaParts = {
   makeCoordinator: (options, outbox, now) => new Coordinator(options, outbox, now),
-  makeStream: (world) => new EntryStream(world),
-  makeLog: (...words) => new ReplicatedLog(...words),
-  makeSpace: (...words) => new StoreSpace(...words),
+  makeStream: (context) => new EntryStream(context),
+  makeLog: (...args) => new ReplicatedLog(...args),
+  makeSpace: (...args) => new StoreSpace(...args),
   makeClock: () => new GroupClock(),
-  makeUpkeep: (world) => new StoreUpkeep(world),
+  makeUpkeep: (context) => new StoreUpkeep(context),
   salvage: (reader, ownTerm) => reader.salvage(ownTerm),
 };
 
@@ -110,37 +116,42 @@ export class Replica {
   readonly #options: ReplicaOptions;
   readonly #outbox: ReplicaOutbox;
   readonly #parts: ReplicaParts;
-  readonly #world: StreamWorld;
+  readonly #context: StreamWorld;
   readonly #tasks: Tasks;
   readonly #clock: GroupClock;
   #address: Address;
-  /** Null until it is read, and whenever it must be read again. */
+  /** Null until the store has been opened, and whenever it must be reopened. */
   #reader: StoreReader | null = null;
-  /** What it had read before that. */
-  #former: Ledger | undefined;
-  /** When it found that the stream doesn't exist, or has lost its end; null while that isn't so. */
+  /** The ledger from before the store was reopened. */
+  #previousLedger: Ledger | undefined;
+  /**
+   * When the stream was first found missing, and when it was first found to have lost its tail.
+   * Null while that isn't the case.
+   */
   #missingSince: Millis | null = null;
   #damagedSince: Millis | null = null;
-  /** When it last found the latter. */
+  /** When the lost tail was last observed. */
   #damageSeenAt: Millis = -Infinity;
-  /** The latest term that it has led, and when it may ask for the next. */
+  /** This coordinator's latest term as leader, and the earliest time for its next takeover. */
   #ledTerm: string | null = null;
   #nextTermAt: Millis = -Infinity;
-  readonly #fullness: Fullness = { at: -Infinity, reason: "" };
+  readonly #lastFull: Fullness = { at: -Infinity, reason: "" };
   readonly #backoff = new Backoff();
-  /** Its term, from when it asks for it; null while it follows. */
+  /** This coordinator's term, from the start of a takeover attempt. Null while it is a follower. */
   #term: string | null = null;
   #terms = 0;
-  /** The term that the host knows of; null if it knows of none. */
+  /** The term that was last reported to the host, or null. */
   #followed: string | null = null;
   #failure: string | null = null;
   #now: Millis;
-  /** It has been stopped, and neither follows nor takes over before this. */
-  #aloofUntil: Millis = -Infinity;
+  /** After a pause, the coordinator neither follows nor takes over before this time. */
+  #quarantinedUntil: Millis = -Infinity;
 
-  /** Begins to read the store.
+  /**
+   * Starts reading the store.
    *
-   * @param now The host's clock, in milliseconds since the epoch. It never goes back. */
+   * @param now The host's clock, in milliseconds since the epoch. It never goes back.
+   */
   constructor(
     options: ReplicaOptions,
     outbox: ReplicaOutbox,
@@ -153,35 +164,35 @@ export class Replica {
     this.#parts = parts;
     this.#now = now;
     this.#clock = parts.makeClock();
-    this.#world = {
+    this.#context = {
       limits: { ...REPLICATION_LIMITS, ...options.replication },
       now: () => this.#now,
       trouble: (reason) => this.#reportFailure(reason),
     };
     this.#tasks = new Tasks((number, call) => outbox.call(number, call));
-    this.#tasks.run(this.#standBy());
-    this.#tasks.run(this.#pulse());
+    this.#tasks.run(this.#runFollower());
+    this.#tasks.run(this.#runPauseCheck());
   }
 
-  /** A call has this outcome, or has ended in a {@linkcode StreamFailure}. */
+  /** Handles the outcome of a call, which may be a {@linkcode StreamFailure}. */
   answered(number: number, outcome: unknown, now: Millis): void {
     this.#advance(now);
     const isLeading = this.#term !== null && this.#followed === this.#term;
-    if (this.#isAloof && !isLeading) this.#tellLeader(null);
+    if (this.#isQuarantined && !isLeading) this.#reportLeader(null);
     this.#tasks.answered(number, outcome);
   }
 
-  /** Another coordinator asks whether this one leads. */
+  /** Answers a follower's ping. */
   pinged(now: Millis): Pong {
     return { term: this.#term, index: this.#reader?.ledger.mark.index ?? 0, time: this.#time(now) };
   }
 
-  /** Other coordinators reach this one at another address from now on. */
+  /** Changes the address at which other coordinators reach this one. */
   moved(address: Address): void {
     this.#address = address;
   }
 
-  /** Somebody has set the machine's clock ahead by `ms`. */
+  /** Called when the system clock has been set ahead by `ms`. */
   clockSetAhead(ms: Millis, now: Millis): void {
     this.#now = now;
     this.#clock.setAhead(ms);
@@ -192,64 +203,69 @@ export class Replica {
     return this.#clock.read(now);
   }
 
-  // --- after a stop
+  // --- pause detection
 
   #advance(now: Millis): void {
-    const { pulseMs, aloofMs } = this.#world.limits;
+    const { pulseMs, aloofMs } = this.#context.limits;
     if (now - this.#now > 2 * pulseMs) {
       REPLICATION_LANDMARKS.wasStopped.pass();
-      this.#aloofUntil = now + aloofMs;
+      this.#quarantinedUntil = now + aloofMs;
     }
     this.#now = now;
   }
 
-  /** Sees to it that only a stop leaves a long gap between two inputs. */
-  *#pulse(): Task<void> {
-    for (;;) yield* call("pause", { ms: this.#world.limits.pulseMs });
+  /** Generates regular input, so that a long gap between inputs can only be a pause. */
+  *#runPauseCheck(): Task<void> {
+    for (;;) yield* call("pause", { ms: this.#context.limits.pulseMs });
   }
 
-  get #isAloof(): boolean {
-    return this.#now < this.#aloofUntil;
+  get #isQuarantined(): boolean {
+    return this.#now < this.#quarantinedUntil;
   }
 
-  *#stayAloof(): Task<void> {
-    while (this.#isAloof) yield* call("pause", { ms: Math.ceil(this.#aloofUntil - this.#now) });
+  *#waitOutQuarantine(): Task<void> {
+    while (this.#isQuarantined) {
+      yield* call("pause", { ms: Math.ceil(this.#quarantinedUntil - this.#now) });
+    }
   }
 
   // --- following
 
-  /** Follows whoever leads, until this coordinator does. */
-  *#standBy(): Task<void> {
+  /** Follows the current leader until this coordinator takes over. */
+  *#runFollower(): Task<void> {
     for (;;) {
       const failure = yield* failureOf(this.#followAndTakeOver());
-      yield* this.#stayAloof();
-      // Each deletion gives the operator, and then the previous leader, their full time.
+      yield* this.#waitOutQuarantine();
+      // Each deletion restarts the grace periods of the operator and then of the previous leader.
       if (failure instanceof MissingFailure) this.#damagedSince = null;
       else this.#missingSince = null;
       if (failure === null && this.#term !== null) return this.#lead();
       this.#term = null;
       if (failure === null) continue;
-      this.#tellLeader(null);
+      this.#reportLeader(null);
       if (failure instanceof MissingFailure) yield* this.#recreate(failure);
       else this.#reportFailure(failure.message);
-      if (failure instanceof FullFailure) yield* failureOf(this.#makeRoom(failure));
-      yield* call("pause", { ms: this.#world.limits.pingMs });
+      if (failure instanceof FullFailure) yield* failureOf(this.#freeSpace(failure));
+      yield* call("pause", { ms: this.#context.limits.pingMs });
     }
   }
 
-  /** There is no room for the first entry of a term. */
-  *#makeRoom({ message }: FullFailure): Task<void> {
-    Object.assign(this.#fullness, { at: this.#now, reason: message });
+  /** Frees space when the first entry of a term doesn't fit. */
+  *#freeSpace({ message }: FullFailure): Task<void> {
+    Object.assign(this.#lastFull, { at: this.#now, reason: message });
     if (this.#reader === null) return;
     const { stream, ledger } = this.#reader;
     if (yield* releaseReserve(stream, ledger.reserve)) return;
-    // In a cluster, each refusal costs the stream its leader.
-    yield* call("pause", { ms: this.#world.limits.silenceMs });
+    // Wait before retrying: in a cluster, each refusal makes the stream's leader step down.
+    yield* call("pause", { ms: this.#context.limits.silenceMs });
   }
 
-  /** NATS restores a snapshot only where no stream exists, so an operator gets time for that. */
+  /**
+   * Recreates a missing stream after a delay. NATS only restores a snapshot where no stream exists,
+   * so the operator needs time for that.
+   */
   *#recreate({ message }: MissingFailure): Task<void> {
-    const { recreateMs } = this.#world.limits;
+    const { recreateMs } = this.#context.limits;
     this.#missingSince ??= this.#now;
     if (this.#now - this.#missingSince < recreateMs) {
       const seconds = Math.ceil(recreateMs / 1000);
@@ -264,41 +280,42 @@ export class Replica {
 
   *#followAndTakeOver(): Task<void> {
     const reader = this.#reader ??= yield* this.#open();
-    if (reader === null) return void (yield* call("pause", { ms: this.#world.limits.retryMs }));
-    yield* this.#require(reader.readToEnd());
+    if (reader === null) return void (yield* call("pause", { ms: this.#context.limits.retryMs }));
+    yield* this.#readOrReopen(reader.readToEnd());
     const { term, leader } = reader.ledger;
     if (leader !== null && leader.name !== this.#options.name) {
       yield* this.#follow(reader, leader, term);
       const { index } = reader.ledger.mark;
-      yield* this.#require(reader.readToEnd());
-      if (reader.ledger.mark.index > index) return; // It is alive after all, or already replaced.
+      yield* this.#readOrReopen(reader.readToEnd());
+      if (reader.ledger.mark.index > index) return; // The leader is alive after all, or has already been replaced.
     }
-    this.#tellLeader(null);
-    if (!this.#isAloof) yield* this.#takeOver(reader);
+    this.#reportLeader(null);
+    if (!this.#isQuarantined) yield* this.#takeOver(reader);
   }
 
-  /** Returns when the leader seems to be gone, or this coordinator has been stopped. */
+  /** Returns when the leader is suspected, or when this coordinator has been paused. */
   *#follow(reader: StoreReader, { name }: Leader, term: string): Task<void> {
-    const { pingMs, silenceMs } = this.#world.limits;
+    const { pingMs, silenceMs } = this.#context.limits;
     let heardAt = this.#now;
     for (let wasAbsent = false;;) {
       const askedAt = this.#now;
       const pong = yield* attempt("ping", { name });
-      if (this.#isAloof) return;
+      if (this.#isQuarantined) return;
       if (pong instanceof StreamFailure) {
-        // A process that was suspended has asked only once.
+        // A process that was suspended has pinged only once, which isn't enough to suspect the
+        // leader.
         if (askedAt - heardAt >= silenceMs / 2 && this.#now - heardAt >= silenceMs) return;
       } else if (pong === null) {
-        // The first time, it may be on its way from one server to another.
+        // Allow one miss: the leader may be reconnecting to another server.
         if (wasAbsent) return;
       } else {
         if (pong.term !== term) return;
         this.#clock.heard(pong.time, askedAt, this.#now);
-        this.#tellLeader(reader.ledger);
+        this.#reportLeader(reader.ledger);
         this.#missingSince = null;
         this.#damagedSince = null;
         this.#reportFailure(null);
-        yield* this.#require(reader.readTo(pong.index));
+        yield* this.#readOrReopen(reader.readTo(pong.index));
         heardAt = this.#now;
       }
       wasAbsent = pong === null;
@@ -307,8 +324,8 @@ export class Replica {
   }
 
   *#takeOver(reader: StoreReader): Task<void> {
-    const { retryMs } = this.#world.limits;
-    yield* this.#require(reader.verify());
+    const { retryMs } = this.#context.limits;
+    yield* this.#readOrReopen(reader.verify());
     const salvage = this.#parts.salvage(reader, this.#ledTerm);
     if (this.#mustWait(salvage)) return void (yield* call("pause", { ms: retryMs }));
     const { name, tdMs } = this.#options;
@@ -331,13 +348,17 @@ export class Replica {
     yield* call("pause", { ms: retryMs });
   }
 
-  /** The previous leader knows most, so it gets the first chance to repair a store without loss. */
+  /**
+   * The previous leader has the most complete state, so it gets the first chance to repair the
+   * store without loss.
+   */
   #mustWait({ state, loss, problems }: Salvage): boolean {
     const isUnknown = state.store === "" && problems.length > 0;
     if (loss === null && !isUnknown) this.#damagedSince = null;
     else if (state.term !== this.#ledTerm) {
-      const { silenceMs } = this.#world.limits;
-      // A long wait for the servers counts little: the store may have been repaired meanwhile.
+      const { silenceMs } = this.#context.limits;
+      // A long wait for the servers barely counts, because the store may have been repaired in the
+      // meantime.
       const unseenMs = Math.max(0, this.#now - this.#damageSeenAt - silenceMs / 5);
       this.#damagedSince = this.#damagedSince === null ? this.#now : this.#damagedSince + unseenMs;
       this.#damageSeenAt = this.#now;
@@ -348,25 +369,29 @@ export class Replica {
 
   // --- reading
 
-  /** The first coordinator writes the first checkpoint, and names the store after itself. Null if the
-   * store must be read again. */
+  /**
+   * Opens the store. The first coordinator writes the first checkpoint and names the store after
+   * itself. Returns null if the store must be reopened.
+   */
   *#open(): Task<StoreReader | null> {
     const { name, seed } = this.#options;
-    const options = { limits: this.#world.limits, seed, former: this.#former };
-    const reader = yield* StoreReader.open(this.#parts.makeStream(this.#world), options);
-    this.#former = undefined;
+    const options = { limits: this.#context.limits, seed, former: this.#previousLedger };
+    const reader = yield* StoreReader.open(this.#parts.makeStream(this.#context), options);
+    this.#previousLedger = undefined;
     if (!reader.isBlank) return reader;
     const checkpoint = { ...UNKNOWN_STATE, store: name };
     const isFirst = yield* call("putCheckpoint", { checkpoint, revision: 0 });
     return isFirst ? yield* StoreReader.open(reader.stream, options) : null;
   }
 
-  /** Begins again at the checkpoint if the stream doesn't continue what has been read: this coordinator
-   * was away for too long, or the stream has lost something. */
-  *#require(reading: Task<boolean>): Task<void> {
+  /**
+   * Restarts from the checkpoint if the stream doesn't continue the entries read so far, either
+   * because this coordinator was away too long or because the stream has lost entries.
+   */
+  *#readOrReopen(reading: Task<boolean>): Task<void> {
     if (yield* reading) return;
     REPLICATION_LANDMARKS.readAnew.pass();
-    this.#former = this.#reader!.latestLedger;
+    this.#previousLedger = this.#reader!.latestLedger;
     this.#reader = null;
     throw new StreamFailure("the stream lacks entries that it had; reading it again");
   }
@@ -376,11 +401,11 @@ export class Replica {
   #lead(): void {
     const { ledger, stream } = this.#reader!;
     const beganAt = this.#now;
-    const space = this.#parts.makeSpace(this.#world, ledger, stream, this.#fullness);
-    const log = this.#parts.makeLog(ledger, stream, space, this.#world.limits.entryBytes);
+    const space = this.#parts.makeSpace(this.#context, ledger, stream, this.#lastFull);
+    const log = this.#parts.makeLog(ledger, stream, space, this.#context.limits.entryBytes);
     const address = formatAddress(ledger.leader!.address);
-    const world: TermWorld = {
-      ...this.#world,
+    const context: TermWorld = {
+      ...this.#context,
       tdMs: this.#options.tdMs,
       ledger,
       stream,
@@ -392,12 +417,12 @@ export class Replica {
       hasMoved: () => formatAddress(this.#address) !== address,
       run: (task) => this.#tasks.run(task),
       end: () => {
-        // Whatever keeps ending terms must not fill the stream with new ones.
-        if (this.#now - beganAt >= this.#world.limits.silenceMs) this.#backoff.reset();
+        // Back off, so that a recurring failure doesn't fill the stream with new terms.
+        if (this.#now - beganAt >= this.#context.limits.silenceMs) this.#backoff.reset();
         this.#nextTermAt = this.#backoff.after(beganAt);
         this.#term = null;
-        this.#tellLeader(null);
-        this.#tasks.run(this.#standBy());
+        this.#reportLeader(null);
+        this.#tasks.run(this.#runFollower());
       },
     };
     this.#followed = this.#term;
@@ -405,19 +430,19 @@ export class Replica {
     const epoch = this.#epoch;
     this.#outbox.lead((outbox) =>
       new Term(
-        world,
+        context,
         this.#parts.makeCoordinator({ ...this.#options, log, epoch }, outbox, this.#time()),
-        this.#parts.makeUpkeep(world),
+        this.#parts.makeUpkeep(context),
       )
     );
   }
 
-  /** A short name of its latest term. */
+  /** A short name for this coordinator's latest term. */
   get #epoch(): string {
     return `${this.#options.name.slice(-12)}-${this.#terms}`;
   }
 
-  #tellLeader(ledger: Ledger | null): void {
+  #reportLeader(ledger: Ledger | null): void {
     const term = ledger?.term ?? null;
     if (term === this.#followed) return;
     this.#followed = term;
@@ -431,12 +456,14 @@ export class Replica {
   }
 }
 
-/** What was wrong with a store, and how a term has gone on from it. */
+/** Describes the damage to a store, and how the new term recovered from it. */
 function describeSalvage({ state, loss, problems }: Salvage, missing: readonly Deletion[]): string {
   const found = problems.join(", and ");
   if (state.store === "") return `${found}: the group goes on as a new store`;
-  const lost = missing.slice(0, GAPS_NAMED).map(({ first, last }) => describeRange(first, last));
-  if (missing.length > GAPS_NAMED) lost.push(`others up to ${missing.at(-1)!.last}`);
+  const lost = missing.slice(0, MAX_LISTED_GAPS).map(({ first, last }) =>
+    describeRange(first, last)
+  );
+  if (missing.length > MAX_LISTED_GAPS) lost.push(`others up to ${missing.at(-1)!.last}`);
   if (loss !== null) {
     const known = loss.upTo > loss.after ? `at least up to ${loss.upTo}` : "if there were any";
     lost.push(`messages after ${loss.after}, ${known},`);

@@ -1,11 +1,9 @@
 /**
- * A replicated store as its leader's message log.
+ * Adapts a replicated store to the leader's `MessageLog` interface.
  *
- * A coordinator expects its store to answer at once. So whatever takes the servers is a task here,
- * which the term runs first: `write` before the commit, `lookUp` before the td rule is applied, and
- * `load` after messages weren't at hand.
- *
- * @module
+ * The coordinator expects its store to be synchronous. Every operation that needs the servers is
+ * therefore a task that the term runs in advance: `write` before the commit, `lookUp` before the td
+ * rule is applied, and `load` after a cache miss.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -21,19 +19,19 @@ import { OpenBatch } from "./open_batch.ts";
 import type { StoreSpace } from "./store_space.ts";
 import type { Task } from "./tasks.ts";
 
-/** The first message since any time from `from` to `to`. */
-interface Finding {
+/** A cached lookup: `seq` is the first message at or after any time from `from` to `to`. */
+interface TimeLookup {
   readonly from: Millis;
   readonly to: Millis;
   readonly seq: number;
 }
 
-/** How many findings to keep: one for a request, one for pruning, and some to spare. */
-const FINDINGS_KEPT = 4;
+/** The number of cached lookups: one for a request, one for pruning, and some spare. */
+const MAX_LOOKUPS = 4;
 
 /** The log of one term. */
 export class ReplicatedLog implements MessageLog {
-  /** Numbers above which messages were asked for in vain, oldest first. */
+  /** The positions after which reads missed the cache, oldest first. */
   readonly wanted = new Set<number>();
   readonly #ledger: Ledger;
   readonly #stream: EntryStream;
@@ -41,15 +39,15 @@ export class ReplicatedLog implements MessageLog {
   readonly #term: string;
   readonly #entryBytes: number;
   readonly #loaded = new LoadedMessages();
-  #findings: Finding[] = [];
+  #lookups: TimeLookup[] = [];
   #batch: OpenBatch;
   #answersBefore: Millis = 0;
-  /** Messages that were found missing, and that the history doesn't have yet. */
+  /** Missing messages that aren't recorded in the history yet. */
   #missing: Deletion[] = [];
   /** Null unless a snapshot entry is due. */
   #snapshotCopiesBefore: number | null = null;
 
-  /** For the term that the ledger's latest entry has begun. */
+  /** Creates the log for the term that the ledger's latest entry started. */
   constructor(ledger: Ledger, stream: EntryStream, space: StoreSpace, entryBytes: number) {
     this.#ledger = ledger;
     this.#stream = stream;
@@ -60,14 +58,14 @@ export class ReplicatedLog implements MessageLog {
   }
 
   get store(): string {
-    return this.#naming.store;
+    return this.#identity.store;
   }
 
   get history(): StoreHistory {
-    return this.#naming.history;
+    return this.#identity.history;
   }
 
-  get #naming(): Pick<Ledger, "store" | "history"> {
+  get #identity(): Pick<Ledger, "store" | "history"> {
     return this.#batch.naming ?? this.#ledger;
   }
 
@@ -79,18 +77,18 @@ export class ReplicatedLog implements MessageLog {
     return this.#batch.messages.at(-1)?.at ?? this.#ledger.mark.lastAt;
   }
 
-  /** How many messages somebody may still need. */
+  /** The number of messages that members may still need. */
   get kept(): number {
     const { lastSeq, prunedUpTo } = this.#ledger.mark;
     return lastSeq - prunedUpTo;
   }
 
-  /** Answers from before this time aren't needed any more. */
+  /** Answers older than this are no longer needed. */
   get answersBefore(): Millis {
     return this.#answersBefore;
   }
 
-  /** Whether there is something to write that no input has caused. */
+  /** Whether a write is due even without input. */
   get isDue(): boolean {
     return this.#snapshotCopiesBefore !== null || this.#missing.length > 0 ||
       this.#space.isCheckDue;
@@ -98,15 +96,20 @@ export class ReplicatedLog implements MessageLog {
 
   // --- writing
 
-  /** The next write ends with a snapshot entry.
+  /**
+   * Makes the next write end with a snapshot entry.
    *
-   * @param copiesBefore It gets copies of the latest answers in the entries before this one. */
+   * @param copiesBefore The snapshot gets copies of the latest answers in the entries before this
+   * index.
+   */
   requestSnapshot(copiesBefore = 0): void {
     this.#snapshotCopiesBefore = Math.max(copiesBefore, this.#snapshotCopiesBefore ?? 0);
   }
 
-  /** Records the messages that were found missing, and returns them. Only during a turn: between two,
-   * the history of a batch that is being written would be overlooked. */
+  /**
+   * Records the missing messages in the history, and returns them. Call this only during a turn:
+   * between turns, it would overlook the history of a batch that is being written.
+   */
   recordMissing(): Deletion[] {
     const recorded: Deletion[] = [];
     for (const missing of this.#missing.splice(0)) {
@@ -144,16 +147,19 @@ export class ReplicatedLog implements MessageLog {
     this.#batch.change(id, null);
   }
 
-  /** The latest message stays, as in a file. */
+  /** The latest message is never pruned, as in a file store. */
   prune(upTo: number, answersBefore: Millis): void {
     this.#batch.prunedUpTo = Math.min(upTo, this.lastSeq - 1);
     this.#answersBefore = answersBefore;
   }
 
-  /** Appends the open batch to the stream. If that throws, as when another coordinator has taken over,
-   * any first part of the batch may be stored, and this log is of no more use.
+  /**
+   * Appends the open batch to the stream. If this throws, for example because another coordinator
+   * has taken over, any prefix of the batch may be stored, and this log can no longer be used.
    *
-   * @param isForced Whether to write even an empty batch, which proves that nobody has taken over. */
+   * @param isForced Whether to write even an empty batch, which proves that this coordinator is
+   * still the leader.
+   */
   *write(time: Millis, isForced: boolean): Task<void> {
     const { mark } = this.#ledger;
     if (isForced || this.#batch.changes(mark)) {
@@ -170,7 +176,7 @@ export class ReplicatedLog implements MessageLog {
   }
 
   commit(): void {
-    // `write` has done it.
+    // `write` has already made the batch durable.
   }
 
   // --- reading
@@ -179,23 +185,25 @@ export class ReplicatedLog implements MessageLog {
     return this.#batch.seqOfRequest(request) ?? this.#ledger.seqOfRequest(request);
   }
 
-  /** As of the latest entry: a coordinator only asks when it starts. */
+  /**
+   * As of the latest entry, which is enough because the coordinator only calls this when it starts.
+   */
   members(): Iterable<MemberRecord> {
     return this.#ledger.members();
   }
 
-  /** What has been written, as far as it is at hand. */
+  /** Returns only committed messages that are cached. */
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[] {
     const { lastSeq, prunedUpTo } = this.#ledger.mark;
     const from = Math.max(after, prunedUpTo);
     const messages = this.#loaded.after(from, maxMessages, maxBytes);
-    const isWanted = messages === null && from < lastSeq &&
+    const isMiss = messages === null && from < lastSeq &&
       !isRecorded(this.history, { first: from + 1, last: from + 1 });
-    if (isWanted) this.wanted.add(from);
+    if (isMiss) this.wanted.add(from);
     return messages ?? [];
   }
 
-  /** Fetches the messages above a number, unless they are at hand or gone. */
+  /** Fetches the messages after `after`, unless they are cached or pruned. */
   *load(after: number): Task<void> {
     const { mark } = this.#ledger;
     if (after < mark.prunedUpTo || after >= mark.lastSeq) return;
@@ -205,7 +213,7 @@ export class ReplicatedLog implements MessageLog {
     else this.#missing.push(missing);
   }
 
-  /** Finds out whether the oldest messages that somebody may need are missing. */
+  /** Checks whether the oldest messages that members may need are missing. */
   *checkOldest(): Task<void> {
     const oldest = yield* this.#stream.next(1, this.#ledger.mark.index);
     if (oldest !== null) yield* this.#checkBefore(oldest);
@@ -222,26 +230,26 @@ export class ReplicatedLog implements MessageLog {
     if (lastSeq === 0 || at > lastAt) {
       return this.#batch.messages.find((message) => message.at >= at)?.seq ?? this.lastSeq + 1;
     }
-    const earlier = this.#findings.filter(({ from }) => from <= at);
+    const earlier = this.#lookups.filter(({ from }) => from <= at);
     return Math.max(prunedUpTo + 1, ...earlier.map(({ seq }) => seq));
   }
 
-  /** Finds the first message since a time, so that `firstSince` is exact for it. */
+  /** Finds the first message at or after `at`, so that `firstSince` is exact for that time. */
   *lookUp(at: Millis): Task<void> {
     const { index, lastSeq, lastAt } = this.#ledger.mark;
     if (lastSeq === 0 || at > lastAt) return;
-    let finding = this.#findings.find(({ from, to }) => from <= at && at <= to);
-    if (finding === undefined) {
+    let lookup = this.#lookups.find(({ from, to }) => from <= at && at <= to);
+    if (lookup === undefined) {
       const from = yield* this.#stream.find((mark) => mark.lastAt >= at, index);
       const entry = yield* this.#stream.next(from, index);
-      if (entry === null) return; // The stream has lost its end, so the next append is refused.
-      // A member that goes on from here must be told of messages that it would have got.
+      if (entry === null) return; // The stream has lost its tail, so the next append will be refused.
+      // A member that resumes here must be notified of lost messages that it would have received.
       yield* this.#checkBefore(entry);
       const message = entry.messages.find((message) => message.at >= at);
-      // Without one, the message was in an entry that is deleted.
-      finding = { from: at, to: message?.at ?? at, seq: message?.seq ?? entry.lastSeq + 1 };
+      // If no message matches, it was in a deleted entry.
+      lookup = { from: at, to: message?.at ?? at, seq: message?.seq ?? entry.lastSeq + 1 };
     }
-    const others = this.#findings.filter((other) => other !== finding);
-    this.#findings = [finding, ...others.slice(0, FINDINGS_KEPT - 1)];
+    const others = this.#lookups.filter((other) => other !== lookup);
+    this.#lookups = [lookup, ...others.slice(0, MAX_LOOKUPS - 1)];
   }
 }

@@ -1,15 +1,14 @@
 /**
- * Reads whatever is left of a replicated store, and works out how to go on from it. Coordinators,
+ * Reads what remains of a replicated store, and plans the recovery from any damage. Coordinators,
  * backups and checks all read a store this way.
  *
- * The stream decides which messages exist. Three **witnesses** may know of entries that it lacks: the two
- * checkpoints in the bucket, and what a running coordinator had read before. A witness fills in the roster
- * where entries are missing; one that is ahead of the whole stream proves a restore.
+ * The stream determines which messages exist. Three **witnesses** may know about entries that are
+ * missing from it: the two checkpoints in the bucket, and the ledger that a running coordinator had
+ * before it reopened the store. A witness supplies the roster where entries are missing, and a
+ * witness that is ahead of the whole stream proves a restore.
  *
- * A server that lags can make the stream seem shorter than it is. That does no harm, because a repair
- * is an entry like any other: it is refused unless the stream really ends there.
- *
- * @module
+ * A lagging server can make the stream look shorter than it is. That is harmless, because a repair
+ * is an ordinary entry: it is refused unless the stream really ends there.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -45,52 +44,57 @@ import {
   type Task,
 } from "./tasks.ts";
 
-/** How a store is read. */
 export interface ReaderOptions {
   readonly limits: ReplicationLimits;
   /** Any 32 bits. */
   readonly seed: number;
-  /** What this coordinator had read before the stream stopped continuing it. */
+  /** This coordinator's ledger from before the store had to be reopened. */
   readonly former?: Ledger | undefined;
-  /** Sees the entries after the checkpoint, which have the answers. */
+  /** Called for each entry after the checkpoint. These entries hold the answers. */
   readonly onEntry?: (entry: Entry) => void;
 }
 
-/** How to go on from what has been read. */
+/** The state to continue from, and the damage that was found. */
 export interface Salvage {
-  /** As of the stream's last index. It has no store's name if that is unknown. */
+  /** As of the stream's last index. Its store name is empty if it is unknown. */
   readonly state: Checkpoint;
-  /** What to record with `recordRestore`; null if the store hasn't lost its latest state. */
+  /** The loss to record with `recordRestore`, or null if the store still has its latest state. */
   readonly loss: Omit<Restore, "store" | "at"> | null;
-  /** What is wrong with the stream's end, the entries after the checkpoint, or the bucket. Messages
-   * before the checkpoint aren't read. */
+  /**
+   * Problems with the stream's tail, the entries after the checkpoint, or the bucket. Messages
+   * before the checkpoint aren't read.
+   */
   readonly problems: readonly string[];
 }
 
-/** Who begins a term. */
+/** The parameters of a new term. */
 export interface TermStart {
   readonly term: string;
   readonly leader: Leader;
   readonly time: Millis;
-  /** The store's new name, if it needs one. No other store may have it. */
+  /** The store's new name, if it needs one. Must be globally unique. */
   readonly name: string;
 }
 
-/** A store, as far as it has been read. Its tasks throw a `StreamFailure` if the servers don't answer, if
- * the stream doesn't exist, or if a copy to it hasn't finished; never because of damage. */
+/**
+ * Its tasks throw a `StreamFailure` if the servers don't answer, if the stream doesn't exist, or if
+ * a copy to it hasn't finished. Damage never makes them throw.
+ */
 export class StoreReader {
   readonly stream: EntryStream;
   readonly #options: ReaderOptions;
   #ledger: Ledger;
-  #former: Ledger | undefined;
+  #previousLedger: Ledger | undefined;
   readonly #bucket = new Map<CheckpointKey, Checkpoint>();
   #bounds: Bounds = { first: 1, last: 0, holes: 0, isRestored: false };
   /** Whether entries were skipped since the roster was last replaced as a whole. */
   #hasSkipped = false;
   #problems: string[] = [];
-  /** Where the stream ended when it was opened. */
+  /** The stream's last index when it was opened. */
   #openedTo = 0;
-  /** The messages that were found missing, oldest first, and the last one that opening has accounted for. */
+  /**
+   * The ranges of missing messages, oldest first, and the last message accounted for while opening.
+   */
   #gaps: Deletion[] = [];
   #openedSeq = 0;
 
@@ -104,28 +108,32 @@ export class StoreReader {
   private constructor(stream: EntryStream, options: ReaderOptions) {
     this.stream = stream;
     this.#options = { ...options, former: undefined };
-    this.#former = options.former;
+    this.#previousLedger = options.former;
     this.#ledger = new Ledger(UNKNOWN_STATE, options.limits, options.seed);
   }
 
-  /** What the entries that were read amount to. */
+  /** The state after the entries read so far. */
   get ledger(): Ledger {
     return this.#ledger;
   }
 
-  /** The ledger that knows most: to be kept as a witness if the store must be read again. */
+  /** The most advanced ledger, to be kept as a witness if the store must be reopened. */
   get latestLedger(): Ledger {
-    const former = this.#former;
-    return former !== undefined && isLater(former.mark, this.#ledger.mark) ? former : this.#ledger;
+    const previousLedger = this.#previousLedger;
+    return previousLedger !== undefined && isLater(previousLedger.mark, this.#ledger.mark)
+      ? previousLedger
+      : this.#ledger;
   }
 
-  /** Whether no coordinator has ever written to the store, for all that is known. */
+  /** Whether there is no evidence that any coordinator has written to the store. */
   get isBlank(): boolean {
     return this.#bounds.last === 0 && this.#witnesses.length === 0;
   }
 
-  /** The messages that members may still need, and that were found missing when the store was opened or
-   * its latest term began. Those that the history has are left out. */
+  /**
+   * The messages that members may still need but were missing when the store was opened or its
+   * latest term started. Excludes those already recorded in the history.
+   */
   get missingMessages(): Deletion[] {
     const { lastSeq, prunedUpTo, members, history = EMPTY_HISTORY } = this.#ledger.state;
     const delivered = members.reduce((least, { cursor }) => Math.min(least, cursor), lastSeq);
@@ -141,8 +149,8 @@ export class StoreReader {
   }
 
   get #witnesses(): Checkpoint[] {
-    const former = this.#former?.isComplete ? [this.#former.state] : [];
-    return [...former, ...this.#bucket.values()];
+    const previousLedger = this.#previousLedger?.isComplete ? [this.#previousLedger.state] : [];
+    return [...previousLedger, ...this.#bucket.values()];
   }
 
   // --- reading
@@ -160,7 +168,7 @@ export class StoreReader {
     if (checkpoint !== undefined) yield* this.#beginAt(checkpoint);
     for (let from = this.#ledger.mark.index + 1; from <= last;) {
       const entries = yield* this.stream.run(from, last);
-      for (const entry of entries) this.#take(entry);
+      for (const entry of entries) this.#applyEntry(entry);
       from = (entries.at(-1)?.index ?? last) + 1;
     }
     if (this.#bucket.size === 0 && last > 0) this.#problems.push("the bucket has no checkpoint");
@@ -173,7 +181,7 @@ export class StoreReader {
     this.#bucket.set(key, stored.checkpoint);
   }
 
-  /** Begins at a checkpoint, if the stream goes on from it. */
+  /** Starts from a checkpoint, if the stream continues from it. */
   *#beginAt(checkpoint: Checkpoint): Task<void> {
     const { limits, seed, onEntry } = this.#options;
     if (checkpoint.index > this.#bounds.last) return;
@@ -183,13 +191,13 @@ export class StoreReader {
     this.#ledger = new Ledger(checkpoint, limits, seed);
     if (this.#bounds.first <= checkpoint.index) this.#openedSeq = checkpoint.lastSeq;
     if (!isOwn || !entry.isSnapshot) return;
-    // It may have copies of answers.
+    // A snapshot may have copies of answers.
     this.#ledger.apply(entry);
     onEntry?.(entry);
   }
 
-  /** Takes the next entry that exists, whatever is missing before it. */
-  #take(entry: Entry): void {
+  /** Applies the next remaining entry, even if entries before it are missing. */
+  #applyEntry(entry: Entry): void {
     const ledger = this.#ledger;
     const { index } = ledger.mark;
     if (index === 0 && entry.index === 1 && !ledger.isComplete && entry.leader !== null) {
@@ -198,18 +206,19 @@ export class StoreReader {
     }
     if (entry.index > index + 1) {
       if (!ledger.isNext(entry)) this.#skipTo(entry);
-      // The checkpoint that fills an earlier gap may be that of padding which has been deleted.
+      // The checkpoint that fills an earlier gap may belong to a padding entry that has been
+      // deleted.
       else if (!ledger.isComplete) this.#adoptWitnessBefore(entry);
     }
     // After a restore, a replaced leader may have found the stream's end where it expected it.
     const isStray = entry.index === index + 1 && ledger.isComplete && !ledger.isNext(entry);
     if (isStray && !entry.isSnapshot) return;
-    this.#noteGap(this.#openedSeq, entry);
+    this.#recordGap(this.#openedSeq, entry);
     this.#openedSeq = entry.lastSeq;
     ledger.apply(entry);
     this.#options.onEntry?.(entry);
     if (entry.isSnapshot) {
-      // Its author has dealt with what came before.
+      // The snapshot's writer has already handled the earlier problems.
       this.#hasSkipped = false;
       this.#problems = [];
       if (entry.index === this.#bounds.first) ledger.ripen();
@@ -220,8 +229,8 @@ export class StoreReader {
     if (same !== undefined) this.#adopt(same);
   }
 
-  /** @param after The last message before this entry that the stream has. */
-  #noteGap(after: number, { lastSeq, messages }: Entry): void {
+  /** @param after The last message in the stream before this entry. */
+  #recordGap(after: number, { lastSeq, messages }: Entry): void {
     const last = lastSeq - messages.length;
     if (last <= after) return;
     const first = this.#gaps.at(-1)?.last === after ? this.#gaps.pop()!.first : after + 1;
@@ -230,18 +239,20 @@ export class StoreReader {
 
   #skipTo(entry: Entry): void {
     const { mark, isComplete } = this.#ledger;
-    if (isComplete) this.#problems.push(lacks(mark.index + 1, entry.index - 1));
+    if (isComplete) this.#problems.push(describeMissing(mark.index + 1, entry.index - 1));
     this.#adoptWitnessBefore(entry);
     this.#hasSkipped = true;
   }
 
-  /** Goes on from the latest known state between what has been read and this entry, if there is one. */
+  /**
+   * Continues from the latest witness between the current position and this entry, if there is one.
+   */
   #adoptWitnessBefore(entry: Entry): void {
     const { mark } = this.#ledger;
-    const witness = latestOf(
-      this.#witnesses.filter((one) =>
-        mark.index < one.index && one.index < entry.index &&
-        mark.time <= one.time && one.time <= entry.time
+    const witness = findLatest(
+      this.#witnesses.filter((witness) =>
+        mark.index < witness.index && witness.index < entry.index &&
+        mark.time <= witness.time && witness.time <= entry.time
       ),
     );
     if (witness !== undefined) this.#adopt(witness);
@@ -252,8 +263,10 @@ export class StoreReader {
     this.#hasSkipped = false;
   }
 
-  /** Reads on up to an index. Returns false if the stream doesn't continue what has been read: then the
-   * store must be opened again. */
+  /**
+   * Reads up to an index. Returns false if the stream doesn't continue the entries read so far, in
+   * which case the store must be reopened.
+   */
   *readTo(last: number): Task<boolean> {
     const ledger = this.#ledger;
     while (Math.max(ledger.mark.index, this.#openedTo) < last) {
@@ -266,12 +279,14 @@ export class StoreReader {
         this.#problems = [];
       }
     }
-    if (this.latestLedger === ledger) this.#former = undefined;
+    if (this.latestLedger === ledger) this.#previousLedger = undefined;
     return true;
   }
 
-  /** The same up to the stream's end. A stream that seems shorter than what was read is usually that of
-   * a server that lags, so it is asked again for a while, unless it has been deleted and created again. */
+  /**
+   * Like `readTo`, up to the stream's end. If the stream looks shorter than before, the server is
+   * usually lagging, so this retries for a while, unless the stream has been deleted and recreated.
+   */
   *readToEnd(): Task<boolean> {
     const { silenceMs, retryMs } = this.#options.limits;
     for (let waitedMs = 0; waitedMs < silenceMs; waitedMs += retryMs) {
@@ -285,32 +300,36 @@ export class StoreReader {
     return false;
   }
 
-  /** Looks at the bucket and the stream's end once more, before a term begins. Returns false if the store
-   * must be opened again. */
+  /**
+   * Rechecks the bucket and the stream's end before a term starts. Returns false if the store must
+   * be reopened.
+   */
   *verify(): Task<boolean> {
     const { index } = this.#ledger.mark;
     const known = this.#bucket.get("latest");
     const failure = yield* failureOf(this.#readBucket("latest"));
-    // A takeover doesn't wait for the bucket unless the stream's end is missing.
+    // A takeover doesn't wait for the bucket unless the stream's tail is missing.
     if (failure !== null && index < this.#bounds.last) throw failure;
     const latest = this.#bucket.get("latest");
-    // A server that lags may have hidden the checkpoint that fills a gap.
+    // A lagging server may have hidden the checkpoint that fills a gap.
     const isNewer = latest !== undefined && (known === undefined || isLater(latest, known));
     if (isNewer && !this.#ledger.isComplete) return false;
     const entry = index === 0 ? null : yield* this.stream.get(index);
     return entry === null || entry.term === this.#ledger.term;
   }
 
-  // --- going on
+  // --- recovery
 
-  /** Works out how to go on.
+  /**
+   * Determines the state to continue from.
    *
-   * @param ownTerm The latest term that this coordinator has led. Its leader knows all of its entries. */
+   * @param ownTerm This coordinator's latest term as leader, all of whose entries it knows.
+   */
   salvage(ownTerm: string | null = null): Salvage {
     const { first, last, isRestored } = this.#bounds;
     const ledger = this.#ledger;
     const read = ledger.state;
-    const witness = latestOf(this.#witnesses.filter((one) => isLater(one, read)));
+    const witness = findLatest(this.#witnesses.filter((witness) => isLater(witness, read)));
     const problems = [...this.#problems];
     let state = read;
     let isLost = false;
@@ -334,7 +353,7 @@ export class StoreReader {
       state = witness ?? read;
       if (first > last && last > 0) problems.push("the stream has been purged");
       else if (!this.stream.isForeign(read.index + 1, last)) {
-        problems.push(lacks(read.index + 1, last));
+        problems.push(describeMissing(read.index + 1, last));
       }
       isLost = !this.stream.isForeign(state.index + 1, last);
       if (witness === undefined && !ledger.isComplete && last > 0) {
@@ -354,8 +373,11 @@ export class StoreReader {
     return { state: { ...state, index: last }, loss, problems };
   }
 
-  /** Appends the first entry of a term: a snapshot of a salvage, with copies of the messages and answers
-   * that this coordinator has in memory and the stream's end has lost. Returns false if it is refused. */
+  /**
+   * Appends the first entry of a term: a snapshot of the salvaged state, with copies of the
+   * messages and answers that the stream's tail has lost but this coordinator still has in memory.
+   * Returns false if the append is refused.
+   */
   *beginTerm({ state, loss }: Salvage, { term, leader, time, name }: TermStart): Task<boolean> {
     let { store, history = EMPTY_HISTORY } = state;
     const log: HistoryLog = {
@@ -368,7 +390,7 @@ export class StoreReader {
     };
     if (loss !== null) recordRestore(log, name, loss, time);
     const snapshot = snapshotEntry({ ...state, store: store || name, history }, term, time);
-    // The former ledger has the answers, unless the store goes on from before them.
+    // The previous ledger has the answers, unless the store continues from an earlier state.
     const { mark } = this.latestLedger;
     const ledger = mark.answered <= state.answered ? this.latestLedger : this.#ledger;
     const lost = yield* this.#lostEntries(ledger);
@@ -376,18 +398,21 @@ export class StoreReader {
     if (!(yield* this.stream.append(entry))) return false;
     const { index, lastSeq } = this.#ledger.mark;
     if (this.#isEmpty) this.#gaps = [];
-    this.#noteGap(this.#isEmpty ? 0 : index > this.#openedTo ? lastSeq : this.#openedSeq, entry);
+    this.#recordGap(this.#isEmpty ? 0 : index > this.#openedTo ? lastSeq : this.#openedSeq, entry);
     ledger.apply(this.stream.note(entry));
     if (this.#isEmpty) ledger.ripen();
     this.#ledger = ledger;
-    this.#former = undefined;
+    this.#previousLedger = undefined;
     this.#problems = [];
     this.#bucket.clear();
     return true;
   }
 
-  /** Does what a coordinator does when it starts, for a store that none serves: stores a salvage in the
-   * stream and in the bucket. Returns false if a coordinator has written meanwhile. */
+  /**
+   * Repairs a store that no coordinator is serving, as a starting coordinator would: writes the
+   * salvaged state to the stream and the bucket. Returns false if a coordinator has written in the
+   * meantime.
+   */
   *repair(salvage: Salvage, start: TermStart): Task<boolean> {
     if (!(yield* this.beginTerm(salvage, start))) return false;
     const checkpoint = this.#ledger.checkpoint(0);
@@ -397,13 +422,13 @@ export class StoreReader {
     return yield* saveCheckpoint("latest", this.#ledger.state);
   }
 
-  /** The latest entries of a ledger that the stream no longer has. */
+  /** Returns the ledger's recent entries that the stream no longer has. */
   *#lostEntries(ledger: Ledger): Task<readonly Entry[]> {
     const { recent } = ledger;
     const { first, last, holes } = this.#bounds;
     if (this.#isEmpty) return recent;
     if (ledger !== this.#ledger) return recent.filter(({ index }) => index > last);
-    // Messages must stay in order, so only those after the last one that exists can be written again.
+    // Messages must stay in order, so only those after the last remaining entry can be rewritten.
     let { index } = ledger.mark;
     if (holes > 0) {
       while (index >= first && (yield* this.stream.get(index)) === null) index--;
@@ -412,14 +437,17 @@ export class StoreReader {
   }
 }
 
-function latestOf(states: readonly Checkpoint[]): Checkpoint | undefined {
+function findLatest(states: readonly Checkpoint[]): Checkpoint | undefined {
   return states.reduce<Checkpoint | undefined>(
     (latest, state) => latest === undefined || isLater(state, latest) ? state : latest,
     undefined,
   );
 }
 
-/** A witness's roster, in a store that has gone back to an earlier state whose roster is unknown. */
+/**
+ * Returns a witness's roster, adjusted to an earlier state of the store whose own roster is
+ * unknown.
+ */
 function rolledBack(witness: Checkpoint, earlier: Checkpoint): Checkpoint {
   const { lastSeq } = earlier;
   const members = witness.members.map(({ queued, ...record }) => ({
@@ -431,7 +459,7 @@ function rolledBack(witness: Checkpoint, earlier: Checkpoint): Checkpoint {
   return { ...earlier, members, store, history: { ...history, deletions: [] } };
 }
 
-function lacks(first: number, last: number): string {
+function describeMissing(first: number, last: number): string {
   return first === last
     ? `entry ${first} of the stream is missing or damaged`
     : `entries ${first} to ${last} of the stream are missing or damaged`;

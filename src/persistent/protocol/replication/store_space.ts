@@ -1,14 +1,13 @@
 /**
  * Keeps a replicated store usable when its servers are full.
  *
- * Joining, leaving and even deleting messages take an entry first. So messages are only accepted while the
- * stream has a **reserve**: entries of padding, which are deleted when the servers refuse a write. A
- * server at its own limit accepts one entry beyond it, so the reserve is larger than any entry.
+ * Joining, leaving and even deleting messages all require an append first. Messages are therefore
+ * only accepted while the stream has a **reserve** of padding entries, which are deleted when the
+ * servers refuse a write. A server accepts one entry beyond its own limit, so the reserve must be
+ * larger than any entry.
  *
- * For a while after a refusal, the leader tests with more padding whether messages fit before it accepts
- * them. It also compacts the stream without waiting for answers to be forgotten.
- *
- * @module
+ * For a while after a refusal, the leader probes with extra padding whether messages fit before it
+ * accepts them. It also compacts the stream without waiting for answers to expire.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -20,35 +19,39 @@ import { MAX_ENTRY_BYTES } from "./limits.ts";
 import { withCopies } from "./open_batch.ts";
 import { call, FullFailure, StreamFailure, type Task } from "./tasks.ts";
 
-/** Roughly what servers store for an entry, for a member's record or a message besides its payload, and
- * for an item of the history. */
+/**
+ * The approximate storage overhead of an entry, of a member's record or a message, and of a history
+ * item.
+ */
 const ENTRY_BYTES = 320;
 const ITEM_BYTES = 192;
 const HISTORY_ITEM_BYTES = 64;
 
-/** The most padding in one entry. */
+/** The maximum padding in one entry. */
 const PADDING_MAX_BYTES = 768 * 1024;
 
-/** The reserve grows by this factor more than it must, so that it consists of few entries. */
+/** The reserve is over-allocated by this factor, so that it consists of few entries. */
 const GROWTH = 1.25;
 
-/** The most entries that one compaction deletes singly. */
+/** The maximum number of entries that one compaction deletes individually. */
 const DELETIONS_MAX = 256;
 
-/** What a message takes, with its answer. */
+/** Returns the space needed for a message and its answer. */
 export function spaceFor(payloadBytes: number): number {
   return payloadBytes + ITEM_BYTES;
 }
 
-/** Deletes those of these entries that are padding: after a restore, others may have their indexes.
- * Returns whether there were any. */
+/**
+ * Deletes the padding entries among `indexes`, and returns whether there were any. After a restore,
+ * other entries may have these indexes.
+ */
 export function* releaseReserve(stream: EntryStream, indexes: readonly number[]): Task<boolean> {
   const found = [...(yield* paddingAt(stream, indexes)).keys()];
   yield* stream.delete(found);
   return found.length > 0;
 }
 
-/** The sizes of those of these entries that are padding. */
+/** Returns the sizes of the padding entries among `indexes`. */
 function* paddingAt(stream: EntryStream, indexes: readonly number[]): Task<Map<number, number>> {
   const sizes = new Map<number, number>();
   for (const index of indexes) {
@@ -58,74 +61,84 @@ function* paddingAt(stream: EntryStream, indexes: readonly number[]): Task<Map<n
   return sizes;
 }
 
-/** When the servers last refused a write for lack of room, and why. It outlasts a term. */
+/** When and why the servers last refused a write because they were full. Kept across terms. */
 export interface Fullness {
   at: Millis;
   reason: string;
 }
 
-/** Another coordinator has taken over, or the stream has lost its end. */
+/** Another coordinator has taken over, or the stream has lost its tail. */
 export class Superseded extends StreamFailure {}
 
 /** Appends the entries of one term, and accounts for their space. Its tasks run during turns, and throw
  * {@linkcode Superseded} if an entry is refused. */
 export class StoreSpace {
-  readonly #world: StreamWorld;
+  readonly #context: StreamWorld;
   readonly #ledger: Ledger;
   readonly #stream: EntryStream;
-  readonly #fullness: Fullness;
+  readonly #lastFull: Fullness;
   #snapshotIndex: number;
-  /** The padding of the reserve's entries, by index; null until those of earlier terms are looked up. */
+  /**
+   * The sizes of the padding entries by index. Null until those of earlier terms have been looked
+   * up.
+   */
   #reserve: Map<number, number> | null = null;
   #reservedBytes = 0;
-  /** How much the current turn's messages may still take. */
+  /** The space left for the current turn's messages. */
   #allowedBytes = Infinity;
-  /** So much didn't fit, and isn't tried again until the next check or until messages are pruned. */
+  /**
+   * A size that didn't fit. It isn't retried until the next check, or until messages are pruned.
+   */
   #refusedBytes = Infinity;
   #isFull = false;
   #isCheckDue = false;
-  /** As of the latest compaction, and what has been written since. */
+  /** `prunedUpTo` at the last compaction, and the bytes written since. */
   #compactedUpTo = 0;
   #writtenBytes = 0;
 
-  /** For the term that the ledger's latest entry has begun. */
-  constructor(world: StreamWorld, ledger: Ledger, stream: EntryStream, fullness: Fullness) {
-    this.#world = world;
+  /** Creates the accounting for the term that the ledger's latest entry started. */
+  constructor(context: StreamWorld, ledger: Ledger, stream: EntryStream, lastFull: Fullness) {
+    this.#context = context;
     this.#ledger = ledger;
     this.#stream = stream;
-    this.#fullness = fullness;
+    this.#lastFull = lastFull;
     this.#snapshotIndex = ledger.mark.index;
   }
 
-  /** The latest snapshot entry. */
+  /** The index of the latest snapshot entry. */
   get snapshotIndex(): number {
     return this.#snapshotIndex;
   }
 
-  /** Why the latest messages were refused; null if they weren't. */
+  /** Why the latest messages were refused, or null if they were accepted. */
   get whyFull(): string | null {
-    return this.#isFull ? this.#fullness.reason : null;
+    return this.#isFull ? this.#lastFull.reason : null;
   }
 
-  /** Whether the servers have refused a write of late. */
+  /** Whether the servers have refused a write recently. */
   get isTight(): boolean {
-    return this.#isFull || this.#world.now() - this.#fullness.at < this.#world.limits.patienceMs;
+    return this.#isFull ||
+      this.#context.now() - this.#lastFull.at < this.#context.limits.patienceMs;
   }
 
-  /** Whether a turn should begin, even without input. */
+  /** Whether a turn should start even without input. */
   get isCheckDue(): boolean {
     return this.#isCheckDue;
   }
 
-  /** What must be left when the store is full: enough for two snapshots, and the entries between. */
+  /**
+   * The space needed when the store is full: enough for two snapshots and the entries between them.
+   */
   get #baseBytes(): number {
     const { size, history: { epochs, restores, deletions, changed } } = this.#ledger;
     const items = epochs.length + 2 * restores.length + deletions.length + changed.length;
-    return this.#world.limits.reserveBytes + 4 * (ITEM_BYTES * size + HISTORY_ITEM_BYTES * items);
+    return this.#context.limits.reserveBytes + 4 * (ITEM_BYTES * size + HISTORY_ITEM_BYTES * items);
   }
 
-  /** The entries before an index are gone. Called now and then, so that the next turn renews the reserve,
-   * or finds out whether a full store has room again. */
+  /**
+   * Records that the entries before `first` are gone. Called periodically, so that the next turn
+   * renews the reserve or checks whether a full store has space again.
+   */
   check(first: number): void {
     for (const [index, bytes] of this.#reserve ?? []) {
       if (index >= first) continue;
@@ -138,19 +151,23 @@ export class StoreSpace {
 
   // --- appending
 
-  /** Appends an entry. If the servers are full, the reserve makes room for one without messages. */
+  /**
+   * Appends an entry. If the servers are full and the entry has no messages, releases the reserve
+   * and retries.
+   */
   *append(entry: Entry): Task<void> {
     try {
       yield* this.#append(entry);
     } catch (error) {
       if (!(error instanceof FullFailure)) throw error;
-      // The coordinator has accepted those messages, so only the end of the term can take them back.
+      // The coordinator has already accepted these messages, so only ending the term can roll them
+      // back.
       if (!(yield* this.#release(error)) || entry.messages.length > 0) throw error;
       yield* this.#append(entry);
     }
   }
 
-  /** Appends a snapshot entry, with copies of the latest answers of some entries. */
+  /** Appends a snapshot entry with copies of the latest answers in `sources`. */
   *appendSnapshot(sources: readonly Entry[], maxBytes: number): Task<void> {
     const { state } = this.#ledger;
     const answers = sources.map((entry) => ({ ...entry, messages: [] }));
@@ -172,17 +189,19 @@ export class StoreSpace {
     return emptyEntry(mark, term, mark.time);
   }
 
-  // --- room for messages
+  // --- space for messages
 
-  /** Finds out how many messages a turn may accept.
+  /**
+   * Determines how much space the turn's messages may use.
    *
-   * @param totalBytes What all that it has been sent would take.
-   * @param leastBytes What the smallest one would. */
-  *prepare(totalBytes: number, leastBytes: number): Task<void> {
+   * @param totalBytes The space needed for all pending messages.
+   * @param minBytes The space needed for the smallest one.
+   */
+  *prepare(totalBytes: number, minBytes: number): Task<void> {
     if (this.#isFull && this.#writtenBytes > this.#baseBytes / 4) yield* this.#compact();
     if (totalBytes === 0) {
       if (!this.#isCheckDue) return;
-      totalBytes = leastBytes = spaceFor(0);
+      totalBytes = minBytes = spaceFor(0);
     }
     this.#isCheckDue = false;
     this.#allowedBytes = Infinity;
@@ -195,7 +214,7 @@ export class StoreSpace {
       this.#refusedBytes = Infinity;
     }
     this.#allowedBytes = 0;
-    for (const bytes of [totalBytes, leastBytes]) {
+    for (const bytes of [totalBytes, minBytes]) {
       if (bytes >= this.#refusedBytes) continue;
       if (yield* this.#fits(this.#probe(bytes))) {
         this.#allowedBytes = bytes;
@@ -206,9 +225,12 @@ export class StoreSpace {
     }
   }
 
-  /** Takes the room for a message from what was prepared. Returns why there is none, or null. */
+  /**
+   * Allocates space for a message from what `prepare` allowed. Returns the reason if it doesn't
+   * fit, otherwise null.
+   */
   take(payloadBytes: number): string | null {
-    if (spaceFor(payloadBytes) > this.#allowedBytes) return this.#fullness.reason;
+    if (spaceFor(payloadBytes) > this.#allowedBytes) return this.#lastFull.reason;
     this.#allowedBytes -= spaceFor(payloadBytes);
     return null;
   }
@@ -220,26 +242,27 @@ export class StoreSpace {
       return true;
     } catch (error) {
       if (!(error instanceof FullFailure)) throw error;
-      // A stream that ends with a deleted entry would seem to have lost something.
+      // A stream that ends with a deleted entry would look as if it had lost data.
       if (yield* this.#release(error)) yield* this.#append(this.#emptyEntry());
       return false;
     }
   }
 
-  /** Makes the reserve large enough for entries with so much. */
+  /** Grows the reserve to cover entries of `entryBytes`. */
   *#grow(entryBytes: number): Task<void> {
     const bytes = Math.ceil(this.#baseBytes + Math.min(entryBytes, GROWTH * MAX_ENTRY_BYTES));
     if (this.#reserve === null) {
       this.#reserve = yield* paddingAt(this.#stream, this.#ledger.reserve);
       for (const size of this.#reserve.values()) this.#reservedBytes += size;
     }
-    // Each member raises the base a little, which mustn't take an entry each time.
+    // Grow geometrically: each new member raises the base slightly, which shouldn't cost an entry
+    // every time.
     if (this.#reservedBytes < bytes) {
       yield* this.#pad(Math.max(bytes, GROWTH * this.#reservedBytes));
     }
   }
 
-  /** Brings the reserve up to so much. */
+  /** Appends padding until the reserve has `bytes`. */
   *#pad(bytes: number): Task<void> {
     while (this.#reservedBytes < bytes) {
       const size = Math.min(Math.ceil(bytes - this.#reservedBytes), PADDING_MAX_BYTES);
@@ -250,14 +273,14 @@ export class StoreSpace {
     }
   }
 
-  /** Tests that so much fits besides the reserve. */
+  /** Tests whether `bytes` fit in addition to the reserve. */
   *#probe(bytes: number): Task<void> {
     yield* this.#grow(bytes);
     const { index } = this.#ledger.mark;
-    // The messages' entry, and the one that follows here, take some space of their own.
+    // Include the overhead of the messages' entry and of the empty entry below.
     yield* this.#pad(this.#reservedBytes + bytes + 2 * ENTRY_BYTES);
-    const probes = [...this.#reserve!.keys()].filter((one) => one > index);
-    // A server that is beyond its limit refuses this one.
+    const probes = [...this.#reserve!.keys()].filter((other) => other > index);
+    // A server that is over its limit refuses this entry.
     yield* this.#append(this.#emptyEntry());
     yield* this.#stream.delete(probes);
     for (const probe of probes) {
@@ -266,10 +289,10 @@ export class StoreSpace {
     }
   }
 
-  /** Returns whether there was a reserve. */
+  /** Deletes the reserve, and returns whether there was one. */
   *#release({ message }: FullFailure): Task<boolean> {
-    this.#fullness.at = this.#world.now();
-    this.#fullness.reason = message;
+    this.#lastFull.at = this.#context.now();
+    this.#lastFull.reason = message;
     this.#isFull = true;
     const indexes = this.#reserve === null ? this.#ledger.reserve : [...this.#reserve.keys()];
     this.#reserve = new Map();
@@ -279,8 +302,10 @@ export class StoreSpace {
 
   // --- compacting
 
-  /** Deletes the entries before the oldest message that is needed, and those after the latest message. A
-   * snapshot replaces them, with copies of the latest answers. */
+  /**
+   * Deletes the entries before the oldest needed message and after the latest message. A snapshot
+   * with copies of the latest answers replaces them.
+   */
   *#compact(): Task<void> {
     REPLICATION_LANDMARKS.compacted.pass();
     const ledger = this.#ledger;
@@ -291,14 +316,16 @@ export class StoreSpace {
     while (from <= index && unneeded.length < DELETIONS_MAX) {
       const entries = yield* this.#stream.run(from, index);
       for (const { index, term, leader, messages, padding } of entries) {
-        // Followers learn from a term's first entry who leads.
+        // Keep a term's first entry, from which followers learn the leader.
         const isOwnFirst = leader !== null && term === ledger.term;
         if (messages.length === 0 && padding === undefined && !isOwnFirst) unneeded.push(index);
       }
       from = (entries.at(-1)?.index ?? index) + 1;
     }
-    const sources = ledger.recent.filter((one) => one.index < needed || one.messages.length === 0);
-    yield* this.appendSnapshot(sources, this.#world.limits.reserveBytes / 4);
+    const sources = ledger.recent.filter((other) =>
+      other.index < needed || other.messages.length === 0
+    );
+    yield* this.appendSnapshot(sources, this.#context.limits.reserveBytes / 4);
     yield* call("purge", { before: needed });
     yield* this.#stream.delete(unneeded);
     this.check(needed);

@@ -1,8 +1,6 @@
 /**
- * What a leader does to its store besides appending batches: it keeps the bucket up to date, deletes
- * entries that nobody needs, and makes up for what somebody else has deleted.
- *
- * @module
+ * The leader's background maintenance of its store: it keeps the bucket up to date, purges unneeded
+ * entries, and compensates for entries that were deleted externally.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -14,47 +12,52 @@ import type { ReplicatedLog } from "./replicated_log.ts";
 import type { StoreSpace } from "./store_space.ts";
 import { call, type CheckpointKey, failureOf, MissingFailure, type Task } from "./tasks.ts";
 
-/** What the upkeep needs of its coordinator. */
 export interface UpkeepWorld extends StreamWorld {
   readonly ledger: Ledger;
   readonly stream: EntryStream;
   readonly log: ReplicatedLog;
   readonly space: StoreSpace;
-  /** Tells the operator of damage, or of its repair. */
+  /** Reports damage or its repair to the operator. */
   warn(reason: string): void;
 }
 
-/** The upkeep during one term. It is safe even if another coordinator has taken over: that one needs no
- * more than this one. */
+/**
+ * The maintenance during one term. It is safe even after a takeover, because the new leader needs
+ * no entry that this one doesn't.
+ */
 export class StoreUpkeep {
-  readonly #world: UpkeepWorld;
+  readonly #context: UpkeepWorld;
   /** The bucket is known to have the roster as of this entry. */
   #savedIndex = 0;
-  /** Turns don't wait for a bucket that has failed. */
+  /** Turns don't wait for the bucket while it is failing. */
   #isBucketFailing = false;
-  /** When the bucket was first found missing; null while it exists. */
+  /** When the bucket was first found missing, or null while it exists. */
   #missingSince: Millis | null = null;
-  /** How the stream was when it was last checked for lost messages. */
+  /** The stream's bounds at the last check for lost messages. */
   #checkedFirst = 1;
   #holes: number | null = null;
 
-  constructor(world: UpkeepWorld) {
-    this.#world = world;
+  constructor(context: UpkeepWorld) {
+    this.#context = context;
   }
 
-  /** Copies a change of the roster to the bucket, before it is acknowledged. So it survives if its entry
-   * is trimmed away, which no append would notice. */
+  /**
+   * Copies a roster change to the bucket before it is acknowledged. The change then survives if its
+   * entry is trimmed from the stream, which an append wouldn't detect.
+   */
   *saveRoster(): Task<void> {
-    if (this.#isBucketFailing || this.#world.ledger.rosterIndex <= this.#savedIndex) return;
+    if (this.#isBucketFailing || this.#context.ledger.rosterIndex <= this.#savedIndex) return;
     this.#isBucketFailing = (yield* failureOf(this.#saveLatest())) !== null;
   }
 
-  /** Looks after the stream and the bucket once. Returns false if the stream doesn't seem to end with
-   * this term's latest entry.
+  /**
+   * Runs one round of maintenance. Returns false if the stream doesn't appear to end with this
+   * term's latest entry.
    *
-   * @throws {StreamFailure} If the stream can't be used. */
+   * @throws {StreamFailure} If the stream is unavailable.
+   */
   *run(): Task<boolean> {
-    const { stream, ledger, log, space, warn } = this.#world;
+    const { stream, ledger, log, space, warn } = this.#context;
     const { index } = ledger.mark;
     const { first, last, holes } = yield* stream.bounds();
     if (last < index || last > ledger.mark.index || first > ledger.mark.index) return false;
@@ -67,14 +70,14 @@ export class StoreUpkeep {
     space.check(first);
     if (first > this.#checkedFirst) yield* log.checkOldest();
     this.#checkedFirst = Math.max(this.#checkedFirst, first);
-    const checkpoint = yield* this.#lookAfterBucket();
+    const checkpoint = yield* this.#updateBucket();
     if (checkpoint !== undefined && checkpoint.index > first) yield* this.#purge(checkpoint, first);
     return true;
   }
 
-  /** Returns the checkpoint that the bucket has at least, if any. */
-  *#lookAfterBucket(): Task<Checkpoint | undefined> {
-    const { ledger, log, limits, now, warn } = this.#world;
+  /** Updates the bucket. Returns a checkpoint that the bucket is known to have reached, if any. */
+  *#updateBucket(): Task<Checkpoint | undefined> {
+    const { ledger, log, limits, now, warn } = this.#context;
     const checkpoint = ledger.checkpoint(log.answersBefore);
     try {
       const isSaved = checkpoint !== undefined && (yield* saveCheckpoint("checkpoint", checkpoint));
@@ -94,9 +97,9 @@ export class StoreUpkeep {
     }
   }
 
-  /** A conflict is usually with this leader's own upkeep, so it is tried twice. */
+  /** Tries twice, because a conflict is usually with this leader's own maintenance. */
   *#saveLatest(): Task<void> {
-    const { state } = this.#world.ledger;
+    const { state } = this.#context.ledger;
     if ((yield* saveCheckpoint("latest", state)) || (yield* saveCheckpoint("latest", state))) {
       this.#savedIndex = Math.max(this.#savedIndex, state.index);
     }
@@ -104,7 +107,7 @@ export class StoreUpkeep {
 
   /** The stream keeps a snapshot, so that it can be read without the bucket. */
   *#purge(checkpoint: Checkpoint, first: number): Task<void> {
-    const { stream, ledger, log, space } = this.#world;
+    const { stream, ledger, log, space } = this.#context;
     const { index, lastSeq, prunedUpTo } = ledger.mark;
     const needed = lastSeq === 0
       ? index
@@ -120,7 +123,9 @@ export class StoreUpkeep {
   }
 }
 
-/** Stores a checkpoint, unless a later one is there. Returns false if another write has come between. */
+/**
+ * Stores a checkpoint unless the bucket has a later one. Returns false after a conflicting write.
+ */
 export function* saveCheckpoint(key: CheckpointKey, checkpoint: Checkpoint): Task<boolean> {
   const stored = yield* call("getCheckpoint", { key });
   if (stored !== null && !isLater(checkpoint, stored.checkpoint)) return true;

@@ -1,42 +1,43 @@
 /**
- * How a coordinator talks to the servers of a replicated store, and stays pure: a task is a generator
- * that yields calls, and is resumed with their outcomes.
- *
- * @module
+ * Sans-I/O access to the servers of a replicated store. A task is a generator that yields calls and
+ * is resumed with their outcomes.
  */
 
 import { assert } from "../../../core/protocol/assert.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Checkpoint, Entry, Pong } from "./entries.ts";
 
-/** What can be asked, and how it is answered. Whatever is read may be out of date, and a call that
- * has failed may still take effect, at any later time. */
+/**
+ * The calls, with their arguments and outcomes. Any read may be stale, and a failed call may still
+ * take effect at any later time.
+ */
 export interface Calls {
-  /** Appends an entry if the stream ends just before its index and, if `needsPrevious`, still has the
-   * entry there. False if that doesn't seem to be so. */
+  /**
+   * Appends an entry if the stream ends right before its index and, with `needsPrevious`, still has
+   * the previous entry. Returns false if the condition doesn't appear to hold.
+   */
   append: {
     readonly words: { readonly entry: Entry; readonly needsPrevious?: boolean };
     readonly outcome: boolean;
   };
-  /** Reads an entry; null if the server that answers doesn't have it. */
+  /** Reads an entry. Returns null if the responding server doesn't have it. */
   get: { readonly words: { readonly index: number }; readonly outcome: Entry | Unreadable | null };
-  /** The lowest index from this one on that the stream's leader can read; null if there is none. */
+  /** Returns the lowest index at or after this one that the stream's leader can read, or null. */
   locate: { readonly words: { readonly index: number }; readonly outcome: number | null };
-  /** Where the stream begins and ends. */
+  /** Returns the stream's first and last index. */
   bounds: { readonly words: unknown; readonly outcome: Bounds };
   /** Deletes the entries before an index. */
   purge: { readonly words: { readonly before: number }; readonly outcome: null };
   /** Deletes one entry, if it exists. */
   delete: { readonly words: { readonly index: number }; readonly outcome: null };
-  /** Reads a checkpoint; null if there is none, or if it is damaged. */
+  /** Reads a checkpoint. Returns null if it is missing or damaged. */
   getCheckpoint: { readonly words: Keyed; readonly outcome: StoredCheckpoint | null };
-  /** Replaces the checkpoint of this revision, 0 for none. False if there is another one. */
+  /** Replaces the checkpoint if it has this revision (0 if absent). Returns false on a conflict. */
   putCheckpoint: { readonly words: Keyed & StoredCheckpoint; readonly outcome: boolean };
   /** Creates the stream and the bucket, unless they exist. */
   create: { readonly words: unknown; readonly outcome: null };
-  /** Asks another coordinator. Null if the servers have no connection to it. */
+  /** Pings another coordinator. Returns null if it isn't connected to the servers. */
   ping: { readonly words: { readonly name: string }; readonly outcome: Pong | null };
-  /** Waits. */
   pause: { readonly words: { readonly ms: Millis }; readonly outcome: null };
 }
 
@@ -50,48 +51,48 @@ export interface Bounds {
   readonly isRestored: boolean;
 }
 
-/** A message in the stream that is no entry: a coordinator's that was damaged, or another program's. */
+/** A stream message that isn't a valid entry: a damaged one, or one from another program. */
 export type Unreadable = "damaged" | "foreign";
 
-/** The keys of the bucket. The entries after `checkpoint` have all answers that are still needed.
- * `latest` has the latest change of the roster. */
+/**
+ * The keys of the bucket. The entries after `checkpoint` hold all answers that are still needed.
+ * `latest` holds the latest roster change.
+ */
 export type CheckpointKey = "checkpoint" | "latest";
 
 interface Keyed {
-  /** `checkpoint`, if left out. */
+  /** Defaults to `checkpoint`. */
   readonly key?: CheckpointKey;
 }
 
-/** A checkpoint, and a number that is different for each one that is written. */
+/** A checkpoint, with a revision that changes on every write. */
 export interface StoredCheckpoint {
   readonly checkpoint: Checkpoint;
   readonly revision: number;
 }
 
-/** One call. */
 export type Call = { [Type in keyof Calls]: { readonly type: Type } & Calls[Type]["words"] }[
   keyof Calls
 ];
 
-/** The outcome of a call that got no answer in time, or an error. Its message is a sentence for
- * users. */
+/** The outcome of a call that timed out or failed. Its message is shown to users. */
 export class StreamFailure extends Error {}
 
-/** The servers have no room for a write, and haven't stored it. */
+/** The servers refused a write because they are full. */
 export class FullFailure extends StreamFailure {}
 
 /** The stream or the bucket doesn't exist. */
 export class MissingFailure extends StreamFailure {}
 
-/** Work that yields calls which may run side by side, and ends with a `T`. */
+/** A coroutine that yields batches of concurrent calls and returns a `T`. */
 export type Task<T> = Generator<readonly Call[], T, readonly unknown[]>;
 
-/** Makes a call. */
+/** Makes a call, and returns its outcome or failure. */
 export function* attempt<Type extends keyof Calls>(
   type: Type,
-  words: Calls[Type]["words"] & object,
+  args: Calls[Type]["words"] & object,
 ): Task<Calls[Type]["outcome"] | StreamFailure> {
-  const [outcome] = yield [{ type, ...words } as Call];
+  const [outcome] = yield [{ type, ...args } as Call];
   return outcome as Calls[Type]["outcome"] | StreamFailure;
 }
 
@@ -100,14 +101,14 @@ export function* attempt<Type extends keyof Calls>(
  * @throws {StreamFailure} If it fails. */
 export function* call<Type extends keyof Calls>(
   type: Type,
-  words: Calls[Type]["words"] & object,
+  args: Calls[Type]["words"] & object,
 ): Task<Calls[Type]["outcome"]> {
-  const outcome = yield* attempt(type, words);
+  const outcome = yield* attempt(type, args);
   if (outcome instanceof StreamFailure) throw outcome;
   return outcome;
 }
 
-/** Does a task. Returns its failure, or null. */
+/** Runs a task, and returns its failure or null. */
 export function* failureOf(task: Task<unknown>): Task<StreamFailure | null> {
   try {
     yield* task;
@@ -125,13 +126,12 @@ interface Waiting {
   missing: number;
 }
 
-/** Runs tasks. */
 export class Tasks {
   readonly #send: (number: number, call: Call) => void;
   readonly #waiting = new Map<number, readonly [Waiting, slot: number]>();
   #calls = 0;
 
-  /** @param send Makes a call. It ends in exactly one `answered`, later. */
+  /** @param send Starts a call. The host later calls `answered` exactly once. */
   constructor(send: (number: number, call: Call) => void) {
     this.#send = send;
   }
@@ -148,7 +148,7 @@ export class Tasks {
     }
   }
 
-  /** A call has this outcome. */
+  /** Records the outcome of a call, and resumes its task once all outcomes are in. */
   answered(number: number, outcome: unknown): void {
     const [waiting, slot] = this.#waiting.get(number)!;
     this.#waiting.delete(number);

@@ -1,12 +1,10 @@
 /**
- * A coordinator's time as the leader of a replicated store: the same coordinator as with a file, behind
- * a queue.
+ * One term of the leader of a replicated store. It runs the same `Coordinator` as a file store
+ * does, behind an input queue.
  *
- * Input waits until a turn begins. The turn hands it to the coordinator, has the batch appended to
- * the stream, and only then lets the coordinator answer and act. So to the coordinator, the servers
- * look like a slow disk; and the end of a term, like the end of its process.
- *
- * @module
+ * Input is queued until a turn starts. The turn passes it to the coordinator, appends the batch to
+ * the stream, and only then lets the coordinator reply and deliver. To the coordinator, the servers
+ * look like a slow disk, and the end of the term looks like a crash.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -19,77 +17,83 @@ import { spaceFor, Superseded } from "./store_space.ts";
 import type { StoreUpkeep, UpkeepWorld } from "./store_upkeep.ts";
 import { call, failureOf, type Task } from "./tasks.ts";
 
-/** What a term needs of its coordinator. */
 export interface TermWorld extends UpkeepWorld {
   readonly tdMs: Millis;
-  /** Takes a reading of the host's clock. Returns the group's time. */
+  /** Returns the group time, optionally after a new reading of the host's clock. */
   time(now?: Millis): Millis;
-  /** Whether the host was told that the store can't be used. */
+  /** Whether the store has been reported to the host as unavailable. */
   isTroubled(): boolean;
-  /** Whether this coordinator's address has changed since the term began. */
+  /** Whether this coordinator's address has changed since the term started. */
   hasMoved(): boolean;
-  /** Runs a task beside the others. */
+  /** Runs a task concurrently with the others. */
   run(task: Task<void>): void;
-  /** The term is over. */
+  /** Ends the term. */
   end(): void;
 }
 
-/** Something for the coordinator. */
+/** Queued input for the coordinator. */
 interface Input {
-  /** Fetches what the coordinator will ask its store. */
+  /** Prefetches the data that the coordinator will read from its store. */
   readonly prepare?: (time: Millis) => Task<void>;
   readonly handle: (time: Millis) => void;
 }
 
-/** A term. Its host calls `endTurn` after any input, and when the deadline is reached. */
+/** The host calls `endTurn` after any input, and when the deadline is reached. */
 export class Term implements CoordinatorCore {
-  readonly #world: TermWorld;
+  readonly #context: TermWorld;
   readonly #core: Coordinator;
-  readonly #upkeep: StoreUpkeep;
+  readonly #maintenance: StoreUpkeep;
   #inputs: Input[] = [];
-  /** What the messages among them would take in the store, and the smallest one. */
+  /** The space needed for all queued messages, and for the smallest one. */
   #totalBytes = 0;
-  #leastBytes = Infinity;
-  /** Who waits for the proof that this coordinator still leads. */
+  #minBytes = Infinity;
+  /** Callbacks that wait for proof that this coordinator is still the leader. */
   #confirmations: (() => void)[] = [];
   /** Whether the next turn must write an entry, even an empty one. */
   #isForced = false;
   #isInTurn = false;
-  /** The group's time when the latest turn began. All of its input is handled at that time. */
+  /**
+   * The group time at the start of the latest turn. All of the turn's input is handled at that
+   * time.
+   */
   #turnTime: Millis = 0;
   #isLoading = false;
   #isOver = false;
 
-  /** @param core Has the world's log as its store, and the group's time as its clock. */
-  constructor(world: TermWorld, core: Coordinator, upkeep: StoreUpkeep) {
-    this.#world = world;
+  /** @param core Must use the context's log as its store, and the group time as its clock. */
+  constructor(context: TermWorld, core: Coordinator, maintenance: StoreUpkeep) {
+    this.#context = context;
     this.#core = core;
-    this.#upkeep = upkeep;
-    world.run(this.#keepUp());
+    this.#maintenance = maintenance;
+    context.run(this.#runMaintenance());
   }
 
-  /** The store's name and numbers. */
+  /** The store's name, history and counters. */
   get log(): Pick<ReplicatedLog, "store" | "history" | "lastSeq" | "kept"> {
-    return this.#world.log;
+    return this.#context.log;
   }
 
-  /** When `endTurn` must be called next, on the host's clock. Infinity while the servers are awaited:
-   * their answer changes it. */
+  /**
+   * When `endTurn` must be called next, on the host's clock. Infinity while a turn waits for the
+   * servers; their reply updates it.
+   */
   get deadline(): Millis {
     if (this.#isInTurn || this.#isOver) return Infinity;
-    const now = this.#world.now();
-    if (this.#inputs.length > 0 || this.#isForced || this.#world.log.isDue) return now;
-    return now + this.#core.deadline - this.#world.time();
+    const now = this.#context.now();
+    if (this.#inputs.length > 0 || this.#isForced || this.#context.log.isDue) return now;
+    return now + this.#core.deadline - this.#context.time();
   }
 
   get delivered(): number {
     return this.#core.delivered;
   }
 
-  /** During a turn, as of its beginning: a later time would make the coordinator apply the td rule to
-   * another moment than the one that is being looked up. */
+  /**
+   * During a turn, this uses the turn's start time. A later time would make the coordinator apply
+   * the td rule to a different moment than the one being looked up.
+   */
   members(now: Millis): MemberView[] {
-    const time = this.#world.time(now);
+    const time = this.#context.time(now);
     return this.#core.members(this.#isInTurn ? this.#turnTime : time);
   }
 
@@ -99,7 +103,9 @@ export class Term implements CoordinatorCore {
 
   // --- input
 
-  /** Even a refusal waits for an entry: a leader that has been replaced would give wrong ones. */
+  /**
+   * Even a refusal waits for an append, because a deposed leader would refuse based on stale state.
+   */
   request(connection: number, request: Request): void {
     const handle = (time: Millis) => {
       this.#isForced = true;
@@ -108,15 +114,15 @@ export class Term implements CoordinatorCore {
     if (request.type === "msend") {
       const bytes = spaceFor(request.payload.length);
       this.#totalBytes += bytes;
-      this.#leastBytes = Math.min(this.#leastBytes, bytes);
+      this.#minBytes = Math.min(this.#minBytes, bytes);
     }
     if (!isStart(request)) return void this.#inputs.push({ handle });
     this.#inputs.push({ prepare: (time) => this.#prepareStart(request.position, time), handle });
   }
 
-  /** Only a log without epochs depends on the comparison of its last message with the store's. */
+  /** The store's copy of the log's last message is only needed for a log without epochs. */
   *#prepareStart(position: LogPosition | undefined, time: Millis): Task<void> {
-    const { log } = this.#world;
+    const { log } = this.#context;
     if (
       position?.store === log.store && position.epochs.length === 0 && position.at !== undefined
     ) {
@@ -125,8 +131,10 @@ export class Term implements CoordinatorCore {
     yield* this.#lookUpTd(time);
   }
 
-  /** Calls back between two turns, when what this coordinator knows is proven to be the latest; never,
-   * if it isn't. */
+  /**
+   * Calls `onConfirmed` between two turns, once an append has proved that this coordinator's state
+   * is current. Never calls it if the coordinator has been deposed.
+   */
   confirm(onConfirmed: () => void): void {
     this.#inputs.push({
       prepare: this.#lookUpTd,
@@ -149,7 +157,7 @@ export class Term implements CoordinatorCore {
     const handle = (time: Millis) =>
       this.#core.linkOpened(link, id, session, logged, time, at, diverged);
     // The coordinator compares the time of the participant's last message with its own.
-    const prepare = () => this.#world.log.load(logged - 1);
+    const prepare = () => this.#context.log.load(logged - 1);
     this.#inputs.push(at === undefined ? { handle } : { prepare, handle });
   }
 
@@ -166,21 +174,21 @@ export class Term implements CoordinatorCore {
   }
 
   readonly #lookUpTd = (time: Millis): Task<void> => {
-    return this.#world.log.lookUp(Math.floor(time) - Math.floor(this.#world.tdMs));
+    return this.#context.log.lookUp(Math.floor(time) - Math.floor(this.#context.tdMs));
   };
 
   // --- turns
 
   tick(): void {
-    // A turn does that, after the input that has waited.
+    // The turn calls `tick` itself, after the queued input.
   }
 
-  /** Begins a turn, unless one is under way. */
+  /** Starts a turn, unless one is in progress. */
   endTurn(now: Millis): void {
-    this.#world.time(now);
+    this.#context.time(now);
     if (this.#isInTurn || this.#isOver) return;
     this.#isInTurn = true;
-    this.#world.run(this.#turnOrEnd());
+    this.#context.run(this.#turnOrEnd());
   }
 
   *#turnOrEnd(): Task<void> {
@@ -189,26 +197,27 @@ export class Term implements CoordinatorCore {
     if (failure instanceof Superseded) REPLICATION_LANDMARKS.leaderReplaced.pass();
     else if (failure !== null) {
       REPLICATION_LANDMARKS.leaderGaveUp.pass();
-      this.#world.trouble(failure.message);
+      this.#context.trouble(failure.message);
     }
     this.#isOver ||= failure !== null;
-    // Followers relay requests to the address in the term's first entry, so a new one needs a new term.
-    this.#isOver ||= this.#world.hasMoved();
-    if (this.#isOver) this.#world.end();
+    // Followers relay requests to the address in the term's first entry, so a new address needs a
+    // new term.
+    this.#isOver ||= this.#context.hasMoved();
+    if (this.#isOver) this.#context.end();
   }
 
   *#turn(): Task<void> {
-    const { log, ledger, space } = this.#world;
-    // What comes meanwhile is for the next turn, or this one might never end. Heartbeats that wait
-    // aren't taken for silence, since they came after this time.
-    const time = this.#turnTime = this.#world.time();
+    const { log, ledger, space } = this.#context;
+    // Input that arrives from now on goes to the next turn, or this one might never end. Queued
+    // heartbeats aren't mistaken for silence, since they arrived after this time.
+    const time = this.#turnTime = this.#context.time();
     const inputs = this.#inputs;
     this.#inputs = [];
-    const room = space.prepare(this.#totalBytes, this.#leastBytes);
+    const prepareSpace = space.prepare(this.#totalBytes, this.#minBytes);
     this.#totalBytes = 0;
-    this.#leastBytes = Infinity;
+    this.#minBytes = Infinity;
     const { index } = ledger.mark;
-    yield* room;
+    yield* prepareSpace;
     for (const { prepare, handle } of inputs) {
       if (prepare !== undefined) yield* prepare(time);
       handle(time);
@@ -217,25 +226,25 @@ export class Term implements CoordinatorCore {
     const deletions = log.recordMissing();
     const isForced = this.#isForced;
     this.#isForced = false;
-    yield* log.write(Math.floor(this.#world.time()), isForced);
-    if (ledger.mark.index > index) this.#world.trouble(space.whyFull);
-    for (const deletion of deletions) this.#world.warn(describeDeletion(deletion));
-    yield* this.#upkeep.saveRoster();
-    this.#core.endTurn(this.#world.time());
+    yield* log.write(Math.floor(this.#context.time()), isForced);
+    if (ledger.mark.index > index) this.#context.trouble(space.whyFull);
+    for (const deletion of deletions) this.#context.warn(describeDeletion(deletion));
+    yield* this.#maintenance.saveRoster();
+    this.#core.endTurn(this.#context.time());
     for (const onConfirmed of this.#confirmations.splice(0)) onConfirmed();
-    if (log.wanted.size > 0 && !this.#isLoading) this.#world.run(this.#load());
+    if (log.wanted.size > 0 && !this.#isLoading) this.#context.run(this.#load());
   }
 
-  // --- beside the turns
+  // --- background tasks
 
-  /** Fetches messages for whoever has waited longest. The next turn sends them. */
+  /** Fetches the messages for the oldest cache miss. The next turn sends them. */
   *#load(): Task<void> {
-    const { log, limits } = this.#world;
+    const { log, limits } = this.#context;
     this.#isLoading = true;
     const [after] = log.wanted;
     const failure = yield* failureOf(log.load(after!));
     if (failure !== null && !this.#isOver) {
-      this.#world.trouble(failure.message);
+      this.#context.trouble(failure.message);
       yield* call("pause", { ms: limits.silenceMs });
     }
     log.wanted.delete(after!);
@@ -243,21 +252,22 @@ export class Term implements CoordinatorCore {
     this.#inputs.push({ handle: () => this.#core.messagesLoaded() });
   }
 
-  *#keepUp(): Task<void> {
+  *#runMaintenance(): Task<void> {
     for (;;) {
-      yield* call("pause", { ms: this.#world.limits.upkeepMs });
+      yield* call("pause", { ms: this.#context.limits.upkeepMs });
       if (this.#isOver) return;
-      // If the servers don't answer, or didn't, the next turn finds out how they are.
-      const failure = yield* failureOf(this.#lookAfterStream());
-      if (failure !== null || this.#world.isTroubled()) this.#isForced = true;
+      // After a current or earlier failure, force a write in the next turn to probe the servers.
+      const failure = yield* failureOf(this.#maintainStream());
+      if (failure !== null || this.#context.isTroubled()) this.#isForced = true;
     }
   }
 
-  *#lookAfterStream(): Task<void> {
-    const { ledger, log } = this.#world;
-    // An idle leader wouldn't notice otherwise that it has been replaced, or the stream purged.
-    if (!(yield* this.#upkeep.run())) this.#isForced = true;
-    else if (log.kept > 1) yield* this.#lookUpTd(ledger.mark.lastAt); // What pruning goes by.
+  *#maintainStream(): Task<void> {
+    const { ledger, log } = this.#context;
+    // An idle leader wouldn't otherwise notice that it has been deposed or that the stream was
+    // purged.
+    if (!(yield* this.#maintenance.run())) this.#isForced = true;
+    else if (log.kept > 1) yield* this.#lookUpTd(ledger.mark.lastAt); // Pruning needs this lookup.
   }
 }
 
