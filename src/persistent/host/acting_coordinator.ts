@@ -1,10 +1,8 @@
 /**
- * A coordinator while it answers requests and delivers messages: its protocol on real sockets. With a
- * file, that is all its life; with a replicated store, one term.
+ * Runs the coordinator protocol on real sockets. With a file store it lives as long as the process;
+ * with a replicated store, for one term as leader.
  *
- * Each turn is one transaction: committed, then answered, then acted on.
- *
- * @module
+ * Each turn is one transaction: it commits, then replies, then delivers.
  */
 
 import type { Door } from "../../core/host/door.ts";
@@ -27,71 +25,72 @@ import { CoordinatorClients, leadingReceive, type RequestHandler } from "./coord
 import type { CoordinatorEvent, CoordinatorStatus } from "./coordinator_news.ts";
 import { DeliveryConnections, type DeliveryHandler } from "./delivery_connections.ts";
 
-/** How messages are pushed. */
+/** The delivery settings in production. */
 export const PUSHING = {
-  /** More than arrive while a member's acknowledgement is on its way. */
+  /** More messages than arrive during one acknowledgement round trip. */
   windowMessages: 4096,
-  /** More than a push costs a member that logs it. */
+  /** Longer than a member needs to log one push. */
   pushPauseMs: 1,
   busyPauseTimes: 5,
-  /** A page is a frame, and whoever is up to four windows behind is served from memory. */
+  /** A page is one frame. Members up to four windows behind are served from memory. */
   limits: { pageMessages: 512, keptMessages: 16_384 },
 } as const;
 
-/** A turn ends after this many requests, even if more have come, so that the first ones get their
- * answers soon. */
+/**
+ * A turn ends after this many requests even if more are waiting, which bounds the latency of the
+ * first ones.
+ */
 const REQUESTS_PER_TURN = 512;
 
-/** How long a status waits for the store: less than its client waits. */
-const CONFIRMATION_MS = 1500;
+/** How long a `status` request waits for the store. Shorter than the client's timeout. */
+const CONFIRMATION_TIMEOUT_MS = 1500;
 
-/** What differs with the store. */
+/** The parts that depend on the kind of store. */
 export interface ActingOptions<Core> {
   /** The persistence threshold. */
   readonly tdMs: Millis;
   readonly door: Door | undefined;
-  /** The time of day. */
+  /** The wall-clock time. */
   now(): Millis;
-  /** Makes the protocol. */
+  /** Creates the protocol core. */
   begin(outbox: CoordinatorOutbox): Core;
-  /** The store's name and numbers. */
+  /** Returns the store's name, history and counters. */
   log(
     core: Core,
   ): Pick<CoordinatorStatus, "store" | "lastSeq" | "kept"> & Pick<HistoryLog, "history">;
-  /** Calls back once it is certain that no other coordinator knows more. */
+  /** Calls `onConfirmed` once no other coordinator can have newer state. */
   confirm(core: Core, onConfirmed: () => void): void;
-  /** Why that may take long, as a sentence. */
+  /** Returns the reason to report if the confirmation times out. */
   whyUnconfirmed?(): string;
-  /** What the status says about the store besides. */
+  /** Returns the store-specific fields of the status. */
   describe(): Pick<CoordinatorStatus, "acknowledgement" | "leader" | "location">;
   onTurn?(): void;
   onEvent(event: CoordinatorEvent): void;
-  /** It can't go on. */
+  /** Called on a fatal error. */
   onError(error: unknown): void;
 }
 
-/** A count at a time. */
 interface Sample {
   readonly at: number;
   readonly count: number;
 }
 
-/** The minimum interval of samples, and how many to keep: rates cover the last five seconds. */
-const APART_MS = 1000;
+/** The minimum sampling interval and the number of samples. Rates cover the last five seconds. */
+const SAMPLE_INTERVAL_MS = 1000;
 const SAMPLES = 5;
 
-/** Measures the rate of a count that only grows. */
+/** Measures the rate of a monotonic counter. */
 class RateMeter {
   #samples: Sample[];
 
-  /** Begins at this time, in milliseconds on a clock that only advances. */
+  /** @param at The start time, in milliseconds on a monotonic clock. */
   constructor(at: number, count: number) {
     this.#samples = [{ at, count }];
   }
 
-  /** Takes a sample if the latest is old enough. Call it about every second. */
+  /** Takes a sample if the latest one is old enough. Call it about once per second. */
   sample(at: number, count: number): void {
-    if (at - this.#samples.at(-1)!.at < APART_MS) return;
+    if (at - this.#samples.at(-1)!.at < SAMPLE_INTERVAL_MS) return;
     this.#samples = [...this.#samples.slice(1 - SAMPLES), { at, count }];
   }
 
@@ -102,10 +101,8 @@ class RateMeter {
   }
 }
 
-/** A coordinator that acts. */
 export class ActingCoordinator<Core extends CoordinatorCore>
   implements CoordinatorOutbox, RequestHandler, DeliveryHandler {
-  /** The protocol. */
   readonly core: Core;
   readonly #options: ActingOptions<Core>;
   readonly #clients = new CoordinatorClients(this);
@@ -114,20 +111,23 @@ export class ActingCoordinator<Core extends CoordinatorCore>
   readonly #startedAt: Millis;
   readonly #stored: RateMeter;
   readonly #delivered: RateMeter;
-  /** Members reported as lost that aren't back yet. */
+  /** Members that have been reported as lost and haven't reconnected yet. */
   readonly #lost = new Set<MemberId>();
-  /** Who waits for a status. */
-  readonly #asking = new Set<(status: null) => void>();
-  /** The store's name after the latest turn, and who has first contradicted the store since. */
+  /** The pending `status` requests. */
+  readonly #pendingStatus = new Set<(status: null) => void>();
+  /**
+   * The store's name after the last turn, and the first member that may have revealed a restore
+   * since.
+   */
   #store: string;
-  #doubter: MemberId | undefined;
-  /** When the requests of the current read arrived; null between two reads. */
+  #restoreWitness: MemberId | undefined;
+  /** The arrival time of the requests in the current read. Null between reads. */
   #readAt: Millis | null = null;
   #requestsInTurn = 0;
   #isTurnScheduled = false;
   #isClosed = false;
 
-  /** Connects to the members that are online. */
+  /** Starts connecting to the online members. */
   constructor(options: ActingOptions<Core>) {
     this.#options = options;
     this.#links = new DeliveryConnections(this, options.door);
@@ -138,9 +138,11 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     this.#delivered = new RateMeter(this.#startedAt, 0);
   }
 
-  /** Serves a connection until it ends: answers its requests, or delivers over it.
+  /**
+   * Serves a request or delivery connection until it closes.
    *
-   * @param first Frames that have been received already. */
+   * @param first Frames that have already been received.
+   */
   async serve(connection: TcpConnection, first?: Uint8Array): Promise<void> {
     first ??= await connection.receiveFrames();
     if (first === undefined || this.#isClosed) return;
@@ -149,13 +151,17 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     else await this.#links.accept(connection, receive);
   }
 
-  /** Its status and its members', as far as it knows. */
+  /** Returns the local view of the status, without confirming it with the store. */
   status(): CoordinatorStatus {
     const { tdMs, door } = this.#options;
     const { store, lastSeq, kept } = this.#log;
     const now = this.#options.now();
     return {
-      store, tdMs, lastSeq, kept, uptimeMs: Math.round(now - this.#startedAt),
+      store,
+      tdMs,
+      lastSeq,
+      kept,
+      uptimeMs: Math.round(now - this.#startedAt),
       rates: {
         storedPerSecond: this.#stored.perSecond(now, lastSeq),
         deliveredPerSecond: this.#delivered.perSecond(now, this.core.delivered),
@@ -168,12 +174,12 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     };
   }
 
-  /** Closes all connections, after the answers that have been given. */
+  /** Sends the buffered replies and closes all connections. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer.stop();
     this.#clients.flush();
-    for (const answer of this.#asking) answer(null);
+    for (const answer of this.#pendingStatus) answer(null);
     await Promise.all([this.#clients.close(), this.#links.close()]);
   }
 
@@ -185,13 +191,13 @@ export class ActingCoordinator<Core extends CoordinatorCore>
 
   request(connection: number, request: Request): void {
     this.#requestsInTurn++;
-    if (isStart(request) && request.position !== undefined) this.#doubter ??= request.id;
+    if (isStart(request) && request.position !== undefined) this.#restoreWitness ??= request.id;
     this.core.request(connection, request, this.#readAt ??= this.#options.now());
   }
 
-  taken(isAlone: boolean): void {
+  taken(isOnlyClient: boolean): void {
     this.#readAt = null;
-    if (isAlone || this.#requestsInTurn >= REQUESTS_PER_TURN) this.endTurn();
+    if (isOnlyClient || this.#requestsInTurn >= REQUESTS_PER_TURN) this.endTurn();
     else this.wake();
   }
 
@@ -199,14 +205,15 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     if (this.#isClosed) return null;
     const { confirm, whyUnconfirmed } = this.#options;
     const { promise, resolve } = Promise.withResolvers<CoordinatorStatus | string | null>();
-    const timer = whyUnconfirmed && setTimeout(() => resolve(whyUnconfirmed()), CONFIRMATION_MS);
-    this.#asking.add(resolve);
-    this.endTurn(); // So that nothing is told that isn't durable.
+    const timer = whyUnconfirmed &&
+      setTimeout(() => resolve(whyUnconfirmed()), CONFIRMATION_TIMEOUT_MS);
+    this.#pendingStatus.add(resolve);
+    this.endTurn(); // Commit first, so that the status reports only durable state.
     confirm(this.core, () => resolve(this.status()));
     this.wake();
     const answer = await promise;
     clearTimeout(timer);
-    this.#asking.delete(resolve);
+    this.#pendingStatus.delete(resolve);
     return answer;
   }
 
@@ -231,15 +238,15 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     diverged?: LogPosition,
   ): void {
     this.#lost.delete(id);
-    if (diverged !== undefined || logged > this.#log.lastSeq) this.#doubter ??= id;
+    if (diverged !== undefined || logged > this.#log.lastSeq) this.#restoreWitness ??= id;
     this.#options.onEvent({ type: "connected", id });
     this.core.linkOpened(link, id, session, logged, this.#options.now(), at, diverged);
     this.wake();
   }
 
-  linkFailed(id: MemberId, session: string, reason: string | null, isGone: boolean): void {
-    if (reason !== null) this.#tellLost({ type: "lost", id, reason });
-    this.core.linkFailed(id, session, this.#options.now(), isGone);
+  linkFailed(id: MemberId, session: string, reason: string | null, hasExited: boolean): void {
+    if (reason !== null) this.#reportLost({ type: "lost", id, reason });
+    this.core.linkFailed(id, session, this.#options.now(), hasExited);
     this.wake();
   }
 
@@ -251,7 +258,7 @@ export class ActingCoordinator<Core extends CoordinatorCore>
   linkClosed(link: number, id: MemberId, reason: string, isOutbound: boolean): void {
     if (this.#isClosed) return;
     const lost = { type: "lost", id, reason } as const;
-    this.#tellLost(isOutbound ? { ...lost, isOutbound } : lost);
+    this.#reportLost(isOutbound ? { ...lost, isOutbound } : lost);
     this.core.linkClosed(link, this.#options.now());
     this.wake();
   }
@@ -273,18 +280,18 @@ export class ActingCoordinator<Core extends CoordinatorCore>
   }
 
   deliver(link: number, messages: readonly Message[]): void {
-    this.#clients.flush(); // Senders wait for their answers, so those go first.
+    this.#clients.flush(); // Replies go first, because senders are blocked on them.
     this.#links.deliver(link, messages);
   }
 
   closeLink(link: number, why: LinkEnd): void {
     const id = this.#links.closeLink(link, why);
-    if (why === "invalid") this.#doubter ??= id;
+    if (why === "invalid") this.#restoreWitness ??= id;
   }
 
   // --- turns
 
-  /** Ends the turn when the event loop has handled what has arrived. */
+  /** Schedules the end of the turn for when the event loop has handled all pending input. */
   wake(): void {
     if (this.#isTurnScheduled) return;
     this.#isTurnScheduled = true;
@@ -296,7 +303,7 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     this.endTurn();
   };
 
-  /** Ends the turn at once. */
+  /** Ends the turn immediately. */
   endTurn(): void {
     if (this.#isClosed) return;
     this.#requestsInTurn = 0;
@@ -311,19 +318,21 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     this.afterTurn();
   }
 
-  /** Sends what the protocol has said, and sees to its next turn. With a replicated store, that is
-   * needed after each answer of the servers. */
+  /**
+   * Flushes the protocol's output and schedules its next turn. With a replicated store, call this
+   * after every response from the servers.
+   */
   afterTurn(): void {
     if (this.#isClosed) return;
     this.#clients.flush();
     this.#options.onTurn?.();
     const { deadline } = this.core;
-    if (deadline === Infinity) return; // The turn still waits for the servers.
+    if (deadline === Infinity) return; // The turn is still waiting for the servers.
     const { store, history } = this.#log;
     const loss = store === this.#store ? undefined : history.restores.at(-1);
-    if (loss) this.#options.onEvent({ type: "restored", id: this.#doubter ?? null, loss });
+    if (loss) this.#options.onEvent({ type: "restored", id: this.#restoreWitness ?? null, loss });
     this.#store = store;
-    this.#doubter = undefined;
+    this.#restoreWitness = undefined;
     const now = this.#options.now();
     if (deadline <= now) this.wake();
     else this.#timer.set(Math.max(deadline, now + 1), now);
@@ -331,8 +340,8 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     this.#delivered.sample(now, this.core.delivered);
   }
 
-  /** Once, however many attempts fail. */
-  #tellLost(event: CoordinatorEvent & { readonly type: "lost" }): void {
+  /** Reports a lost member once, however many attempts fail. */
+  #reportLost(event: CoordinatorEvent & { readonly type: "lost" }): void {
     if (this.#lost.has(event.id)) return;
     this.#lost.add(event.id);
     this.#options.onEvent(event);

@@ -1,7 +1,6 @@
 /**
- * Which of a group's coordinators to ask: the one that last answered, and when it doesn't, the next.
- *
- * @module
+ * Client-side failover between a group's coordinators: use the one that last answered, and move to
+ * the next when it fails.
  */
 
 import { NotLetIn } from "../../core/host/door.ts";
@@ -9,36 +8,38 @@ import { briefly } from "../../core/host/tcp_errors.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** The coordinator of a group, or several, of which each takes any request. */
+/** The address of a group's coordinator, or of several that each accept any request. */
 export type Coordinators = Address | readonly Address[];
 
-/** How long one of several coordinators may be silent: a stopped process still accepts connections.
- * With less, a busy one would be left too soon. */
-const SILENCE_MS: Millis = 3000;
+/**
+ * The timeout per coordinator when there are several, needed because a paused process still accepts
+ * connections. A shorter one would abandon a busy coordinator too early.
+ */
+const ATTEMPT_TIMEOUT_MS: Millis = 3000;
 
-/** A coordinator was reached, but the request remains unanswered. */
+/** A coordinator was reached but didn't answer. */
 export class NoAnswer extends Error {
   constructor(address: Address, readonly why: string) {
     super(`No answer from the coordinator at ${formatAddress(address)} (${why})`);
   }
 }
 
-/** The answer makes no sense: another attempt at this address would be no better. */
+/** The reply is invalid, so retrying at this address is pointless. */
 export class Misunderstanding extends Error {
   constructor(address: Address, why: string) {
     super(`${formatAddress(address)} isn't a coordinator, or runs another version: ${why}`);
   }
 }
 
-/** A coordinator says that none of them leads, and why. */
+/** A coordinator reports that there is no leader. The message has the reason. */
 export class NoLeader extends Error {}
 
-/** The coordinators, and whose turn it is. Clients that share it learn from each other. */
+/** Tracks which coordinator to try first. Clients that share a selector fail over together. */
 export class CoordinatorChoice {
   readonly addresses: readonly Address[];
   #current: Address;
 
-  /** Takes a choice as it is. */
+  /** Creates a selector, or returns the argument if it already is one. */
   static of(coordinators: Coordinators | CoordinatorChoice): CoordinatorChoice {
     if (coordinators instanceof CoordinatorChoice) return coordinators;
     return new CoordinatorChoice("host" in coordinators ? [coordinators] : coordinators);
@@ -50,31 +51,32 @@ export class CoordinatorChoice {
     this.#current = addresses[0];
   }
 
-  /** All of them, in the order in which to try them now. */
+  /** All addresses, in the order in which to try them now. */
   get round(): readonly Address[] {
     const first = this.addresses.indexOf(this.#current);
     return [...this.addresses.slice(first), ...this.addresses.slice(0, first)];
   }
 
-  /** How long to wait for each, so that all get their turn within the patience. Infinity if there is
-   * no other one to go to. */
-  silenceMs(patienceMs: Millis): Millis {
+  /**
+   * Returns the timeout per coordinator that lets all of them be tried within `timeoutMs`. Infinity
+   * if there is only one.
+   */
+  silenceMs(timeoutMs: Millis): Millis {
     const count = this.addresses.length;
-    return count === 1 ? Infinity : Math.ceil(Math.min(SILENCE_MS, patienceMs / count));
+    return count === 1 ? Infinity : Math.ceil(Math.min(ATTEMPT_TIMEOUT_MS, timeoutMs / count));
   }
 
-  /** This one has answered. */
   stayWith(address: Address): void {
     this.#current = address;
   }
 
-  /** This one hasn't. */
+  /** Moves on to the next coordinator, if `address` is the current one. */
   leave(address: Address): void {
     if (address === this.#current) this.#current = this.round[1] ?? address;
   }
 }
 
-/** What went wrong last at each coordinator that was tried for a request. */
+/** The latest error from each coordinator that was tried for a request. */
 export class Failures {
   readonly #addresses: readonly Address[];
   readonly #errors = new Map<Address, Error>();
@@ -83,37 +85,38 @@ export class Failures {
     this.#addresses = addresses;
   }
 
-  /** Whether none of the addresses is a coordinator's. */
+  /** Whether none of the addresses belongs to a coordinator. */
   get isHopeless(): boolean {
     return this.#addresses.every((each) => this.#errors.get(each) instanceof Misunderstanding);
   }
 
-  /** All in one line. */
+  /** A one-line summary of all errors. */
   get error(): Error {
     const errors = [...this.#errors.values()];
     if (this.#addresses.length === 1) return errors[0]!;
-    const told = errors.find((error) => error instanceof NoLeader);
-    if (told !== undefined) return told;
+    const noLeader = errors.find((error) => error instanceof NoLeader);
+    if (noLeader !== undefined) return noLeader;
     const tried = this.#addresses.flatMap((address) => {
       const error = this.#errors.get(address);
-      return error === undefined ? [] : [`${formatAddress(address)} (${inBrief(error)})`];
+      return error === undefined ? [] : [`${formatAddress(address)} (${summarizeError(error)})`];
     });
     return new Error(`No coordinator answers at ${tried.join(", ")}`);
   }
 
   add(address: Address, error: Error): void {
-    // The last attempt has little time left: it mustn't hide what a coordinator has explained.
+    // The last attempt has little time left, so its timeout must not hide a coordinator's
+    // explanation.
     if (this.#errors.get(address) instanceof NoLeader && error instanceof NoAnswer) return;
     this.#errors.set(address, error);
   }
 
-  /** There was an answer. */
+  /** Called after a successful reply. */
   clear(): void {
     this.#errors.clear();
   }
 }
 
-function inBrief(error: Error): string {
+function summarizeError(error: Error): string {
   if (error instanceof NoAnswer) return error.why;
   if (error instanceof Misunderstanding) return "no coordinator, or another version";
   if (error.cause instanceof NotLetIn) return `doesn't let us in: ${error.cause.message}`;

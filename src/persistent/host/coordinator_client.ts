@@ -1,10 +1,9 @@
 /**
- * Requests to a coordinator, one connection each.
+ * A client that sends each request to a coordinator on a new connection.
  *
- * An unanswered request is resent with the same ID until there is an answer or patience runs out;
- * the coordinator does it only once. Several coordinators are tried in rounds, with a pause between.
- *
- * @module
+ * An unanswered request is resent with the same ID until it is answered or times out; the
+ * coordinator executes it only once. Several coordinators are tried in rounds, with a backoff
+ * between rounds.
  */
 
 import { addAbortListener } from "node:events";
@@ -36,81 +35,84 @@ import { foundInstead } from "../../core/host/who_listens.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { isNoLeaderReply } from "../wire/no_leader.ts";
 
-/** How to ask. */
 export interface AskOptions {
-  /** How long to keep trying, in milliseconds.
+  /**
+   * How long to keep retrying.
    *
-   * @default {10000} */
+   * @default {10000}
+   */
   readonly patienceMs?: number;
   /** Whether to try each coordinator only once.
    *
    * @default {false} */
   readonly isOnce?: boolean;
-  /** Gives up when aborted. */
+  /** Cancels the request. */
   readonly signal?: AbortSignal;
-  /** Told once why the first attempt at each coordinator failed, while retrying. */
+  /** Called once with the reason if the first round of attempts fails and the client retries. */
   readonly onTrouble?: (reason: string) => void;
-  /** Told why a coordinator says that it can't answer, while retrying: once for each cause. */
+  /** Called once per cause when a coordinator explains why it can't answer. */
   readonly onCause?: (cause: string) => void;
 }
 
-/** If the coordinator doesn't answer within this time, try another connection. */
-const ANSWER_MS = 5000;
+/** The timeout for one attempt, after which the client opens another connection. */
+const ATTEMPT_TIMEOUT_MS = 5000;
 
-/** How long to keep trying by default, in milliseconds. */
+/** The default time to keep retrying. */
 export const PATIENCE_MS = 10_000;
 
-/** A new, unique request ID. */
 export function newRequestId(): string {
   return crypto.randomUUID();
 }
 
-/** A member's state as shown to people: one that seems to have died counts as offline. Coordinators
- * of earlier versions don't say which those are. */
+/**
+ * Returns a member's state for display, in which a suspected member counts as offline. Older
+ * coordinators don't report suspicion.
+ */
 export function shownState(
   { state, offlineMs }: Pick<CoordinatorStatus["members"][number], "state" | "offlineMs">,
 ): "online" | "offline" {
   return offlineMs === null ? state : "offline";
 }
 
-/** A member as `--json` shows it. */
+/** Returns a member in its `--json` form. */
 export function shownMember(member: CoordinatorStatus["members"][number]): Record<string, unknown> {
   const { address } = member;
   const state = shownState(member);
   return { ...member, state, address: formatAddress(address), outbound: isOutbound(address) };
 }
 
-/** An answer in a coordinator's words, but not one that fits: it is no other kind of server. */
-class WrongAnswer extends Misunderstanding {}
+/** A well-formed but unexpected reply. The server is known to be a coordinator. */
+class UnexpectedReply extends Misunderstanding {}
 
-/** What to do on a connection to the coordinator at an address. */
-type Act<T> = (connection: TcpConnection, address: Address) => Promise<T>;
+/** An operation on a connection to the coordinator at `address`. */
+type Operation<T> = (connection: TcpConnection, address: Address) => Promise<T>;
 
-/** Asks a coordinator. */
 export class CoordinatorClient {
-  readonly #choice: CoordinatorChoice;
+  readonly #selector: CoordinatorChoice;
   readonly #door: Door | undefined;
 
-  /** For the one at this address, or any of several; sends nothing yet.
+  /**
+   * Doesn't connect yet.
    *
-   * @param door Seals what is said, if the group is closed. */
+   * @param authenticator Encrypts the connections if the group is closed.
+   */
   constructor(coordinators: Coordinators | CoordinatorChoice, door?: Door) {
-    this.#choice = CoordinatorChoice.of(coordinators);
+    this.#selector = CoordinatorChoice.of(coordinators);
     this.#door = door;
   }
 
   /**
    * Sends a request until it is answered.
    *
-   * @throws {Error} in one line, if there is no answer, or on abort. Then the request may or may
-   * not have been done.
+   * @throws {Error} with a one-line message on timeout or abort. The request may or may not have
+   * been executed.
    */
   async ask(request: Request, options: AskOptions = {}): Promise<Reply> {
     const { patienceMs: timeoutMs = PATIENCE_MS, isOnce, signal, onCause } = options;
     const since = performance.now();
     using stall = isOnce ? null : this.diagnose({ timeoutMs, waitingSince: () => since, onCause });
     try {
-      return await this.#until(
+      return await this.#withRetries(
         options,
         (connection, at) => exchangeFenced(connection, at, request),
       );
@@ -119,71 +121,77 @@ export class CoordinatorClient {
     }
   }
 
-  /** Looks for the cause whenever a request of the caller stays unanswered, until it is disposed of. */
+  /**
+   * Returns a diagnosis that looks for the cause whenever one of the caller's requests stalls,
+   * until it is disposed of.
+   */
   diagnose(options: StallOptions): StallDiagnosis {
     return new StallDiagnosis(
-      this.#choice.addresses,
-      (address, signal) => this.#attempt(address, ANSWER_MS, signal, exchangeStatus),
+      this.#selector.addresses,
+      (address, signal) => this.#attempt(address, ATTEMPT_TIMEOUT_MS, signal, exchangeStatus),
       options,
     );
   }
 
   /**
-   * Asks for the coordinator's status.
+   * Requests the coordinator's status.
    *
-   * @throws {Error} in one line, if there is no answer, or no coordinator leads.
+   * @throws {Error} with a one-line message if there is no answer or no leader.
    */
   status(options: AskOptions = {}): Promise<CoordinatorStatus> {
-    return this.#until(options, exchangeStatus);
+    return this.#withRetries(options, exchangeStatus);
   }
 
   /**
-   * This machine's address on the way to the coordinators, and so one where all of them may reach
-   * this machine.
+   * Returns the local address of the route to the coordinators, at which all of them can probably
+   * reach this machine.
    *
-   * @throws {Error} in one line, if none can be reached.
+   * @throws {Error} with a one-line message if none can be reached.
    */
   async localHost(options: AskOptions = {}): Promise<string> {
-    const { round, addresses } = this.#choice;
+    const { round, addresses } = this.#selector;
     const remote = round.filter(({ host }) => !isLoopback(host));
     if (remote.length === 0) return round[0]!.host;
-    const host = await this.#until(options, localHostOf);
+    const host = await this.#withRetries(options, getLocalHost);
     if (!isLoopback(host) || addresses.length === 1) return host;
-    // That one is on this machine, but any of the others may come to lead.
-    let isAnyAway = false;
+    // That coordinator is on this machine, but any of the others may become the leader.
+    let isAnyUnreachable = false;
     for (const address of remote) {
       const other = await this.#attempt(
         address,
-        this.#choice.silenceMs(PATIENCE_MS),
+        this.#selector.silenceMs(PATIENCE_MS),
         options.signal,
-        localHostOf,
+        getLocalHost,
       )
         .catch(() => null);
       if (other !== null && !isLoopback(other)) return other;
-      isAnyAway ||= other === null;
+      isAnyUnreachable ||= other === null;
     }
-    return isAnyAway ? outwardHosts()[0] ?? host : host;
+    return isAnyUnreachable ? outwardHosts()[0] ?? host : host;
   }
 
-  /** Connects and does something, repeatedly until it succeeds. */
-  async #until<T>(
-    { patienceMs = PATIENCE_MS, isOnce = false, signal, onTrouble }: AskOptions,
-    act: Act<T>,
+  /** Connects and runs an operation, retrying until it succeeds or times out. */
+  async #withRetries<T>(
+    { patienceMs: timeoutMs = PATIENCE_MS, isOnce = false, signal, onTrouble: onWarning }:
+      AskOptions,
+    operation: Operation<T>,
   ): Promise<T> {
-    const end = performance.now() + patienceMs;
-    const silenceMs = Math.min(ANSWER_MS, this.#choice.silenceMs(patienceMs));
+    const end = performance.now() + timeoutMs;
+    const attemptTimeoutMs = Math.min(ATTEMPT_TIMEOUT_MS, this.#selector.silenceMs(timeoutMs));
     const backoff = new Backoff();
-    const failures = new Failures(this.#choice);
+    const failures = new Failures(this.#selector);
     for (let round = 1;; round++) {
-      for (const address of this.#choice.round) {
-        const deadlineMs = Math.ceil(Math.max(1, Math.min(silenceMs, end - performance.now())));
+      for (const address of this.#selector.round) {
+        const deadlineMs = Math.ceil(
+          Math.max(1, Math.min(attemptTimeoutMs, end - performance.now())),
+        );
         try {
-          const result = await this.#attempt(address, deadlineMs, signal, act);
-          this.#choice.stayWith(address);
+          const result = await this.#attempt(address, deadlineMs, signal, operation);
+          this.#selector.stayWith(address);
           return result;
         } catch (error) {
           if (signal?.aborted) throw signal.reason;
-          this.#choice.leave(address);
+          this.#selector.leave(address);
           failures.add(address, error as Error);
         }
         if (performance.now() >= end) break;
@@ -191,7 +199,7 @@ export class CoordinatorClient {
       if (failures.isHopeless) throw await this.#explain(failures.error);
       const retryAt = isOnce ? Infinity : backoff.after(performance.now());
       if (retryAt >= end) throw failures.error;
-      if (round === 1) onTrouble?.(failures.error.message);
+      if (round === 1) onWarning?.(failures.error.message);
       await pause(retryAt - performance.now(), signal);
     }
   }
@@ -200,7 +208,7 @@ export class CoordinatorClient {
     address: Address,
     deadlineMs: number,
     signal: AbortSignal | undefined,
-    act: Act<T>,
+    operation: Operation<T>,
   ): Promise<T> {
     using connection = await connectTcp("coordinator", address, {
       timeoutMs: deadlineMs,
@@ -210,18 +218,18 @@ export class CoordinatorClient {
       ...(signal === undefined ? {} : { signal }),
     });
     using _stop = signal && addAbortListener(signal, () => connection.close());
-    return await act(connection, address);
+    return await operation(connection, address);
   }
 
-  /** Says what listens instead of a single coordinator. */
+  /** For a single address, finds out what kind of server is listening there instead. */
   async #explain(error: Error): Promise<Error> {
-    const [only, ...others] = this.#choice.addresses;
-    if (others.length > 0 || error instanceof WrongAnswer) return error;
+    const [only, ...others] = this.#selector.addresses;
+    if (others.length > 0 || error instanceof UnexpectedReply) return error;
     return await foundInstead("coordinator", only!, error, this.#door);
   }
 }
 
-function localHostOf(connection: TcpConnection): Promise<string> {
+function getLocalHost(connection: TcpConnection): Promise<string> {
   return Promise.resolve(connection.local.host);
 }
 
@@ -234,9 +242,9 @@ async function exchangeFenced(
   for (const fence = new ConnectionFence();;) {
     const reply = await exchange(connection, address, fence.stamp(request));
     if (reply.type === "status" || reply.request !== request.request && reply.type === "ok") {
-      throw new WrongAnswer(address, "it answered a different request");
+      throw new UnexpectedReply(address, "it answered a different request");
     }
-    // If the coordinator could not read the request, its answer has no ID.
+    // If the coordinator couldn't parse the request, its reply has no ID.
     if (!fence.mustRepeat(reply)) return { ...reply, request: request.request };
   }
 }
@@ -246,12 +254,14 @@ async function exchangeStatus(
   address: Address,
 ): Promise<CoordinatorStatus> {
   const reply = await exchange(connection, address, { type: "status" });
-  if (reply.type === "ok") throw new WrongAnswer(address, "it answered a different request");
+  if (reply.type === "ok") throw new UnexpectedReply(address, "it answered a different request");
   if (reply.type === "status") {
     const { type: _type, ...status } = reply;
     return status;
   }
-  throw isNoLeaderReply(reply) ? new NoLeader(reply.reason) : new WrongAnswer(address, reply.reason);
+  throw isNoLeaderReply(reply)
+    ? new NoLeader(reply.reason)
+    : new UnexpectedReply(address, reply.reason);
 }
 
 async function exchange(

@@ -1,8 +1,6 @@
 /**
- * The connections on which participants send requests to the coordinator: one request each, or
+ * The server side of the request connections from participants. A connection carries one request or
  * many.
- *
- * @module
  */
 
 import type { Reply, Request } from "../protocol/messages.ts";
@@ -20,54 +18,70 @@ import { type ConnectionHandler, TcpServer } from "../../core/host/tcp_server.ts
 import { HEADER_BYTES, readFrameLength } from "../../core/wire/framing.ts";
 import { noLeaderReply } from "../wire/no_leader.ts";
 
-/** With this many unread answers, a client's requests aren't read until it has read them. */
-const UNREAD_ANSWERS = 2048;
+/**
+ * Backpressure: after this many replies, stop reading a client's requests until its replies have
+ * been written.
+ */
+const MAX_UNREAD_REPLIES = 2048;
 
-/** With this many bytes of unanswered requests, no client is read until its own are answered. */
-const WAITING_BYTES = 4 * 1024 * 1024;
+/**
+ * Backpressure: above this many bytes of pending requests in total, stop reading from each client
+ * until its own requests are answered.
+ */
+const MAX_PENDING_BYTES = 4 * 1024 * 1024;
 
-/** A new connection is closed if it brings no request within this time. Later, silence is
- * normal. */
-const FIRST_REQUEST_MS = 10_000;
+/**
+ * A new connection is closed if it sends no request within this time. After that it may be idle.
+ */
+const FIRST_REQUEST_TIMEOUT_MS = 10_000;
 
-/** A member may keep two connections, for `msend` and for deliveries; the rest is for short-lived ones. */
+/**
+ * A member may keep two connections open, for `msend` and for deliveries. The rest is for
+ * short-lived ones.
+ */
 const MAX_CONNECTIONS = 4096;
 
-/** Who answers. */
 export interface RequestHandler {
-  /** Takes a request, to be answered by {@linkcode CoordinatorClients.reply}. */
+  /** Handles a request, which is answered later with {@linkcode RequestConnections.reply}. */
   request(connection: number, request: Request): void;
-  /** All that one read has brought is taken.
+  /**
+   * Called after all requests from one read have been handled.
    *
-   * @param isAlone No other client seems to be about to ask, so it is no use waiting for one. */
-  taken(isAlone: boolean): void;
-  /** The current status, or why that is unknown; null if this coordinator turns out not to lead any
-   * more. */
+   * @param isOnlyClient No other client appears to be active, so waiting for a larger batch is
+   * pointless.
+   */
+  taken(isOnlyClient: boolean): void;
+  /**
+   * Returns the current status, or the reason why it is unavailable, or null if this coordinator is
+   * no longer the leader.
+   */
   confirmedStatus(): Promise<CoordinatorStatus | string | null>;
-  /** A request was granted. */
+  /** Called when a membership request has succeeded. */
   granted(request: Request): void;
 }
 
-/** A connection that brings requests. */
 interface Client {
   readonly number: number;
   readonly connection: TcpConnection;
-  /** Unanswered requests, except `msend`, in order. */
+  /** Pending requests other than `msend`, in order. */
   readonly changes: Request[];
-  /** How many are unanswered, and the bytes read since none was. */
+  /** The number of pending requests, and the bytes read since that number was last zero. */
   waiting: number;
   waitingBytes: number;
-  /** Called when none are left. */
+  /** Called when no requests are pending. */
   onAnswered: (() => void) | null;
-  /** Answers since it last had read all, and whether it took the latest one. */
+  /**
+   * The number of replies since the client last drained them, and the completion of the latest
+   * write.
+   */
   unread: number;
   taken: Promise<boolean>;
 }
 
 /**
- * Listens for request connections on `address`, port 0 for any.
+ * Listens for request connections on `address`. Port 0 picks a free port.
  *
- * @throws {Error} in one line that names the address, if that isn't possible.
+ * @throws {Error} with a one-line message that names the address.
  */
 export function listenForRequests(
   address: Address,
@@ -75,34 +89,36 @@ export function listenForRequests(
   door: Door | undefined,
   onError: (error: unknown) => void,
 ): Promise<TcpServer> {
-  const limits = { maxConnections: MAX_CONNECTIONS, firstDeadlineMs: FIRST_REQUEST_MS };
+  const limits = { maxConnections: MAX_CONNECTIONS, firstDeadlineMs: FIRST_REQUEST_TIMEOUT_MS };
   return TcpServer.listen(address, serve, { ...limits, door, onError });
 }
 
-/** The connections that bring requests. */
 export class CoordinatorClients {
   readonly #handler: RequestHandler;
   readonly #clients = new Map<number, Client>();
   readonly #msend = new MsendReader();
   readonly #replies = new ReplyFrames();
-  /** Whose answers those are; null if there are none. */
-  #answering: Client | null = null;
-  /** Whose requests were read last. */
+  /** The client that the buffered replies belong to, or null if the buffer is empty. */
+  #replyingTo: Client | null = null;
+  /** The client whose requests were read last. */
   #latest: Client | null = null;
   #waitingBytes = 0;
-  #clientsMade = 0;
+  #lastClientId = 0;
   #isClosed = false;
 
   constructor(handler: RequestHandler) {
     this.#handler = handler;
   }
 
-  /** Answers the oldest unanswered request on a connection, by the next `flush`. */
+  /**
+   * Buffers the reply to the oldest pending request on a connection. It is sent by the next `flush`
+   * at the latest.
+   */
   reply(connection: number, reply: Reply): void {
     const client = this.#clients.get(connection);
-    if (client === undefined) return; // It didn't wait.
-    if (client !== this.#answering || this.#replies.isFull) this.flush();
-    this.#answering = client;
+    if (client === undefined) return; // The client has disconnected.
+    if (client !== this.#replyingTo || this.#replies.isFull) this.flush();
+    this.#replyingTo = client;
     this.#replies.add(reply);
     client.waiting--;
     client.unread++;
@@ -111,16 +127,16 @@ export class CoordinatorClients {
     if (reply.type === "ok") this.#handler.granted(request);
   }
 
-  /** Sends the answers. */
+  /** Sends the buffered replies. */
   flush(): void {
-    const client = this.#answering;
+    const client = this.#replyingTo;
     if (client === null) return;
-    this.#answering = null;
+    this.#replyingTo = null;
     client.taken = client.connection.sendFrame(this.#replies.take());
     if (client.waiting === 0) this.#release(client);
   }
 
-  /** Sends the answers that have been given, and closes all connections. */
+  /** Closes all connections after their queued replies have been written. */
   async close(): Promise<void> {
     this.#isClosed = true;
     const clients = [...this.#clients.values()];
@@ -128,55 +144,66 @@ export class CoordinatorClients {
     await Promise.all(clients.map(({ connection }) => connection.finish()));
   }
 
-  /** Answers a connection's requests until it ends.
+  /**
+   * Serves a connection until it closes.
    *
-   * @param first Frames that have been received already. */
+   * @param first Frames that have already been received.
+   */
   async serve(connection: TcpConnection, first: Uint8Array | undefined): Promise<void> {
     const client: Client = {
-      number: ++this.#clientsMade, connection, changes: [], onAnswered: null,
-      waiting: 0, waitingBytes: 0, unread: 0, taken: Promise.resolve(true),
+      number: ++this.#lastClientId,
+      connection,
+      changes: [],
+      onAnswered: null,
+      waiting: 0,
+      waitingBytes: 0,
+      unread: 0,
+      taken: Promise.resolve(true),
     };
     this.#clients.set(client.number, client);
     try {
       for (;; first = undefined) {
         const frames = first ?? await connection.receiveFrames();
         if (frames === undefined || this.#isClosed) break;
-        for (let at = 0; (at = this.#takeMsends(client, frames, at)) < frames.length;) {
+        for (let at = 0; (at = this.#handleMsends(client, frames, at)) < frames.length;) {
           const end = at + HEADER_BYTES + readFrameLength(frames, at);
           const message = connection.decode(frames.subarray(at + HEADER_BYTES, end));
           const request = message === undefined ? null : typed(message, connection.remote.host);
-          if (request === null || !this.#takeRequest(client, request)) {
+          if (request === null || !this.#handleRequest(client, request)) {
             if (!await this.#answerOther(client, request)) return;
           }
           at = end;
         }
-        this.#note(client, frames.length);
-        if (this.#waitingBytes > WAITING_BYTES) await this.#answered(client);
-        if (client.unread < UNREAD_ANSWERS) continue;
+        this.#finishRead(client, frames.length);
+        if (this.#waitingBytes > MAX_PENDING_BYTES) await this.#waitForReplies(client);
+        if (client.unread < MAX_UNREAD_REPLIES) continue;
         client.unread = 0;
         await client.taken;
       }
-      await this.#answered(client);
+      await this.#waitForReplies(client);
     } finally {
       this.#release(client);
       this.#clients.delete(client.number);
     }
   }
 
-  /** Takes the usual requests from an offset on. Returns where another one begins, or the end. */
-  #takeMsends(client: Client, frames: Uint8Array, at: number): number {
+  /**
+   * The fast path: handles plain `msend` frames from `at` on. Returns the offset of the first other
+   * frame, or the end.
+   */
+  #handleMsends(client: Client, frames: Uint8Array, at: number): number {
     while (at < frames.length) {
       const end = at + HEADER_BYTES + readFrameLength(frames, at);
       const request = this.#msend.read(frames, at + HEADER_BYTES, end);
       if (request === null) break;
-      this.#takeRequest(client, request);
+      this.#handleRequest(client, request);
       at = end;
     }
     return at;
   }
 
-  /** Returns false if it is no request for the protocol. */
-  #takeRequest(client: Client, request: CoordinatorRequest | CoordinatorReply): boolean {
+  /** Returns false for anything that the protocol core doesn't handle. */
+  #handleRequest(client: Client, request: CoordinatorRequest | CoordinatorReply): boolean {
     if (!("id" in request)) return false;
     client.waiting++;
     if (request.type !== "msend") client.changes.push(request);
@@ -184,11 +211,14 @@ export class CoordinatorClients {
     return true;
   }
 
-  /** Answers `status`, or what makes no sense, after all before it. Returns whether to go on. */
+  /**
+   * Answers `status` or a malformed request, after all earlier requests. Returns whether to keep
+   * the connection.
+   */
   async #answerOther(client: Client, request: CoordinatorRequest | CoordinatorReply | null) {
     const { connection } = client;
     this.#handler.taken(true);
-    await this.#answered(client);
+    await this.#waitForReplies(client);
     if (request?.type === "status") {
       const status = await this.#handler.confirmedStatus();
       if (status === null) return false;
@@ -204,17 +234,17 @@ export class CoordinatorClients {
     return false;
   }
 
-  #note(client: Client, bytes: number): void {
+  #finishRead(client: Client, bytes: number): void {
     if (client.waiting === 0) return;
     client.waitingBytes += bytes;
     this.#waitingBytes += bytes;
-    const isAlone = client === this.#latest || this.#clients.size === 1;
+    const isOnlyClient = client === this.#latest || this.#clients.size === 1;
     this.#latest = client;
-    this.#handler.taken(isAlone);
+    this.#handler.taken(isOnlyClient);
   }
 
-  /** Resolves when all its requests are answered, or never will be. */
-  #answered(client: Client): Promise<void> {
+  /** Resolves when all of a client's requests have been answered, or never will be. */
+  #waitForReplies(client: Client): Promise<void> {
     if (client.waiting === 0 || this.#isClosed) return Promise.resolve();
     return new Promise((resolve) => client.onAnswered = resolve);
   }
@@ -227,8 +257,10 @@ export class CoordinatorClients {
   }
 }
 
-/** A request, whose address has the host that it came from if it names none; or the error to answer
- * with. */
+/**
+ * Validates a request, and fills in an unspecified host with the one that the request came from.
+ * Returns an error reply if the request is invalid.
+ */
 export function typed(
   message: unknown,
   observedHost: string,
@@ -238,19 +270,21 @@ export function typed(
     if (!("address" in request) || !isUnspecified(request.address.host)) return request;
     return { ...request, address: { host: observedHost, port: request.address.port } };
   } catch (error) {
-    return { type: "error", request: requestOf(message), reason: (error as Error).message };
+    return { type: "error", request: extractRequestId(message), reason: (error as Error).message };
   }
 }
 
-/** A connection's first message if it is a `receive`, which makes it a delivery connection. */
+/**
+ * Returns a connection's first message if it is a `receive`, which makes it a delivery connection.
+ */
 export function leadingReceive(connection: TcpConnection, first: Uint8Array): object | null {
   const end = HEADER_BYTES + readFrameLength(first, 0);
   const message = connection.decode(first.subarray(HEADER_BYTES, end));
   return (message as { type?: unknown } | null | undefined)?.type === "receive" ? message! : null;
 }
 
-/** The request's ID, if it can be read from a malformed request; otherwise "". */
-function requestOf(message: unknown): string {
+/** Returns the ID of a malformed request if it has a usable one, otherwise "". */
+function extractRequestId(message: unknown): string {
   const request = (message as { request?: unknown } | null)?.request;
   return typeof request === "string" && request.length <= 64 ? request : "";
 }

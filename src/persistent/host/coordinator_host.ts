@@ -1,8 +1,4 @@
-/**
- * The coordinator of a persistent multicast that has a file to itself.
- *
- * @module
- */
+/** Runs a single coordinator with a SQLite store. */
 
 import type { Door } from "../../core/host/door.ts";
 import type { TcpServer } from "../../core/host/tcp_server.ts";
@@ -23,34 +19,35 @@ import { MachineClock, readBoot } from "./machine_time.ts";
 import type { SqliteMessageLog } from "./sqlite_message_log.ts";
 import { lossSince, MarkerWriter, readMarker } from "./store_marker.ts";
 
-/** How often to look for what can be deleted; and the pause between two steps of that, which leaves
- * most of the time to members. */
+/**
+ * How often to look for data to delete, and the pause between two deletion steps, which leaves most
+ * of the time for serving members.
+ */
 const CLEANING_MS = 1000;
 const CLEANING_PAUSE_MS = 10;
 
-/** How a coordinator runs. */
 export interface CoordinatorHostOptions {
   /** The persistence threshold. */
   readonly tdMs: Millis;
-  /** The store, which the host closes at the end; or a function that opens it once the port is bound, so
-   * that a start that fails changes nothing. */
+  /**
+   * The store, which the host closes when it stops. If it is a function, it is called once the port
+   * is bound, so that a failed start changes nothing.
+   */
   readonly log: SqliteMessageLog | (() => SqliteMessageLog);
-  /** Where the status says that the store is. */
+  /** The store's location, for the status. */
   readonly location?: string;
-  /** Lets in who may take part; everybody by default. */
+  /** Authenticates peers. By default all are admitted. */
   readonly door?: Door | undefined;
-  /** Called for every change. */
   readonly onEvent?: (event: CoordinatorEvent) => void;
 }
 
-/** A coordinator that listens. */
 export class CoordinatorHost implements RunningCoordinator {
   readonly acknowledgement: Acknowledgement;
   readonly #options: CoordinatorHostOptions;
   readonly #log: SqliteMessageLog;
   readonly #marker: MarkerWriter | null;
   readonly #server: TcpServer;
-  readonly #acting: ActingCoordinator<Coordinator>;
+  readonly #active: ActingCoordinator<Coordinator>;
   readonly #failed = Promise.withResolvers<never>();
   #cleaning: ReturnType<typeof setTimeout> | undefined;
   #maintainedAt = 0;
@@ -58,9 +55,10 @@ export class CoordinatorHost implements RunningCoordinator {
   #closed: Promise<void> | undefined;
 
   /**
-   * Listens on `address`, port 0 for any, and continues with what is in the store.
+   * Listens on `address` and resumes from the store's state. Port 0 picks a free port.
    *
-   * @throws {Error} in one line that names the address or the store, if that fails. The store is then closed.
+   * @throws {Error} with a one-line message that names the address or the store. The store is then
+   * closed.
    */
   static async listen(address: Address, options: CoordinatorHostOptions): Promise<CoordinatorHost> {
     await using cleanup = new AsyncDisposableStack();
@@ -68,8 +66,9 @@ export class CoordinatorHost implements RunningCoordinator {
     const boot = await readBoot();
     const server = await listenForRequests(
       address,
-      // No connection is accepted before the host exists: nothing is awaited until then.
-      (connection) => host.#acting.serve(connection),
+      // `host` is initialized before any connection is accepted, because nothing is awaited in
+      // between.
+      (connection) => host.#active.serve(connection),
       options.door,
       (error) => host.#failed.reject(error),
     );
@@ -77,8 +76,8 @@ export class CoordinatorHost implements RunningCoordinator {
     const log = typeof options.log === "function" ? cleanup.use(options.log()) : options.log;
     const host: CoordinatorHost = new CoordinatorHost(options, log, server, boot);
     cleanup.move();
-    host.#acting.wake();
-    host.#cleanAfter(CLEANING_MS);
+    host.#active.wake();
+    host.#scheduleCleaning(CLEANING_MS);
     return host;
   }
 
@@ -95,20 +94,20 @@ export class CoordinatorHost implements RunningCoordinator {
     this.acknowledgement = { means: log.isInMemory ? "memory" : "disk" };
     const clock = new MachineClock(boot);
     const loss = log.isInMemory ? null : recordIfRestored(log, clock.now());
-    // The caller first says that it listens.
-    const tellSoon = (event: CoordinatorEvent) => setImmediate(() => options.onEvent?.(event));
-    for (const reason of log.file.warnings) tellSoon({ type: "warning", reason });
-    if (loss !== null) tellSoon({ type: "restored", id: null, loss });
+    // Defer these events, so that the caller can first report that it is listening.
+    const emitLater = (event: CoordinatorEvent) => setImmediate(() => options.onEvent?.(event));
+    for (const reason of log.file.warnings) emitLater({ type: "warning", reason });
+    if (loss !== null) emitLater({ type: "restored", id: null, loss });
     this.#marker = log.isInMemory ? null : new MarkerWriter(
       log.file.realPath,
       log,
-      (reason) => tellSoon({ type: "warning", reason }),
+      (reason) => emitLater({ type: "warning", reason }),
     );
     log.file.onCheckpoint = (id) => this.#marker?.noteCheckpoint(id);
-    // Answers are written in a microtask that is queued after the commit.
+    // Two microtasks, because the replies are written in one that is queued after the commit.
     log.file.afterCommit = (work) => queueMicrotask(() => queueMicrotask(work));
     const epoch = crypto.randomUUID().slice(-12); // 48 random bits.
-    this.#acting = new ActingCoordinator({
+    this.#active = new ActingCoordinator({
       tdMs,
       door,
       now: () => clock.now(),
@@ -118,16 +117,16 @@ export class CoordinatorHost implements RunningCoordinator {
       describe: () => ({ acknowledgement: this.acknowledgement, location: options.location }),
       onTurn: () => {
         this.#marker?.update(log);
-        this.#noticeFailure();
+        this.#reportFailure();
       },
       onEvent: (event) => options.onEvent?.(event),
       onError: this.#failed.reject,
     });
     clock.follow(log.clockNote, (note, aheadMs) => {
-      if (aheadMs > 0) this.#acting.core.clockSetAhead(aheadMs, note.at);
+      if (aheadMs > 0) this.#active.core.clockSetAhead(aheadMs, note.at);
       log.noteClock(note);
     });
-    this.#failed.promise.catch(() => {}); // It may not be awaited.
+    this.#failed.promise.catch(() => {}); // The caller may never await it.
   }
 
   get address(): Address {
@@ -138,42 +137,41 @@ export class CoordinatorHost implements RunningCoordinator {
     return this.#failed.promise;
   }
 
-  /** Its status and its members'. */
   status(): CoordinatorStatus {
-    return this.#acting.status();
+    return this.#active.status();
   }
 
   get figures(): CoordinatorFigures {
-    const { delivered } = this.#acting.core;
+    const { delivered } = this.#active.core;
     const storeFailure = this.#storeFailure;
     return { ...this.#server.counters, status: this.status(), delivered, storeFailure };
   }
 
-  /** Answers what has come first. */
+  /** Answers the pending requests first. */
   close(): Promise<void> {
     return this.#closed ??= this.#close();
   }
 
   async #close(): Promise<void> {
     clearTimeout(this.#cleaning);
-    this.#acting.endTurn();
-    await this.#acting.close();
+    this.#active.endTurn();
+    await this.#active.close();
     await this.#server.close();
     this.#log.close();
     this.#marker?.flush();
   }
 
-  #cleanAfter(ms: Millis): void {
+  #scheduleCleaning(ms: Millis): void {
     this.#cleaning = setTimeout(() => {
-      let isMore = false;
+      let hasMore = false;
       try {
-        isMore = this.#log.clean();
+        hasMore = this.#log.clean();
       } catch {
-        // The store says why, and cleaning is retried later.
+        // The store records the failure, and cleaning is retried later.
       }
       this.#maintain();
-      this.#noticeFailure();
-      this.#cleanAfter(isMore ? CLEANING_PAUSE_MS : CLEANING_MS);
+      this.#reportFailure();
+      this.#scheduleCleaning(hasMore ? CLEANING_PAUSE_MS : CLEANING_MS);
     }, ms);
   }
 
@@ -187,7 +185,7 @@ export class CoordinatorHost implements RunningCoordinator {
     }
   }
 
-  #noticeFailure(): void {
+  #reportFailure(): void {
     const { failure } = this.#log;
     if (failure === this.#storeFailure) return;
     this.#storeFailure = failure;
@@ -195,9 +193,12 @@ export class CoordinatorHost implements RunningCoordinator {
   }
 }
 
-/** Records a restore if the store is a backup, or behind its marker. Returns what was lost, or null.
+/**
+ * Records a restore if the store is a backup or is behind its marker file. Returns the loss, or
+ * null.
  *
- * @throws {Error} in one line that names the file, if that can't be stored. */
+ * @throws {Error} with a one-line message that names the file, if the restore can't be recorded.
+ */
 function recordIfRestored(log: SqliteMessageLog, now: Millis): Loss | null {
   const marker = readMarker(log.file.realPath);
   const unknown = log.isBackup ? { after: log.lastSeq, upTo: log.lastSeq } : null;

@@ -1,8 +1,4 @@
-/**
- * What a coordinator tells its user: events, and figures.
- *
- * @module
- */
+/** The events and statistics that a coordinator reports. */
 
 import type { ServerCounters } from "../../core/host/tcp_server.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -13,49 +9,50 @@ import type { Acknowledgement, CoordinatorStatus } from "../wire/persistent_mess
 
 export type { Acknowledgement, CoordinatorStatus, Loss };
 
-/** What happens to members and to the store. */
 export type CoordinatorEvent =
-  /** A request was granted. */
+  /** A request has succeeded. */
   | { readonly type: Exclude<Request["type"], "msend" | "move">; readonly id: MemberId }
-  /** Messages go to it from now on. */
+  /** The member's delivery connection is open. */
   | { readonly type: "connected"; readonly id: MemberId }
-  /** It gets no messages until it is reached again, or connects again if it is outbound. */
+  /** The member receives no messages until its delivery connection is reopened. */
   | {
     readonly type: "lost";
     readonly id: MemberId;
     readonly reason: string;
     readonly isOutbound?: true;
   }
-  /** Requests fail for this reason; null: they are stored again. */
+  /** Writes fail for this reason, or succeed again (null). */
   | { readonly type: "store"; readonly failure: string | null }
-  /** The store is an older copy: this member's log has shown it; null if the store itself has. */
+  /**
+   * The store is an older copy. `id` is the member whose log revealed it, or null if the store
+   * itself did.
+   */
   | { readonly type: "restored"; readonly id: MemberId | null; readonly loss: Loss }
   | { readonly type: "warning"; readonly reason: string }
-  /** Of several coordinators, this one leads now; or that one; or none is known to. */
+  /** With a replicated store: this coordinator is the leader, another one is, or none is known. */
   | { readonly type: "leading" }
   | { readonly type: "following"; readonly leader: Address; readonly tdMs: Millis }
   | { readonly type: "leaderless" }
-  /** What an acknowledgement means has changed. */
+  /** The durability level of acknowledgements has changed. */
   | { readonly type: "acknowledgement"; readonly acknowledgement: Acknowledgement };
 
-/** What a coordinator has done so far. */
 export interface CoordinatorFigures extends ServerCounters {
-  /** Null while it doesn't lead. */
+  /** Null unless this coordinator is the leader. */
   readonly status: CoordinatorStatus | null;
-  /** How many messages members have acknowledged. */
+  /** The number of messages that members have acknowledged. */
   readonly delivered: number;
-  /** Why nothing can be stored; null if it can. */
+  /** Why writes fail, or null if they succeed. */
   readonly storeFailure: string | null;
 }
 
-/** A coordinator that listens, whatever its store. */
+/** A listening coordinator with any kind of store. */
 export interface RunningCoordinator {
-  /** Where it listens, with the actual port. */
+  /** The listening address, with the actual port. */
   readonly address: Address;
   readonly acknowledgement: Acknowledgement;
   readonly figures: CoordinatorFigures;
-  /** Rejects if it can't go on, such as when the store is found to be damaged. */
+  /** Rejects on a fatal error, such as a damaged store. */
   readonly failed: Promise<never>;
-  /** Stops listening, and closes all connections and the store. Participants notice by themselves. */
+  /** Stops listening, and closes all connections and the store. Participants aren't notified. */
   close(): Promise<void>;
 }

@@ -1,8 +1,7 @@
 /**
- * The connections on which a coordinator sends messages to participants. It opens them, unless a
- * participant has an outbound address: then it waits for that participant's connection.
- *
- * @module
+ * The connections on which a coordinator delivers messages to participants. The coordinator opens
+ * them, unless a participant has an outbound address, in which case it waits for the participant to
+ * connect.
  */
 
 import type { Address } from "../../core/protocol/address.ts";
@@ -24,31 +23,33 @@ import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { IncomingConnections } from "./incoming_connections.ts";
 
-/** How long a participant has to accept the connection, and then again to answer. */
-const OPENING_MS = 5000;
+/** The timeout for connecting, and again for the reply to `open`. */
+const OPEN_TIMEOUT_MS = 5000;
 
-/** Much more than the coordinator ever sends unacknowledged. */
+/** Much more than the delivery window. */
 const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 
-/** How often to send `alive` to participants that understand it. */
+/** How often to send `alive` to participants that support it. */
 const SIGN_OF_LIFE_MS = 1000;
 
-/** Whom a connection is for, and which messages will come. */
+/** The recipient and start position of a connection. */
 type Opening = Omit<Open, "type" | "alive">;
 
-/** An attempt to get a connection, until the participant has answered `open`. */
+/** A connection attempt, which lasts until the participant has answered `open`. */
 interface Attempt {
   readonly open: Opening;
   readonly isOutbound: boolean;
-  /** Ends it without a call of the handler. */
+  /** Cancels the attempt without calling the handler. */
   readonly dropped: AbortController;
 }
 
-/** Hears what becomes of the connections. */
 export interface DeliveryHandler {
   /** Whether this session may open a delivery connection itself. */
   awaits(id: MemberId, session: string): boolean;
-  /** A participant answered as expected. `at`: when its message `logged` was sent, if it says so. */
+  /**
+   * The participant has accepted `open`. `at` is the send time of its message `logged`, if it
+   * reports one.
+   */
   linkOpened(
     link: number,
     id: MemberId,
@@ -57,15 +58,17 @@ export interface DeliveryHandler {
     at?: number,
     diverged?: LogPosition,
   ): void;
-  /** An attempt failed; without a reason if it only waited for the participant. `isGone`: the local kernel says that the participant's process has exited. */
+  /**
+   * An attempt failed. `reason` is null if the attempt was only waiting for the participant.
+   * `isGone` means that the local kernel reports the participant's process as exited.
+   */
   linkFailed(id: MemberId, session: string, reason: string | null, isGone: boolean): void;
-  /** A participant has everything up to `seq`. */
+  /** The participant has acknowledged all messages up to `seq`. */
   acknowledged(link: number, seq: number): void;
-  /** The other side or the network has closed it. */
+  /** The participant or the network has closed the connection. */
   linkClosed(link: number, id: MemberId, reason: string, isOutbound: boolean): void;
 }
 
-/** All delivery connections of a coordinator. */
 export class DeliveryConnections {
   readonly #handler: DeliveryHandler;
   readonly #door: Door | undefined;
@@ -73,37 +76,37 @@ export class DeliveryConnections {
     number,
     { readonly id: MemberId; readonly connection: TcpConnection }
   >();
-  /** The process that last answered for each member, the most recent last. */
+  /** The process that last answered for each member, ordered from oldest to newest. */
   readonly #processes = new Map<
     MemberId,
     { readonly session: string; readonly identity: ProcessIdentity }
   >();
-  /** The latest attempt for each member, while it lasts. */
+  /** The latest pending attempt for each member. */
   readonly #attempts = new Map<MemberId, Attempt>();
   readonly #incoming = new IncomingConnections();
   readonly #frames = new DeliverFrames();
-  /** All members at the same position get the same array, encoded only once. */
+  /** All members at the same position get the same array, which is encoded only once. */
   readonly #encoded = new WeakMap<readonly Message[], Uint8Array[]>();
-  readonly #giveUp = new AbortController();
+  readonly #closing = new AbortController();
   readonly #running = new Set<Promise<void>>();
-  /** Those whose participants notice if the coordinator's machine vanishes. */
-  readonly #watched = new Set<TcpConnection>();
-  readonly #pulse = setInterval(() => {
-    this.#giveSignsOfLife();
-    this.#endFutileWaits();
+  /** The connections whose participants expect heartbeats. */
+  readonly #heartbeatConnections = new Set<TcpConnection>();
+  readonly #heartbeatTimer = setInterval(() => {
+    this.#sendHeartbeats();
+    this.#cancelStaleAttempts();
   }, SIGN_OF_LIFE_MS);
-  #linksMade = 0;
+  #lastLinkId = 0;
 
-  /** Connects to nobody yet.
-   *
-   * @param door Seals the connections, if the group is closed. */
+  /** @param authenticator Encrypts the connections if the group is closed. */
   constructor(handler: DeliveryHandler, door?: Door) {
     this.#handler = handler;
     this.#door = door;
   }
 
-  /** Connects to a participant, or waits for it to connect, and says `open`: see
-   * {@linkcode CoordinatorOutbox.connect}. */
+  /**
+   * Connects to a participant, or waits for it to connect, and sends `open`. See {@linkcode
+   * CoordinatorOutbox.connect}.
+   */
   connect(address: Address, open: Opening): void {
     const attempt = { open, isOutbound: isOutbound(address), dropped: new AbortController() };
     const previous = this.#attempts.get(open.id);
@@ -115,7 +118,9 @@ export class DeliveryConnections {
     this.#running.add(running);
   }
 
-  /** Takes a connection that a participant has opened with `receive`. Resolves when it has ended. */
+  /**
+   * Handles a connection that a participant has opened with `receive`. Resolves when it has closed.
+   */
   async accept(connection: TcpConnection, message: unknown): Promise<void> {
     const refuse = (reason: string) =>
       void connection.send({ type: "error", request: "", reason } satisfies CoordinatorReply);
@@ -126,7 +131,8 @@ export class DeliveryConnections {
       refuse((error as Error).message);
       return await connection.reject("malformed");
     }
-    // Only the member's process knows its session, so nobody else can replace its connection.
+    // Only the member's process knows its session ID, so no other client can replace its
+    // connection.
     if (this.#handler.awaits(receive.id, receive.session)) {
       return await this.#incoming.offer(receive, connection);
     }
@@ -145,7 +151,10 @@ export class DeliveryConnections {
     for (const frame of frames) void connection.sendFrame(frame);
   }
 
-  /** Closes a connection, saying why. Returns whom it led to, unless it was closed before. */
+  /**
+   * Sends the reason and closes a connection. Returns its member, or undefined if it was already
+   * closed.
+   */
   closeLink(link: number, why: LinkEnd): MemberId | undefined {
     const { id, connection } = this.#links.get(link) ?? {};
     if (connection === undefined) return undefined;
@@ -155,34 +164,37 @@ export class DeliveryConnections {
     return id;
   }
 
-  /** Closes all connections without a word: participants expect the coordinator back. */
+  /**
+   * Closes all connections without sending `close`, so that participants wait for the coordinator
+   * to return.
+   */
   async close(): Promise<void> {
-    clearInterval(this.#pulse);
-    this.#giveUp.abort(new Error("The coordinator is stopping"));
+    clearInterval(this.#heartbeatTimer);
+    this.#closing.abort(new Error("The coordinator is stopping"));
     for (const { connection } of this.#links.values()) connection.close();
     this.#incoming.close();
     await Promise.all(this.#running);
   }
 
   async #run(address: Address, attempt: Attempt): Promise<void> {
-    const { open, isOutbound, dropped } = attempt;
+    const { open, isOutbound, dropped: canceller } = attempt;
     const { id, session } = open;
-    const signal = AbortSignal.any([this.#giveUp.signal, dropped.signal]);
+    const signal = AbortSignal.any([this.#closing.signal, canceller.signal]);
     let connection: TcpConnection | undefined;
     let link: number;
     try {
       connection = isOutbound
         ? await this.#incoming.claim(open, signal)
         : await connectTcp(`participant ${id}`, address, {
-          timeoutMs: OPENING_MS,
+          timeoutMs: OPEN_TIMEOUT_MS,
           signal,
           maxQueuedBytes: MAX_QUEUED_BYTES,
           door: this.#door,
         });
       const { logged, at, diverged, process } = await this.#open(connection, open, signal);
-      if (process !== undefined) this.#remember(open, process);
+      if (process !== undefined) this.#recordProcess(open, process);
       signal.throwIfAborted();
-      link = ++this.#linksMade;
+      link = ++this.#lastLinkId;
       this.#links.set(link, { id, connection });
       this.#handler.linkOpened(link, id, session, logged, at, diverged);
     } catch (error) {
@@ -193,18 +205,18 @@ export class DeliveryConnections {
     } finally {
       if (this.#attempts.get(id) === attempt) this.#attempts.delete(id);
     }
-    const reason = await this.#listen(connection, link);
+    const reason = await this.#readAcks(connection, link);
     this.#release(connection);
     if (this.#links.delete(link)) this.#handler.linkClosed(link, id, reason, isOutbound);
   }
 
   #release(connection: TcpConnection): void {
-    this.#watched.delete(connection);
+    this.#heartbeatConnections.delete(connection);
     connection.close();
     this.#incoming.release(connection);
   }
 
-  #remember({ id, session }: Opening, identity: ProcessIdentity): void {
+  #recordProcess({ id, session }: Opening, identity: ProcessIdentity): void {
     this.#processes.delete(id);
     this.#processes.set(id, { session, identity });
     if (this.#processes.size > MAX_MEMBERS) {
@@ -212,18 +224,20 @@ export class DeliveryConnections {
     }
   }
 
-  /** Nothing that comes over the network proves this. A firewall or proxy may refuse the connection,
-   * and another process may have the address of one that has moved. */
+  /**
+   * No network event proves an exit: a firewall or proxy may refuse the connection, and another
+   * process may have the old address of one that has moved.
+   */
   #hasExited({ id, session }: Opening): boolean {
     const process = this.#processes.get(id);
     return process?.session === session && hasExited(process.identity);
   }
 
-  /** Returns how the participant answers. */
+  /** Sends `open` and returns the participant's reply. */
   async #open(connection: TcpConnection, open: Opening, signal: AbortSignal) {
     void connection.send({ type: "open", ...open, alive: true } satisfies DeliveryMessage);
     const close = () => connection.close();
-    const timer = setTimeout(close, OPENING_MS);
+    const timer = setTimeout(close, OPEN_TIMEOUT_MS);
     signal.addEventListener("abort", close);
     if (signal.aborted) close();
     const message = await connection.receive();
@@ -237,29 +251,29 @@ export class DeliveryConnections {
     if (reply.type !== "opened" || reply.id !== open.id || reply.session !== open.session) {
       throw new Error(`Not participant ${open.id} in its latest session`);
     }
-    if (reply.watches) this.#watched.add(connection);
+    if (reply.watches) this.#heartbeatConnections.add(connection);
     return reply;
   }
 
-  #giveSignsOfLife(): void {
-    for (const connection of this.#watched) {
+  #sendHeartbeats(): void {
+    for (const connection of this.#heartbeatConnections) {
       void connection.send({ type: "alive" } satisfies DeliveryMessage);
     }
   }
 
-  /** Stops waiting for sessions that have ended, and for processes that have exited. */
-  #endFutileWaits(): void {
-    for (const { open, isOutbound, dropped } of this.#attempts.values()) {
+  /** Stops waiting for sessions that have ended and for processes that have exited. */
+  #cancelStaleAttempts(): void {
+    for (const { open, isOutbound, dropped: canceller } of this.#attempts.values()) {
       if (!isOutbound) continue;
       const isGone = this.#hasExited(open);
       if (!isGone && this.#handler.awaits(open.id, open.session)) continue;
-      dropped.abort();
+      canceller.abort();
       this.#handler.linkFailed(open.id, open.session, null, isGone);
     }
   }
 
-  /** Takes acknowledgements until the connection ends. Returns the reason. */
-  async #listen(connection: TcpConnection, link: number): Promise<string> {
+  /** Processes acknowledgements until the connection closes, and returns the reason. */
+  async #readAcks(connection: TcpConnection, link: number): Promise<string> {
     for (;;) {
       const message = await connection.receive();
       if (message === undefined) return connection.ending ?? "closed";

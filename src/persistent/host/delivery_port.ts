@@ -1,8 +1,4 @@
-/**
- * The port where a participant gets its messages: the coordinator connects to it and delivers.
- *
- * @module
- */
+/** The TCP port on which a participant accepts the coordinator's delivery connections. */
 
 import type { Door } from "../../core/host/door.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
@@ -11,47 +7,53 @@ import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { type DeliveryReceiver, receiveOpen } from "./delivery_receiver.ts";
 
-/** Only the coordinator connects; the rest is for connections it hasn't given up yet. */
+/** Only the coordinator connects. The limit leaves room for its stale connections. */
 const MAX_CONNECTIONS = 32;
 
-/** The most connections that have said nothing yet. The oldest of them gives way: so strangers
- * can't keep out the coordinator, which speaks at once. */
+/**
+ * The maximum number of connections that haven't sent anything yet. The oldest is evicted, so that
+ * an attacker can't lock out the coordinator, which sends `open` immediately.
+ */
 const MAX_SILENT = 8;
 
-/** A new connection must say `open` by then. */
-const OPEN_MS: Millis = 10_000;
+/** A new connection must send `open` within this time. */
+const OPEN_TIMEOUT_MS: Millis = 10_000;
 
 /** A port that opens and closes as the participant's state requires. */
 export class DeliveryPort {
   readonly #receiver: DeliveryReceiver;
   readonly #door: Door | undefined;
-  /** Connections that have said nothing yet, oldest first. */
+  /** Connections that haven't sent anything yet, oldest first. */
   readonly #silent = new Set<TcpConnection>();
   #server: TcpServer | null = null;
   #closing: Promise<void> | undefined;
 
-  /** The port is closed.
+  /**
+   * The port starts out closed.
    *
-   * @param door Lets the coordinator in; anybody by default. */
+   * @param authenticator Authenticates the coordinator. By default any peer is admitted.
+   */
   constructor(receiver: DeliveryReceiver, door: Door | undefined) {
     this.#receiver = receiver;
     this.#door = door;
   }
 
-  /** Where it listens; null if it doesn't. */
+  /** The listening address, or null if the port is closed. */
   get address(): Address | null {
     return this.#server?.address ?? null;
   }
 
-  /** Listens, instead of where it did before, and returns the address with the actual port. If the port
-   * is no longer wanted once it is open, nothing changes, and it returns null.
+  /**
+   * Listens on `address` instead of the previous address, and returns it with the actual port. If
+   * `isWanted` returns false once the port is open, changes nothing and returns null.
    *
-   * @throws {Error} in one line that names the address, if that isn't possible. */
+   * @throws {Error} with a one-line message that names the address.
+   */
   async listen(address: Address, isWanted: () => boolean = () => true): Promise<Address | null> {
     await this.#closing; // The port may be the same.
     const server = await TcpServer.listen(address, (connection) => this.#serve(connection), {
       maxConnections: MAX_CONNECTIONS,
-      firstDeadlineMs: OPEN_MS,
+      firstDeadlineMs: OPEN_TIMEOUT_MS,
       door: this.#door,
     });
     if (!isWanted()) return await server.close().then(() => null);

@@ -1,8 +1,6 @@
 /**
- * A participant's side of its delivery connections, in either direction: it answers `open`, logs the
- * messages, and acknowledges them.
- *
- * @module
+ * The participant's side of a delivery connection, whichever side opened it. It answers `open`,
+ * logs the messages, and acknowledges them.
  */
 
 import type { LogUpdate } from "../protocol/log_state.ts";
@@ -21,39 +19,41 @@ import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { ownIdentity } from "../../core/host/process_identity.ts";
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 
-/** A coordinator that sends a heartbeat every second is unreachable if nothing comes for this long. */
-const SILENT_MS: Millis = 10_000;
+/**
+ * A coordinator that sends heartbeats every second counts as unreachable after this much silence.
+ */
+const HEARTBEAT_TIMEOUT_MS: Millis = 10_000;
 
-/** What a receiver reports. */
 export interface DeliveryEvents {
-  /** A connection is up; messages can come. */
+  /** A delivery connection has opened. */
   readonly onConnected: () => void;
-  /** This must be written to the log before the messages that follow. */
+  /** The update must be written to the log before the messages that follow. */
   readonly onUpdate: (update: LogUpdate) => void;
-  /** The last connection has ended. */
+  /** The last open connection has closed. */
   readonly onUnconnected: (reason: string) => void;
-  /** A delivery connection has ended, for this reason of the coordinator's; the participant knows
-   * already. */
+  /**
+   * A delivery connection has closed, with the coordinator's reason if it gave one. The
+   * `Participant` has already been notified.
+   */
   readonly onLinkClosed: (why: LinkEnd | null) => void;
 }
 
-/** Receives a participant's messages. */
 export class DeliveryReceiver {
   readonly #participant: Participant;
   readonly #log: ParticipantLog;
   readonly #events: DeliveryEvents;
-  /** Delivery connections, by the numbers the participant knows. */
+  /** The delivery connections, by the IDs that the `Participant` uses. */
   readonly #links = new Map<number, TcpConnection>();
   readonly #silentMs: Millis;
-  #linksMade = 0;
+  #lastLinkId = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** @param silentMs How long a coordinator that sends heartbeats may be silent. */
+  /** @param silentMs The heartbeat timeout for a coordinator that sends heartbeats. */
   constructor(
     participant: Participant,
     log: ParticipantLog,
     events: DeliveryEvents,
-    silentMs: Millis = SILENT_MS,
+    silentMs: Millis = HEARTBEAT_TIMEOUT_MS,
   ) {
     this.#silentMs = silentMs;
     this.#participant = participant;
@@ -61,52 +61,55 @@ export class DeliveryReceiver {
     this.#events = events;
   }
 
-  /** Whether a connection is up. */
   get isConnected(): boolean {
     return this.#links.size > 0;
   }
 
-  /** Sends no more heartbeats until the next connection. */
+  /** Stops the heartbeats until the next connection. */
   stop(): void {
     clearTimeout(this.#timer);
   }
 
-  /** The log is on disk up to this message: now that may be acknowledged. */
+  /** Acknowledges the messages up to `seq`, which are now on disk. */
   logged(seq: number): void {
     this.#participant.logged(seq);
     this.#acknowledge();
   }
 
-  /** Answers `open`, and logs what follows until the connection ends. Returns the coordinator's reason
-   * for that, if it gave one. */
+  /**
+   * Answers `open`, and logs the messages that follow until the connection closes. Returns the
+   * coordinator's reason for closing, if it gave one.
+   */
   async serve(connection: TcpConnection, open: Open): Promise<LinkEnd | null> {
-    const link = ++this.#linksMade;
-    const answer = this.#participant.open(link, open, performance.now());
-    if (answer.type === "refused") {
-      void connection.send({ type: "error", reason: answer.reason } satisfies DeliveryReply);
+    const link = ++this.#lastLinkId;
+    const result = this.#participant.open(link, open, performance.now());
+    if (result.type === "refused") {
+      void connection.send({ type: "error", reason: result.reason } satisfies DeliveryReply);
       return null;
     }
-    if (answer.type === "diverged") {
+    if (result.type === "diverged") {
       const { id, session, after: logged } = open;
-      const diverged = answer.position;
+      const diverged = result.position;
       void connection.send(
         { type: "opened", id, session, logged, diverged } satisfies DeliveryReply,
       );
       return null;
     }
     this.#links.set(link, connection);
-    this.#opened(connection, open, answer);
+    this.#opened(connection, open, result);
     let why: LinkEnd | null = null;
-    using silence = open.alive ? new Silence(connection, this.#silentMs) : null;
+    using idleTimeout = open.alive ? new IdleTimeout(connection, this.#silentMs) : null;
     try {
-      why = await this.#deliverAll(link, connection, silence);
+      why = await this.#deliverAll(link, connection, idleTimeout);
     } finally {
       this.#links.delete(link);
       this.#participant.linkClosed(link, why);
     }
     // Another connection may have replaced this one.
     if (!this.isConnected) {
-      const reason = silence?.isOver ? `silent for ${this.#silentMs / 1000} s` : connection.ending;
+      const reason = idleTimeout?.isOver
+        ? `silent for ${this.#silentMs / 1000} s`
+        : connection.ending;
       this.#events.onUnconnected(reason ?? "closed");
     }
     this.#events.onLinkClosed(why);
@@ -136,16 +139,16 @@ export class DeliveryReceiver {
     if (this.#links.size === 1) this.#events.onConnected();
   }
 
-  /** Logs what comes until the connection ends. Returns the coordinator's reason. */
+  /** Logs messages until the connection closes. Returns the coordinator's reason. */
   async #deliverAll(
     link: number,
     connection: TcpConnection,
-    silence: Silence | null,
+    idleTimeout: IdleTimeout | null,
   ): Promise<LinkEnd | null> {
     for (;;) {
       const message = await receive(connection);
       if (message === null) return null;
-      silence?.end();
+      idleTimeout?.end();
       if (message.type === "alive") continue;
       if (message.type === "close") return message.why;
       const fresh = message.type === "open"
@@ -177,7 +180,7 @@ export class DeliveryReceiver {
   }
 }
 
-/** The `open` with which a connection must begin; null if it doesn't. */
+/** Receives a connection's first message. Returns null unless it is `open`. */
 export async function receiveOpen(connection: TcpConnection): Promise<Open | null> {
   const message = await receive(connection);
   if (message === null || message.type === "open") return message;
@@ -185,7 +188,7 @@ export async function receiveOpen(connection: TcpConnection): Promise<Open | nul
   return null;
 }
 
-/** The next message; null if there is none. */
+/** Returns the next message, or null if the connection has closed or the message is invalid. */
 async function receive(connection: TcpConnection): Promise<DeliveryMessage | null> {
   const body = await connection.receiveBody();
   if (body === undefined) return null;
@@ -203,23 +206,24 @@ async function receive(connection: TcpConnection): Promise<DeliveryMessage | nul
   }
 }
 
-/** Closes a connection that has been silent for too long. The kernel would need minutes to notice
- * that the other machine has vanished. */
-class Silence implements Disposable {
+/**
+ * Closes a connection that has been idle for too long. The kernel would need minutes to notice that
+ * the other machine is gone.
+ */
+class IdleTimeout implements Disposable {
   readonly #connection: TcpConnection;
   readonly #maxMs: Millis;
-  readonly #timer = new WakeUpTimer(() => this.#look());
+  readonly #timer = new WakeUpTimer(() => this.#check());
   #since = performance.now();
-  /** Whether it lasted too long. */
   isOver = false;
 
   constructor(connection: TcpConnection, maxMs: Millis) {
     this.#connection = connection;
     this.#maxMs = maxMs;
-    this.#look();
+    this.#check();
   }
 
-  /** Something has come. */
+  /** Restarts the timeout. */
   end(): void {
     this.#since = performance.now();
   }
@@ -228,7 +232,7 @@ class Silence implements Disposable {
     this.#timer.stop();
   }
 
-  #look(): void {
+  #check(): void {
     const now = performance.now();
     this.isOver = now - this.#since >= this.#maxMs;
     if (this.isOver) this.#connection.close();

@@ -1,11 +1,9 @@
 /**
  * How messages reach a participant: at its port, or over an outbound connection.
  *
- * While the participant is online but unconnected, this asks the coordinator for its status, to find the
- * cause. It then listens at the machine's new address, falls back to an outbound connection, or tells
- * the user.
- *
- * @module
+ * While the participant is online but has no delivery connection, this module polls the
+ * coordinator's status to find the cause. It then listens at the machine's new address, falls back
+ * to an outbound connection, or warns the user.
  */
 
 import { addAbortListener } from "node:events";
@@ -32,51 +30,59 @@ import type { ParticipantLog } from "./participant_log.ts";
 import type { ParticipantHostOptions } from "./participant_options.ts";
 import type { ParticipantRequests } from "./participant_requests.ts";
 
-/** After `join`, the coordinator has this long to connect: a few round trips, even between continents. A
- * fallback that wasn't needed costs nothing. */
-const JOINED_MS: Millis = 1000;
+/**
+ * How long the coordinator has to connect after `join`: a few round trips, even between continents.
+ * An unnecessary fallback is harmless.
+ */
+const JOIN_GRACE_MS: Millis = 1000;
 
-/** After a lost connection, the first inquiry waits for longer than a change of leader takes, so that the
- * members of a large group don't all ask the new leader at once. */
-const LOST_MS: Millis = 3000;
+/**
+ * The delay before the first poll after a lost connection. It is longer than a change of leader, so
+ * that the members of a large group don't all poll the new leader simultaneously.
+ */
+const RECONNECT_GRACE_MS: Millis = 3000;
 
-/** The coordinator tries to connect at least this often. */
+/** The coordinator retries connecting at least this often. */
 const RETRY_MS: Millis = 2000;
 
-/** The usual time between two inquiries, and the least before the user is warned. */
-const INQUIRY_MS: Millis = 5000;
+/** The default polling interval, and the minimum time before the user is warned. */
+const POLL_INTERVAL_MS: Millis = 5000;
 
 const NEEDS_PORT = "The coordinator runs an earlier version, which delivers only to an open port";
 
-/** What a route needs of its participant's host. */
 export interface RouteWorld {
   readonly options: ParticipantHostOptions;
   readonly participant: Participant;
   readonly log: ParticipantLog;
   readonly requests: ParticipantRequests;
-  /** Asks for the coordinator's status, and adopts what it says about this member. */
+  /** Requests the coordinator's status, and applies its view of this member. */
   inquire(): Promise<CoordinatorStatus | Error>;
-  /** This must be written to the log before the messages that follow. */
+  /** The update must be written to the log before the messages that follow. */
   onUpdate(update: LogUpdate): void;
-  /** The participant's state may have changed. */
+  /** Called when the participant's state may have changed. */
   settle(why: LinkEnd | null): Promise<void>;
 }
 
-type Finding = "unanswered" | "blocked" | "move refused";
+type Diagnosis = "unanswered" | "blocked" | "move refused";
 
-/** One period in which the participant is online but unconnected. */
+/** A period in which the participant is online but has no delivery connection. */
 class Outage {
   readonly ended = new AbortController();
-  /** Resolves when it has ended, or no remedy is under way. */
+  /** Resolves when the outage has ended, or when nothing more can be done about it. */
   readonly diagnosed = Promise.withResolvers<void>();
-  /** For how long the coordinator has been answering without connecting; null if it isn't known to. */
+  /**
+   * How long the coordinator has been answering requests without connecting. Null if it isn't known
+   * to be answering.
+   */
   blockedMs: Millis | null = null;
-  /** The address in the coordinator's latest answer. */
+  /** This member's address in the coordinator's latest status. */
   #known: string | null = null;
-  readonly #told = new Set<Finding>();
+  readonly #reported = new Set<Diagnosis>();
 
-  /** The coordinator has answered, and delivers to this address. Returns for how long that has been
-   * blocked: a new one hasn't yet. */
+  /**
+   * Records that the coordinator has answered and delivers to `known`. Returns how long that
+   * address has been blocked, which is 0 for a new one.
+   */
   answered(known: Address): Millis {
     const address = formatAddress(known);
     if (this.blockedMs === null || (this.#known ?? address) !== address) this.blockedMs = 0;
@@ -84,88 +90,88 @@ class Outage {
     return this.blockedMs;
   }
 
-  /** True the first time it is asked, so that the user is told only once. */
-  isNew(finding: Finding): boolean {
-    if (this.#told.has(finding)) return false;
-    this.#told.add(finding);
+  /** Returns true only the first time, so that each warning is shown once. */
+  isNew(diagnosis: Diagnosis): boolean {
+    if (this.#reported.has(diagnosis)) return false;
+    this.#reported.add(diagnosis);
     return true;
   }
 }
 
-/** The route of a participant's current session. */
+/** The delivery route of a participant's current session. */
 export class DeliveryRoute {
-  readonly #world: RouteWorld;
+  readonly #context: RouteWorld;
   readonly #receiver: DeliveryReceiver;
   readonly #port: DeliveryPort;
   /** The session's address if it is outbound, otherwise null. */
   #outboundAddress: Address | null = null;
   #outbound: OutboundConnection | null = null;
-  /** The port that the session was asked to listen at; 0 for any. */
+  /** The requested port, or 0 for any. */
   #wantedPort = 0;
   #mayFallBack = false;
   #isOpen = false;
   #hasConnected = false;
-  #isFallbackTold = false;
+  #hasReportedFallback = false;
   #outage: Outage | null = null;
   #closing: Promise<unknown> | undefined;
 
-  /** The route is closed. */
-  constructor(world: RouteWorld) {
-    const { options, participant, log } = world;
-    this.#world = world;
+  /** The route starts out closed. */
+  constructor(context: RouteWorld) {
+    const { options, participant, log } = context;
+    this.#context = context;
     this.#receiver = new DeliveryReceiver(participant, log, {
       onConnected: () => {
         this.#hasConnected = true;
         this.watch();
         options.onEvent({ type: "connected" });
       },
-      onUpdate: world.onUpdate,
+      onUpdate: context.onUpdate,
       onUnconnected: (reason) => {
         this.watch();
         if (participant.state === "online") options.onEvent({ type: "unconnected", reason });
       },
       // Not awaited: closing the route waits for this connection.
-      onLinkClosed: (why) => void world.settle(why),
+      onLinkClosed: (why) => void context.settle(why),
     }, options.silentMs);
     this.#port = new DeliveryPort(this.#receiver, options.door);
   }
 
-  /** Where it listens; null if it doesn't. */
+  /** The listening address, or null if no port is open. */
   get address(): Address | null {
     return this.#port.address;
   }
 
-  /** Whether messages come over a connection that this side opens. */
+  /** Whether messages arrive over a connection that this side opens. */
   get isOutbound(): boolean {
     return this.#outboundAddress !== null;
   }
 
-  /** Whether it has been opened, and not closed since. */
   get isOpen(): boolean {
     return this.#isOpen;
   }
 
-  /** Whether a delivery connection is up. */
+  /** Whether a delivery connection is open. */
   get isConnected(): boolean {
     return this.#receiver.isConnected;
   }
 
   /**
-   * Prepares for a session. Returns the address for the coordinator.
+   * Prepares for a session, and returns the address to give to the coordinator.
    *
-   * @param port Where to listen, if not where the options say.
-   * @param mayFallBack Whether to use an outbound connection if the coordinator doesn't reach the port.
-   * @throws {Error} in one line, if there is no way to get messages.
+   * @param port Overrides the port in the options.
+   * @param mayFallBack Whether to use an outbound connection if the coordinator can't reach the
+   * port.
+   * @throws {Error} with a one-line message if there is no way to receive messages.
    */
   async open(port: number | undefined, mayFallBack: boolean): Promise<Address> {
-    const { options: { listen, noListen }, requests } = this.#world;
+    const { options: { listen, noListen }, requests } = this.#context;
     this.#mayFallBack = mayFallBack;
     this.#hasConnected = false;
     this.#wantedPort = port ?? listen?.port ?? 0;
     if (noListen) {
       if (port !== undefined) throw new Error("A port can't be used with --no-listen");
       if (!(await requests.awaitStatus()).acceptsReceive) throw new Error(NEEDS_PORT);
-      this.#beOutbound();
+      this.#switchToOutbound();
     } else {
       await this.#listen(listen?.host ?? await requests.localHost());
     }
@@ -173,11 +179,11 @@ export class DeliveryRoute {
     return this.#ownAddress;
   }
 
-  /** Follows a change of the participant's state or connection. */
+  /** Reacts to a change of the participant's state or connection. */
   watch(): void {
-    if (this.#isOpen && this.#world.participant.state === "online" && !this.isConnected) {
+    if (this.#isOpen && this.#context.participant.state === "online" && !this.isConnected) {
       this.#connectOutbound();
-      if (this.#outage === null) void this.#investigate(this.#outage = new Outage());
+      if (this.#outage === null) void this.#diagnose(this.#outage = new Outage());
       return;
     }
     this.#outage?.ended.abort();
@@ -185,14 +191,14 @@ export class DeliveryRoute {
     this.#outage = null;
   }
 
-  /** Resolves when it is connected or closed, or has found that it can only wait; or when aborted. */
+  /** Resolves when the route is connected or closed, when it can only keep waiting, or on abort. */
   async established(signal: AbortSignal): Promise<void> {
     const diagnosed = this.#outage?.diagnosed;
     using _abort = addAbortListener(signal, () => diagnosed?.resolve());
     await diagnosed?.promise;
   }
 
-  /** The log is on disk up to this message: now that may be acknowledged. */
+  /** Acknowledges the messages up to `seq`, which are now on disk. */
   logged(seq: number): void {
     this.#receiver.logged(seq);
   }
@@ -201,15 +207,15 @@ export class DeliveryRoute {
   async close(): Promise<void> {
     this.#isOpen = false;
     this.watch();
-    this.#receiver.stop(); // Not later: the route may be open again by then.
+    this.#receiver.stop(); // Stop before awaiting, because the route may be reopened in the meantime.
     await Promise.all([this.#port.close(), this.#closeOutbound()]);
   }
 
-  // --- the two directions
+  // --- port and outbound connection
 
-  /** Where the coordinator should deliver. */
+  /** The address to which the coordinator should deliver. */
   get #ownAddress(): Address {
-    const { advertise } = this.#world.options;
+    const { advertise } = this.#context.options;
     return this.#outboundAddress ?? advertisedAddress(this.#port.address!, advertise);
   }
 
@@ -218,19 +224,19 @@ export class DeliveryRoute {
     const address = await this.#port.listen({ host, port: this.#wantedPort }, isWanted);
     if (address === null) return false;
     void this.#closeOutbound();
-    this.#world.options.onEvent({ type: "listening", address });
+    this.#context.options.onEvent({ type: "listening", address });
     return true;
   }
 
-  #beOutbound(): void {
+  #switchToOutbound(): void {
     this.#outboundAddress = outboundAddress(crypto.randomUUID().slice(-12)); // 48 random bits.
     void this.#port.close();
-    this.#world.options.onEvent({ type: "outbound" });
+    this.#context.options.onEvent({ type: "outbound" });
   }
 
   #connectOutbound(): void {
     if (!this.isOutbound || this.#outbound !== null) return;
-    const { options: { id, door }, participant, requests } = this.#world;
+    const { options: { id, door }, participant, requests } = this.#context;
     const receive = { type: "receive", id, session: participant.session! } as const;
     this.#outbound = new OutboundConnection(receive, this.#receiver, requests.choice, door);
   }
@@ -241,37 +247,42 @@ export class DeliveryRoute {
     await this.#closing;
   }
 
-  // --- while unconnected
+  // --- diagnosing an outage
 
-  async #investigate(outage: Outage): Promise<void> {
+  async #diagnose(outage: Outage): Promise<void> {
     const { signal } = outage.ended;
-    const { unconnectedMs = INQUIRY_MS } = this.#world.options;
-    // A coordinator that has just granted the session has answered. One that restarts answers before it
-    // connects, so after a lost connection it takes two answers to blame the port.
+    const { unconnectedMs = POLL_INTERVAL_MS } = this.#context.options;
+    // A coordinator that has just granted the session is known to answer. A restarting coordinator
+    // answers before it connects, so after a lost connection it takes two answers to blame the
+    // port.
     outage.blockedMs = this.#hasConnected ? null : 0;
-    const firstMs = this.#hasConnected ? LOST_MS : this.#mayFallBack ? JOINED_MS : INQUIRY_MS;
+    const firstMs = this.#hasConnected
+      ? RECONNECT_GRACE_MS
+      : this.#mayFallBack
+      ? JOIN_GRACE_MS
+      : POLL_INTERVAL_MS;
     for (let waitMs = firstMs, round = 1; !signal.aborted; round++) {
       await pause(Math.min(waitMs, unconnectedMs), signal);
       if (signal.aborted) return;
       if (outage.blockedMs !== null) outage.blockedMs += waitMs;
-      await this.#inquire(outage);
+      await this.#poll(outage);
       if (!this.isOutbound || round > 1) outage.diagnosed.resolve();
       const isSuspected = round === 1 && outage.blockedMs === 0 && this.#mayFallBack;
-      waitMs = isSuspected ? RETRY_MS : INQUIRY_MS;
+      waitMs = isSuspected ? RETRY_MS : POLL_INTERVAL_MS;
     }
   }
 
-  async #inquire(outage: Outage): Promise<void> {
-    const { options, participant } = this.#world;
+  async #poll(outage: Outage): Promise<void> {
+    const { options, participant } = this.#context;
     const { changes } = participant;
     const isWaiting = () =>
       participant.state === "online" && participant.changes === changes &&
       !outage.ended.signal.aborted;
-    const status = await this.#world.inquire();
+    const status = await this.#context.inquire();
     if (!isWaiting()) return;
-    if (status instanceof Error) return this.#tellUnanswered(outage, status.message);
+    if (status instanceof Error) return this.#reportUnanswered(outage, status.message);
     const known = status.members.find(({ id }) => id === options.id)?.address;
-    if (known === undefined) return; // A command was under way, so the answer wasn't adopted.
+    if (known === undefined) return; // A command was in progress, so the status wasn't applied.
     const blockedMs = outage.answered(known);
     const hasMoved = status.acceptsMove === true && await this.#rebind(status, isWaiting);
     if (!isWaiting()) return;
@@ -279,31 +290,33 @@ export class DeliveryRoute {
       !this.isOutbound && status.acceptsReceive === true;
     if (isFallback) this.#fallBack(known);
     if (hasMoved || isFallback) outage.blockedMs = null;
-    if (status.acceptsMove) await this.#tellAddress(outage, known);
+    if (status.acceptsMove) await this.#announceAddress(outage, known);
     this.watch();
-    if (isWaiting() && (outage.blockedMs ?? 0) >= INQUIRY_MS) {
-      this.#tellBlocked(outage, known, status);
+    if (isWaiting() && (outage.blockedMs ?? 0) >= POLL_INTERVAL_MS) {
+      this.#reportBlocked(outage, known, status);
     }
   }
 
   #fallBack(known: Address): void {
-    this.#beOutbound();
-    if (this.#isFallbackTold) return;
-    this.#isFallbackTold = true;
+    this.#switchToOutbound();
+    if (this.#hasReportedFallback) return;
+    this.#hasReportedFallback = true;
     this.#warn(
       `the coordinator can't connect to ${formatAddress(known)}, probably because of NAT or a ` +
         "firewall, so messages come over an outbound connection instead; nothing is lost",
     );
   }
 
-  /** Opens a new port if this machine's address has changed, or if a coordinator of an earlier version has
-   * taken over an outbound session. Returns whether it does. */
+  /**
+   * Opens a new port if this machine's address has changed, or if an older coordinator has taken
+   * over an outbound session. Returns whether it did.
+   */
   async #rebind(status: CoordinatorStatus, isWaiting: () => boolean): Promise<boolean> {
-    const { options: { listen, noListen }, requests } = this.#world;
-    const isFine = this.isOutbound
+    const { options: { listen, noListen }, requests } = this.#context;
+    const isUnaffected = this.isOutbound
       ? noListen || status.acceptsReceive
       : listen !== undefined && isIP(listen.host) !== 0;
-    if (isFine) return false;
+    if (isUnaffected) return false;
     const host = listen?.host ?? await requests.localHostOnce();
     if (host === null) return false;
     try {
@@ -316,31 +329,31 @@ export class DeliveryRoute {
     }
   }
 
-  /** Tells the coordinator where to deliver, unless that is the address that it knows. */
-  async #tellAddress(outage: Outage, known: Address): Promise<void> {
-    const { participant, requests } = this.#world;
+  /** Sends the delivery address to the coordinator, unless it already has it. */
+  async #announceAddress(outage: Outage, known: Address): Promise<void> {
+    const { participant, requests } = this.#context;
     const { changes } = participant;
     const own = this.#ownAddress;
-    // For an unspecified host, the coordinator takes the one that the request comes from.
+    // For an unspecified host, the coordinator uses the request's source address.
     const address = isUnspecified(own.host) && isOwnHost(known.host) ? known : own;
     const request = participant.move(address, known, newRequestId());
     const reply = request === null ? null : await requests.sendOnce(request);
     if (reply?.type !== "error") return;
     if (reply.standing !== undefined) {
       participant.told(reply.standing, changes);
-      await this.#world.settle(null);
+      await this.#context.settle(null);
     } else if (outage.isNew("move refused")) {
       this.#warn(`the coordinator refuses the new address (${reply.reason}); trying again`);
     }
   }
 
-  #tellUnanswered(outage: Outage, reason: string): void {
+  #reportUnanswered(outage: Outage, reason: string): void {
     outage.blockedMs = null;
-    if (outage.isNew("unanswered")) this.#world.options.onEvent({ type: "unanswered", reason });
+    if (outage.isNew("unanswered")) this.#context.options.onEvent({ type: "unanswered", reason });
   }
 
-  /** Says why no messages come, although the coordinator answers. */
-  #tellBlocked(outage: Outage, known: Address, { acceptsReceive }: CoordinatorStatus): void {
+  /** Warns that no messages arrive although the coordinator answers. */
+  #reportBlocked(outage: Outage, known: Address, { acceptsReceive }: CoordinatorStatus): void {
     if (!outage.isNew("blocked")) return;
     if (this.isOutbound) {
       const cause = acceptsReceive ? this.#outbound?.failure ?? "no answer yet" : NEEDS_PORT;
@@ -355,6 +368,6 @@ export class DeliveryRoute {
   }
 
   #warn(reason: string): void {
-    this.#world.options.onEvent({ type: "warning", reason });
+    this.#context.options.onEvent({ type: "warning", reason });
   }
 }

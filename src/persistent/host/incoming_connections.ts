@@ -1,8 +1,6 @@
 /**
- * The delivery connections that participants open to the coordinator. Each is matched with the protocol's
- * attempt to connect to that session, whichever of the two comes first.
- *
- * @module
+ * The delivery connections that participants open to the coordinator. Each is matched with the
+ * protocol's connection attempt for that session, in whichever order they occur.
  */
 
 import { addAbortListener } from "node:events";
@@ -10,8 +8,11 @@ import { waitAtMost } from "../../core/host/pause.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import type { Receive } from "../wire/persistent_messages.ts";
 
-/** How long a connection waits for an attempt. One comes within a turn, unless the store is slow. */
-const UNCLAIMED_MS = 5000;
+/**
+ * How long a connection waits for an attempt. One normally follows within a turn, unless the store
+ * is slow.
+ */
+const CLAIM_TIMEOUT_MS = 5000;
 
 type Session = Pick<Receive, "id" | "session">;
 
@@ -23,14 +24,13 @@ class Offer {
 
   constructor(readonly connection: TcpConnection) {}
 
-  /** Closes it. If it is in use, its user releases it. */
+  /** Closes the connection. If it has been claimed, the claimer still has to release it. */
   withdraw(): void {
     this.connection.close();
     this.claimed.resolve();
   }
 }
 
-/** Matches connections with attempts. */
 export class IncomingConnections {
   /** The latest connection of each session. */
   readonly #offers = new Map<string, Offer>();
@@ -38,22 +38,24 @@ export class IncomingConnections {
   readonly #waiting = new Map<string, (connection: TcpConnection) => void>();
   readonly #claimed = new Map<TcpConnection, Offer>();
 
-  /** Takes a connection. It replaces the session's previous one, which may be dead without this side
-   * knowing it. Resolves when the connection is no longer needed. */
+  /**
+   * Offers a connection. It replaces the session's previous one, which may be half-open. Resolves
+   * when the connection is no longer needed.
+   */
   async offer(session: Session, connection: TcpConnection): Promise<void> {
-    const key = keyOf(session);
+    const key = sessionKey(session);
     const offer = new Offer(connection);
     this.#offers.get(key)?.withdraw();
     this.#offers.set(key, offer);
     this.#match(key);
-    await waitAtMost(UNCLAIMED_MS, offer.claimed.promise);
+    await waitAtMost(CLAIM_TIMEOUT_MS, offer.claimed.promise);
     if (offer.isClaimed) await offer.released.promise;
     if (this.#offers.get(key) === offer) this.#offers.delete(key);
   }
 
-  /** Waits for a session's next connection, which must be released afterwards. Rejects when aborted. */
+  /** Waits for a session's next connection, which the caller must release. Rejects on abort. */
   async claim(session: Session, signal: AbortSignal): Promise<TcpConnection> {
-    const key = keyOf(session);
+    const key = sessionKey(session);
     const { promise, resolve, reject } = Promise.withResolvers<TcpConnection>();
     using _abort = addAbortListener(signal, () => {
       if (this.#waiting.get(key) === resolve) this.#waiting.delete(key);
@@ -64,13 +66,12 @@ export class IncomingConnections {
     return await promise;
   }
 
-  /** A connection is no longer in use. Those that weren't claimed here are ignored. */
+  /** Releases a claimed connection. Other connections are ignored. */
   release(connection: TcpConnection): void {
     this.#claimed.get(connection)?.released.resolve();
     this.#claimed.delete(connection);
   }
 
-  /** Closes all connections. */
   close(): void {
     for (const offer of this.#offers.values()) offer.withdraw();
   }
@@ -87,7 +88,7 @@ export class IncomingConnections {
   }
 }
 
-/** A member's ID has no white space. */
-function keyOf({ id, session }: Session): string {
+/** The key is unambiguous because member IDs contain no white space. */
+function sessionKey({ id, session }: Session): string {
   return `${id} ${session}`;
 }

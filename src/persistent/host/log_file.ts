@@ -1,12 +1,10 @@
 /**
- * The file of a participant's log: always the one that has the log's name.
+ * The file of a participant's log. It always follows the log's path, like `tail -F`.
  *
- * Other programs may move, delete or empty it at any time, as `logrotate` does. So each write is
- * followed by a check. If another file has the name, or the file has become shorter, the write is
- * undone and repeated in the file that has the name, after a remark that says where this part of
- * the log begins. It can also rotate itself (`log_parts.ts`).
- *
- * @module
+ * Other programs, such as `logrotate`, may move, delete or truncate the file at any time, so each
+ * write is followed by a check. If another file is at the path or the file has shrunk, the write is
+ * undone and repeated in the current file, after a marker that records where this part of the log
+ * starts. The log can also rotate itself (`log_rotation.ts`).
  */
 
 import { fileReason } from "../../core/host/files.ts";
@@ -18,17 +16,17 @@ import { isNamed, syncFolder } from "./named_file.ts";
 import { formatRemarkLine } from "./log_remarks.ts";
 import { type LogTail, readLogTail } from "./participant_log_line.ts";
 
-/** How often in a row the file may be replaced during a write. */
-const REPLACEMENTS_MAX = 5;
+/** How many times in a row the file may be replaced during one write. */
+const MAX_REPLACEMENTS = 5;
 
-/** How long a log just grows after a failed rotation, in milliseconds. */
-const ROTATE_AGAIN_MS = 60_000;
+/** How long to wait before retrying a failed rotation. */
+const ROTATION_RETRY_MS = 60_000;
 
 const encoder = new TextEncoder();
 
 /** Another process is using the log. */
-class TakenError extends TransientError {
-  /** How the log ends so far. */
+class LockedError extends TransientError {
+  /** The current end of the log. */
   readonly tail: LogTail;
 
   constructor(message: string, tail: LogTail) {
@@ -37,31 +35,34 @@ class TakenError extends TransientError {
   }
 }
 
-/** A file that no other process can use while it is open here. */
+/** A log file with an exclusive lock. */
 export class LogFile {
   readonly #path: string;
   readonly #id: MemberId;
   readonly #rotation: Rotation | undefined;
-  /** Null after it was replaced, until the one in its place can be used. */
+  /** Null after the file was replaced, until the new one can be used. */
   #file: Deno.FsFile | null = null;
-  /** Bytes that are on disk. */
+  /** The number of bytes on disk. */
   #length = 0;
-  /** When they last changed, in milliseconds since the epoch. */
+  /** The time of the last write, in milliseconds since the epoch. */
   #writtenAt = 0;
-  /** Permissions for a file that replaces it. */
+  /** The permissions for a replacement file. */
   #mode: number | null = null;
-  /** Why it can't be used: another process had it when it was opened. */
-  #taken: string | null = null;
-  /** When a rotation last failed; null if the latest didn't. */
+  /** The error message if another process held the lock when the file was opened. */
+  #lockError: string | null = null;
+  /** When rotation last failed, or null if the last rotation succeeded. */
   #failedAt: number | null = null;
-  /** Told why it can't be rotated, once until it can again. */
+  /** Called when rotation fails, once until it succeeds again. */
   onUnrotated: (reason: string) => void = () => {};
 
   /**
-   * Opens a member's log, or creates it. If another process has it, it can be claimed later.
+   * Opens or creates a member's log. If another process holds the lock, the log can be claimed
+   * later.
    *
-   * @param beforeRepair Runs once the log is locked and found usable. If it throws, the log is unchanged.
-   * @throws {Error} in one line that names the file, if it can't be written, or is something else.
+   * @param beforeRepair Runs once the log is locked and found usable. If it throws, the log is
+   * unchanged.
+   * @throws {Error} with a one-line message that names the file, if it isn't writable or isn't this
+   * member's log.
    */
   static async open(
     path: string,
@@ -71,10 +72,10 @@ export class LogFile {
   ) {
     const file = new LogFile(path, id, rotation);
     try {
-      return { file, ...await file.#takeOver(beforeRepair) };
+      return { file, ...await file.#openAndLock(beforeRepair) };
     } catch (error) {
-      if (!(error instanceof TakenError)) throw error;
-      file.#taken = error.message;
+      if (!(error instanceof LockedError)) throw error;
+      file.#lockError = error.message;
       return { file, size: error.tail.length, tail: error.tail };
     }
   }
@@ -85,53 +86,54 @@ export class LogFile {
     this.#rotation = rotation;
   }
 
-  /** Why it can't be used; null if it can. */
+  /** The error message if another process holds the lock, otherwise null. */
   get taken(): string | null {
-    return this.#taken;
+    return this.#lockError;
   }
 
-  /** Takes it if the other process has ended. Returns what it says now.
+  /**
+   * Acquires the lock after the other process has exited, and returns the log's current state.
    *
-   * @throws {Error} in one line that names the file, if that isn't possible. */
+   * @throws {Error} with a one-line message that names the file.
+   */
   async claim(): Promise<LogState> {
-    const { tail } = await this.#takeOver();
-    this.#taken = null;
+    const { tail } = await this.#openAndLock();
+    this.#lockError = null;
     return tail.state;
   }
 
   /**
-   * Appends lines, and has them on disk.
+   * Appends lines and syncs them.
    *
-   * @param before What the log said before them.
-   * @throws {Error} in one line that names the file, if that fails. Then nothing was appended.
+   * @param before The log's state before these lines.
+   * @throws {Error} with a one-line message that names the file. Nothing is appended then.
    */
   async append(lines: Uint8Array, before: LogState): Promise<void> {
     if (this.#isRotationDue(lines.length) && await this.#rotate(lines, before)) return;
-    for (let i = 0; i < REPLACEMENTS_MAX; i++) {
-      const head = this.#file === null ? await this.#reopen(before) : "";
-      const bytes = head === "" ? lines : join(encoder.encode(head), lines);
+    for (let i = 0; i < MAX_REPLACEMENTS; i++) {
+      const header = this.#file === null ? await this.#reopen(before) : "";
+      const bytes = header === "" ? lines : concatBytes(encoder.encode(header), lines);
       if (await this.#write(bytes)) return;
     }
     throw new Error(`Cannot write ${this.#path}: other programs keep replacing it`);
   }
 
-  /** Releases the file. */
   close(): void {
     this.#file?.close();
     this.#file = null;
   }
 
-  /** Returns false if the file is no longer the one to write to. */
+  /** Returns false if the file has been replaced or truncated. */
   async #write(bytes: Uint8Array): Promise<boolean> {
     const file = this.#file!;
     let written = 0;
     try {
-      // Only what waits for the disk goes to another thread, which costs more than each other step.
+      // Only the sync runs on another thread, because the handoff costs more than any other step.
       while (written < bytes.length) written += file.writeSync(bytes.subarray(written));
       await file.syncData();
-      const own = file.statSync();
-      if (own.size >= this.#length + written && isNamed(own, this.#path)) {
-        this.#length = own.size;
+      const info = file.statSync();
+      if (info.size >= this.#length + written && isNamed(info, this.#path)) {
+        this.#length = info.size;
         this.#writtenAt = Date.now();
         return true;
       }
@@ -146,21 +148,21 @@ export class LogFile {
 
   #isRotationDue(moreBytes: number): boolean {
     if (this.#rotation === undefined || this.#file === null) return false;
-    if (this.#failedAt !== null && performance.now() - this.#failedAt < ROTATE_AGAIN_MS) {
+    if (this.#failedAt !== null && performance.now() - this.#failedAt < ROTATION_RETRY_MS) {
       return false;
     }
     const file = { length: this.#length, writtenAt: this.#writtenAt };
     return isRotationDue(this.#rotation, file, moreBytes, Date.now());
   }
 
-  /** Begins a new file with these lines. Returns false if they are still to be written. */
+  /** Starts a new file with these lines. Returns false if they still have to be written. */
   async #rotate(lines: Uint8Array, before: LogState): Promise<boolean> {
-    const bytes = join(encoder.encode(this.#head(before)), lines);
+    const bytes = concatBytes(encoder.encode(this.#header(before)), lines);
     try {
-      const own = await this.#file!.stat();
+      const info = await this.#file!.stat();
       // Another program may just have rotated it.
-      if (own.size < this.#length || !isNamed(own, this.#path)) return false;
-      const file = await rotate(this.#path, { mode: own.mode, writtenAt: this.#writtenAt }, bytes);
+      if (info.size < this.#length || !isNamed(info, this.#path)) return false;
+      const file = await rotate(this.#path, { mode: info.mode, writtenAt: this.#writtenAt }, bytes);
       this.close();
       this.#file = file;
     } catch (error) {
@@ -176,10 +178,10 @@ export class LogFile {
     return true;
   }
 
-  async #takeOver(
+  async #openAndLock(
     beforeRepair?: () => Promise<void>,
   ): Promise<{ readonly size: number; readonly tail: LogTail }> {
-    const { file, info, tail } = await takeOver(this.#path, this.#id, this.#mode, beforeRepair);
+    const { file, info, tail } = await openAndLock(this.#path, this.#id, this.#mode, beforeRepair);
     this.#file = file;
     this.#length = tail.length;
     this.#writtenAt = info.mtime?.getTime() ?? Date.now();
@@ -187,33 +189,35 @@ export class LogFile {
     return { size: info.size, tail };
   }
 
-  /** Opens what is under the name now. Returns what must be written first. */
+  /** Opens the file that is now at the path. Returns the header that must be written first. */
   async #reopen(before: LogState): Promise<string> {
-    const { state } = (await this.#takeOver()).tail;
-    const head = this.#head(before);
-    return head === this.#head(state) ? "" : head;
+    const { state } = (await this.#openAndLock()).tail;
+    const header = this.#header(before);
+    return header === this.#header(state) ? "" : header;
   }
 
-  /** The remarks with which a file continues a log. */
-  #head(state: LogState): string {
+  /** Returns the markers that start a new file of the log. */
+  #header(state: LogState): string {
     return remarksOf(state, this.#id).map(formatRemarkLine).join("");
   }
 }
 
-/** Removes the last bytes, which we have written, so that the next ones begin on their own line. */
+/** Removes the bytes just written, so that the next write starts on a new line. */
 async function undo(file: Deno.FsFile, bytes: number): Promise<void> {
   try {
     const { size } = await file.stat();
     if (bytes > 0) await file.truncate(Math.max(0, size - bytes));
   } catch {
-    // The caller reports why it was undone.
+    // The caller reports the original error.
   }
 }
 
-/** Opens a file, locks it for this process, and reads its end.
+/**
+ * Opens and locks a file, and reads its tail.
  *
- * @throws {Error} naming the file, if it can't be used. */
-async function takeOver(
+ * @throws {Error} naming the file, if it can't be used.
+ */
+async function openAndLock(
   path: string,
   id: MemberId,
   mode: number | null,
@@ -223,11 +227,12 @@ async function takeOver(
     const file = await openFile(path, mode);
     try {
       const { info, tail } = await examine(file, path, id);
-      // The process that had it may have rotated it, and so let go of it, since it was opened here.
-      if (attempt === REPLACEMENTS_MAX || isNamed(info, path)) {
+      // The previous owner may have rotated the file, and so released its lock, since it was opened
+      // here.
+      if (attempt === MAX_REPLACEMENTS || isNamed(info, path)) {
         await beforeRepair?.();
         await undoRotation(path, info);
-        // Only if need be: the time of its last change says to which day it belongs.
+        // Truncate only if necessary, because the modification time determines the file's day.
         if (tail.length < info.size) await file.truncate(tail.length);
         if (info.size === 0) {
           await syncFolder(path).catch((error) => Promise.reject(cannotWrite(path, error)));
@@ -270,10 +275,10 @@ async function examine(file: Deno.FsFile, path: string, id: MemberId) {
     throw refuse(`it is the log of ${tail.id}, not of ${id}`);
   }
   if (isFree) return { info, tail };
-  throw new TakenError(refuse("another process is using it").message, tail);
+  throw new LockedError(refuse("another process is using it").message, tail);
 }
 
-function join(one: Uint8Array, other: Uint8Array): Uint8Array {
+function concatBytes(one: Uint8Array, other: Uint8Array): Uint8Array {
   const both = new Uint8Array(one.length + other.length);
   both.set(one);
   both.set(other, one.length);

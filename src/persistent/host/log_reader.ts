@@ -1,8 +1,6 @@
 /**
- * Reads a participant's log from its beginning, with its earlier parts, in constant memory. It takes
- * no lock, so the log may be written and rotated meanwhile.
- *
- * @module
+ * Reads a participant's log from the start, including its rotated parts, in constant memory. It
+ * takes no lock, so the log may be written and rotated concurrently.
  */
 
 import { Buffer } from "node:buffer";
@@ -21,13 +19,17 @@ import {
   UNSAFE_BYTES,
 } from "./participant_log_line.ts";
 
-/** What is found in a log. */
 export type LogEntry =
   | { readonly type: "message"; readonly message: Message }
-  /** `isHead`: it begins a file, where it may only repeat how the file before ended. */
+  /**
+   * `isHead`: the marker starts a file, so it may only repeat the state at the end of the previous
+   * one.
+   */
   | Remark & { readonly isHead: boolean }
-  /** The file ends in what a crash has left of a write, or in one that is under way. `hidesLines`: there
-   * are zero bytes, and line breaks after them. */
+  /**
+   * The file ends in a torn write, from a crash or from a write in progress. `hidesLines`: there
+   * are zero bytes with line breaks after them.
+   */
   | {
     readonly type: "torn";
     readonly path: string;
@@ -35,19 +37,19 @@ export type LogEntry =
     readonly hidesLines: boolean;
   };
 
-/** A log can't be read; the message is one line that names the file. */
+/** A log can't be read. The message is one line that names the file. */
 export class UnreadableLog extends Error {}
 
 const CHUNK_BYTES = 64 * 1024;
 
-/** Each byte of a text may take four, and the other columns are short. */
+/** Escaping expands a payload byte to at most four, and the other columns are short. */
 const LINE_BYTES_MAX = 4 * MAX_TEXT_BYTES + 1024;
 
 const NEWLINE = 10;
 const COLUMNS = "expected number, time, sender and text, with tabs between them";
-const FOREIGN = "it isn't the log of a participant";
+const NOT_A_LOG = "it isn't the log of a participant";
 
-/** How other files begin, in Latin-1. */
+/** The signatures of other file types, in Latin-1. */
 const SIGNATURES: readonly (readonly [start: RegExp, reason: string])[] = [
   [/^(?:\xff\xfe|\xfe\xff|\0?(?:[^\0]\0){3})/, "it was saved in UTF-16: save it in UTF-8"],
   // deno-lint-ignore no-control-regex
@@ -61,12 +63,12 @@ const utf8 = new TextDecoder("utf-8", { fatal: true });
 type Source = Awaited<ReturnType<typeof openToRead>>;
 
 /**
- * The entries of a log, some at a time.
+ * Yields a log's entries in batches.
  *
- * @throws {UnreadableLog} After all entries before the trouble.
+ * @throws {UnreadableLog} After yielding all entries before the error.
  */
 export async function* readLog(path: string): AsyncGenerator<readonly LogEntry[]> {
-  // Opened first: whatever becomes a part after that is this file, or later than it.
+  // Open the current file first: any part that is rotated afterwards is this file or a later one.
   const opened = await open(path).catch((error: UnreadableLog) => error);
   using current = opened instanceof UnreadableLog ? null : opened;
   const parts = await partsBefore(path, current);
@@ -116,15 +118,17 @@ async function* readFile(file: Source, path: string): AsyncGenerator<readonly Lo
   }
 }
 
-/** Turns the bytes of one file into entries. */
+/** Parses the bytes of one file into entries. */
 export class LogLines {
   readonly #path: string;
-  /** The line that has begun. */
+  /** The incomplete last line. */
   #rest: Buffer = Buffer.alloc(0);
   #line = 1;
   #hasEntries = false;
-  /** Bytes since the first zero, which a machine's crash leaves of what wasn't on disk yet. The
-   * participant gets all that follows again. */
+  /**
+   * Bytes since the first zero. A machine crash leaves zeros in place of unsynced data, and the
+   * participant receives everything after that again.
+   */
   #unsafeBytes = 0;
   #hidesLines = false;
 
@@ -135,7 +139,9 @@ export class LogLines {
   push(bytes: Uint8Array, entries: LogEntry[]): void {
     const zero = this.#unsafeBytes > 0 ? 0 : bytes.indexOf(0);
     const known = Buffer.concat([this.#rest, zero < 0 ? bytes : bytes.subarray(0, zero)]);
-    if (this.#line === 1) this.#refuseOthers(Buffer.concat([this.#rest, bytes.subarray(0, 32)]));
+    if (this.#line === 1) {
+      this.#rejectOtherFormats(Buffer.concat([this.#rest, bytes.subarray(0, 32)]));
+    }
     let start = 0;
     for (let end; (end = known.indexOf(NEWLINE, start)) >= 0; start = end + 1, this.#line++) {
       const entry = this.#parse(known.subarray(start, end));
@@ -148,18 +154,22 @@ export class LogLines {
       this.#unsafeBytes += bytes.length - zero;
       this.#hidesLines ||= bytes.includes(NEWLINE, zero);
     }
-    if (this.#rest.length > LINE_BYTES_MAX) throw this.#damage("it is too long");
-    if (this.#unsafeBytes > UNSAFE_BYTES) throw this.#damage("it has zero bytes");
+    if (this.#rest.length > LINE_BYTES_MAX) throw this.#damagedError("it is too long");
+    if (this.#unsafeBytes > UNSAFE_BYTES) throw this.#damagedError("it has zero bytes");
   }
 
   end(entries: LogEntry[]): void {
     const rest = this.#rest.toString().trim();
-    const isBegun = "# store ".startsWith(rest.slice(0, 8)) || /^\d+\t\d{4}-/.test(rest);
-    if (!this.#hasEntries && (!isBegun || this.#line > 1)) throw this.#damage(FOREIGN);
+    const isPartialLine = "# store ".startsWith(rest.slice(0, 8)) || /^\d+\t\d{4}-/.test(rest);
+    if (!this.#hasEntries && (!isPartialLine || this.#line > 1)) {
+      throw this.#damagedError(NOT_A_LOG);
+    }
     if (rest === "" && this.#unsafeBytes === 0) return;
     if (rest !== "" && !isLinePrefix(rest)) {
       const isSeveral = /^(?:#|\d+\t)/.test(rest);
-      throw isSeveral ? new UnreadableLog(`${this.#path}: ${LINE_ENDS}`) : this.#damage(COLUMNS);
+      throw isSeveral
+        ? new UnreadableLog(`${this.#path}: ${LINE_ENDS}`)
+        : this.#damagedError(COLUMNS);
     }
     entries.push({
       type: "torn",
@@ -169,7 +179,7 @@ export class LogLines {
     });
   }
 
-  #refuseOthers(head: Buffer): void {
+  #rejectOtherFormats(head: Buffer): void {
     const text = head.toString("latin1", 0, 32);
     const [, reason] = SIGNATURES.find(([start]) => start.test(text)) ?? [];
     if (reason !== undefined) throw new UnreadableLog(`${this.#path}: ${reason}`);
@@ -182,25 +192,27 @@ export class LogLines {
       throw new UnreadableLog(`${this.#path}: ${LINE_ENDS}`);
     }
     if (text.startsWith("#")) {
-      const remark = parseRemarkLine(text.trimEnd());
-      if (remark === null && isDamagedRemark(text)) throw this.#damage("it isn't a valid remark");
-      return remark && { ...remark, isHead: !this.#hasEntries };
+      const marker = parseRemarkLine(text.trimEnd());
+      if (marker === null && isDamagedRemark(text)) {
+        throw this.#damagedError("it isn't a valid marker");
+      }
+      return marker && { ...marker, isHead: !this.#hasEntries };
     }
     const message = parseMessageLine(text);
     if (message !== null) return { type: "message", message };
-    throw this.#damage(COLUMNS);
+    throw this.#damagedError(COLUMNS);
   }
 
   #decode(bytes: Uint8Array): string {
     try {
       return utf8.decode(bytes);
     } catch {
-      throw this.#damage("it isn't UTF-8: save the file in that encoding");
+      throw this.#damagedError("it isn't UTF-8: save the file in that encoding");
     }
   }
 
-  #damage(reason: string): UnreadableLog {
-    if (!this.#hasEntries) return new UnreadableLog(`${this.#path}: ${FOREIGN}`);
+  #damagedError(reason: string): UnreadableLog {
+    if (!this.#hasEntries) return new UnreadableLog(`${this.#path}: ${NOT_A_LOG}`);
     return new UnreadableLog(`${this.#path}:${this.#line}: the line is damaged: ${reason}`);
   }
 }

@@ -1,5 +1,6 @@
 /**
- * The remarks in a participant's log: lines that begin with `#`. Others than these are ignored.
+ * The marker lines in a participant's log, which start with `#`. Other lines that start with `#`
+ * are ignored.
  *
  * ```text
  * # store STORE after SEQ for ID
@@ -9,8 +10,6 @@
  * # deleted: the store lost messages SEQ to SEQ
  * # replaced: another store begins; later messages of the earlier one won't come
  * ```
- *
- * @module
  */
 
 import type { LossRemark, Remark } from "../protocol/log_state.ts";
@@ -25,27 +24,30 @@ const RESTORED =
 const DELETED = /^# deleted: the store lost messages (\d{1,15}) to (\d{1,15})$/;
 const REPLACED = "# replaced: another store begins; later messages of the earlier one won't come";
 
-/** A remark's line, with its line break. */
-export function formatRemarkLine(remark: Remark): string {
-  switch (remark.type) {
+/** Formats a marker, including the line break. */
+export function formatRemarkLine(marker: Remark): string {
+  switch (marker.type) {
     case "store":
-      return `# store ${remark.store} after ${remark.after} for ${remark.id}\n`;
+      return `# store ${marker.store} after ${marker.after} for ${marker.id}\n`;
     case "epochs":
-      return `# epochs${remark.epochs.map(({ id, after }) => ` ${id}@${after}`).join("")}\n`;
+      return `# epochs${marker.epochs.map(({ id, after }) => ` ${id}@${after}`).join("")}\n`;
     case "deregistered":
       return "# deregistered\n";
     case "replaced":
       return `${REPLACED}\n`;
     case "restored": {
-      const known = remark.upTo > remark.after ? `, at least up to ${remark.upTo}` : "";
-      return `# restored: the store lost all messages after ${remark.after}${known}\n`;
+      const known = marker.upTo > marker.after ? `, at least up to ${marker.upTo}` : "";
+      return `# restored: the store lost all messages after ${marker.after}${known}\n`;
     }
     case "deleted":
-      return `# deleted: the store lost messages ${remark.first} to ${remark.last}\n`;
+      return `# deleted: the store lost messages ${marker.first} to ${marker.last}\n`;
   }
 }
 
-/** Parses a line that begins with `#`, less its break; null if it is none of these remarks. */
+/**
+ * Parses a line that starts with `#`, without its line break. Returns null if it isn't a known
+ * marker.
+ */
 export function parseRemarkLine(line: string): Remark | null {
   if (line === "# deregistered") return { type: "deregistered" };
   if (line === REPLACED) return { type: "replaced" };
@@ -67,12 +69,14 @@ export function parseRemarkLine(line: string): Remark | null {
   return null;
 }
 
-/** Whether a line that isn't a remark begins like one that says where the log goes on. */
+/**
+ * Whether a line that failed to parse looks like a marker that determines where the log resumes.
+ */
 export function isDamagedRemark(line: string): boolean {
   return /^# (?:store \S+ after \d|epochs \S+@\d|deregistered\S)/.test(line);
 }
 
-/** What the store has lost, as a sentence for people. */
+/** Describes a loss for the user. */
 export function describeLoss(loss: LossRemark): string {
   if (loss.type === "deleted") {
     const [verb, pronoun] = loss.first === loss.last ? ["was", "it"] : ["were", "them"];

@@ -1,80 +1,85 @@
 /**
- * Tells whether time has passed or somebody has set the clock.
+ * Distinguishes elapsed time from changes to the system clock.
  *
- * The wall clock jumps ahead when the machine wakes up, and when somebody corrects it, which may
- * happen while the coordinator is down. How long the machine has been up shows which it was: on
- * Linux, macOS and Windows `Deno.osUptime()` includes sleep, and setting the clock doesn't change it.
- *
- * @module
+ * The wall clock jumps ahead when the machine wakes up, and also when it is corrected, which may
+ * happen while the coordinator is down. The uptime shows which it was: on Linux, macOS and Windows,
+ * `Deno.osUptime()` includes sleep and isn't affected by setting the clock.
  */
 
 import { WallClock } from "../../core/host/wall_clock.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { programOutput } from "../../core/host/subprocess.ts";
 
-/** A moment, by both clocks. */
+/** A simultaneous reading of the wall clock and the uptime. */
 export interface ClockNote {
-  /** By the wall clock. */
+  /** The wall-clock time. */
   readonly at: Millis;
-  /** Since the machine was started. */
+  /** The machine's uptime. */
   readonly upMs: Millis;
-  /** Identifies that start. */
+  /** Identifies the boot. */
   readonly boot: string;
 }
 
-/** Uptimes are whole seconds, so the time between two may be wrong by as much. */
+/** Uptimes are whole seconds, so the difference of two can be off by this much. */
 const ROUNDING_MS: Millis = 1000;
 
-/** How far the wall clock was set ahead between two moments; 0 if that is unknown. Errs on the high
- * side, because too little would cut short the td of members that are away. */
+/**
+ * Returns how far the wall clock was set ahead between two readings, or 0 if that is unknown. Errs
+ * on the high side, because an underestimate would shorten td for offline members.
+ */
 export function setAheadMs(before: ClockNote, after: ClockNote): Millis {
   if (before.boot !== after.boot) return 0;
   const aheadMs = after.at - before.at - (after.upMs - before.upMs);
   return aheadMs > 2 * ROUNDING_MS ? aheadMs + ROUNDING_MS : 0;
 }
 
-/** The time of day, which tells when it has jumped. */
+/** A wall clock that reports its jumps. */
 export class MachineClock {
   readonly #clock = new WallClock();
   readonly #boot: string;
-  /** When it last jumped, or was first followed. */
-  #note: ClockNote | null = null;
-  /** How far it had jumped when it was last read. */
+  /** The reading at the last jump, or at the call to `subscribe`. */
+  #reading: ClockNote | null = null;
+  /** The total of all jumps as of the last read. */
   #jumpedMs: Millis = 0;
-  #onNote: (note: ClockNote, setAheadMs: Millis) => void = () => {};
+  #onReading: (reading: ClockNote, setAheadMs: Millis) => void = () => {};
 
-  /** @param boot What {@linkcode readBoot} says. */
+  /** @param boot The result of {@linkcode readBoot}. */
   constructor(boot: string) {
     this.#boot = boot;
   }
 
-  /** Calls back at once, and after each jump before the new time is told: with that moment, and with
-   * how far the clock was set ahead since the previous one.
+  /**
+   * Calls `onReading` immediately, and after each jump before `now` returns the new time. It gets
+   * the reading, and how far the clock was set ahead since the previous one.
    *
-   * @param before The last moment that an earlier process has noted, if any. */
-  follow(before: ClockNote | null, onNote: (note: ClockNote, setAheadMs: Millis) => void): void {
-    this.#note = before;
-    this.#onNote = onNote;
-    this.#tell(this.#clock.now());
+   * @param before The last reading that an earlier process stored, if any.
+   */
+  follow(
+    before: ClockNote | null,
+    onReading: (reading: ClockNote, setAheadMs: Millis) => void,
+  ): void {
+    this.#reading = before;
+    this.#onReading = onReading;
+    this.#notify(this.#clock.now());
   }
 
-  /** Milliseconds since the epoch. They never go back. */
+  /** Returns the milliseconds since the epoch. The result never decreases. */
   now(): Millis {
     const now = this.#clock.now();
-    if (this.#clock.aheadMs !== this.#jumpedMs) this.#tell(now);
+    if (this.#clock.aheadMs !== this.#jumpedMs) this.#notify(now);
     return now;
   }
 
-  #tell(at: Millis): void {
-    const note = { at, upMs: Deno.osUptime() * 1000, boot: this.#boot };
-    const aheadMs = setAheadMs(this.#note ?? note, note);
+  #notify(at: Millis): void {
+    const reading = { at, upMs: Deno.osUptime() * 1000, boot: this.#boot };
+    const aheadMs = setAheadMs(this.#reading ?? reading, reading);
     this.#jumpedMs = this.#clock.aheadMs;
-    this.#note = note;
-    this.#onNote(note, aheadMs);
+    this.#reading = reading;
+    this.#onReading(reading, aheadMs);
   }
 }
 
-/** Identifies this start of the machine; where that can't be found out, this start of the process. */
+/** Returns the machine's boot ID, or a random ID if it is unavailable. */
 export async function readBoot(): Promise<string> {
   try {
     const boot = (await readBootId()).trim();

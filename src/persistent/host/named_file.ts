@@ -1,30 +1,32 @@
 /**
- * The names of a participant's files: whether one still leads to an open file, and having it on disk.
- *
- * @module
+ * Path helpers for a participant's files: checks that a path still refers to an open file, and
+ * syncs directory entries.
  */
 
 import * as durable from "../../core/host/durable_file.ts";
 
-/** Whether a path leads to this file. */
+/** Whether `path` refers to this file. */
 export function isNamed({ ino, dev }: Deno.FileInfo, path: string): boolean {
   try {
-    const named = Deno.statSync(path);
-    return named.ino === ino && named.dev === dev;
+    const current = Deno.statSync(path);
+    return current.ino === ino && current.dev === dev;
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return false;
     throw error;
   }
 }
 
-/** The part of a path before the file's name, with its last separator; it may be empty. */
+/** Returns the directory part of a path including its last separator, or "" if there is none. */
 export function folderOf(path: string): string {
   return path.replace(Deno.build.os === "windows" ? /[^/\\]*$/ : /[^/]*$/, "");
 }
 
-/** Syncs the folder of a file: only then does its new or removed name survive a crash of the machine.
+/**
+ * Syncs the folder that contains `path`, so that creating or removing the file survives a machine
+ * crash.
  *
- * @throws {Error} what Deno throws, if that change may be lost. */
+ * @throws {Error} from Deno, if the change may be lost.
+ */
 export function syncFolder(path: string): Promise<void> {
   return durable.syncFolder(folderOf(path) || ".");
 }

@@ -1,8 +1,6 @@
 /**
- * The delivery connection of a participant that has no reachable port: it connects to a coordinator, and
- * again whenever that connection ends.
- *
- * @module
+ * The delivery connection of a participant that has no reachable port. The participant connects to
+ * a coordinator, and reconnects whenever the connection closes.
  */
 
 import { addAbortListener } from "node:events";
@@ -22,9 +20,12 @@ import {
 import { type CoordinatorChoice, Misunderstanding, NoAnswer } from "./coordinator_choice.ts";
 import type { DeliveryReceiver } from "./delivery_receiver.ts";
 
-/** How long a single coordinator may be silent; one of several, for less. It sends a heartbeat every
- * second. The limit is shorter than at a port, because only this side can replace a dead connection. */
-const SILENCE_MS: Millis = 5000;
+/**
+ * The timeout for a single coordinator; with several it is shorter. A coordinator sends a heartbeat
+ * every second. The timeout is shorter than for an inbound connection, because only this side can
+ * replace a dead one.
+ */
+const TIMEOUT_MS: Millis = 5000;
 
 /** A connection that has lasted this long resets the backoff. */
 const STABLE_MS: Millis = 1000;
@@ -33,32 +34,32 @@ const STABLE_MS: Millis = 1000;
 export class OutboundConnection {
   readonly #receive: Receive;
   readonly #receiver: DeliveryReceiver;
-  readonly #choice: CoordinatorChoice;
+  readonly #selector: CoordinatorChoice;
   readonly #door: Door | undefined;
   readonly #stopping = new AbortController();
   readonly #running: Promise<void>;
   #failure: string | null = null;
 
-  /** Begins to connect. */
+  /** Starts connecting. */
   constructor(
     receive: Receive,
     receiver: DeliveryReceiver,
-    choice: CoordinatorChoice,
+    selector: CoordinatorChoice,
     door: Door | undefined,
   ) {
     this.#receive = receive;
     this.#receiver = receiver;
-    this.#choice = choice;
+    this.#selector = selector;
     this.#door = door;
     this.#running = this.#run();
   }
 
-  /** Why the latest attempt failed; null if it didn't. */
+  /** Why the last attempt failed, or null if it succeeded. */
   get failure(): string | null {
     return this.#failure;
   }
 
-  /** Closes the connection for good. */
+  /** Closes the connection and stops reconnecting. */
   async close(): Promise<void> {
     this.#stopping.abort();
     await this.#running;
@@ -69,20 +70,20 @@ export class OutboundConnection {
     const backoff = new Backoff();
     while (!signal.aborted) {
       if (await this.#connectToAny() >= STABLE_MS) backoff.reset();
-      // The jitter spreads out the members that have lost their coordinator at the same moment.
+      // The jitter spreads out the members that lost their coordinator at the same time.
       await pause(backoff.after(0) * (1 + Math.random()) / 2, signal);
     }
   }
 
   /** Tries each coordinator until one delivers. Returns how long that connection lasted. */
   async #connectToAny(): Promise<Millis> {
-    for (const address of this.#choice.round) {
+    for (const address of this.#selector.round) {
       try {
         return await this.#receiveFrom(address);
       } catch (error) {
         if (this.#stopping.signal.aborted) break;
         this.#failure = (error as Error).message;
-        this.#choice.leave(address);
+        this.#selector.leave(address);
       }
     }
     return 0;
@@ -90,10 +91,10 @@ export class OutboundConnection {
 
   async #receiveFrom(address: Address): Promise<Millis> {
     const { signal } = this.#stopping;
-    const silenceMs = Math.min(SILENCE_MS, this.#choice.silenceMs(Infinity));
+    const timeoutMs = Math.min(TIMEOUT_MS, this.#selector.silenceMs(Infinity));
     using connection = await connectTcp("coordinator", address, {
-      timeoutMs: silenceMs,
-      deadlineMs: silenceMs,
+      timeoutMs,
+      deadlineMs: timeoutMs,
       isServer: true,
       door: this.#door,
       signal,
@@ -105,19 +106,19 @@ export class OutboundConnection {
     const openedAt = performance.now();
     const why = await this.#receiver.serve(connection, open);
     await connection.finish();
-    // A coordinator that is suspended still accepts connections.
-    if (why === null && !signal.aborted) this.#choice.leave(address);
+    // Try another coordinator next, because a suspended one still accepts connections.
+    if (why === null && !signal.aborted) this.#selector.leave(address);
     return performance.now() - openedAt;
   }
 }
 
-/** @throws {Error} in one line, if the answer to `receive` isn't `open`. */
+/** @throws {Error} with a one-line message if the reply to `receive` isn't `open`. */
 async function awaitOpen(connection: TcpConnection, address: Address): Promise<Open> {
   const message = await connection.receive();
   if (message === undefined) throw new NoAnswer(address, connection.ending ?? "no answer");
   const isRefusal = (message as { type?: unknown } | null)?.type === "error";
-  const answer = isRefusal ? decodeCoordinatorReply(message) : decodeDeliveryMessage(message);
-  if (answer.type === "open") return answer;
-  if (answer.type === "error") throw new Error(answer.reason);
+  const reply = isRefusal ? decodeCoordinatorReply(message) : decodeDeliveryMessage(message);
+  if (reply.type === "open") return reply;
+  if (reply.type === "error") throw new Error(reply.reason);
   throw new Misunderstanding(address, "its first message wasn't open");
 }

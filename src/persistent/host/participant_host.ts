@@ -1,11 +1,10 @@
 /**
- * A participant of a persistent multicast: its protocol on real sockets, a real clock and a file.
+ * Runs the participant protocol with real sockets, a real clock and a log file.
  *
- * It opens a delivery route before it asks to register or reconnect, writes incoming messages to its log,
- * and acknowledges them once on disk. The route is closed with the session. What it multicasts while
- * offline waits in a queue, which goes out first when it is online again.
- *
- * @module
+ * The host opens a delivery route before it registers or reconnects, writes incoming messages to
+ * the log, and acknowledges them once they are on disk. The route closes with the session. Messages
+ * multicast while offline wait in a queue, which is sent first when the participant is online
+ * again.
  */
 
 import { type Gap, type LogUpdate, positionOf } from "../protocol/log_state.ts";
@@ -46,24 +45,26 @@ export type {
   ParticipantStatus,
 };
 
-/** The coordinator needs up to this long to notice that another process with this ID has died.
- * Until then, `join` asks again this often. */
-const TAKEN_MS: Millis = 5000;
-const ASK_AGAIN_MS: Millis = 250;
+/**
+ * The coordinator needs up to this long to detect that another process with this ID has died. Until
+ * then, `join` retries at the second interval.
+ */
+const ID_CONFLICT_TIMEOUT_MS: Millis = 5000;
+const ID_CONFLICT_RETRY_MS: Millis = 250;
 
-/** How often `join` tries to get the log, if another process has it. */
-const CLAIM_MS: Millis = 1000;
+/** How often `join` tries to lock the log while another process holds it. */
+const LOCK_RETRY_MS: Millis = 1000;
 
-/** A command that goes online. */
-type Start = Extract<Command, { readonly address: Address }>;
+/** A command that starts a session. */
+type StartCommand = Extract<Command, { readonly address: Address }>;
 
-/** How a command asked to get its messages. */
-interface Entry {
+/** The delivery options of the command that started a session. */
+interface SessionOptions {
   readonly port: number | undefined;
   readonly mayFallBack: boolean;
 }
 
-/** A participant. Its commands must not overlap, except for `msend`. */
+/** Commands must not overlap, except for `msend`. */
 export class ParticipantHost {
   readonly #options: ParticipantHostOptions;
   readonly #requests: ParticipantRequests;
@@ -72,21 +73,25 @@ export class ParticipantHost {
   readonly #route: DeliveryRoute;
   readonly #queue: QueueFile;
   readonly #sender: QueueSender;
-  #isCommanded = false;
-  /** Whether the user knows that the current command can't reach the coordinator. */
-  #isTroubleTold = false;
+  #isCommandRunning = false;
+  /** Whether the user has been warned that the current command can't reach the coordinator. */
+  #hasWarned = false;
   #state: ParticipantState;
-  /** How it came online; null once it has left, or the coordinator has ended its connection for good. */
-  #entry: Entry | null = null;
+  /**
+   * The options of the current session. Null after the participant has left, or after the
+   * coordinator has permanently closed its connection.
+   */
+  #sessionOptions: SessionOptions | null = null;
   #closed: Promise<void> | null = null;
 
-  /** The files from which a line was cut off that a crash had torn. */
+  /** The files from which a torn last line was removed. */
   readonly repairs: { readonly path: string; readonly bytes: number }[] = [];
 
   /**
-   * Opens the log and its queue. Before a command, nothing is asked of the coordinator and no port is opened.
+   * Opens the log and its queue. The host doesn't contact the coordinator or open a port until the
+   * first command.
    *
-   * @throws {Error} in one line that names the file, if one can't be used.
+   * @throws {Error} with a one-line message that names the file, if one can't be used.
    */
   static async open(options: ParticipantHostOptions): Promise<ParticipantHost> {
     const queue = new QueueFile(options.log, options.id);
@@ -107,7 +112,7 @@ export class ParticipantHost {
 
   private constructor(options: ParticipantHostOptions, log: ParticipantLog, queue: QueueFile) {
     this.#options = options;
-    this.#requests = new ParticipantRequests(options, (reason) => this.#complain(reason));
+    this.#requests = new ParticipantRequests(options, (reason) => this.#warnOnce(reason));
     this.#queue = queue;
     this.#sender = new QueueSender(this.#queue, {
       refusal: () => this.#participant.refusal("msend"),
@@ -122,9 +127,9 @@ export class ParticipantHost {
       participant: this.#participant,
       log,
       requests: this.#requests,
-      inquire: () => this.#inquire(),
+      inquire: () => this.#refreshStatus(),
       onUpdate: (update) => this.#update(update),
-      settle: (why) => this.#settle(why),
+      settle: (why) => this.#onStateChange(why),
     });
     log.follow({
       onDurable: (seq) => this.#route.logged(seq),
@@ -135,90 +140,94 @@ export class ParticipantHost {
     });
   }
 
-  /** Its state in its own view. */
+  /** The local state, which may differ from the coordinator's view. */
   get state(): ParticipantState {
     return this.#participant.state;
   }
 
-  /** Whether a delivery connection is up. */
+  /** Whether a delivery connection is open. */
   get isConnected(): boolean {
     return this.#route.isConnected;
   }
 
-  /** The latest message number in its log, on disk or not. */
+  /** The latest sequence number in the log, synced or not. */
   get lastSeq(): number {
     return this.#log.state.logged;
   }
 
-  /** Why it can't go online: another process has the log. Otherwise null. */
+  /** The error message if another process holds the log's lock, otherwise null. */
   get logTaken(): string | null {
     return this.#log.taken;
   }
 
-  /** Why the log lacks something at the end: see {@linkcode stopRetryingLog}. Otherwise null. */
+  /** Why the last writes to the log were abandoned, or null. See {@linkcode stopRetryingLog}. */
   get logFailure(): string | null {
     return this.#log.failure;
   }
 
-  /** How many messages wait in its queue. */
+  /** The number of queued messages. */
   get queued(): number {
     return this.#queue.messages.length;
   }
 
   /**
-   * Goes online in any case: like `reconnect` if the coordinator knows this ID, otherwise like
-   * `register`. Listens at `port`, or where the options say, and falls back to an outbound connection if
-   * the coordinator doesn't reach that port. Waits until it is connected, unless that can't be helped.
+   * Goes online like `reconnect` if the coordinator knows this ID, and like `register` otherwise.
+   * Listens at `port` or the configured address, and falls back to an outbound connection if the
+   * coordinator can't reach it. Resolves once connected, or once nothing more can be done.
    */
   join(port?: number): Promise<CommandOutcome> {
-    return this.#begin("join", port);
-  }
-
-  /** Starts a new membership, with messages from now on; refused while others are waiting. Listens
-   * at `port`, or where the options say. */
-  register(port?: number): Promise<CommandOutcome> {
-    return this.#begin("register", port);
+    return this.#startSession("join", port);
   }
 
   /**
-   * Online again, with missed messages: those above the outcome's number. Listens at `port`, or
-   * where the options say.
+   * Starts a new membership that receives messages from now on. Refused while messages are pending
+   * for the member. Listens at `port` or the configured address.
+   */
+  register(port?: number): Promise<CommandOutcome> {
+    return this.#startSession("register", port);
+  }
+
+  /**
+   * Goes online again and receives the missed messages after the outcome's `seq`. Listens at `port`
+   * or the configured address.
    */
   reconnect(port?: number): Promise<CommandOutcome> {
-    return this.#begin("reconnect", port);
+    return this.#startSession("reconnect", port);
   }
 
   /**
-   * Goes online again if a restore of the store has undone its session or its membership. Unlike `join`, it
-   * never begins a new membership. Returns whether it did.
+   * Goes online again if a restore of the store has undone the session or the membership, and
+   * returns whether it did. Unlike `join`, it never starts a new membership.
    */
   async resume(): Promise<boolean> {
-    const entry = this.#entry;
+    const sessionOptions = this.#sessionOptions;
     const position = positionOf(this.#log.state);
-    if (entry === null || position === undefined || this.state === "online") return false;
-    this.#entry = null;
+    if (sessionOptions === null || position === undefined || this.state === "online") return false;
+    this.#sessionOptions = null;
     const status = await this.#requests.status();
     if (status instanceof Error || !showsRestore(position, status.store, status.lastSeq)) {
       return false;
     }
     // Only `join` is allowed in every state, and its first request is `reconnect`.
-    return await this.#comeBack(entry, (start) => this.#ask(start));
+    return await this.#goOnlineAutomatically(sessionOptions, (start) => this.#execute(start));
   }
 
-  /** Joins again if it came online with `join`, and the coordinator has ended that session since. Returns
-   * whether it did. */
+  /**
+   * Joins again if the session was started with `join` and the coordinator has since ended it.
+   * Returns whether it did.
+   */
   async rejoin(): Promise<boolean> {
-    const entry = this.#entry;
-    if (!entry?.mayFallBack || this.state === "online") return false;
-    return await this.#comeBack(entry, (start) => this.#join(start));
+    const sessionOptions = this.#sessionOptions;
+    if (!sessionOptions?.mayFallBack || this.state === "online") return false;
+    return await this.#goOnlineAutomatically(sessionOptions, (start) => this.#join(start));
   }
 
-  /** Goes offline, but stays a member. Frees the port. */
-  disconnect(patienceMs?: Millis): Promise<CommandOutcome> {
-    return this.#exclusively("disconnect", () => this.#ask({ type: "disconnect" }, patienceMs));
+  /** Goes offline but remains a member. Closes the port. */
+  disconnect(timeoutMs?: Millis): Promise<CommandOutcome> {
+    return this.#exclusively("disconnect", () => this.#execute({ type: "disconnect" }, timeoutMs));
   }
 
-  /** Ends the membership and frees the port. Refused while that would lose queued messages. */
+  /** Ends the membership and closes the port. Refused if queued messages would be lost. */
   async deregister(): Promise<CommandOutcome> {
     if (this.queued > 0 && this.#participant.refusal("deregister") === null) {
       const reason = this.state === "online"
@@ -228,31 +237,37 @@ export class ParticipantHost {
         } would be lost: join first, or quit and delete ${this.#queue.path}`;
       if (reason !== null) return { ok: false, reason };
     }
-    return await this.#exclusively("deregister", () => this.#ask({ type: "deregister" }));
+    return await this.#exclusively("deregister", () => this.#execute({ type: "deregister" }));
   }
 
-  /** Multicasts, after all that is queued. Resolves when the coordinator has acknowledged it: then it
-   * is stored. While offline, resolves when it is in the queue, on disk.
+  /**
+   * Multicasts a message after all queued ones. Resolves when the coordinator has stored it or,
+   * while offline, when it is in the queue on disk.
    *
-   * @param payload At most `MAX_TEXT_BYTES`. */
+   * @param payload At most `MAX_TEXT_BYTES`.
+   */
   async msend(payload: Uint8Array): Promise<MsendOutcome> {
     if (this.#participant.queues) return await this.#enqueue(payload);
-    const left = this.queued > 0 && this.state === "online" ? await this.sendQueued() : null;
-    const reason = left ?? this.#participant.refusal("msend");
+    const queueError = this.queued > 0 && this.state === "online" ? await this.sendQueued() : null;
+    const reason = queueError ?? this.#participant.refusal("msend");
     if (reason !== null) return { ok: false, reason };
     return await this.#multicast({ type: "msend", payload });
   }
 
-  /** Waits for the queue, which goes out by itself once it is online. Returns why some messages are
-   * left, or null. */
+  /**
+   * Waits for the queue, which is sent automatically when the participant is online. Returns the
+   * reason if messages remain, otherwise null.
+   */
   sendQueued(): Promise<string | null> {
     return this.#sender.flush();
   }
 
-  /** Its status, and the coordinator's; waits a little for that. If the coordinator has forgotten
-   * it, or put it offline, its state changes too. */
+  /**
+   * Returns the local status and, after a short wait, the coordinator's. Also updates the local
+   * state if the coordinator has removed this member or marked it offline.
+   */
   async status(): Promise<ParticipantStatus> {
-    const coordinator = await this.#inquire();
+    const coordinator = await this.#refreshStatus();
     return {
       state: this.state,
       address: this.#route.address,
@@ -265,53 +280,61 @@ export class ParticipantHost {
     };
   }
 
-  /** Abandons the current command. It may or may not have been done. */
+  /** Abandons the current command, which may or may not have been executed. */
   giveUp(): void {
     void this.#sender.stop();
     this.#requests.giveUp();
   }
 
-  /** Commands no longer wait for a log that can't be written. For a process that is about to end. */
+  /**
+   * Stops commands from waiting for a log that can't be written. Called when the process is about
+   * to exit.
+   */
   stopRetryingLog(): void {
     this.#log.stopRetrying();
   }
 
-  /** Ends at once, without telling the coordinator: this member then counts as offline since its
-   * last acknowledgement. What isn't on disk yet comes again. */
+  /**
+   * Closes immediately without notifying the coordinator. The member then counts as offline since
+   * its last acknowledgement, and unsynced messages are redelivered.
+   */
   close(): Promise<void> {
     return this.#closed ??= this.#close();
   }
 
   // --- commands
 
-  async #begin(type: Start["type"], port: number | undefined): Promise<CommandOutcome> {
+  async #startSession(
+    type: StartCommand["type"],
+    port: number | undefined,
+  ): Promise<CommandOutcome> {
     const isJoin = type === "join";
     const reason = await this.#claimLog(isJoin);
     if (reason !== null) return { ok: false, reason };
-    const ask = (start: Start) => isJoin ? this.#join(start) : this.#ask(start);
-    return await this.#goOnline(type, { port, mayFallBack: isJoin }, ask);
+    const execute = (start: StartCommand) => isJoin ? this.#join(start) : this.#execute(start);
+    return await this.#goOnline(type, { port, mayFallBack: isJoin }, execute);
   }
 
   async #goOnline(
-    type: Start["type"],
-    entry: Entry,
-    ask: (start: Start) => Promise<CommandOutcome>,
+    type: StartCommand["type"],
+    sessionOptions: SessionOptions,
+    execute: (start: StartCommand) => Promise<CommandOutcome>,
   ): Promise<CommandOutcome> {
     const { signal } = this.#requests;
     const outcome = await this.#exclusively(type, async () => {
       const { takeOver } = this.#options;
       let address: Address;
       try {
-        address = await this.#route.open(entry.port, entry.mayFallBack);
+        address = await this.#route.open(sessionOptions.port, sessionOptions.mayFallBack);
       } catch (error) {
         return { ok: false, reason: (error as Error).message };
       }
-      return await ask({ type, address, takeOver });
+      return await execute({ type, address, takeOver });
     });
     if (!outcome.ok) return outcome;
-    this.#entry = entry;
-    // Otherwise a short script would quit before any message could come.
-    if (entry.mayFallBack || this.#route.isOutbound) {
+    this.#sessionOptions = sessionOptions;
+    // Wait for the connection, or a short script would quit before any message could arrive.
+    if (sessionOptions.mayFallBack || this.#route.isOutbound) {
       await this.#route.established(signal);
       if (this.state !== "online") {
         return { ok: false, reason: `${this.#options.id} became ${this.state} while connecting` };
@@ -321,12 +344,15 @@ export class ParticipantHost {
     return outcome;
   }
 
-  /** Goes online without a command, so never in another process's place. */
-  async #comeBack(entry: Entry, ask: (start: Start) => Promise<CommandOutcome>): Promise<boolean> {
+  /** Goes online without a user command, and therefore never takes over from another process. */
+  async #goOnlineAutomatically(
+    sessionOptions: SessionOptions,
+    execute: (start: StartCommand) => Promise<CommandOutcome>,
+  ): Promise<boolean> {
     const { ok } = await this.#goOnline(
       "join",
-      entry,
-      (start) => ask({ ...start, takeOver: false }),
+      sessionOptions,
+      (start) => execute({ ...start, takeOver: false }),
     );
     if (ok) this.#options.onEvent({ type: "changed", state: "online", why: null });
     return ok;
@@ -339,15 +365,18 @@ export class ParticipantHost {
   }
 
   async #multicast(command: Command): Promise<CommandOutcome> {
-    const outcome = await this.#ask(command);
-    await this.#settle(null);
+    const outcome = await this.#execute(command);
+    await this.#onStateChange(null);
     return outcome;
   }
 
-  /** Claims the log and its queue if another process had them. Returns why that failed, or null. */
-  async #claimLog(isPatient: boolean): Promise<string | null> {
+  /**
+   * Locks the log and its queue if another process held them. Returns the reason if that fails,
+   * otherwise null.
+   */
+  async #claimLog(shouldWait: boolean): Promise<string | null> {
     const { signal } = this.#requests;
-    let isTold = false;
+    let hasWarned = false;
     while (this.#log.taken !== null) {
       try {
         await this.#log.claim();
@@ -355,57 +384,59 @@ export class ParticipantHost {
         this.#state = this.state;
       } catch (error) {
         const { message } = error as Error;
-        if (!isPatient || signal.aborted) return message;
-        if (!isTold) this.#options.onEvent({ type: "warning", reason: `${message}; trying again` });
-        isTold = true;
-        await pause(CLAIM_MS, signal);
+        if (!shouldWait || signal.aborted) return message;
+        if (!hasWarned) {
+          this.#options.onEvent({ type: "warning", reason: `${message}; trying again` });
+        }
+        hasWarned = true;
+        await pause(LOCK_RETRY_MS, signal);
       }
     }
     return await this.#queue.load().then(() => null, (error: Error) => error.message);
   }
 
-  async #join(start: Start): Promise<CommandOutcome> {
+  async #join(start: StartCommand): Promise<CommandOutcome> {
     const { signal } = this.#requests;
-    for (const end = performance.now() + TAKEN_MS;;) {
-      const outcome = await this.#ask(start);
+    for (const end = performance.now() + ID_CONFLICT_TIMEOUT_MS;;) {
+      const outcome = await this.#execute(start);
       if (outcome.ok || signal.aborted) return outcome;
       if (outcome.standing === "unknown") {
-        return await this.#ask({ ...start, type: "register" });
+        return await this.#execute({ ...start, type: "register" });
       }
       if (outcome.standing !== "online" || performance.now() > end) return outcome;
-      // Perhaps the coordinator hasn't noticed yet that this member's previous process has died.
-      this.#complain(outcome.reason);
-      await pause(ASK_AGAIN_MS, signal);
+      // The coordinator may not have detected yet that this member's previous process has died.
+      this.#warnOnce(outcome.reason);
+      await pause(ID_CONFLICT_RETRY_MS, signal);
     }
   }
 
   async #exclusively(
     command: CommandName,
-    act: () => Promise<CommandOutcome>,
+    action: () => Promise<CommandOutcome>,
   ): Promise<CommandOutcome> {
     const reason = this.#participant.refusal(command);
     if (reason !== null) return { ok: false, reason };
-    if (this.#isCommanded) throw new Error("Commands must not overlap");
-    this.#isCommanded = true;
-    this.#isTroubleTold = false;
+    if (this.#isCommandRunning) throw new Error("Commands must not overlap");
+    this.#isCommandRunning = true;
+    this.#hasWarned = false;
     try {
-      return await act();
+      return await action();
     } finally {
-      this.#isCommanded = false;
-      this.#state = this.state; // As commanded.
-      await this.#settle(null);
+      this.#isCommandRunning = false;
+      this.#state = this.state; // A commanded change isn't reported as an event.
+      await this.#onStateChange(null);
     }
   }
 
-  async #ask(
+  async #execute(
     command: Command,
-    patienceMs = "address" in command ? this.#options.startPatienceMs : undefined,
+    timeoutMs = "address" in command ? this.#options.startPatienceMs : undefined,
   ): Promise<CommandOutcome> {
     const request = this.#participant.command(command, newRequestId());
     const { state } = this.#log;
     let reply: Reply;
     try {
-      reply = await this.#requests.send(request, patienceMs);
+      reply = await this.#requests.send(request, timeoutMs);
     } catch (error) {
       this.#participant.unanswered(request.request);
       return { ok: false, reason: (error as Error).message };
@@ -415,19 +446,23 @@ export class ParticipantHost {
     if (reply.type === "error") {
       return { ok: false, reason: reply.reason, standing: reply.standing };
     }
-    if (type === "disconnect" || type === "deregister") this.#entry = null;
+    if (type === "disconnect" || type === "deregister") this.#sessionOptions = null;
     if (type !== "msend") await this.#log.flush();
     if (!("address" in request)) return { ok: true, seq: reply.seq };
     if (this.logFailure !== null) return { ok: false, reason: this.logFailure };
-    if (type === "register" || reply.store !== state.store) this.#warnOfDoubt();
+    if (type === "register" || reply.store !== state.store) this.#warnOfDuplicate();
     return { ok: true, seq: this.#participant.sessionStart ?? reply.seq };
   }
 
-  /** A new membership has begun, and the coordinator may have forgotten its answers in the old one. */
-  #warnOfDoubt(): void {
+  /**
+   * Warns of a possible duplicate: a new membership has started, and the coordinator may have
+   * dropped the answers of the old one.
+   */
+  #warnOfDuplicate(): void {
     if (!this.#queue.messages[0]?.isTried) return;
-    const reason = "the first queued message was under way when the earlier membership ended; it " +
-      "is sent again, and others may get it twice";
+    const reason =
+      "the first queued message was in flight when the earlier membership ended; it is sent " +
+      "again, and others may get it twice";
     this.#options.onEvent({ type: "warning", reason });
   }
 
@@ -436,20 +471,22 @@ export class ParticipantHost {
     for (const gap of gaps) this.#options.onEvent({ type: "gap", gap });
   }
 
-  /** Once per command, however many requests and attempts it takes. */
-  #complain(reason: string): void {
-    if (this.#isCommanded && this.#isTroubleTold) return;
-    this.#isTroubleTold = true;
+  /** Warns once per command, however many requests and attempts it takes. */
+  #warnOnce(reason: string): void {
+    if (this.#isCommandRunning && this.#hasWarned) return;
+    this.#hasWarned = true;
     this.#options.onEvent({ type: "warning", reason: `${reason}; trying again` });
   }
 
-  /** Closes the route when the session is over, and reports unrequested changes. */
-  async #settle(why: LinkEnd | null): Promise<void> {
-    if (this.#isCommanded) return;
+  /**
+   * Closes the route when the session has ended, and reports state changes that no command caused.
+   */
+  async #onStateChange(why: LinkEnd | null): Promise<void> {
+    if (this.#isCommandRunning) return;
     const { state } = this;
     if (state !== this.#state) {
       this.#state = state;
-      if (why !== null) this.#entry = null;
+      if (why !== null) this.#sessionOptions = null;
       this.#options.onEvent({ type: "changed", state, why });
     }
     this.#route.watch();
@@ -458,14 +495,14 @@ export class ParticipantHost {
     await this.#log.flush();
   }
 
-  /** Asks for the coordinator's status, and adopts what it says about this member. */
-  async #inquire(): Promise<CoordinatorStatus | Error> {
+  /** Requests the coordinator's status, and applies its view of this member. */
+  async #refreshStatus(): Promise<CoordinatorStatus | Error> {
     const { changes } = this.#participant;
     const status = await this.#requests.status();
     if (status instanceof Error) return status;
     const member = status.members.find(({ id }) => id === this.#options.id);
     this.#participant.told(this.#participant.standingOf(member), changes);
-    await this.#settle(null);
+    await this.#onStateChange(null);
     return status;
   }
 

@@ -1,12 +1,10 @@
 /**
- * A participant's log: a file to which messages are appended, one per line, and put on disk before
- * they are acknowledged.
+ * A participant's log: an append-only file with one message per line, which is synced before the
+ * messages are acknowledged.
  *
- * What arrives while a batch is being written forms the next batch. A failed write is retried until
- * it succeeds or the process is about to end: until then nothing is acknowledged, and the coordinator
- * keeps the messages.
- *
- * @module
+ * Messages that arrive while a batch is being written form the next batch (group commit). A failed
+ * write is retried until it succeeds or the process is about to exit. Nothing is acknowledged in
+ * the meantime, so the coordinator keeps the messages.
  */
 
 import { setImmediate } from "node:timers";
@@ -19,55 +17,56 @@ import type { Rotation } from "./log_parts.ts";
 import { formatRemarkLine } from "./log_remarks.ts";
 import { MessageLineWriter } from "./participant_log_line.ts";
 
-/** How long to wait after a failed write, in milliseconds. */
 const RETRY_MS = 1000;
 
-/** What a log reports. */
 export interface LogEvents {
   /** The log is on disk up to this message of its current store. */
   readonly onDurable: (seq: number) => void;
   /** These messages are on disk. */
   readonly onLogged: (messages: readonly Message[]) => void;
-  /** Writing or rotating fails for now, and will be retried; a sentence without its full stop. */
+  /** Writing or rotating has failed and will be retried. `reason` has no full stop. */
   readonly onTrouble: (reason: string) => void;
 }
 
-/** What to report once the lines of one write are on disk. */
+/** The messages of one write, to be reported once they are on disk. */
 interface Batch {
   readonly messages: Message[];
   readonly written: PromiseWithResolvers<void>;
 }
 
-/** An open log. No other process can open it meanwhile. */
+/** An open log, locked against other processes. */
 export class ParticipantLog {
   readonly #file: LogFile;
   /** Aborted when failed writes are no longer retried. */
   readonly #retrying = new AbortController();
-  /** Its state, with all that was appended, on disk or not. */
+  /** The state including all appended lines, synced or not. */
   #state: LogState;
-  /** What the file says. */
+  /** The state on disk. */
   #written: LogState;
   readonly #lines = new LineBuffer();
   readonly #messageLines = new MessageLineWriter(this.#lines);
-  /** Goes with the lines. */
+  /** The batch for the lines in `#lines`. */
   #next: Batch = emptyBatch();
   #writing: Promise<void> | null = null;
   #events: LogEvents | null = null;
-  /** Why the latest write failed; null if it succeeded. */
+  /** Why the last write failed, or null if it succeeded. */
   #failure: string | null = null;
-  /** Whether a batch was given up. All later ones are too, or the log would have a gap that a
-   * restart doesn't notice. */
-  #hasGivenUp = false;
+  /**
+   * Whether a batch was abandoned. All later batches are abandoned too, or the log would have a gap
+   * that a restart wouldn't detect.
+   */
+  #hasAbandoned = false;
   #isClosed = false;
 
-  /** Bytes of a last line, torn by a crash, that were cut off. */
+  /** The size of a torn last line that was removed. */
   readonly repairedBytes: number;
 
   /**
-   * Opens a member's log, or creates it. If another process has it, it must be claimed before
-   * anything is written.
+   * Opens or creates a member's log. If another process holds the lock, the log must be claimed
+   * before anything is written.
    *
-   * @throws {Error} in one line that names the file, if it can't be written, or is something else.
+   * @throws {Error} with a one-line message that names the file, if it isn't writable or isn't this
+   * member's log.
    */
   static async open(
     path: string,
@@ -85,35 +84,36 @@ export class ParticipantLog {
     this.repairedBytes = repairedBytes;
   }
 
-  /** Its state, with all that was appended, on disk or not. */
+  /** The state including all appended lines, synced or not. */
   get state(): LogState {
     return this.#state;
   }
 
-  /** Why it can't be written, if another process has it; otherwise null. */
+  /** The error message if another process holds the lock, otherwise null. */
   get taken(): string | null {
     return this.#file.taken;
   }
 
-  /** Why something that was appended will never be on disk; null if nothing was given up. */
+  /** Why appended lines will never reach the disk, or null if no batch was abandoned. */
   get failure(): string | null {
-    return this.#hasGivenUp ? this.#failure : null;
+    return this.#hasAbandoned ? this.#failure : null;
   }
 
-  /** Takes the log if the other process has ended: it may say more now.
+  /**
+   * Acquires the lock after the other process has exited, and rereads the log's state.
    *
-   * @throws {Error} in one line that names the file, if that isn't possible. */
+   * @throws {Error} with a one-line message that names the file.
+   */
   async claim(): Promise<void> {
     this.#state = this.#written = await this.#file.claim();
   }
 
-  /** Sets the listener. */
   follow(events: LogEvents): void {
     this.#events = events;
-    this.#file.onUnrotated = (reason) => events.onTrouble(`${reason}; it goes on in the same file`);
+    this.#file.onUnrotated = (reason) =>
+      events.onTrouble(`${reason}; logging continues in the same file`);
   }
 
-  /** Appends remarks. */
   remark(remarks: readonly Remark[]): void {
     for (const remark of remarks) {
       this.#state = applyRemark(this.#state, remark);
@@ -122,7 +122,7 @@ export class ParticipantLog {
     }
   }
 
-  /** Appends messages that the log doesn't have. */
+  /** Appends messages that aren't in the log yet. */
   append(messages: readonly Message[]): void {
     for (const message of messages) {
       this.#messageLines.write(message);
@@ -133,17 +133,17 @@ export class ParticipantLog {
     this.#writing ??= this.#write();
   }
 
-  /** Resolves when everything appended so far is on disk, or has been given up. */
+  /** Resolves when everything appended so far is on disk or has been abandoned. */
   async flush(): Promise<void> {
     if (this.#writing !== null) await this.#next.written.promise;
   }
 
-  /** From now on, gives up at the first write that fails. For a process that is about to end. */
+  /** Makes the next failed write final. Called when the process is about to exit. */
   stopRetrying(): void {
     this.#retrying.abort();
   }
 
-  /** Writes what is pending, if that is possible now, and releases the file. */
+  /** Tries once to write the pending lines, and releases the file. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -152,9 +152,12 @@ export class ParticipantLog {
     this.#file.close();
   }
 
-  /** Writes batch after batch. Waiting for the next includes waiting for the current. */
+  /**
+   * Writes batches until none is left. Waiting for the next batch includes waiting for the current
+   * one.
+   */
   async #write(): Promise<void> {
-    // A push has several frames, and each would wait for the disk by itself.
+    // Let all frames of a push arrive first, or each would need its own sync.
     await new Promise((resolve) => setImmediate(resolve));
     while (!this.#lines.isEmpty) {
       const batch = this.#next;
@@ -174,21 +177,21 @@ export class ParticipantLog {
 
   /** Retries until it succeeds, or {@linkcode stopRetrying} is called. */
   async #writeBatch(lines: Uint8Array): Promise<boolean> {
-    while (!this.#hasGivenUp) {
+    while (!this.#hasAbandoned) {
       try {
         await this.#file.append(lines, this.#written);
         this.#failure = null;
         return true;
       } catch (error) {
-        this.#complain((error as Error).message);
+        this.#reportFailure((error as Error).message);
         await pause(RETRY_MS, this.#retrying.signal);
-        this.#hasGivenUp = this.#retrying.signal.aborted;
+        this.#hasAbandoned = this.#retrying.signal.aborted;
       }
     }
     return false;
   }
 
-  #complain(reason: string): void {
+  #reportFailure(reason: string): void {
     const isNew = this.#failure === null;
     this.#failure = reason;
     if (isNew) this.#events?.onTrouble(`${reason}; the coordinator keeps the messages`);

@@ -1,14 +1,12 @@
 /**
- * The lines of a participant's log, and what they say at its end: where to go on.
+ * The line format of a participant's log, and the scan of its tail that finds where to resume.
  *
- * A message is a line of four columns with tabs between them: its number, its time (ISO 8601, UTC),
- * its sender, and its text. What would break a line or the terminal that shows it is written with a
- * backslash: `\\`, `\t`, `\n`, `\r`, and `\xHH` for each byte of another control character and for
- * each byte that isn't UTF-8. So every payload can be read back, byte by byte.
+ * A message is a line of four tab-separated columns: sequence number, time (ISO 8601, UTC), sender
+ * and text. Characters that would break a line or a terminal are escaped: `\\`, `\t`, `\n`, `\r`,
+ * and `\xHH` for each byte of any other control character and for each byte that isn't valid UTF-8.
+ * Every payload can therefore be read back exactly.
  *
- * Lines that begin with `#` are remarks (`log_remarks.ts`).
- *
- * @module
+ * Lines that start with `#` are markers (`log_markers.ts`).
  */
 
 import type { MemberId, Message } from "../protocol/messages.ts";
@@ -17,13 +15,13 @@ import type { LogState } from "../protocol/log_state.ts";
 import { type Epoch, MAX_EPOCH_ID, MAX_EPOCHS } from "../protocol/store_history.ts";
 import { isDamagedRemark, parseRemarkLine } from "./log_remarks.ts";
 
-// Control characters, those of C1 included; the separators that some programs take for line breaks;
-// and the backslash itself.
+// Control characters including C1, the separators that some programs treat as line breaks, and the
+// backslash.
 // deno-lint-ignore no-control-regex
 const SPECIAL = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\\]/;
 const ALL_SPECIAL = new RegExp(SPECIAL, "g");
 
-/** What is written unchanged: nearly everything that people send. */
+/** The bytes that are written without escaping, which covers nearly all messages. */
 const PLAIN = printableAscii("\\");
 
 const SHORT: Readonly<Record<string, string>> = {
@@ -38,14 +36,13 @@ const HEX = Array.from({ length: 256 }, (_, byte) => `\\x${byte.toString(16).pad
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
 
-/** Writes the lines of messages. */
 export class MessageLineWriter {
   readonly #lines: LineBuffer;
   #at = NaN;
   #sender = "";
-  /** Those two between tabs: messages that come together often share them. */
+  /** The cached time and sender columns, which consecutive messages often share. */
   readonly #middle = new LineBuffer();
-  /** The second of `#at`, and its text up to the milliseconds. */
+  /** The second of `#at`, and its formatted text up to the milliseconds. */
   #second = NaN;
   #secondText = "";
 
@@ -81,10 +78,10 @@ export class MessageLineWriter {
   }
 }
 
-/** Parses a message's line, less its break; null if it is none. */
+/** Parses a message line without its line break. Returns null if it isn't one. */
 export function parseMessageLine(line: string): Message | null {
-  // Some editors remove the tab before an empty text. A tab in a text is escaped, so a further one
-  // means that lines were joined, or columns added.
+  // Some editors remove the tab before an empty text. Tabs in a text are escaped, so an extra tab
+  // means that lines were joined or columns added.
   const [, seq, time = "", sender, text = ""] =
     /^(\d{1,15})\t([\d+-]+T[\d:.]+Z)\t([^\t]+)(?:\t([^\t]*))?$/.exec(line) ?? [];
   const at = Date.parse(time);
@@ -92,21 +89,23 @@ export function parseMessageLine(line: string): Message | null {
   return { seq: Number(seq), at, sender, payload: parsePayload(text) };
 }
 
-/** Whether a line of a log goes on after a CR, which is escaped in texts: then it is several lines. */
+/**
+ * Whether a line continues after a CR. CRs in texts are escaped, so this is really several lines.
+ */
 export function hasInnerCr(line: string): boolean {
   return /^(?:#|\d+\t)[^\r]*\r+[^\r]/.test(line);
 }
 
-/** Whether a text could be the beginning of a line, the rest of which was never written. */
+/** Whether a text could be the start of a line whose remainder was never written. */
 export function isLinePrefix(text: string): boolean {
   if (text.startsWith("#")) return !/[\t\r]/.test(text) && text.lastIndexOf("# store ") <= 0;
   return /^\d+(?:\t[\d+:.TZ-]*(?:\t[^\t\r]*){0,2})?$/.test(text);
 }
 
-/** A payload as text on one line. */
+/** Escapes a payload as a single line of text. */
 export function formatPayload(payload: Uint8Array): string {
   const text = decodeUtf8(payload);
-  return text === null ? formatMixture(payload) : formatText(text);
+  return text === null ? formatInvalidUtf8(payload) : formatText(text);
 }
 
 /** Reverses {@linkcode formatPayload}. */
@@ -121,7 +120,7 @@ export function parsePayload(text: string): Uint8Array {
   return Uint8Array.from(bytes);
 }
 
-/** The text in these bytes; null if they aren't UTF-8. */
+/** Returns null if the bytes aren't valid UTF-8. */
 export function decodeUtf8(bytes: Uint8Array): string | null {
   try {
     return utf8.decode(bytes);
@@ -134,9 +133,11 @@ function formatText(text: string): string {
   return SPECIAL.test(text) ? text.replace(ALL_SPECIAL, escapeCharacter) : text;
 }
 
-/** Formats text with invalid bytes in it. The decoder can't be asked where those are: it would throw for
- * each, which takes a minute for the longest payload. */
-function formatMixture(bytes: Uint8Array): string {
+/**
+ * Escapes text that contains invalid bytes. Using the decoder to find them would throw for each
+ * one, which takes a minute for the longest payload.
+ */
+function formatInvalidUtf8(bytes: Uint8Array): string {
   const pieces: string[] = [];
   for (let at = 0; at < bytes.length;) {
     const begin = at;
@@ -147,13 +148,15 @@ function formatMixture(bytes: Uint8Array): string {
   return pieces.join("");
 }
 
-/** The length of the character that begins here; 0 if none does (RFC 3629, section 4). */
+/**
+ * Returns the length of the UTF-8 character at `at`, or 0 if it is invalid (RFC 3629, section 4).
+ */
 function characterBytes(bytes: Uint8Array, at: number): number {
   const first = bytes[at] ?? 0xff;
   if (first < 0x80) return 1;
   if (first < 0xc2 || first > 0xf4) return 0;
   const size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  // The second byte rules out overlong forms, surrogates, and what is beyond Unicode.
+  // The second byte rules out overlong forms, surrogates, and values beyond Unicode.
   const second = bytes[at + 1] ?? 0;
   if (second < (first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80)) return 0;
   if (second > (first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf)) return 0;
@@ -165,47 +168,45 @@ function escapeCharacter(character: string): string {
   return SHORT[character] ?? Array.from(encoder.encode(character), (byte) => HEX[byte]).join("");
 }
 
-/** The part of an open file that is used here. */
 export type LogBytes = Pick<Deno.FsFile, "read" | "seek">;
 
-/** The end of a log. */
 export interface LogTail {
-  /** Whose log it is; null if it is new. */
+  /** The log's owner, or null if the log is new. */
   readonly id: MemberId | null;
   readonly state: LogState;
-  /** Bytes in whole lines; a crash tore off anything after them. */
+  /** The length of the complete lines. Anything after them is a torn write. */
   readonly length: number;
 }
 
 const CHUNK_BYTES = 64 * 1024;
 
-/** How much of a line to read: a number, or the longest remark, which lists epochs. */
+/** How much of a line to read: enough for the longest marker, which lists epochs. */
 const HEAD_BYTES = 16 + MAX_EPOCHS * (MAX_EPOCH_ID + 17);
 
-/** The longest remark with a store and an ID. */
+/** The maximum length of a `store` marker. */
 const FIRST_LINE_BYTES = 400;
 
-/** The most a machine crash can leave unwritten: everything unacknowledged, escaped. */
+/** The most that a machine crash can leave unwritten: all unacknowledged messages, escaped. */
 export const UNSAFE_BYTES = 5 * 1024 * 1024;
 
 const NEWLINE = 10;
 
-/** What is wrong with a log whose last line is several. */
+/** The error for a log whose last line is really several lines. */
 export const LINE_ENDS = "its lines don't end in LF or CRLF: save it with those line ends";
 
 /**
- * Reads the end of a log of `size` bytes: backwards, up to the last remark that names the store, so
- * that long logs open quickly. Changes nothing.
+ * Reads a log of `size` bytes backwards to the last `store` marker, so that long logs open quickly.
+ * Doesn't modify the file.
  *
- * @throws {SyntaxError} in a few words if this isn't a participant's log.
+ * @throws {SyntaxError} with a short reason if this isn't a participant's log.
  */
 export async function readLogTail(file: LogBytes, size: number): Promise<LogTail> {
   const [first, second] = await readRange(file, 0, 2);
   if (first === 0xff && second === 0xfe || first === 0xfe && second === 0xff) {
     throw new SyntaxError("it was saved in UTF-16: save it in UTF-8");
   }
-  const length = await endOfWholeLines(file, size);
-  await refuseJoinedLines(file, length, size);
+  const length = await endOfCompleteLines(file, size);
+  await rejectJoinedLines(file, length, size);
   let lastSeq: number | null = null;
   let at: number | undefined;
   let isMember = true;
@@ -218,61 +219,65 @@ export async function readLogTail(file: LogBytes, size: number): Promise<LogTail
       lastSeq ??= Number(digits);
       continue;
     }
-    if (head.trim() === "") continue; // An editor or a person may have added it.
-    if (!head.startsWith("#")) throw foreign();
-    const remark = parseRemarkLine(head.trimEnd());
-    if (remark === null && isDamagedRemark(head)) {
-      throw new SyntaxError("a remark in it is damaged");
+    if (head.trim() === "") continue; // An editor or a user may have added it.
+    if (!head.startsWith("#")) throw notALogError();
+    const marker = parseRemarkLine(head.trimEnd());
+    if (marker === null && isDamagedRemark(head)) {
+      throw new SyntaxError("a marker in it is damaged");
     }
-    if (remark?.type === "deregistered") isMember = false;
-    if (remark?.type === "epochs") epochs ??= remark.epochs;
-    if (remark?.type !== "store") continue;
-    const { id, store, after } = remark;
+    if (marker?.type === "deregistered") isMember = false;
+    if (marker?.type === "epochs") epochs ??= marker.epochs;
+    if (marker?.type !== "store") continue;
+    const { id, store, after } = marker;
     const logged = Math.max(after, lastSeq ?? 0);
     const state = { store, logged, isMember, ...(epochs === undefined ? {} : { epochs }) };
     return { id, length, state: at === undefined ? state : { ...state, at } };
   }
-  if (lastSeq !== null) throw foreign();
-  await refuseForeignRest(file, length, size);
+  if (lastSeq !== null) throw notALogError();
+  await rejectForeignTail(file, length, size);
   return { id: null, length, state: { store: null, logged: 0, isMember: false } };
 }
 
-function foreign(): SyntaxError {
+function notALogError(): SyntaxError {
   return new SyntaxError("it isn't the log of a participant");
 }
 
-/** Where the last whole line ends. A machine crash may also have left zeros in place of what wasn't
- * on disk yet; no line contains any. */
-async function endOfWholeLines(file: LogBytes, size: number): Promise<number> {
+/**
+ * Returns the end of the last complete line. A machine crash may have left zeros in place of
+ * unsynced data; valid lines contain no zeros.
+ */
+async function endOfCompleteLines(file: LogBytes, size: number): Promise<number> {
   const from = Math.max(0, size - UNSAFE_BYTES);
   const bytes = await readRange(file, from, size);
   const hole = bytes.indexOf(0);
-  const sound = hole < 0 ? bytes : bytes.subarray(0, hole);
-  const end = sound.lastIndexOf(NEWLINE) + 1;
+  const intact = hole < 0 ? bytes : bytes.subarray(0, hole);
+  const end = intact.lastIndexOf(NEWLINE) + 1;
   if (end > 0 || from === 0) return from + end;
-  throw foreign(); // Too long.
+  throw notALogError(); // The last line is too long.
 }
 
-/** What follows the last line break gets cut off, so it must not hold whole lines. */
-async function refuseJoinedLines(file: LogBytes, length: number, size: number): Promise<void> {
+/**
+ * Everything after the last line break will be truncated, so it must not contain complete lines.
+ */
+async function rejectJoinedLines(file: LogBytes, length: number, size: number): Promise<void> {
   const [rest = ""] = new TextDecoder().decode(await readRange(file, length, size)).split("\0", 1);
   if (!/^(?:# store |\d+\t)/.test(rest) || isLinePrefix(rest.trimEnd())) return;
   throw new SyntaxError(LINE_ENDS);
 }
 
-/** Cut off nothing that we can't have written. */
-async function refuseForeignRest(file: LogBytes, length: number, size: number) {
-  if (size - length > FIRST_LINE_BYTES) throw foreign();
+/** Refuses to truncate anything that mpcomm can't have written. */
+async function rejectForeignTail(file: LogBytes, length: number, size: number) {
+  if (size - length > FIRST_LINE_BYTES) throw notALogError();
   const rest = await readRange(file, length, size);
   const text = new TextDecoder().decode(rest).replace(/\0+$/, "");
   const start = "# store ";
-  if (!text.startsWith(start.slice(0, text.length)) || text.includes("\n")) throw foreign();
+  if (!text.startsWith(start.slice(0, text.length)) || text.includes("\n")) throw notALogError();
 }
 
-/** The beginnings of all lines before `end`, last one first. */
+/** Yields the start of each line before `end`, last line first. */
 async function* headsBackwards(file: LogBytes, end: number): AsyncGenerator<string> {
   const decoder = new TextDecoder();
-  /** What follows the chunk, as far as its last line's head may reach. */
+  /** The bytes after the chunk, as far as the start of its last line may extend. */
   let after = new Uint8Array(0);
   for (let to = end; to > 0;) {
     const from = Math.max(0, to - CHUNK_BYTES);
@@ -280,7 +285,7 @@ async function* headsBackwards(file: LogBytes, end: number): AsyncGenerator<stri
     const known = new Uint8Array(chunk.length + after.length);
     known.set(chunk);
     known.set(after, chunk.length);
-    // A line begins after the previous line break, and the first at the start of the file.
+    // A line starts after the previous line break, or at the start of the file.
     for (let at = chunk.length - 1; at >= (from === 0 ? -1 : 0); at--) {
       if (at >= 0) at = chunk.lastIndexOf(NEWLINE, at);
       if (at < 0 && from > 0) break;
@@ -297,13 +302,13 @@ function headAt(known: Uint8Array, start: number): Uint8Array {
   return end < 0 ? head : head.subarray(0, end);
 }
 
-/** The bytes between two positions, as far as the file has them. */
+/** Reads the bytes from `from` to `to`, or fewer if the file is shorter. */
 export async function readRange(file: LogBytes, from: number, to: number) {
   const bytes = new Uint8Array(Math.max(0, to - from));
   await file.seek(from, Deno.SeekMode.Start);
   for (let at = 0; at < bytes.length;) {
     const read = await file.read(bytes.subarray(at));
-    if (read === null) return bytes.subarray(0, at); // The file shrank meanwhile.
+    if (read === null) return bytes.subarray(0, at); // The file has shrunk.
     at += read;
   }
   return bytes;

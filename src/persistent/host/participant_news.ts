@@ -1,8 +1,4 @@
-/**
- * What a participant tells its user: events, outcomes of commands, its status, and gaps in its log.
- *
- * @module
- */
+/** The events, command outcomes and status that a participant reports. */
 
 import type { LinkEnd, Message, Standing } from "../protocol/messages.ts";
 import type { Gap } from "../protocol/log_state.ts";
@@ -10,65 +6,63 @@ import type { ParticipantState } from "../protocol/participant_states.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { CoordinatorStatus } from "../wire/persistent_messages.ts";
 
-/** What a participant tells its user. */
 export type ParticipantEvent =
   | { readonly type: "gap"; readonly gap: Gap }
-  /** Its port is open. */
+  /** The delivery port is open. */
   | { readonly type: "listening"; readonly address: Address }
-  /** It has no port, and gets its messages over a connection that it opens. */
+  /** The participant has no port, and receives messages over a connection that it opens. */
   | { readonly type: "outbound" }
   /** A message is in the log and on disk. */
   | { readonly type: "message"; readonly message: Message }
-  /** A queued message is stored under this number, and so many still wait. */
+  /** A queued message has been stored as `seq`, and `waiting` messages remain in the queue. */
   | {
     readonly type: "sent";
     readonly seq: number;
     readonly payload: Uint8Array;
     readonly waiting: number;
   }
-  /** A delivery connection is up; messages can come. */
+  /** A delivery connection has opened. */
   | { readonly type: "connected" }
-  /** The delivery connection has ended; another follows when that is possible. */
+  /** The delivery connection has closed. It is reopened when possible. */
   | { readonly type: "unconnected"; readonly reason: string }
-  /** It is unconnected, and no coordinator answers requests either. */
+  /** There is no delivery connection, and no coordinator answers requests either. */
   | { readonly type: "unanswered"; readonly reason: string }
-  /** Its state has changed without a command. */
+  /** The state has changed without a command. */
   | { readonly type: "changed"; readonly state: ParticipantState; readonly why: LinkEnd | null }
   | { readonly type: "warning"; readonly reason: string };
 
-/** The outcome of a command: done, and stored at the coordinator; or why not. */
+/** Either the command succeeded and the coordinator has stored it, or the reason why not. */
 export type CommandOutcome =
   | { readonly ok: true; readonly seq: number }
   | {
     readonly ok: false;
     readonly reason: string;
-    /** What the coordinator said about the member. */
+    /** The member's state according to the coordinator. */
     readonly standing?: Standing | undefined;
   };
 
-/** The outcome of `msend`, which may also be queued: then so many messages wait. */
+/** The outcome of `msend`. If the message was queued, `waiting` is the queue's length. */
 export type MsendOutcome = CommandOutcome | { readonly ok: true; readonly waiting: number };
 
-/** Its status, and the coordinator's. */
 export interface ParticipantStatus {
   readonly state: ParticipantState;
-  /** Where it listens; null if it doesn't. */
+  /** The listening address, or null if no port is open. */
   readonly address: Address | null;
-  /** Whether messages come over a connection that it opens. */
+  /** Whether messages arrive over a connection that the participant opens. */
   readonly outbound: boolean;
-  /** Whether a delivery connection is up. */
+  /** Whether a delivery connection is open. */
   readonly connected: boolean;
-  /** The latest message number in its log. */
+  /** The latest sequence number in the log. */
   readonly logged: number;
-  /** How many messages wait in its queue. */
+  /** The number of queued messages. */
   readonly queued: number;
   /** Null if the coordinator doesn't answer. */
   readonly coordinator: CoordinatorStatus | null;
-  /** Why, if a coordinator has said that none can answer. */
+  /** The reason, if a coordinator has reported that there is no leader. */
   readonly cause?: string;
 }
 
-/** `1 queued message`, `2 queued messages`. */
+/** Returns `1 queued message` or `2 queued messages`. */
 export function describeQueued(count: number): string {
   return `${count} queued ${count === 1 ? "message" : "messages"}`;
 }

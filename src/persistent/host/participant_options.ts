@@ -12,39 +12,49 @@ import type { Coordinators } from "./coordinator_choice.ts";
 import type { Rotation } from "./log_parts.ts";
 import type { ParticipantEvent } from "./participant_news.ts";
 
-/** How a participant takes part. */
 export interface ParticipantHostOptions {
   readonly id: MemberId;
-  /** Its log, created if missing. */
+  /** The path of the log, which is created if it is missing. */
   readonly log: string;
-  /** When the log begins a new file; never by default. */
+  /** When to rotate the log. By default it is never rotated. */
   readonly rotate?: Rotation | undefined;
   readonly coordinator: Coordinators;
-  /** Where to listen; port 0 for any. By default any port of the address used to reach the
-   * coordinator. */
+  /**
+   * Where to listen; port 0 picks a free port. The default is a free port on the address used to
+   * reach the coordinator.
+   */
   readonly listen?: Address;
-  /** Where the coordinator should connect, if not to where it listens. Port 0 is that port. */
+  /**
+   * The address that the coordinator should connect to, if it isn't the listening address. Port 0
+   * stands for the listening port.
+   */
   readonly advertise?: Address;
-  /** Whether to open no port, and get messages over an outbound connection from the start. */
+  /** Whether to open no port, and use an outbound connection from the start. */
   readonly noListen?: boolean;
-  /** Whether it may replace another process with the same ID. */
+  /** Whether this process may replace another one with the same ID. */
   readonly takeOver: boolean;
-  /** How long to try to reach the coordinator per command, in milliseconds. */
+  /** How long each command tries to reach the coordinator. */
   readonly patienceMs: Millis;
-  /** The same for the commands that go online.
+  /**
+   * The timeout for the commands that start a session.
    *
-   * @default {patienceMs} */
+   * @default {timeoutMs}
+   */
   readonly startPatienceMs?: Millis;
-  /** The longest time to be online but unconnected before asking the coordinator how it sees this member,
-   * in milliseconds.
+  /**
+   * How long the participant may be online without a delivery connection before it polls the
+   * coordinator's status.
    *
-   * @default {5000} */
+   * @default {5000}
+   */
   readonly unconnectedMs?: Millis;
-  /** How long the coordinator may be silent before its connection is closed, in milliseconds.
+  /**
+   * How long the coordinator may be silent before its connection is closed.
    *
-   * @default {10000} */
+   * @default {10000}
+   */
   readonly silentMs?: Millis;
-  /** Lets in who may take part; everybody by default. */
+  /** Authenticates peers. By default all are admitted. */
   readonly door?: Door | undefined;
   readonly onEvent: (event: ParticipantEvent) => void;
 }

@@ -1,8 +1,6 @@
 /**
- * A participant's way to its coordinators: a kept connection for `msend`, and one of its own for each
- * other request.
- *
- * @module
+ * Sends a participant's requests: `msend` over a persistent connection, and every other request
+ * over a new one.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -13,104 +11,108 @@ import { type AskOptions, CoordinatorClient } from "./coordinator_client.ts";
 import type { ParticipantHostOptions } from "./participant_options.ts";
 import { RequestStream } from "./request_stream.ts";
 
-/** How long a request that isn't repeated waits for each coordinator. */
-const STATUS_MS: Millis = 2000;
+/** The timeout per coordinator for requests that aren't retried. */
+const SINGLE_ATTEMPT_TIMEOUT_MS: Millis = 2000;
 
-/** Sends a participant's requests. */
 export class ParticipantRequests {
   readonly #options: ParticipantHostOptions;
-  readonly #onTrouble: (reason: string) => void;
-  readonly #choice: CoordinatorChoice;
+  readonly #onWarning: (reason: string) => void;
+  readonly #selector: CoordinatorChoice;
   readonly #client: CoordinatorClient;
   #stream: RequestStream | null = null;
   #stopping = new AbortController();
 
-  /** @param onTrouble Told why a request has no answer yet. */
-  constructor(options: ParticipantHostOptions, onTrouble: (reason: string) => void) {
+  /** @param onWarning Called with the reason why a request hasn't been answered yet. */
+  constructor(options: ParticipantHostOptions, onWarning: (reason: string) => void) {
     this.#options = options;
-    this.#onTrouble = onTrouble;
-    this.#choice = CoordinatorChoice.of(options.coordinator);
-    this.#client = new CoordinatorClient(this.#choice, options.door);
+    this.#onWarning = onWarning;
+    this.#selector = CoordinatorChoice.of(options.coordinator);
+    this.#client = new CoordinatorClient(this.#selector, options.door);
   }
 
-  /** Whose turn it is among the coordinators. */
   get choice(): CoordinatorChoice {
-    return this.#choice;
+    return this.#selector;
   }
 
-  /** Aborted by the next `giveUp`. */
+  /** Aborted by the next `cancel`. */
   get signal(): AbortSignal {
     return this.#stopping.signal;
   }
 
-  /** Sends a request until it is answered.
+  /**
+   * Sends a request until it is answered.
    *
-   * @throws {Error} in one line, if there is no answer. */
-  async send(request: Request, patienceMs: Millis | undefined): Promise<Reply> {
-    const patience = this.#patience(patienceMs);
+   * @throws {Error} with a one-line message on timeout.
+   */
+  async send(request: Request, timeoutMs: Millis | undefined): Promise<Reply> {
+    const options = this.#retryOptions(timeoutMs);
     if (request.type !== "msend") {
-      // An attempt may still be under way, which the next message must not overtake.
-      return await this.#client.ask(request, patience).finally(() => this.#stream?.reconnect());
+      // An attempt may still be in flight. Reconnecting fences it off, so that it can't take effect
+      // after the next message.
+      return await this.#client.ask(request, options).finally(() => this.#stream?.reconnect());
     }
     const { door } = this.#options;
-    const stream = this.#stream ??= new RequestStream(this.#choice, { ...patience, door });
+    const stream = this.#stream ??= new RequestStream(this.#selector, { ...options, door });
     try {
       return await stream.send(request);
     } catch (error) {
-      if (this.#stream === stream) this.#stream = null; // It has failed for good.
+      if (this.#stream === stream) this.#stream = null; // The stream has failed permanently.
       throw error;
     }
   }
 
-  /** The coordinator's status, or why none gives it soon. */
+  /** Returns the coordinator's status, or the error if none answers promptly. */
   status(): Promise<CoordinatorStatus | Error> {
-    return this.#client.status(this.#once()).catch((error: Error) => error);
+    return this.#client.status(this.#singleAttemptOptions()).catch((error: Error) => error);
   }
 
-  /** The coordinator's status, with the patience of a command that goes online.
+  /**
+   * Returns the coordinator's status, retrying for as long as a command that starts a session
+   * would.
    *
-   * @throws {Error} in one line, if there is no answer. */
+   * @throws {Error} with a one-line message on timeout.
+   */
   awaitStatus(): Promise<CoordinatorStatus> {
-    return this.#client.status(this.#patience(this.#options.startPatienceMs));
+    return this.#client.status(this.#retryOptions(this.#options.startPatienceMs));
   }
 
-  /** Sends a request to each coordinator at most once; null if none answers soon. */
+  /** Sends a request to each coordinator at most once. Returns null if none answers promptly. */
   sendOnce(request: Request): Promise<Reply | null> {
-    return this.#client.ask(request, this.#once()).catch(() => null);
+    return this.#client.ask(request, this.#singleAttemptOptions()).catch(() => null);
   }
 
-  /** Like {@linkcode localHost}; null if no coordinator is reached soon. */
+  /** Like {@linkcode localHost}, but returns null if no coordinator is reached promptly. */
   localHostOnce(): Promise<string | null> {
-    return this.#client.localHost(this.#once()).catch(() => null);
+    return this.#client.localHost(this.#singleAttemptOptions()).catch(() => null);
   }
 
   /** See {@linkcode CoordinatorClient.localHost}. */
   localHost(): Promise<string> {
-    return this.#client.localHost(this.#patience(this.#options.startPatienceMs));
+    return this.#client.localHost(this.#retryOptions(this.#options.startPatienceMs));
   }
 
-  /** Abandons all requests that have no answer yet. */
+  /** Abandons all pending requests. */
   giveUp(): void {
     this.#stopping.abort(new Error("given up"));
     this.#stopping = new AbortController();
     void this.dropStream();
   }
 
-  /** Closes the kept connection. */
+  /** Closes the persistent connection. */
   async dropStream(): Promise<void> {
     const stream = this.#stream;
     this.#stream = null;
     await stream?.close();
   }
 
-  #once(): AskOptions {
-    const patienceMs = STATUS_MS * this.#choice.addresses.length;
-    return { patienceMs, isOnce: true, signal: this.signal };
+  #singleAttemptOptions(): AskOptions {
+    const timeoutMs = SINGLE_ATTEMPT_TIMEOUT_MS * this.#selector.addresses.length;
+    return { patienceMs: timeoutMs, isOnce: true, signal: this.signal };
   }
 
-  #patience(patienceMs = this.#options.patienceMs) {
+  #retryOptions(timeoutMs = this.#options.patienceMs) {
     const onCause = (cause: string) =>
       this.#options.onEvent({ type: "warning", reason: `${cause}; trying again` });
-    return { patienceMs, signal: this.signal, onTrouble: this.#onTrouble, onCause };
+    return { patienceMs: timeoutMs, signal: this.signal, onTrouble: this.#onWarning, onCause };
   }
 }

@@ -1,10 +1,9 @@
 /**
- * A participant's queue on disk: a file beside its log, which exists while messages wait.
+ * A participant's offline queue on disk: a file next to the log, which exists only while messages
+ * are queued.
  *
- * Each change is on disk when its method resolves. If somebody has removed or changed the file
- * meanwhile, it is written anew from memory.
- *
- * @module
+ * Each change is on disk when its method resolves. If another program has removed or changed the
+ * file, it is rewritten from memory.
  */
 
 import { fileReason } from "../../core/host/files.ts";
@@ -24,41 +23,45 @@ import {
 
 const encoder = new TextEncoder();
 
-/** A member's queue. All its methods throw errors of one line that name the file; then nothing has
- * changed. */
+/**
+ * All methods throw errors with a one-line message that names the file, and then leave the queue
+ * unchanged.
+ */
 export class QueueFile {
   readonly path: string;
   readonly #log: string;
   readonly #id: MemberId;
   readonly #queue = new MessageQueue();
-  /** Where the mark of each message in `#queue` is. */
+  /** The file offset of the status byte of each message in `#queue`. */
   #offsets: number[] = [];
-  /** Open and locked while messages wait. */
+  /** Open and locked while messages are queued. */
   #file: Deno.FsFile | null = null;
   #length = 0;
   #isLoaded = false;
-  /** The latest change. Each waits for the one before. */
+  /** The latest change. Changes are serialized through this promise. */
   #changing: Promise<unknown> = Promise.resolve();
 
-  /** The queue that belongs to a log. It is empty until it is loaded. */
+  /** Creates the queue that belongs to a log. It is empty until it is loaded. */
   constructor(log: string, id: MemberId) {
     this.path = `${log}.queue`;
     this.#log = log;
     this.#id = id;
   }
 
-  /** Those that wait, oldest first. */
+  /** The queued messages, oldest first. */
   get messages(): readonly QueuedMessage[] {
     return this.#queue.messages;
   }
 
-  /** Reads the file, unless that was done. Only the process that has the log may. Returns how many
-   * bytes of a torn line were cut off. */
+  /**
+   * Reads the file, unless it is already loaded. The caller must hold the log's lock. Returns the
+   * size of a torn last line that was removed.
+   */
   async load(): Promise<number> {
     if (this.#isLoaded) return 0;
     try {
       const tornBytes = await this.#read();
-      await Deno.remove(this.#draft).catch(() => {}); // Only a crash leaves one.
+      await Deno.remove(this.#tempPath).catch(() => {}); // Left over from a crash, if it exists.
       this.#isLoaded = true;
       return tornBytes;
     } catch (error) {
@@ -68,7 +71,7 @@ export class QueueFile {
     }
   }
 
-  /** Puts a message at the end. Returns why there is no room for it, or null. */
+  /** Appends a message. Returns the reason if the queue is full, otherwise null. */
   async add(request: string, payload: Uint8Array): Promise<string | null> {
     await this.load();
     return await this.#change(async () => {
@@ -82,7 +85,7 @@ export class QueueFile {
     });
   }
 
-  /** Notes that the first message is about to be sent. */
+  /** Records that the first message is about to be sent. */
   tried(): Promise<void> {
     return this.#change(async () => {
       await this.#mark(MARKS.tried);
@@ -90,7 +93,7 @@ export class QueueFile {
     });
   }
 
-  /** Notes that the coordinator has stored the first message. */
+  /** Removes the first message, which the coordinator has stored. */
   done(): Promise<void> {
     return this.#change(async () => {
       if (this.messages.length > 1) await this.#mark(MARKS.done);
@@ -100,27 +103,26 @@ export class QueueFile {
     });
   }
 
-  /** Releases the file. */
   async close(): Promise<void> {
     await this.#changing;
     this.#release();
   }
 
-  get #draft(): string {
+  get #tempPath(): string {
     return `${this.path}.new`;
   }
 
-  #change<T>(act: () => Promise<T>): Promise<T> {
-    const changed = this.#changing.then(act).catch((error) => {
+  #change<T>(action: () => Promise<T>): Promise<T> {
+    const changed = this.#changing.then(action).catch((error) => {
       throw new Error(`Cannot write ${this.path}: ${fileReason(error)}`, { cause: error });
     });
-    this.#changing = changed.catch(() => {}); // Its caller is told.
+    this.#changing = changed.catch(() => {}); // The caller gets the error.
     return changed;
   }
 
   async #read(): Promise<number> {
     const info = await Deno.stat(this.path).catch((error) => {
-      // A name that is too long for a queue is no reason to refuse its log.
+      // A log is still usable if its name is too long for a queue.
       if (error instanceof Deno.errors.NotFound || error.code === "ENAMETOOLONG") return null;
       throw error;
     });
@@ -134,7 +136,7 @@ export class QueueFile {
     if (waiting.length === 0) await this.#remove();
     else {
       await file.truncate(length);
-      // The process before may have been killed between writing a mark and having it on disk.
+      // The previous process may have been killed between writing a status byte and syncing it.
       await file.syncData();
     }
     for (const { message } of waiting) this.#queue.add(message);
@@ -143,11 +145,11 @@ export class QueueFile {
     return size - length;
   }
 
-  /** Whether the file is under its name, and as it was left. */
+  /** Whether the file is still at its path and has the expected size. */
   async #isIntact(): Promise<boolean> {
     if (this.#file === null) return false;
-    const own = await this.#file.stat();
-    return own.size === this.#length && isNamed(own, this.path);
+    const info = await this.#file.stat();
+    return info.size === this.#length && isNamed(info, this.path);
   }
 
   async #append(message: QueuedMessage): Promise<void> {
@@ -155,7 +157,7 @@ export class QueueFile {
     try {
       await writeAt(this.#file!, this.#length, line);
     } catch (error) {
-      await this.#file!.truncate(this.#length).catch(() => {}); // Else it is written anew next time.
+      await this.#file!.truncate(this.#length).catch(() => {}); // If this fails, the file is rewritten next time.
       throw error;
     }
     this.#offsets.push(this.#length);
@@ -167,23 +169,29 @@ export class QueueFile {
     await writeAt(this.#file!, this.#offsets[0]!, encoder.encode(mark));
   }
 
-  /** Makes a file with these messages, which gets its name when it is whole. */
+  /** Atomically replaces the file with one that holds these messages. */
   async #rewrite(messages: readonly QueuedMessage[]): Promise<void> {
     const lines = [formatQueueTitle(this.#id), ...messages.map(formatQueueLine)];
-    // Whoever may not read the log may not read this.
+    // Use the log's permissions, since the queue holds the same kind of data.
     const mode = ((await Deno.stat(this.#log).catch(() => null))?.mode ?? 0o600) & 0o777;
-    const file = await Deno.open(this.#draft, { write: true, create: true, truncate: true, mode });
+    const file = await Deno.open(this.#tempPath, {
+      write: true,
+      create: true,
+      truncate: true,
+      mode,
+    });
     try {
       await file.tryLock(true);
       await writeAt(file, 0, encoder.encode(lines.join("")));
-      await Deno.rename(this.#draft, this.path);
+      await Deno.rename(this.#tempPath, this.path);
       await syncFolder(this.path);
     } catch (error) {
-      // It may have its name already. A message that is refused must not be sent after a restart.
+      // The file may already have been renamed. Truncate it, so that a refused message isn't sent
+      // after a restart.
       const kept = lines.slice(0, 1 + this.messages.length).join("");
       await file.truncate(encoder.encode(kept).length).catch(() => {});
       file.close();
-      await Deno.remove(this.#draft).catch(() => {}); // The next start removes it.
+      await Deno.remove(this.#tempPath).catch(() => {}); // If this fails, the next start removes it.
       throw error;
     }
     this.#release();
@@ -193,9 +201,9 @@ export class QueueFile {
   }
 
   async #remove(): Promise<void> {
-    await Deno.remove(this.path).catch(unlessGone);
+    await Deno.remove(this.path).catch(ignoreNotFound);
     this.#release();
-    await syncFolder(this.path).catch(unlessGone);
+    await syncFolder(this.path).catch(ignoreNotFound);
   }
 
   #release(): void {
@@ -204,12 +212,12 @@ export class QueueFile {
   }
 }
 
-/** Somebody else may have removed the file, or its whole folder. */
-function unlessGone(error: unknown): void {
+/** Another program may have removed the file or its folder. */
+function ignoreNotFound(error: unknown): void {
   if (!(error instanceof Deno.errors.NotFound)) throw error;
 }
 
-/** Writes bytes, and has them on disk. */
+/** Writes bytes and syncs them. */
 async function writeAt(file: Deno.FsFile, offset: number, bytes: Uint8Array): Promise<void> {
   await file.seek(offset, Deno.SeekMode.Start);
   for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));

@@ -1,5 +1,5 @@
 /**
- * The lines of a participant's queue file, format 1.
+ * The line format of a participant's queue file, version 1.
  *
  * ```text
  * # mpcomm queue 1 for ID
@@ -8,10 +8,8 @@
  * -<tab>REQUEST<tab>not sent yet
  * ```
  *
- * Texts are written as in the log. A line's mark is changed in place: one byte can't be torn, and
- * needs no room on a full disk.
- *
- * @module
+ * Texts are escaped as in the log. A line's status byte is updated in place: a one-byte write can't
+ * be torn, and needs no space on a full disk.
  */
 
 import { MAX_TEXT_BYTES, type MemberId } from "../protocol/messages.ts";
@@ -21,33 +19,34 @@ import { formatPayload, parsePayload } from "./participant_log_line.ts";
 const FORMAT = 1;
 const NEWLINE = 10;
 
-/** What has become of a message. */
+/** The status byte at the start of a line. */
 export const MARKS = { waiting: "-", tried: "?", done: "+" } as const;
 
-/** How much of a file tells whether it is a queue. */
+/** How many bytes to read to check the header. */
 export const TITLE_BYTES = 400;
 
-/** What a queue file says. */
 export interface QueueContent {
-  /** The messages that aren't done, each with the position of its mark. */
+  /** The messages that aren't done, each with the offset of its status byte. */
   readonly waiting: readonly { readonly message: QueuedMessage; readonly offset: number }[];
-  /** Bytes in whole lines; a crash tore off anything after them. */
+  /** The length of the complete lines. Anything after them is a torn write. */
   readonly length: number;
 }
 
 const decoder = new TextDecoder();
 
-/** The first line, with its line break. */
+/** Formats the first line, including the line break. */
 export function formatQueueTitle(id: MemberId): string {
   return `# mpcomm queue ${FORMAT} for ${id}\n`;
 }
 
-/** A message's line, with its line break. */
+/** Formats a message, including the line break. */
 export function formatQueueLine({ request, payload, isTried }: QueuedMessage): string {
   return `${isTried ? MARKS.tried : MARKS.waiting}\t${request}\t${formatPayload(payload)}\n`;
 }
 
-/** @throws {SyntaxError} in a few words, unless these bytes begin this member's queue, or are none. */
+/**
+ * @throws {SyntaxError} with a short reason, unless `head` is empty or starts this member's queue.
+ */
 export function checkQueueTitle(head: Uint8Array, id: MemberId): void {
   if (head.length === 0) return;
   const [, format, rest = ""] = /^# mpcomm queue (\d+) (.*)\r?\n/.exec(decoder.decode(head)) ?? [];
@@ -63,16 +62,18 @@ export function checkQueueTitle(head: Uint8Array, id: MemberId): void {
   if (owner !== id) throw new SyntaxError(`it is the queue of ${owner}, not of ${id}`);
 }
 
-/** Reads a file whose title was checked.
+/**
+ * Parses a file whose header has been checked.
  *
- * @throws {SyntaxError} in a few words, if a line is damaged, and not by a crash. */
+ * @throws {SyntaxError} with a short reason, if a line has damage that a crash can't explain.
+ */
 export function parseQueue(bytes: Uint8Array): QueueContent {
   const waiting: QueueContent["waiting"][number][] = [];
   let offset = bytes.indexOf(NEWLINE) + 1;
   for (let number = 2;; number++) {
     const end = bytes.indexOf(NEWLINE, offset) + 1;
     const line = bytes.subarray(offset, end);
-    // A machine's crash may leave zeros for what wasn't on disk yet, which is only the last line.
+    // A machine crash may leave zeros in place of unsynced data, which can only be the last line.
     if (end === 0 || end === bytes.length && line.includes(0)) return { waiting, length: offset };
     const text = decoder.decode(line);
     if (text.trim() !== "") {
@@ -80,7 +81,7 @@ export function parseQueue(bytes: Uint8Array): QueueContent {
         [];
       const payload = parsePayload(escaped ?? "");
       if (request === undefined || payload.length > MAX_TEXT_BYTES) {
-        throw new SyntaxError(`line ${number} is damaged: mend or delete that line`);
+        throw new SyntaxError(`line ${number} is damaged: fix or delete that line`);
       }
       const message = { request, payload, isTried: mark === MARKS.tried };
       if (mark !== MARKS.done) waiting.push({ message, offset });

@@ -1,10 +1,8 @@
 /**
- * Reads a store's file from outside, while its coordinator may be running.
+ * Reads a store's file from another process, while its coordinator may be running.
  *
- * A read transaction keeps the coordinator from checkpointing, so its write-ahead log would grow for as long
- * as a copy takes. Therefore each part is read in a transaction of its own.
- *
- * @module
+ * A read transaction blocks the coordinator's checkpoints, so its write-ahead log would grow for
+ * the whole copy. Each chunk is therefore read in a separate transaction.
  */
 
 import { setImmediate } from "node:timers/promises";
@@ -25,20 +23,20 @@ import {
   type StoreState,
 } from "./store_copy.ts";
 
-/** A store's state, and the number of its latest answer. */
-interface Moment {
+/** A store's state at one point in time, and the number of its latest answer. */
+interface Snapshot {
   readonly state: StoreState;
   readonly lastAnswer: number;
 }
 
 /** A store's file, of any format, as the source of a copy. */
 export class FileSource implements Disposable {
-  /** Not null if it is a backup, or another copy that is known to be older than its original. */
+  /** Set if the file is a backup, or another copy that is known to be older than its original. */
   readonly loss: Loss | null;
   readonly #path: string;
   readonly #reader: StoreReader;
   readonly #resources: DisposableStack;
-  /** If not, the file isn't in use, and is read in one transaction. */
+  /** If false, the file isn't in use and is read in one transaction. */
   readonly #seesChanges: boolean;
   readonly #modified: string;
   #isVerified: boolean;
@@ -46,8 +44,9 @@ export class FileSource implements Disposable {
   /**
    * Opens the store at `path`.
    *
-   * @param mayRun Whether its coordinator may be running. If not, none can start until this is closed.
-   * @throws {Error} in one line that names the file.
+   * @param mayRun Whether its coordinator may be running. If not, none can start until this source
+   * is closed.
+   * @throws {Error} with a one-line message that names the file.
    */
   static open(path: string, mayRun: boolean): FileSource {
     try {
@@ -72,13 +71,13 @@ export class FileSource implements Disposable {
     this.loss = (marker && lossSince(marker, reader)) ?? asBackup;
     this.#path = path;
     this.#seesChanges = reader.seesChanges;
-    this.#modified = modifiedOf(path);
+    this.#modified = fileVersion(path);
     this.#isVerified = !hasChecksum(reader.db);
     this.#endTransaction();
     this.#resources = resources.move();
   }
 
-  /** Reads it as a `StoreSource`: first all messages, then all answers. */
+  /** Implements `StoreSource`: copies all messages, then all answers. */
   async copyTo(sink: StoreSink, signal?: AbortSignal): Promise<StoreState> {
     if (!this.#isVerified) {
       await runSteps(verifyChecksum(this.#reader.db, this.#path), signal).catch((error) => {
@@ -87,43 +86,48 @@ export class FileSource implements Disposable {
       this.#isVerified = true;
     }
     const { store } = this.#reader;
-    const moment = await this.#copyMessages(sink);
-    await this.#copyAnswers(sink, moment);
-    if (this.#reader.store !== store) throw this.#replaced();
-    // A reader without the permission to write takes no locks.
-    if (!this.#seesChanges && modifiedOf(this.#path) !== this.#modified) throw this.#replaced();
-    return moment.state;
+    const takeSnapshot = await this.#copyMessages(sink);
+    await this.#copyAnswers(sink, takeSnapshot);
+    if (this.#reader.store !== store) throw this.#replacedError();
+    // A reader without write permission takes no locks.
+    if (!this.#seesChanges && fileVersion(this.#path) !== this.#modified) {
+      throw this.#replacedError();
+    }
+    return takeSnapshot.state;
   }
 
   [Symbol.dispose](): void {
     this.#resources.dispose();
   }
 
-  async #copyMessages(sink: StoreSink): Promise<Moment> {
-    let moment = this.#moment();
-    for (let after = moment.state.prunedUpTo, moments = 1; after < moment.state.lastSeq;) {
-      const messages = partOf(this.#reader.messages(after), moment.state.lastSeq);
+  async #copyMessages(sink: StoreSink): Promise<Snapshot> {
+    let takeSnapshot = this.#takeSnapshot();
+    for (
+      let after = takeSnapshot.state.prunedUpTo, attempts = 1;
+      after < takeSnapshot.state.lastSeq;
+    ) {
+      const messages = takeChunk(this.#reader.messages(after), takeSnapshot.state.lastSeq);
       if (messages[0]?.seq !== after + 1 && this.#prunedUpTo() > after) {
-        if (++moments > MOMENTS_MAX) throw overtaken();
-        moment = this.#moment();
-        after = moment.state.prunedUpTo;
+        if (++attempts > MOMENTS_MAX) throw overtaken();
+        takeSnapshot = this.#takeSnapshot();
+        after = takeSnapshot.state.prunedUpTo;
         continue;
       }
-      if (messages.length === 0) break; // The rest was lost.
+      if (messages.length === 0) break; // The remaining messages were lost.
       after = messages.at(-1)!.seq;
-      await this.#betweenParts();
+      await this.#betweenChunks();
       await sink.addMessages(messages);
     }
-    return moment;
+    return takeSnapshot;
   }
 
-  /** Those that the coordinator has forgotten since the moment are left out. */
-  async #copyAnswers(sink: StoreSink, { state, lastAnswer }: Moment): Promise<void> {
+  /** Skips answers that the coordinator has pruned since the snapshot. */
+  async #copyAnswers(sink: StoreSink, { state, lastAnswer }: Snapshot): Promise<void> {
     for (let after = 0;;) {
       const answers = this.#reader.answers(after).take(PART_ITEMS).toArray()
         // A coordinator that starts without any answers counts them from 1 again.
         .filter(({ n, seq }) => n <= lastAnswer && seq <= state.lastSeq);
-      await this.#betweenParts();
+      await this.#betweenChunks();
       if (answers.length === 0) return;
       const { n, at } = answers.at(-1)!;
       after = n;
@@ -131,10 +135,10 @@ export class FileSource implements Disposable {
     }
   }
 
-  #moment(): Moment {
+  #takeSnapshot(): Snapshot {
     const { store, history, lastSeq, lastAt, lastAnswer } = this.#reader;
     const prunedUpTo = this.#prunedUpTo();
-const members = this.#reader.members();
+    const members = this.#reader.members();
     return { state: { store, history, lastSeq, lastAt, prunedUpTo, members }, lastAnswer };
   }
 
@@ -143,34 +147,34 @@ const members = this.#reader.members();
     return first === undefined ? this.#reader.lastSeq : first.seq - 1;
   }
 
-  async #betweenParts(): Promise<void> {
+  async #betweenChunks(): Promise<void> {
     this.#endTransaction();
-    await setImmediate(); // A signal arrives only while the event loop runs.
+    await setImmediate(); // Let signal handlers run.
   }
 
   #endTransaction(): void {
     if (this.#seesChanges) this.#reader.renew();
   }
 
-  #replaced(): Error {
+  #replacedError(): Error {
     return transientError(this.#path, "the store was changed or replaced meanwhile; try again");
   }
 }
 
-/** One part of consecutive messages, up to a number. */
-function partOf(messages: Iterable<Message>, lastSeq: number): Message[] {
-  const part: Message[] = [];
+/** Returns one chunk of consecutive messages up to `lastSeq`. */
+function takeChunk(messages: Iterable<Message>, lastSeq: number): Message[] {
+  const chunk: Message[] = [];
   let bytes = 0;
   for (const message of messages) {
-    const isNext = part.length === 0 || message.seq === part.at(-1)!.seq + 1;
+    const isNext = chunk.length === 0 || message.seq === chunk.at(-1)!.seq + 1;
     if (!isNext || message.seq > lastSeq) break;
     bytes += message.payload.length;
-    if (part.push(message) >= PART_ITEMS || bytes >= LOAD_BYTES) break;
+    if (chunk.push(message) >= PART_ITEMS || bytes >= LOAD_BYTES) break;
   }
-  return part;
+  return chunk;
 }
 
-function modifiedOf(path: string): string {
+function fileVersion(path: string): string {
   const { size, mtime } = Deno.statSync(path);
   return `${size} ${mtime?.getTime()}`;
 }

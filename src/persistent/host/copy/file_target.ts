@@ -1,11 +1,10 @@
 /**
- * Writes a copy of a store to a file: a backup, or a store for a coordinator.
+ * Writes a copy of a store to a file, either as a backup or as a store for a coordinator.
  *
- * The copy is written to a draft beside its place, and renamed when it is complete and on disk. Until then
- * its header has no format, so nothing opens it. It needs no journal, and is synced in small steps, since
- * one large sync would delay those of a coordinator on the same disk.
- *
- * @module
+ * The copy is written to a temporary file next to the destination, and renamed once it is complete
+ * and on disk. Until then its header has no format number, so nothing opens it. It needs no
+ * journal. It is synced in small steps, since one large sync would delay those of a coordinator on
+ * the same disk.
  */
 
 import { realpathSync, rmSync, statSync } from "node:fs";
@@ -36,61 +35,65 @@ import {
   type StoreState,
 } from "./store_copy.ts";
 
-/** How much is written between two syncs, and what a message or an answer counts for besides a payload. */
+/** The bytes written between two syncs, and the overhead counted for each message or answer. */
 const STEP_BYTES = 1024 * 1024;
 const ITEM_BYTES = 64;
 
-/** Messages and answers are collected for a row until there are this many of either. */
+/** Messages and answers are buffered until there are this many of either. */
 const ROW_ITEMS = 1024;
 
-/** How a file is written. */
 export interface FileTargetOptions extends CopyOptions {
-  /** Marks it as a backup, with a checksum, and lets only its owner read it.
+  /**
+   * Marks the file as a backup, adds a checksum, and makes it readable only by its owner.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly isBackup?: boolean;
-  /** Called when the copy is complete, as the last step before it replaces what is at its place. */
+  /** Called when the copy is complete, right before it replaces the destination. */
   readonly beforeChange?: () => void;
-  /** Called with a function that removes the draft at once, for a process that is ended by force. */
+  /** Called with a function that removes the temporary file synchronously, for a forced exit. */
   readonly onDraft?: (discard: () => void) => void;
 }
 
-/** Creates or replaces the file at `path`. Unless it is a backup, it gets the owner and the permissions of
- * the file that it replaces.
+/**
+ * Creates or replaces the file at `path`. Unless it is a backup, it inherits the owner and
+ * permissions of the file that it replaces.
  *
- * @throws {Error} what `copyStore` throws, or one line that names the file. That is then as it was. */
+ * @throws {Error} from `copyStore`, or with a one-line message that names the file. The destination
+ * is then unchanged.
+ */
 export async function writeStoreFile(
   path: string,
   source: StoreSource,
   options: FileTargetOptions,
 ): Promise<Copy> {
   const { isBackup = false, signal } = options;
-  using draft = new Draft(path, isBackup);
-  options.onDraft?.(() => draft[Symbol.dispose]());
-  const copy = await copyStore(source, draft, options);
-  await draft.finish(copy.state, signal);
+  using tempFile = new TempStoreFile(path, isBackup);
+  options.onDraft?.(() => tempFile[Symbol.dispose]());
+  const copy = await copyStore(source, tempFile, options);
+  await tempFile.finish(copy.state, signal);
   signal.throwIfAborted();
   options.beforeChange?.();
-  await draft.rename();
+  await tempFile.rename();
   return copy;
 }
 
-/** A copy that doesn't have its name yet. Disposing of it removes it. */
-class Draft implements StoreSink, Disposable {
+/** The temporary file of a copy. Disposing of it removes it, unless it has been renamed. */
+class TempStoreFile implements StoreSink, Disposable {
   readonly #path: string;
-  /** Where the copy goes: a symbolic link keeps leading to it. */
+  /** The destination with symbolic links resolved, so that a link keeps pointing to it. */
   readonly #realPath: string;
-  readonly #draftPath: string;
+  readonly #tempPath: string;
   readonly #isBackup: boolean;
   readonly #file: Deno.FsFile;
   readonly #db: DatabaseSync;
   readonly #statements: Statements;
   readonly #resources: DisposableStack;
-  /** What hasn't been written yet. */
+  /** Buffered and not yet written. */
   readonly #messages: Message[] = [];
   readonly #answers: Answer[] = [];
   #answeredAt: Millis = 0;
-  /** What hasn't been synced yet. */
+  /** Bytes not yet synced. */
   #bytes = 0;
   #lastSeq = 0;
   #lastAnswer = 0;
@@ -102,17 +105,17 @@ class Draft implements StoreSink, Disposable {
     try {
       const replaced = statSync(path, { throwIfNoEntry: false });
       const realPath = this.#realPath = replaced === undefined ? path : realpathSync(path);
-      this.#draftPath = join(dirname(realPath), `.${basename(realPath)}.partial`);
+      this.#tempPath = join(dirname(realPath), `.${basename(realPath)}.partial`);
       // SQLite gives a new store these permissions too.
       this.#file = resources.use(this.#create(isBackup || replaced !== undefined ? 0o600 : 0o644));
-      resources.defer(() => this.#isNamed && rmSync(this.#draftPath));
+      resources.defer(() => this.#isAtTempPath && rmSync(this.#tempPath));
       if (replaced !== undefined && !isBackup) this.#inherit(replaced);
     } catch (error) {
       throw fileError(error, path);
     }
     try {
-      const options = { readOnly: false, defensive: false }; // A defensive one insists on a journal.
-      const db = this.#db = resources.use(new DatabaseSync(this.#draftPath, options));
+      const options = { readOnly: false, defensive: false }; // Defensive mode doesn't allow turning off the journal.
+      const db = this.#db = resources.use(new DatabaseSync(this.#tempPath, options));
       db.exec("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF");
       db.exec("PRAGMA auto_vacuum = INCREMENTAL; BEGIN");
       createIfEmpty(db);
@@ -130,17 +133,17 @@ class Draft implements StoreSink, Disposable {
       this.#bytes += ITEM_BYTES + message.payload.length;
     }
     this.#lastSeq = messages.at(-1)!.seq;
-    await this.#writeWhatIsDue();
+    await this.#flushIfDue();
   }
 
   async addAnswers(answers: readonly Answer[], at: Millis): Promise<void> {
     for (const answer of answers) this.#answers.push(answer);
     this.#answeredAt = at;
     this.#bytes += ITEM_BYTES * answers.length;
-    await this.#writeWhatIsDue();
+    await this.#flushIfDue();
   }
 
-  /** Makes it a complete store, on disk. */
+  /** Completes the store and syncs it. */
   async finish(state: StoreState, signal: AbortSignal): Promise<void> {
     const { store, history, members, prunedUpTo } = state;
     this.#writeRows();
@@ -150,10 +153,11 @@ class Draft implements StoreSink, Disposable {
       for (const record of members) writeMember(this.#statements, record.id, record);
     });
     await this.#sync();
-    // Only a store that has lost messages notes its end, since earlier versions can't open it then.
-    const isWhole = history.deletions.length === 0 &&
+    // Record the last sequence number only if messages were lost, because earlier versions can't
+    // open a store that has it.
+    const isComplete = history.deletions.length === 0 &&
       (state.lastSeq === 0 || (this.#lastSeq === state.lastSeq && prunedUpTo < state.lastSeq));
-    const { lastSeq, lastAt } = isWhole ? { lastSeq: 0, lastAt: 0 } : state;
+    const { lastSeq, lastAt } = isComplete ? { lastSeq: 0, lastAt: 0 } : state;
     const isBackup = this.#isBackup;
     this.#write(() =>
       writeState(this.#db, { store, history, lastSeq, lastAt, changedAt: 0, isBackup })
@@ -166,50 +170,56 @@ class Draft implements StoreSink, Disposable {
     await this.#sync();
   }
 
-  /** Gives it its name, durably. */
+  /** Durably renames the file to the destination. */
   async rename(): Promise<void> {
-    if (!this.#isNamed) throw transientError(this.#path, `${this.#draftPath} was removed`);
+    if (!this.#isAtTempPath) throw transientError(this.#path, `${this.#tempPath} was removed`);
     this.#db.close();
-    await replaceStoreFile(this.#realPath, this.#draftPath);
+    await replaceStoreFile(this.#realPath, this.#tempPath);
   }
 
   [Symbol.dispose](): void {
     this.#resources.dispose();
   }
 
-  get #isNamed(): boolean {
-    return isNamed(this.#file.statSync(), this.#draftPath);
+  get #isAtTempPath(): boolean {
+    return isNamed(this.#file.statSync(), this.#tempPath);
   }
 
-  /** The draft's name is fixed, so that crashes leave at most one behind. A lock shows that it is in use. */
+  /**
+   * The temporary name is fixed, so that crashes leave at most one file behind. A lock shows that
+   * it is in use.
+   */
   #create(mode: number): Deno.FsFile {
-    if (statSync(this.#draftPath, { throwIfNoEntry: false })?.isFile()) {
-      using other = Deno.openSync(this.#draftPath);
+    if (statSync(this.#tempPath, { throwIfNoEntry: false })?.isFile()) {
+      using other = Deno.openSync(this.#tempPath);
       if (!other.tryLockSync(true)) {
         throw transientError(this.#path, "another command is writing it");
       }
     }
-    rmSync(this.#draftPath, { force: true });
-    const file = Deno.openSync(this.#draftPath, { write: true, createNew: true, mode });
-    // On Windows a lock would keep SQLite out, and an open file can't be removed anyway.
+    rmSync(this.#tempPath, { force: true });
+    const file = Deno.openSync(this.#tempPath, { write: true, createNew: true, mode });
+    // On Windows a lock would block SQLite, and an open file can't be removed anyway.
     if (Deno.build.os !== "windows") file.lockSync(true);
     return file;
   }
 
-  /** A restore is often run by root, for a coordinator that isn't. */
+  /**
+   * Copies the owner and mode, since a restore is often run by root for a coordinator that isn't
+   * root.
+   */
   #inherit({ uid, gid, mode }: { uid: number; gid: number; mode: number }): void {
     if (Deno.build.os === "windows") return;
     try {
-      Deno.chownSync(this.#draftPath, uid, gid);
+      Deno.chownSync(this.#tempPath, uid, gid);
     } catch (error) {
-      // The same permissions would let in other users.
+      // With a different owner, the same permissions would give other users access.
       if (error instanceof Deno.errors.PermissionDenied) return;
       throw error;
     }
-    Deno.chmodSync(this.#draftPath, mode & 0o666 | 0o600);
+    Deno.chmodSync(this.#tempPath, mode & 0o666 | 0o600);
   }
 
-  async #writeWhatIsDue(): Promise<void> {
+  async #flushIfDue(): Promise<void> {
     const isStep = this.#bytes >= STEP_BYTES;
     if (isStep || Math.max(this.#messages.length, this.#answers.length) >= ROW_ITEMS) {
       this.#writeRows();
@@ -219,7 +229,7 @@ class Draft implements StoreSink, Disposable {
 
   #writeRows(): void {
     const messages = this.#messages.splice(0);
-const answers = this.#answers.splice(0);
+    const answers = this.#answers.splice(0);
     this.#lastAnswer += answers.length;
     this.#write(() => {
       insertMessages(this.#statements, messages);
@@ -246,13 +256,16 @@ const answers = this.#answers.splice(0);
   }
 }
 
-/** Gives a closed store the name of another one, durably. The other's marker stays: it shows what is lost.
+/**
+ * Durably renames a closed store over another one. The old store's marker file stays, because it
+ * shows what was lost.
  *
- * @param path Without symbolic links. */
-async function replaceStoreFile(path: string, draft: string): Promise<void> {
+ * @param path Without symbolic links.
+ */
+async function replaceStoreFile(path: string, tempFile: string): Promise<void> {
   try {
     for (const suffix of ["-wal", "-shm"]) rmSync(path + suffix, { force: true });
-    await Deno.rename(draft, path);
+    await Deno.rename(tempFile, path);
     await syncFolder(path);
   } catch (error) {
     throw fileError(error, path);

@@ -1,8 +1,6 @@
 /**
- * Whatever is at the place of a copy: a store, perhaps damaged or incomplete, a backup, another file, or
- * nothing.
- *
- * @module
+ * Inspects the destination of a copy, which may be a store (possibly damaged or incomplete), a
+ * backup, another file, or nothing.
  */
 
 import { fileReason } from "../../../core/host/files.ts";
@@ -15,34 +13,37 @@ import { isStore } from "../sqlite_schema.ts";
 import { lossSince, type Marker, readMarker } from "../store_marker.ts";
 import { lostUpTo, type StoreHead } from "./store_copy.ts";
 
-/** The file that a copy will replace. Until this is released, no coordinator can start with it. */
+/** The file that a copy will replace. No coordinator can start with it until it is released. */
 export class ReplacedFile implements Disposable {
-  /** False if there is no file, or an empty one. */
+  /** False if the file is missing or empty. */
   readonly hasContents: boolean;
   /** Whether it is a backup that no coordinator has used. */
   readonly isBackup: boolean = false;
   readonly #path: string;
   readonly #file: string | null;
-  /** Why it is no store, not even a damaged one; null if it is one. */
+  /** Why the file isn't a store, not even a damaged one. Null if it is one. */
   readonly #foreign: Error | null = null;
   readonly #head: StoreHead | null = null;
   readonly #marker: Marker | null;
   readonly #resources: DisposableStack;
 
-  /** @throws {Error} in one line that names the file, if it isn't a regular one, is read-only, or is in use. */
+  /**
+   * @throws {Error} with a one-line message that names the file, if it isn't a regular file, is
+   * read-only, or is in use.
+   */
   constructor(path: string) {
     using resources = new DisposableStack();
     this.#path = path;
     this.#file = fileUnder(path);
     this.#marker = readMarker(path);
     this.hasContents = sizeOf(path) > 0;
-    // Renaming would get past a write protection, and take another user's store from them.
+    // A rename would bypass write protection, and could replace another user's store.
     if (!isOpenHere(path)) requireWritable(path);
     try {
       isStore(path);
     } catch (error) {
       if (isTransient(error)) throw error;
-      // Only a store has a marker, whatever has become of its header.
+      // A file with a marker is a store, even if its header is damaged.
       if (this.#marker === null) this.#foreign = error as Error;
     }
     try {
@@ -51,27 +52,29 @@ export class ReplacedFile implements Disposable {
       const { store, history, lastSeq } = reader;
       this.#head = { store, history, lastSeq };
     } catch (error) {
-      // Otherwise there is no store, or a damaged one.
+      // Any other error means that the store is missing or damaged.
       if ((error as Error).message.endsWith(IN_USE)) throw error;
     }
     resources.use(lockWal(path));
     this.#resources = resources.move();
   }
 
-  /** @throws {Error} if it is the file of another program. */
+  /** @throws {Error} if the file belongs to another program. */
   requireStore(): void {
     if (this.#foreign !== null) throw this.#foreign;
   }
 
-  /** The highest message number that is known to be lost if this state replaces it. */
+  /** Returns the highest sequence number that is known to be lost if `state` replaces the file. */
   lostUpTo(state: StoreHead): number {
     const loss = this.#marker && lossSince(this.#marker, { ...state, changedAt: Infinity });
     return Math.max(lostUpTo(state, this.#head), loss?.upTo ?? 0);
   }
 
-  /** Closes it, just before it is replaced.
+  /**
+   * Closes the file, right before it is replaced.
    *
-   * @throws {Error} if another file has got its name, such as the store of a new coordinator. */
+   * @throws {Error} if another file has taken its path, such as the store of a new coordinator.
+   */
   release(): void {
     this.#resources.dispose();
     if (fileUnder(this.#path) !== this.#file) {

@@ -1,11 +1,9 @@
 /**
- * Reads a replicated store from outside, while its coordinators may be running. It creates no consumer, and
- * changes nothing in the stream or the bucket.
+ * Reads a replicated store from another process, while its coordinators may be running. It creates
+ * no consumer, and changes nothing in the stream or the bucket.
  *
- * The members and answers of a moment are in the entries after the checkpoint, which the leader purges as
- * it goes on. So the bulk of the messages is copied first, and only then is the moment chosen.
- *
- * @module
+ * The members and answers of a snapshot are in the entries after the checkpoint, which the leader
+ * keeps purging. So most messages are copied first, and the snapshot is taken afterwards.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -32,65 +30,72 @@ import {
   type StoreState,
 } from "./store_copy.ts";
 
-/** A store that is only read, and in order, needs almost no answers and few marks. */
-const READING = { limits: { ...REPLICATION_LIMITS, answersKept: 16, marksKept: 256 }, seed: 0 };
+/** Reading a store sequentially needs almost no answers and few cached positions. */
+const READER_OPTIONS = {
+  limits: { ...REPLICATION_LIMITS, answersKept: 16, marksKept: 256 },
+  seed: 0,
+};
 
 const KEYS: readonly CheckpointKey[] = ["checkpoint", "latest"];
 
-/** A replicated store, as read by a process that isn't its coordinator. */
+/** A replicated store, as read by a process that isn't one of its coordinators. */
 export class ReplicatedStore {
   readonly stream: EntryStream = new EntryStream({
-    limits: READING.limits,
+    limits: READER_OPTIONS.limits,
     now: (): Millis => performance.now(),
-    trouble: () => {}, // If it lasts, the task fails and says why.
+    trouble: () => {}, // If the failure persists, the task throws it.
   }, PART_ITEMS);
   readonly #jetStream: JetStream;
   readonly #signal: AbortSignal | undefined;
-  /** What was read last, to go on from. */
+  /** The last reader, from which the next read continues. */
   #reader: StoreReader | null = null;
 
-  /** @param signal Stops its work when aborted. */
   constructor(jetStream: JetStream, signal?: AbortSignal) {
     this.#jetStream = jetStream;
     this.#signal = signal;
   }
 
-  /** Whether it has anything that would be lost with it. An incomplete copy doesn't count. */
+  /** Whether the store has any data to lose. An incomplete copy doesn't count. */
   async isUsed(): Promise<boolean> {
-    const { hasEntries, checkpoints } = await this.#parts();
+    const { hasEntries, checkpoints } = await this.#inspect();
     return checkpoints.every(({ store }) => store !== "") && (hasEntries || checkpoints.length > 0);
   }
 
-  /** The coordinator that leads it now, even if it is damaged; null if none does. */
+  /** Returns the live leader or null, even if the store is damaged. */
   async leader(): Promise<Leader | null> {
-    // The bucket usually names it, which saves reading the stream.
-    return await this.#liveLeaderOf((await this.#parts()).checkpoints) ??
-      await this.#liveLeaderOf(await this.#knownStates());
+    // The bucket usually names the leader, which saves reading the stream.
+    return await this.#findLiveLeader((await this.#inspect()).checkpoints) ??
+      await this.#findLiveLeader(await this.#knownStates());
   }
 
-  async #liveLeaderOf(states: readonly Checkpoint[]): Promise<Leader | null> {
+  async #findLiveLeader(states: readonly Checkpoint[]): Promise<Leader | null> {
     for (const { leader } of states) {
       if (leader !== null && await this.run(attempt("ping", leader)) !== null) return leader;
     }
     return null;
   }
 
-  /** The furthest that it is known to have come, even if it is damaged; null if nothing is known. */
+  /**
+   * Returns the store's most advanced known state, even if it is damaged. Null if nothing is known.
+   */
   async head(): Promise<StoreHead | null> {
     const state = await this.furthestState();
-    return state && stateOf(state);
+    return state && toStoreState(state);
   }
 
-  /** The same as a checkpoint. During an incomplete copy, it is that of the store being replaced. */
+  /**
+   * Like `head`, as a checkpoint. During an incomplete copy, it is that of the store being
+   * replaced.
+   */
   async furthestState(): Promise<Checkpoint | null> {
     const states = (await this.#knownStates()).filter(({ store }) => store !== "");
     return states.sort((one, other) => other.lastSeq - one.lastSeq)[0] ?? null;
   }
 
   /**
-   * Reads it as a `StoreSource`.
+   * Implements `StoreSource`.
    *
-   * @param onDamage Called for damage that has cost no message and no member.
+   * @param onDamage Called for damage that has lost no message and no member.
    */
   async copyTo(sink: StoreSink, onDamage?: (problem: string) => void): Promise<StoreState> {
     const { last } = await this.run(this.stream.bounds());
@@ -98,24 +103,26 @@ export class ReplicatedStore {
     let progress: Progress = { after: 0, lastMissing: 0 };
     if (end !== null) progress = await this.#copyMessages(sink, progress, end);
     const answers = new AnswerQueue(sink);
-    for (let moments = 0; moments < MOMENTS_MAX; moments++) {
+    for (let attempts = 0; attempts < MOMENTS_MAX; attempts++) {
       const { first } = await this.run(this.stream.bounds());
       const { state, loss, problems } = await this.#salvage(answers);
-      const isWhole = loss === null && state.store !== "";
-      if (isWhole) progress = await this.#copyMessages(sink, progress, state);
-      const isOvertaken = problems.length > 0 || isUnexplained(progress.lastMissing, state);
-      if (isOvertaken && (await this.run(this.stream.bounds())).first > first) continue;
-      if (!isWhole) throw new DamagedSource(problems.join("; ") || "its name is lost");
+      const isIntact = loss === null && state.store !== "";
+      if (isIntact) progress = await this.#copyMessages(sink, progress, state);
+      const mayBePruned = problems.length > 0 || isUnexplained(progress.lastMissing, state);
+      if (mayBePruned && (await this.run(this.stream.bounds())).first > first) continue;
+      if (!isIntact) throw new DamagedSource(problems.join("; ") || "its name is lost");
       await this.#requireEntry(end);
       for (const problem of problems) onDamage?.(problem);
-      return stateOf(state);
+      return toStoreState(state);
     }
     throw overtaken();
   }
 
-  /** Runs a task on its servers.
+  /**
+   * Runs a task against the servers.
    *
-   * @param between Awaited before each of its calls. */
+   * @param between Awaited before each batch of calls.
+   */
   async run<T>(task: Task<T>, between?: () => Promise<void>): Promise<T> {
     let step = task.next([]);
     while (!step.done) {
@@ -126,7 +133,7 @@ export class ReplicatedStore {
     return step.value;
   }
 
-  async #parts(): Promise<{ hasEntries: boolean; checkpoints: Checkpoint[] }> {
+  async #inspect(): Promise<{ hasEntries: boolean; checkpoints: Checkpoint[] }> {
     const { stream, bucket } = await this.#jetStream.admin.inspect();
     const checkpoints: Checkpoint[] = [];
     for (const key of bucket === null ? [] : KEYS) {
@@ -136,19 +143,19 @@ export class ReplicatedStore {
     return { hasEntries: (stream?.state.last_seq ?? 0) > 0, checkpoints };
   }
 
-  /** What the stream amounts to, and what the bucket has. */
+  /** Returns the state at the end of the stream, and the checkpoints in the bucket. */
   async #knownStates(): Promise<Checkpoint[]> {
-    const { hasEntries, checkpoints } = await this.#parts();
+    const { hasEntries, checkpoints } = await this.#inspect();
     if (!hasEntries || checkpoints.some(({ store }) => store === "")) return checkpoints;
     if (this.#reader === null || !await this.run(this.#reader.readToEnd())) {
-      this.#reader = await this.run(StoreReader.open(this.stream, READING));
+      this.#reader = await this.run(StoreReader.open(this.stream, READER_OPTIONS));
     }
     return [this.#reader.ledger.state, ...checkpoints];
   }
 
   /** Reads the state at the stream's end, and copies its answers. */
   async #salvage(answers: AnswerQueue): Promise<Salvage> {
-    const options = { ...READING, onEntry: (entry: Entry) => answers.add(entry) };
+    const options = { ...READER_OPTIONS, onEntry: (entry: Entry) => answers.add(entry) };
     const pinged = await this.#lastAcknowledged();
     for (const since = performance.now();;) {
       const reader = await this.run(StoreReader.open(this.stream, options), () => answers.flush());
@@ -156,28 +163,32 @@ export class ReplicatedStore {
       const salvage = reader.salvage();
       if (salvage.state.index >= pinged) return salvage;
       if (performance.now() - since > REPLICATION_LIMITS.silenceMs) {
-        throw new Error("the servers lack what its coordinator has acknowledged: try again");
+        throw new Error(
+          "the servers don't have all entries that its coordinator has acknowledged: try again",
+        );
       }
       await this.run(call("pause", { ms: REPLICATION_LIMITS.retryMs }));
     }
   }
 
-  /** The index of the leading coordinator's latest entry; 0 if none says. A server that lags reports too
-   * early an end of the stream. */
+  /**
+   * Returns the index of the leader's latest entry, or 0 if no leader answers. It is needed because
+   * a lagging server reports a shorter stream.
+   */
   async #lastAcknowledged(): Promise<number> {
-    const leader = (await this.#parts()).checkpoints.at(-1)?.leader ?? null;
+    const leader = (await this.#inspect()).checkpoints.at(-1)?.leader ?? null;
     const pong = leader && await this.run(attempt("ping", leader));
     return pong === null || pong instanceof StreamFailure || pong.term === null ? 0 : pong.index;
   }
 
-  /** @throws {Error} if the stream is another one than it was when this entry was read. */
+  /** @throws {Error} if the stream has been replaced since this entry was read. */
   async #requireEntry(entry: Entry | null): Promise<void> {
     const now = entry && await this.run(this.stream.get(entry.index));
     if (now === null || (now.term === entry!.term && now.time === entry!.time)) return;
     throw new Error("the store was replaced meanwhile: try again");
   }
 
-  /** Copies the messages after a number that are needed as of `end`, and that the stream still has. */
+  /** Copies the messages after `from` that are needed as of `end` and are still in the stream. */
   async #copyMessages(sink: StoreSink, from: Progress, end: Mark): Promise<Progress> {
     let { lastMissing } = from;
     let after = Math.max(from.after, end.prunedUpTo);
@@ -191,13 +202,13 @@ export class ReplicatedStore {
   }
 }
 
-/** How far messages have been copied, and the last one that the stream lacked; 0 if it had all. */
+/** The last message copied, and the last one that was missing from the stream (0 if none was). */
 interface Progress {
   readonly after: number;
   readonly lastMissing: number;
 }
 
-/** Passes the answers of entries on to a sink, once, however often the entries are read. */
+/** Forwards the answers of each entry to a sink once, however often the entry is read. */
 class AnswerQueue {
   readonly #sink: StoreSink;
   readonly #entries: Entry[] = [];
@@ -220,13 +231,13 @@ class AnswerQueue {
   }
 }
 
-/** Whether a missing message is needed, and not known to be lost. */
+/** Whether a missing message is still needed and isn't recorded as lost. */
 function isUnexplained(seq: number, { prunedUpTo, history }: Checkpoint): boolean {
   return seq > prunedUpTo &&
     !history?.deletions.some(({ first, last }) => first <= seq && seq <= last);
 }
 
-function stateOf(checkpoint: Checkpoint): StoreState {
+function toStoreState(checkpoint: Checkpoint): StoreState {
   const { store, history = EMPTY_HISTORY, lastSeq, lastAt, prunedUpTo, members } = checkpoint;
   return { store, history, lastSeq, lastAt, prunedUpTo, members };
 }

@@ -1,14 +1,13 @@
 /**
  * Writes a copy of a store to JetStream.
  *
- * Messages go into entries before the checkpoint, which coordinators read only when a member needs them,
- * and answers into entries after it.
+ * Messages go into entries before the checkpoint, which coordinators read only when a member needs
+ * them. Answers go into entries after it.
  *
- * JetStream can't rename a stream, so the old one must be deleted first. The bucket outlives it: the first
- * change replaces the checkpoint by a marker without a store name, which coordinators refuse, and the last
- * change replaces the marker. So an interruption leaves the old store, the marker, or the whole copy.
- *
- * @module
+ * JetStream can't rename a stream, so the old one must be deleted first. The bucket is kept: the
+ * first write replaces its checkpoint with a marker that has no store name, which coordinators
+ * refuse, and the last write replaces the marker. An interruption therefore leaves either the old
+ * store, the marker, or the complete copy.
  */
 
 import { assert } from "../../../core/protocol/assert.ts";
@@ -39,30 +38,34 @@ import {
 } from "./store_copy.ts";
 import { ReplicatedStore } from "./stream_source.ts";
 
-/** How many messages or answers go into one entry: at most 400 bytes each, besides payloads. */
+/**
+ * The number of messages or answers per entry. Each takes at most 400 bytes besides its payload.
+ */
 const ENTRY_ITEMS = 2048;
 
-/** A generous bound for an entry's other fields, and for what a server stores with it. */
+/** A generous bound on an entry's other fields and the server's overhead. */
 const ENTRY_OVERHEAD_BYTES = 1024;
 
 /** The term of a copy's entries. */
 const TERM = "migration";
 
-const DISTURBED = "another process is writing to the store: stop all of its coordinators first";
+const CONCURRENT_WRITER =
+  "another process is writing to the store: stop all of its coordinators first";
 
-/** How a replicated store is written. */
 export interface StreamTargetOptions extends CopyOptions {
-  /** The store that is replaced, if it has been read already. */
+  /** The store being replaced, if it has already been read. */
   readonly replaced?: ReplicatedStore;
-  /** Called when the source has been checked, as the last step before anything is changed. */
+  /** Called after the source has been checked, right before anything is changed. */
   readonly beforeChange?: () => Promise<void>;
-  /** Called just before the earlier store becomes unusable. */
+  /** Called right before the old store becomes unusable. */
   readonly onChanged?: () => void;
 }
 
-/** Replaces whatever the servers have. The source is checked completely before anything is changed.
+/**
+ * Replaces the store on the servers. The source is checked completely before anything is changed.
  *
- * @param source Gives all messages before any answer, as a file does that nobody is using. */
+ * @param source Must yield all messages before any answer, as a file that isn't in use does.
+ */
 export async function writeReplicatedStore(
   jetStream: JetStream,
   source: StoreSource,
@@ -71,7 +74,7 @@ export async function writeReplicatedStore(
   let bytes = 0;
   const copy = await copyStore(measured(source, (part) => bytes += part), null, options);
   await options.beforeChange?.();
-  // The term tells this copy's marker from that of a concurrent one.
+  // The term distinguishes this copy's marker from that of a concurrent copy.
   const marker: Checkpoint = { ...UNKNOWN_STATE, term: crypto.randomUUID() };
   await replaceStream(jetStream, marker, bytes, options);
   const store = new ReplicatedStore(jetStream, options.signal);
@@ -82,14 +85,16 @@ export async function writeReplicatedStore(
   }
   const checkpoint = await writer.finish();
   const stored = await store.run(call("getCheckpoint", {}));
-  if (stored?.checkpoint.term !== marker.term) throw new Error(DISTURBED);
+  if (stored?.checkpoint.term !== marker.term) throw new Error(CONCURRENT_WRITER);
   await jetStream.overwriteCheckpoint("latest", checkpoint);
   const { revision } = stored;
-  if (!await store.run(call("putCheckpoint", { checkpoint, revision }))) throw new Error(DISTURBED);
+  if (!await store.run(call("putCheckpoint", { checkpoint, revision }))) {
+    throw new Error(CONCURRENT_WRITER);
+  }
   return copy;
 }
 
-/** The source, which also reports about how much room each of its parts will take in a stream. */
+/** Wraps a source so that it reports the approximate size of each chunk in a stream. */
 function measured(source: StoreSource, onBytes: (bytes: number) => void): StoreSource {
   return (sink) =>
     source({
@@ -104,8 +109,10 @@ function measured(source: StoreSource, onBytes: (bytes: number) => void): StoreS
     });
 }
 
-/** Writes the marker, and replaces the stream by an empty one. The key `latest` keeps how far the old
- * store had come, so that a repeated restore still knows which messages are lost. */
+/**
+ * Writes the marker, and replaces the stream with an empty one. The key `latest` keeps the old
+ * store's position, so that a repeated restore still knows which messages are lost.
+ */
 async function replaceStream(
   jetStream: JetStream,
   marker: Checkpoint,
@@ -120,7 +127,8 @@ async function replaceStream(
     if (furthest !== null) await jetStream.overwriteCheckpoint("latest", furthest);
   };
   onChanged?.();
-  // Full servers have room only after the deletion. Until then, the old checkpoints reveal the loss.
+  // Full servers have space only after the deletion. Until then, the old checkpoints reveal the
+  // loss.
   const isMarked = await writeMarker().then(() => true, (error) => {
     if (error instanceof FullFailure) return false;
     throw error;
@@ -135,8 +143,8 @@ class EntryWriter implements StoreSink {
   readonly #store: ReplicatedStore;
   readonly #state: StoreState;
   readonly #time: Millis;
-  #mark: Mark;
-  /** The one that follows the messages; null until they have ended. */
+  #position: Mark;
+  /** The checkpoint after the messages. Null until all messages have been written. */
   #checkpoint: Checkpoint | null = null;
 
   constructor(store: ReplicatedStore, state: StoreState) {
@@ -144,7 +152,7 @@ class EntryWriter implements StoreSink {
     this.#store = store;
     this.#state = state;
     this.#time = latestTime({ lastAt, members: () => members });
-    this.#mark = { ...BEGINNING, lastSeq: prunedUpTo, prunedUpTo };
+    this.#position = { ...BEGINNING, lastSeq: prunedUpTo, prunedUpTo };
   }
 
   async addMessages(all: readonly Message[]): Promise<void> {
@@ -160,7 +168,7 @@ class EntryWriter implements StoreSink {
     this.#checkpoint ??= await this.#endMessages();
     for (let i = 0; i < all.length; i += ENTRY_ITEMS) {
       const answers = all.slice(i, i + ENTRY_ITEMS);
-      await this.#append({ answers, answered: this.#mark.answered + answers.length });
+      await this.#append({ answers, answered: this.#position.answered + answers.length });
     }
   }
 
@@ -172,16 +180,26 @@ class EntryWriter implements StoreSink {
   /** Returns the checkpoint that follows the messages. */
   async #endMessages(): Promise<Checkpoint> {
     const { store, history, members, lastSeq, lastAt } = this.#state;
-    // If the latest messages were lost, an empty entry says where the numbers go on.
-    if (this.#mark.lastSeq < lastSeq || this.#mark.lastAt < lastAt) {
+    // If the latest messages were lost, an empty entry records where the sequence numbers continue.
+    if (this.#position.lastSeq < lastSeq || this.#position.lastAt < lastAt) {
       await this.#append({ lastSeq, lastAt });
     }
-    return { ...this.#mark, time: this.#time, term: TERM, store, history, leader: null, members };
+    return {
+      ...this.#position,
+      time: this.#time,
+      term: TERM,
+      store,
+      history,
+      leader: null,
+      members,
+    };
   }
 
   async #append(contents: Partial<Entry>): Promise<void> {
-    const entry = { ...emptyEntry(this.#mark, TERM, this.#time), ...contents };
-    if (!await this.#store.run(this.#store.stream.append(entry))) throw new Error(DISTURBED);
-    this.#mark = markOf(entry);
+    const entry = { ...emptyEntry(this.#position, TERM, this.#time), ...contents };
+    if (!await this.#store.run(this.#store.stream.append(entry))) {
+      throw new Error(CONCURRENT_WRITER);
+    }
+    this.#position = markOf(entry);
   }
 }

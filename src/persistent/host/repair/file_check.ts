@@ -1,8 +1,6 @@
 /**
- * Checks a store's file. SQLite reads it first, as a coordinator would. If anything is wrong, the pages
- * are read directly, to find out what a repair would save.
- *
- * @module
+ * Checks a store's file. SQLite reads it first, as a coordinator would. If that finds damage, the
+ * pages are read directly to determine what a repair would save.
  */
 
 import { existsSync, realpathSync, rmSync } from "node:fs";
@@ -29,8 +27,8 @@ import { PageFile } from "./sqlite_pages.ts";
 import { type Row, type StoreRows, TABLES } from "./store_rows.ts";
 import { type FileFindings, surveyRows } from "./survey.ts";
 
-/** How many of SQLite's complaints are passed on. */
-const COMPLAINTS_MAX = 5;
+/** The maximum number of SQLite integrity errors that are reported. */
+const MAX_INTEGRITY_ERRORS = 5;
 
 const INCOMPLETE: Readonly<Record<Incompleteness, string>> = {
   "missing-wal":
@@ -39,52 +37,54 @@ const INCOMPLETE: Readonly<Record<Incompleteness, string>> = {
   "empty": "the file is empty",
 };
 
-/** The result of a check. */
 export interface FileCheck {
   readonly findings: FileFindings;
-  /** Reads what can be saved into a sink. */
+  /** Copies the recoverable data into a sink. */
   salvage(sink: StoreSink): Promise<FileFindings>;
 }
 
-/** What SQLite makes of a file. */
-interface Reading {
+/** The result of reading a file with SQLite. */
+interface SqliteCheck {
   readonly problems: string[];
   incomplete: Incompleteness | null;
-  /** Whether it is a backup that has changed since it was made, though SQLite finds nothing wrong. */
+  /**
+   * Whether the file is a backup that has changed since it was made, although SQLite finds no
+   * damage.
+   */
   isAltered: boolean;
-  /** Null unless it has read everything. */
+  /** Null unless everything could be read. */
   findings: FileFindings | null;
 }
 
 /**
- * Reads all of a store, and changes nothing.
+ * Reads a whole store without modifying it.
  *
- * @throws {Error} in one line that names the file, if that is missing, or no store of this version, or
- * can't be read.
+ * @throws {Error} with a one-line message that names the file, if it is missing, unreadable, or not
+ * a store of this version.
  */
 export async function checkFile(path: string, options: CopyOptions): Promise<FileCheck> {
-  // Before the rows: the marker of a running store is never ahead of them.
+  // Read the marker before the rows, so that a running store's marker is never ahead of them.
   const marker = readMarker(path);
   const pageProblems = checkPages(path);
   const indexPath = `${realpathSync(path)}-shm`;
   const hadIndex = existsSync(indexPath);
-  const reading = await readWithSqlite(path, marker, options)
+  const check = await readWithSqlite(path, marker, options)
     .finally(() => hadIndex || removeUnusedIndex(path, indexPath));
-  const problems = [...pageProblems, ...reading.problems];
+  const problems = [...pageProblems, ...check.problems];
   const salvage = async (sink: StoreSink): Promise<FileFindings> => {
-    using file = new PageFile(path, reading.incomplete !== "foreign-wal");
-    const { application, format } = headerOf(file);
+    using file = new PageFile(path, check.incomplete !== "foreign-wal");
+    const { application, format } = readHeader(file);
     const evidence = {
       format: application === APPLICATION_ID && format <= LATEST_FORMAT ? format : null,
       marker,
-      isEndInDoubt: reading.incomplete !== null || file.walDamagedAt !== null,
+      isEndInDoubt: check.incomplete !== null || file.walDamagedAt !== null,
     };
     const findings = await surveyRows(salvageRows(file), evidence, sink);
     // The only row that can be missing without a trace is a member's.
-    const lost = reading.isAltered && isWhole(findings) ? [UNKNOWN_MEMBERS] : findings.lost;
+    const lost = check.isAltered && isWhole(findings) ? [UNKNOWN_MEMBERS] : findings.lost;
     return { ...findings, lost, problems: [...new Set([...problems, ...findings.problems])] };
   };
-  const findings = problems.length === 0 ? reading.findings! : await salvage(countingSink(options));
+  const findings = problems.length === 0 ? check.findings! : await salvage(countingSink(options));
   return { findings, salvage };
 }
 
@@ -95,17 +95,19 @@ function removeUnusedIndex(path: string, indexPath: string): void {
     using _lock = lockWal(path);
     rmSync(indexPath);
   } catch {
-    // A coordinator has started meanwhile, and uses it.
+    // A coordinator has started in the meantime and is using the index.
   }
 }
 
-/** The damage that SQLite passes over in silence.
+/**
+ * Returns the damage that SQLite silently ignores.
  *
- * @throws {Error} if the file is something that a repair must leave alone. */
+ * @throws {Error} if the file is one that a repair must not touch.
+ */
 function checkPages(path: string): string[] {
   if (!Deno.statSync(path).isFile) throw new StoreError(`${path}: not a file`);
   using file = new PageFile(path);
-  const { application, format } = headerOf(file);
+  const { application, format } = readHeader(file);
   const tables = tablesInSchema(file);
   if (application !== APPLICATION_ID && tables?.size && !tables.has("members")) {
     throw new StoreError(`${path}: the database of another program`);
@@ -115,7 +117,7 @@ function checkPages(path: string): string[] {
   }
   const problems = pageProblems(file);
   if (problems.length === 0) return [];
-  // A running coordinator may have been writing there.
+  // Check twice, because a running coordinator may have been writing there.
   using again = new PageFile(path);
   return pageProblems(again).filter((problem) => problems.includes(problem));
 }
@@ -126,7 +128,7 @@ function pageProblems({ isCutOff, walDamagedAt }: PageFile): string[] {
   return problems;
 }
 
-function headerOf(file: PageFile) {
+function readHeader(file: PageFile) {
   const view = new DataView((file.read(1) ?? new Uint8Array(100)).buffer);
   return { format: view.getUint32(60), application: view.getUint32(68) };
 }
@@ -135,25 +137,25 @@ async function readWithSqlite(
   path: string,
   marker: Marker | null,
   options: CopyOptions,
-): Promise<Reading> {
+): Promise<SqliteCheck> {
   const problems: string[] = [];
-  const reading: Reading = { problems, incomplete: null, isAltered: false, findings: null };
+  const check: SqliteCheck = { problems, incomplete: null, isAltered: false, findings: null };
   if (Deno.statSync(path).size === 0) {
-    return { ...reading, problems: [INCOMPLETE.empty], incomplete: "empty" };
+    return { ...check, problems: [INCOMPLETE.empty], incomplete: "empty" };
   }
   try {
     using reader = StoreReader.open(path, { acceptsIncomplete: true, isOneSnapshot: true });
     const { db, format } = reader;
-    reading.incomplete = reader.incomplete ?? (isBeforeFirstCheckpoint(db) ? "missing-wal" : null);
-    if (reading.incomplete !== null) problems.push(INCOMPLETE[reading.incomplete]);
+    check.incomplete = reader.incomplete ?? (isBeforeFirstCheckpoint(db) ? "missing-wal" : null);
+    if (check.incomplete !== null) problems.push(INCOMPLETE[check.incomplete]);
     problems.push(...schemaProblems(reader), ...integrityProblems(db));
-    if (problems.length > 0) return reading;
+    if (problems.length > 0) return check;
     const evidence = { format, marker, isEndInDoubt: false };
-    const findings = await surveyRows(rowsIn(db), evidence, countingSink(options));
-    reading.findings = { ...findings, hasChecksums: hasRowChecksums(db) };
-    reading.isAltered = true; // Until the next line has succeeded.
+    const findings = await surveyRows(readRows(db), evidence, countingSink(options));
+    check.findings = { ...findings, hasChecksums: hasRowChecksums(db) };
+    check.isAltered = true; // Stays set if the next line throws.
     if (hasChecksum(db)) await runSteps(verifyChecksum(db, path), options.signal);
-    reading.isAltered = false;
+    check.isAltered = false;
   } catch (error) {
     options.signal.throwIfAborted();
     const described = storeError(error, path);
@@ -162,7 +164,7 @@ async function readWithSqlite(
     const reason = message.replace(`${path}: `, "").replace(/;.*/, "");
     problems.push(`it can't be opened or read: ${reason}`);
   }
-  return reading;
+  return check;
 }
 
 /** The schema is text without a checksum, and may still parse after damage. */
@@ -172,23 +174,23 @@ function schemaProblems(reader: StoreReader): string[] {
   reader.answers(Number.MAX_SAFE_INTEGER).next();
   using model = new DatabaseSync(IN_MEMORY);
   createIfEmpty(model);
-  const columnsOf = (db: DatabaseSync, table: string) =>
+  const describeColumns = (db: DatabaseSync, table: string) =>
     JSON.stringify(db.prepare("SELECT * FROM pragma_table_info(?)").all(table)).slice(0, -1);
   // Later formats have only added columns.
   return model.prepare("SELECT name FROM sqlite_schema").all()
     .map(({ name }) => String(name))
-    .filter((table) => !columnsOf(model, table).startsWith(columnsOf(reader.db, table)))
+    .filter((table) => !describeColumns(model, table).startsWith(describeColumns(reader.db, table)))
     .map((table) => `the columns of the table ${table} are wrong`);
 }
 
 function integrityProblems(db: DatabaseSync): string[] {
-  return db.prepare(`PRAGMA integrity_check(${COMPLAINTS_MAX})`).all()
+  return db.prepare(`PRAGMA integrity_check(${MAX_INTEGRITY_ERRORS})`).all()
     .flatMap((row) => String(row.integrity_check).split("\n"))
     .filter((line) => line !== "ok" && !line.startsWith("***"))
     .map((line) => `SQLite's integrity check says: ${line}`);
 }
 
-function rowsIn(db: DatabaseSync): StoreRows {
+function readRows(db: DatabaseSync): StoreRows {
   return function* (kind) {
     const table = TABLES[kind].find((name) => hasTable(db, name));
     if (table === undefined && kind === "history") return;
@@ -199,7 +201,7 @@ function rowsIn(db: DatabaseSync): StoreRows {
   };
 }
 
-/** Keeps nothing. It lets signals in. */
+/** Returns a sink that only counts, and yields so that signal handlers can run. */
 function countingSink({ signal, onProgress }: CopyOptions): StoreSink {
   let count = 0;
   const yieldToSignals = async () => {

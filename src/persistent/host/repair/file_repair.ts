@@ -1,8 +1,6 @@
 /**
- * Replaces a damaged store's file with a new one that has everything that can be saved. The damaged
- * files are kept under other names, and a repair that fails changes nothing.
- *
- * @module
+ * Replaces a damaged store's file with a new one that has all recoverable data. The damaged files
+ * are kept under other names, and a failed repair changes nothing.
  */
 
 import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
@@ -17,21 +15,21 @@ import { type Outcome, outcomeOf, repairedState } from "./findings.ts";
 const SUFFIXES = ["", "-wal"];
 
 /**
- * Checks a store, and repairs it if it is damaged and anything can be saved.
+ * Checks a store, and repairs it if it is damaged and anything is recoverable.
  *
- * @throws {Error} in one line that names the file.
+ * @throws {Error} with a one-line message that names the file.
  */
 export async function repairFile(path: string, options: CopyOptions): Promise<Outcome> {
   const realPath = Deno.realPathSync(path);
-  lockWal(path)[Symbol.dispose](); // Refuses a running store before it is read.
-  const before = versionOf(realPath);
+  lockWal(path)[Symbol.dispose](); // Refuse a running store before reading it.
+  const before = fileVersion(realPath);
   const { findings, salvage } = await checkFile(path, options);
   const outcome = outcomeOf(findings);
   if (outcome.result === "whole" || findings.state === null) return outcome;
 
   requireWritable(path);
   using _lock = lockWal(path);
-  const original = freeName(realPath);
+  const original = findUnusedName(realPath);
   const file = fileUnder(realPath);
   const { isBackup } = findings;
   let saved = findings;
@@ -43,28 +41,28 @@ export async function repairFile(path: string, options: CopyOptions): Promise<Ou
     ...options,
     isBackup,
     beforeChange(): void {
-      // A coordinator may have started before the lock, or without a WAL there was nothing to lock.
-      if (versionOf(realPath) !== before) throw transientError(path, IN_USE);
+      // A coordinator may have started before the lock was taken, or there was no WAL to lock.
+      if (fileVersion(realPath) !== before) throw transientError(path, IN_USE);
       keepOriginal(realPath, original);
     },
   }).catch((error) => {
-    if (fileUnder(realPath) === file) putBack(realPath, original);
+    if (fileUnder(realPath) === file) restoreOriginal(realPath, original);
     throw error;
   });
-  // What the marker knew is in the history now.
+  // The marker's information is now in the history.
   if (!isBackup) rmSync(`${realPath}-marker`, { force: true });
   return { result: "repaired", findings: saved, original };
 }
 
-/** Changes whenever the data does. */
-function versionOf(path: string): string {
+/** Returns a string that changes whenever the data does. */
+function fileVersion(path: string): string {
   return SUFFIXES.map((suffix) => {
     const file = statSync(path + suffix, { throwIfNoEntry: false });
     return file?.size ? `${file.ino} ${file.size} ${file.mtimeMs}` : "";
   }).join();
 }
 
-function freeName(path: string): string {
+function findUnusedName(path: string): string {
   for (let number = 1;; number++) {
     const name = `${path}.damaged${number === 1 ? "" : `.${number}`}`;
     if (SUFFIXES.every((suffix) => !lstatSync(name + suffix, { throwIfNoEntry: false }))) {
@@ -73,7 +71,10 @@ function freeName(path: string): string {
   }
 }
 
-/** Gives the files a second name, so that the store's own never leads to nothing. */
+/**
+ * Links or copies the files to `name` instead of renaming them, so that the store's path always
+ * exists.
+ */
 function keepOriginal(path: string, name: string): void {
   try {
     for (const suffix of SUFFIXES) {
@@ -92,8 +93,8 @@ function keepOriginal(path: string, name: string): void {
   }
 }
 
-/** Undoes `keepOriginal`, and the removal of the WAL that comes before the new file's renaming. */
-function putBack(path: string, name: string): void {
+/** Undoes `keepOriginal`, and the removal of the WAL that precedes the rename of the new file. */
+function restoreOriginal(path: string, name: string): void {
   if (fileUnder(`${path}-wal`) === null && fileUnder(`${name}-wal`) !== null) {
     Deno.renameSync(`${name}-wal`, `${path}-wal`);
   }

@@ -1,48 +1,51 @@
-/**
- * What a check finds in a store of either kind.
- *
- * @module
- */
+/** The findings of a store check, for both kinds of store. */
 
 import type { MemberId } from "../../protocol/messages.ts";
-import { type Deletion, type HistoryLog, type Loss, MAX_DELETIONS, recordDeletion, recordRestore, type StoreHistory } from "../../protocol/store_history.ts";
+import {
+  type Deletion,
+  type HistoryLog,
+  type Loss,
+  MAX_DELETIONS,
+  recordDeletion,
+  recordRestore,
+  type StoreHistory,
+} from "../../protocol/store_history.ts";
 import type { StoreState } from "../copy/store_copy.ts";
 
-/** Something that a store has lost, and that its history doesn't record yet. */
+/** Data that a store has lost and that its history doesn't record yet. */
 export type Lost =
-  /** Their numbers aren't reused. */
+  /** Their sequence numbers aren't reused. */
   | ({ readonly what: "messages" } & Deletion)
   /** The latest changes may be missing. */
   | ({ readonly what: "end" } & Loss)
-  /** Those in `ids`, and an unknown number of others if `hasUnknown`. */
+  /** The members in `ids`, and an unknown number of others if `hasUnknown`. */
   | { readonly what: "members"; readonly ids: readonly MemberId[]; readonly hasUnknown: boolean }
-  /** The answers to at least so many requests. */
+  /** The answers to at least `count` requests. */
   | { readonly what: "answers"; readonly count: number }
   | { readonly what: "name" | "history" };
 
-/** Members are lost, and nothing tells which. */
+/** Members are lost, but it is unknown which. */
 export const UNKNOWN_MEMBERS: Lost = { what: "members", ids: [], hasUnknown: true };
 
 /** The result of reading a whole store. */
 export interface Findings {
-  /** What is wrong with the files or the stream themselves, a phrase for each. */
+  /** Short descriptions of the damage to the files or the stream. */
   readonly problems: readonly string[];
   readonly lost: readonly Lost[];
-  /** What is left, without any record of `lost`. Null if nothing is. */
+  /** The remaining state, without any record of `lost`. Null if nothing remains. */
   readonly state: StoreState | null;
-  /** How many can be read. */
+  /** The number of readable messages and answers. */
   readonly messages: number;
   readonly answers: number;
-  /** False for a file in which changed bytes may go unnoticed. */
+  /** False for a file in which corruption may go undetected. */
   readonly hasChecksums?: boolean;
 }
 
-/** Whether nothing is wrong. */
 export function isWhole({ problems, lost, state }: Findings): boolean {
   return state !== null && problems.length === 0 && lost.length === 0;
 }
 
-/** How a check or a repair ends. */
+/** The result of a check or a repair. */
 export interface Outcome {
   readonly result: "whole" | "damaged" | "repaired";
   readonly findings: Findings;
@@ -50,12 +53,14 @@ export interface Outcome {
   readonly original?: string;
 }
 
-/** That of a check. */
+/** Returns the outcome of a check without a repair. */
 export function outcomeOf(findings: Findings): Outcome {
   return { result: isWhole(findings) ? "whole" : "damaged", findings };
 }
 
-/** The known members that a loss affects. Their cursors may be a second behind their logs. */
+/**
+ * Returns the known members that a loss affects. Their cursors may be a second behind their logs.
+ */
 export function affectedBy(loss: Lost, state: StoreState | null): MemberId[] {
   if (loss.what === "members") return [...loss.ids];
   return (state?.members ?? [])
@@ -64,7 +69,10 @@ export function affectedBy(loss: Lost, state: StoreState | null): MemberId[] {
     .sort();
 }
 
-/** What is left of a store, with the losses in its history so that members are told. */
+/**
+ * Returns the remaining state with the losses recorded in its history, so that members are
+ * notified.
+ */
 export function repairedState(state: StoreState, lost: readonly Lost[]): StoreState {
   const { lastSeq, prunedUpTo } = state;
   const log = historyLog(state.store, withDeletions(state.history, lost));
@@ -75,7 +83,7 @@ export function repairedState(state: StoreState, lost: readonly Lost[]): StoreSt
     const restore = { after: end?.after ?? lastSeq, upTo: end?.upTo ?? lastSeq, membersAfter };
     recordRestore(log, crypto.randomUUID(), restore, Math.max(Date.now(), state.lastAt));
   }
-  // Numbers above `lastSeq` will be given to new messages.
+  // Sequence numbers above `lastSeq` will be reused for new messages.
   const members = state.members.map(({ queued, ...record }) => ({
     ...record,
     cursor: Math.min(record.cursor, lastSeq),
@@ -84,11 +92,11 @@ export function repairedState(state: StoreState, lost: readonly Lost[]): StoreSt
   return { ...state, store: log.store, history: log.history, members };
 }
 
-/** A history that records the lost messages too. */
+/** Returns the history with the lost messages added. */
 export function withDeletions(history: StoreHistory, lost: readonly Lost[]): StoreHistory {
   const log = historyLog("", { ...history, deletions: [] });
   const gaps = [...history.deletions, ...lost.filter((loss) => loss.what === "messages")];
-  for (const gap of joinClosest(gaps)) recordDeletion(log, gap);
+  for (const gap of mergeClosest(gaps)) recordDeletion(log, gap);
   return log.history;
 }
 
@@ -101,9 +109,11 @@ function historyLog(store: string, history: StoreHistory): HistoryLog {
   return log;
 }
 
-/** As many ranges as a history holds, covering all of these. Messages within such a range that the
- * store still has are delivered. */
-function joinClosest(gaps: readonly Deletion[]): Deletion[] {
+/**
+ * Merges the closest ranges until they fit into a history. Messages within a merged range that the
+ * store still has are delivered.
+ */
+function mergeClosest(gaps: readonly Deletion[]): Deletion[] {
   const sorted = gaps.toSorted((one, other) => one.first - other.first);
   const distanceBefore = (i: number) => sorted[i]!.first - sorted[i - 1]!.last;
   const starts = new Set(
@@ -119,7 +129,7 @@ function joinClosest(gaps: readonly Deletion[]): Deletion[] {
   return joined;
 }
 
-/** The parts of a gap that a history doesn't record. */
+/** Returns the parts of a gap that a history doesn't record. */
 export function unrecorded({ first, last }: Deletion, { deletions }: StoreHistory): Deletion[] {
   const parts: Deletion[] = [];
   for (const known of deletions.toSorted((one, other) => one.first - other.first)) {

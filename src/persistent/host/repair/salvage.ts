@@ -1,12 +1,10 @@
 /**
- * Finds the rows that are left in a damaged store.
+ * Finds the remaining rows in a damaged store.
  *
- * Each table's b-tree is walked from its root. Pages that can't be reached from there are found by a
- * scan of the file, and assigned to a table by their contents. Free pages are never used, and neither
- * are unreachable ones that may be free: they can hold removed members, or the messages of a store that
- * `--fresh` has emptied.
- *
- * @module
+ * Each table's b-tree is walked from its root. Unreachable pages are found by scanning the file,
+ * and are assigned to a table by their contents. Free pages are never used, nor are unreachable
+ * pages that may be free: they can hold removed members, or the messages of a store that `--fresh`
+ * has emptied.
  */
 
 import type { Cell, PageFile, TreePage } from "./sqlite_pages.ts";
@@ -23,7 +21,7 @@ const ROOTS_MAX = 10;
 /** No real b-tree is deeper. */
 const DEPTH_MAX = 20;
 
-/** What is left of a table. */
+/** The remaining pages of a table. */
 interface Table {
   /** The pages with rows, and a key from the middle of each. */
   readonly pages: { readonly number: number; readonly key: number }[];
@@ -31,17 +29,17 @@ interface Table {
   readonly holes: Set<"start" | "middle" | "end">;
 }
 
-/** Where a page is in its b-tree. */
-interface Place {
+/** A page's position in its b-tree. */
+interface TreePosition {
   readonly parent: number | null;
   readonly depth: number;
   readonly isFirst: boolean;
   readonly isLast: boolean;
 }
 
-const ROOT: Place = { parent: null, depth: 0, isFirst: true, isLast: true };
+const ROOT: TreePosition = { parent: null, depth: 0, isFirst: true, isLast: true };
 
-/** Reads every page once, and returns the rows, which are read again when they are asked for. */
+/** Reads every page once and returns the rows, which are read again on demand. */
 export function salvageRows(file: PageFile): StoreRows {
   const visited = new Set<number>();
   const roots = rootsInSchema(file) ?? rootsByContents(file);
@@ -56,19 +54,19 @@ export function salvageRows(file: PageFile): StoreRows {
   for (let number = FIRST_ROOT; number <= file.pageCount; number++) {
     if (visited.has(number) || ["free", "unknown"].includes(file.useOf(number).type)) continue;
     const page = file.tree(number);
-    const kind = page && kindOf(page);
+    const kind = page && detectKind(page);
     const table = kind && tables.get(kind);
     if (table && table.holes.size > 0) table.pages.push({ number, key: middleKey(page) });
   }
-  return (kind) => rowsOf(file, tables.get(kind)!);
+  return (kind) => readRows(file, tables.get(kind)!);
 }
 
-/** The names of the tables, and their root pages. Null unless the whole schema can be read. */
+/** Returns the root page of each table by name, or null unless the whole schema is readable. */
 export function tablesInSchema(file: PageFile): Map<unknown, number> | null {
   const tables = new Map<unknown, number>();
-  for (const row of rowsOf(file, walk(file, 1, new Set()))) {
+  for (const row of readRows(file, walk(file, 1, new Set()))) {
     if (typeof row?.[3] !== "number") return null;
-    // The name is there twice, which shows whether it is damaged.
+    // The name is stored twice, so a mismatch reveals damage.
     if (row[0] === "table" && row[1] !== row[2]) return null;
     tables.set(row[1], row[3]);
   }
@@ -88,15 +86,17 @@ function rootsInSchema(file: PageFile): Map<Kind, number> | null {
   return isPlausible ? roots : null;
 }
 
-/** Without a schema. A table that isn't found gets page 0 as its root, which can't be read, unless it is
- * certain to be empty. */
+/**
+ * Finds the roots without a schema. A table that isn't found gets the unreadable page 0 as its
+ * root, unless it is certain to be empty.
+ */
 function rootsByContents(file: PageFile): Map<Kind, number> {
   const roots = new Map<Kind, number>();
   let isAnyUnknown = false;
   for (let i = 0; i < ROOTS_MAX; i++) {
     const isCore = i < CORE_KINDS.length;
     const { pages, holes } = walk(file, FIRST_ROOT + i, new Set());
-    const kind = pages.values().map(({ number }) => kindOf(file.tree(number)!)).find(Boolean);
+    const kind = pages.values().map(({ number }) => detectKind(file.tree(number)!)).find(Boolean);
     if (kind && CORE_KINDS.includes(kind) === isCore && !roots.has(kind)) {
       roots.set(kind, FIRST_ROOT + i);
     } else if (isCore && pages.length + holes.size > 0) isAnyUnknown = true;
@@ -107,10 +107,10 @@ function rootsByContents(file: PageFile): Map<Kind, number> {
 
 function walk(file: PageFile, root: number, visited: Set<number>): Table {
   const table: Table = { pages: [], holes: new Set() };
-  const visit = (number: number, { parent, depth, isFirst, isLast }: Place): void => {
+  const visit = (number: number, { parent, depth, isFirst, isLast }: TreePosition): void => {
     const use = file.useOf(number);
-    const isWrong = visited.has(number) || use.type === "free" || depth > DEPTH_MAX;
-    const page = isWrong ? null : file.tree(number);
+    const isInvalid = visited.has(number) || use.type === "free" || depth > DEPTH_MAX;
+    const page = isInvalid ? null : file.tree(number);
     const isMisplaced = use.type === "child" && use.parent !== parent;
     const isEmptyChild = parent !== null && page?.cells.length === 0 && page.children.length === 0;
     if (page === null || !page.isIntact || isMisplaced || isEmptyChild) {
@@ -118,7 +118,7 @@ function walk(file: PageFile, root: number, visited: Set<number>): Table {
       if (isFirst) table.holes.add("start");
       if (isLast) table.holes.add("end");
     }
-    // A misplaced page is left to its real parent, or to the scan.
+    // A misplaced page is left to its real parent or to the scan.
     if (page === null || isMisplaced) return;
     visited.add(number);
     if (page.cells.length > 0) table.pages.push({ number, key: middleKey(page) });
@@ -135,25 +135,25 @@ function walk(file: PageFile, root: number, visited: Set<number>): Table {
   return table;
 }
 
-function* rowsOf(file: PageFile, { pages, holes }: Table): Generator<Row | null> {
+function* readRows(file: PageFile, { pages, holes }: Table): Generator<Row | null> {
   if (holes.has("start")) yield null;
   for (const [i, { number }] of pages.toSorted((one, other) => one.key - other.key).entries()) {
-    for (const cell of file.tree(number)?.cells ?? []) yield rowOf(cell);
-    // Where they are shows in the keys, if it matters.
+    for (const cell of file.tree(number)?.cells ?? []) yield readRow(cell);
+    // One null marks all holes in the middle. Their positions show in the keys, where that matters.
     if (i === 0 && holes.size > 0 && pages.length > 1) yield null;
   }
   if (holes.has("end") || holes.size > 0 && pages.length <= 1) yield null;
 }
 
 /** An `INTEGER PRIMARY KEY` is stored as null, and stands for the rowid. */
-function rowOf(cell: Cell): Row | null {
+function readRow(cell: Cell): Row | null {
   const row = cell.values();
   return row?.[0] === null ? row.with(0, cell.rowid) : row;
 }
 
-function kindOf({ cells }: TreePage): Kind | undefined {
+function detectKind({ cells }: TreePage): Kind | undefined {
   for (const cell of cells) {
-    const row = rowOf(cell);
+    const row = readRow(cell);
     const kind = KINDS.find((kind) => DECODERS[kind](row) !== null);
     if (kind !== undefined) return kind;
   }

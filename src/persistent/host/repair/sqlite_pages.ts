@@ -2,10 +2,8 @@
  * Reads the b-tree pages of a damaged SQLite file (https://sqlite.org/fileformat2.html).
  *
  * SQLite can't reach the rows below a damaged interior page, or any row without the header and the
- * schema, and `node:sqlite` has neither `sqlite_dbpage` nor the recovery extension. Nothing in the file
- * is trusted here: what doesn't parse is returned as null.
- *
- * @module
+ * schema, and `node:sqlite` has neither `sqlite_dbpage` nor the recovery extension. Nothing in the
+ * file is trusted here, and anything that fails to parse is returned as null.
  */
 
 import type { Column } from "../row_checksum.ts";
@@ -15,11 +13,10 @@ import { NO_WAL, PAGE_BYTES, readAt, readWal, type WalIndex } from "./sqlite_wal
 export interface Cell {
   /** 0 in a table without rowids. */
   readonly rowid: number;
-  /** Reads its columns, which may be on overflow pages. Null if they are damaged. */
+  /** Reads the columns, which may be on overflow pages. Returns null if they are damaged. */
   values(): Column[] | null;
 }
 
-/** A page of a b-tree. */
 export interface TreePage {
   readonly cells: readonly Cell[];
   /** In the order of their keys. */
@@ -28,7 +25,7 @@ export interface TreePage {
   readonly isIntact: boolean;
 }
 
-/** What a page is used for, according to the pointer map or the freelist. */
+/** A page's use according to the pointer map or the freelist. */
 export type PageUse =
   | { readonly type: "unknown" | "free" | "used" }
   | { readonly type: "child"; readonly parent: number };
@@ -40,7 +37,7 @@ const POINTER_TYPE = { root: 1, free: 2, child: 5 } as const;
 /** A pointer map page has five bytes for each of the pages after it. */
 const POINTERS = Math.floor(PAGE_BYTES / 5);
 
-/** How much of a record stays on its page if it overflows: at least, and at most. */
+/** The minimum and maximum part of an overflowing record that stays on its page. */
 const LOCAL_MIN = Math.floor((PAGE_BYTES - 12) * 32 / 255) - 23;
 const LOCAL_MAX_TABLE = PAGE_BYTES - 35;
 const LOCAL_MAX_INDEX = Math.floor((PAGE_BYTES - 12) * 64 / 255) - 23;
@@ -61,11 +58,11 @@ export class PageFile implements Disposable {
   #freelist: ReadonlySet<number> | null | undefined;
   #pointerMap: { readonly number: number; readonly bytes: Uint8Array | null } | undefined;
 
-  /** @throws {Error} what Deno throws, if a file can't be opened. */
+  /** @throws {Error} from Deno, if a file can't be opened. */
   constructor(path: string, usesWal: boolean = true) {
     using files = new DisposableStack();
     this.#file = files.use(Deno.openSync(path));
-    this.#walFile = usesWal ? files.use(openIfThere(`${Deno.realPathSync(path)}-wal`)) : null;
+    this.#walFile = usesWal ? files.use(openIfExists(`${Deno.realPathSync(path)}-wal`)) : null;
     this.#wal = this.#walFile === null ? NO_WAL : readWal(this.#walFile);
     this.#fileBytes = this.#file.statSync().size;
     this.#files = files.move();
@@ -81,13 +78,15 @@ export class PageFile implements Disposable {
     return this.#wal.damagedAt;
   }
 
-  /** Whether the file ends within a page that the log doesn't have. SQLite fills that up with zeros. */
+  /**
+   * Whether the file ends within a page that isn't in the WAL. SQLite pads such a page with zeros.
+   */
   get isCutOff(): boolean {
     const last = Math.ceil(this.#fileBytes / PAGE_BYTES);
     return last > 0 && last <= this.pageCount && this.read(last) === null;
   }
 
-  /** A page, from 1; null if it is missing or cut off. */
+  /** Reads a page, numbered from 1. Returns null if it is missing or truncated. */
   read(number: number): Uint8Array | null {
     const offset = this.#wal.offsets.get(number);
     if (number < 1 || number > this.pageCount || offset === null) return null;
@@ -98,7 +97,7 @@ export class PageFile implements Disposable {
     return isRead ? bytes : null;
   }
 
-  /** A page of a b-tree; null if it is something else. */
+  /** Parses a b-tree page. Returns null for any other kind of page. */
   tree(number: number): TreePage | null {
     const bytes = this.read(number);
     const start = number === 1 ? FILE_HEADER_BYTES : 0;
@@ -106,7 +105,7 @@ export class PageFile implements Disposable {
     return isTree ? this.#parseTree(bytes!, start) : null;
   }
 
-  /** Tells pages that are in use from free ones, which may still have deleted rows. */
+  /** Distinguishes pages in use from free ones, which may still contain deleted rows. */
   useOf(number: number): PageUse {
     const mapNumber = number - (number - 2) % (POINTERS + 1);
     if (number <= 2 || number === mapNumber) return { type: "used" };
@@ -117,7 +116,7 @@ export class PageFile implements Disposable {
     if (bytes !== null) {
       const at = 5 * (number - mapNumber - 1);
       const type = bytes[at];
-      const parent = viewOf(bytes).getUint32(at + 1);
+      const parent = dataView(bytes).getUint32(at + 1);
       if (type === POINTER_TYPE.root && parent === 0) return { type: "used" };
       if (type === POINTER_TYPE.free && parent === 0) return { type: "free" };
       if (type === POINTER_TYPE.child && parent > 0 && parent < 2 ** 24) {
@@ -129,30 +128,29 @@ export class PageFile implements Disposable {
     return { type: this.#freelist.has(number) ? "free" : "used" };
   }
 
-  /** Closes the files. */
   [Symbol.dispose](): void {
     this.#files.dispose();
   }
 
-  /** Null unless all of it can be read. */
+  /** Returns null unless the whole freelist is readable. */
   #readFreelist(): Set<number> | null {
     const header = this.read(1);
-    if (header === null || viewOf(header).getUint16(16) !== PAGE_BYTES) return null;
+    if (header === null || dataView(header).getUint16(16) !== PAGE_BYTES) return null;
     const free = new Set<number>();
-    for (let trunk = viewOf(header).getUint32(32); trunk !== 0;) {
+    for (let trunk = dataView(header).getUint32(32); trunk !== 0;) {
       const bytes = free.has(trunk) ? null : this.read(trunk);
       if (bytes === null) return null;
-      const view = viewOf(bytes);
+      const view = dataView(bytes);
       free.add(trunk);
       const end = Math.min(PAGE_BYTES, 8 + 4 * view.getUint32(4));
       for (let at = 8; at < end; at += 4) free.add(view.getUint32(at));
       trunk = view.getUint32(0);
     }
-    return free.size === viewOf(header).getUint32(36) ? free : null;
+    return free.size === dataView(header).getUint32(36) ? free : null;
   }
 
   #parseTree(bytes: Uint8Array, start: number): TreePage {
-    const view = viewOf(bytes);
+    const view = dataView(bytes);
     const type = bytes[start]!;
     const isInterior = type < PAGE_TYPE.indexLeaf;
     const pointers = start + (isInterior ? 12 : 8);
@@ -192,7 +190,7 @@ export class PageFile implements Disposable {
     return { rowid, values: () => orNull(() => parseRecord(this.#join(local, size, overflow))) };
   }
 
-  /** A record, with its overflow pages. */
+  /** Assembles a record from its overflow pages. */
   #join(local: Uint8Array, size: number, next: number): Uint8Array {
     if (local.length === size) return local;
     const parts = new Map<number, Uint8Array>([[0, local]]);
@@ -200,7 +198,7 @@ export class PageFile implements Disposable {
       const bytes = parts.has(next) ? null : this.read(next);
       if (bytes === null) throw new RangeError("An overflow page is missing");
       parts.set(next, bytes.subarray(4, 4 + left));
-      next = viewOf(bytes).getUint32(0);
+      next = dataView(bytes).getUint32(0);
     }
     if (next !== 0) throw new RangeError("The chain of overflow pages is too long");
     const record = new Uint8Array(size);
@@ -213,7 +211,7 @@ export class PageFile implements Disposable {
   }
 }
 
-/** Reads forward. Throws a RangeError at the end of the bytes. */
+/** A cursor that throws a RangeError at the end of the bytes. */
 class Reader {
   readonly #bytes: Uint8Array;
   at: number;
@@ -229,10 +227,10 @@ class Reader {
   }
 
   uint32(): number {
-    return viewOf(this.bytes(4)).getUint32(0);
+    return dataView(this.bytes(4)).getUint32(0);
   }
 
-  /** No store has one of nine bytes. */
+  /** Stores contain no nine-byte varints. */
   varint(): number {
     for (let value = 0, count = 0; count < 8 && this.at < this.#bytes.length; count++) {
       const byte = this.#bytes[this.at++]!;
@@ -263,7 +261,7 @@ function parseValue(type: number, body: Reader): Column {
   if (type >= SERIAL_BYTES.length) throw new RangeError("A column has a reserved type");
   const bytes = body.bytes(SERIAL_BYTES[type]!);
   if (type === 0) return null;
-  if (type === 7) return viewOf(bytes).getFloat64(0);
+  if (type === 7) return dataView(bytes).getFloat64(0);
   if (type > 7) return type - 8;
   return bytes.subarray(1).reduce((value, byte) => 256 * value + byte, bytes[0]! << 24 >> 24);
 }
@@ -279,7 +277,9 @@ function freeBlocks(view: DataView, first: number): Extent[] {
   return blocks;
 }
 
-/** Whether extents fill a page from `start` on without overlap, but for so many fragmented bytes. */
+/**
+ * Whether the extents fill a page from `start` on without overlap, except for `fragmented` bytes.
+ */
 function covers(extents: readonly Extent[], start: number, fragmented: number): boolean {
   let at = start;
   for (const [from, to] of extents.toSorted(([one], [other]) => one - other)) {
@@ -290,7 +290,7 @@ function covers(extents: readonly Extent[], start: number, fragmented: number): 
   return at <= PAGE_BYTES && fragmented === PAGE_BYTES - at;
 }
 
-/** Null if the bytes that `parse` reads are malformed. */
+/** Returns null if `parse` finds malformed bytes. */
 function orNull<T>(parse: () => T): T | null {
   try {
     return parse();
@@ -300,11 +300,11 @@ function orNull<T>(parse: () => T): T | null {
   }
 }
 
-function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
+function dataView({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, byteLength);
 }
 
-function openIfThere(path: string): Deno.FsFile | null {
+function openIfExists(path: string): Deno.FsFile | null {
   try {
     return Deno.openSync(path);
   } catch (error) {

@@ -1,10 +1,8 @@
 /**
  * Reads SQLite's write-ahead log (https://sqlite.org/fileformat2.html#the_write_ahead_log).
  *
- * SQLite takes the first frame with a wrong checksum for the end of the log, and silently drops the
- * commits after it. This reader notices them, and keeps their pages.
- *
- * @module
+ * SQLite treats the first frame with a bad checksum as the end of the log, and silently drops the
+ * commits after it. This reader detects them and keeps their pages.
  */
 
 /** The page size of every store. */
@@ -14,12 +12,12 @@ const HEADER_BYTES = 32;
 const FRAME_HEADER_BYTES = 24;
 const FRAME_BYTES = FRAME_HEADER_BYTES + PAGE_BYTES;
 
-/** The first field of a log. Its lowest bit says that checksums read big-endian words. */
+/** The first field of a log. If its lowest bit is set, checksums use big-endian words. */
 export const WAL_MAGIC = 0x377f_0682;
 
 /** The committed part of a write-ahead log. */
 export interface WalIndex {
-  /** Where the latest version of each page is in the log; null if that version is damaged. */
+  /** The offset of each page's latest version in the log, or null if that version is damaged. */
   readonly offsets: ReadonlyMap<number, number | null>;
   /** The size of the database after the last commit, in pages; null without a commit. */
   readonly pageCount: number | null;
@@ -27,7 +25,7 @@ export interface WalIndex {
   readonly damagedAt: number | null;
 }
 
-/** What a missing log amounts to. */
+/** The index of a missing log. */
 export const NO_WAL: WalIndex = { offsets: new Map(), pageCount: null, damagedAt: null };
 
 type Checksum = readonly [number, number];
@@ -54,16 +52,17 @@ export function readAt(file: Deno.FsFile, offset: number, bytes: Uint8Array): bo
   return true;
 }
 
-/** Indexes a log. */
 export function readWal(file: Deno.FsFile): WalIndex {
   const header = new DataView(new ArrayBuffer(HEADER_BYTES));
   if (!readAt(file, 0, new Uint8Array(header.buffer))) return NO_WAL;
   const isLittleEndian = header.getUint32(0) !== WAL_MAGIC + 1;
   const sum = checksum(header, 0, 24, [0, 0], isLittleEndian);
-  const isHeaderValid = header.getUint32(0) >>> 1 === WAL_MAGIC >>> 1 && isStored(sum, header, 24);
-  const frames = () => framesOf(file, storedChecksum(header, 24), isLittleEndian);
+  const isHeaderValid = header.getUint32(0) >>> 1 === WAL_MAGIC >>> 1 &&
+    matchesStored(sum, header, 24);
+  const frames = () => readFrames(file, storedChecksum(header, 24), isLittleEndian);
   if (isHeaderValid) return indexFrames(frames(), header.getBigUint64(16));
-  // SQLite syncs the header before it writes a frame, so no crash leaves frames without one.
+  // SQLite syncs the header before it writes a frame, so a crash can't leave frames without a
+  // header.
   if (frames().next().done) return NO_WAL;
   const salt = frames().find(({ isValid }) => isValid)?.salt;
   return { ...(salt === undefined ? NO_WAL : indexFrames(frames(), salt)), damagedAt: 0 };
@@ -80,7 +79,7 @@ function indexFrames(frames: Iterable<Frame>, salt: bigint): WalIndex {
     if (frame.salt !== salt) continue;
     uncommitted.push(frame);
     if (frame.pageCount === 0) continue;
-    // A crash can tear the last transaction, but then no other one follows it.
+    // A crash can tear the last transaction, but then no other transaction follows it.
     if (invalidAt !== null && (++laterCommits < 2 || !frame.isValid)) continue;
     for (const { page, offset, isValid } of uncommitted) {
       offsets.set(page, isValid ? offset + FRAME_HEADER_BYTES : null);
@@ -91,14 +90,18 @@ function indexFrames(frames: Iterable<Frame>, salt: bigint): WalIndex {
   return { offsets, pageCount, damagedAt: laterCommits < 2 ? null : invalidAt };
 }
 
-function* framesOf(file: Deno.FsFile, before: Checksum, isLittleEndian: boolean): Generator<Frame> {
+function* readFrames(
+  file: Deno.FsFile,
+  before: Checksum,
+  isLittleEndian: boolean,
+): Generator<Frame> {
   const bytes = new Uint8Array(FRAME_BYTES);
   const view = new DataView(bytes.buffer);
   for (let offset = HEADER_BYTES; readAt(file, offset, bytes); offset += FRAME_BYTES) {
     const head = checksum(view, 0, 8, before, isLittleEndian);
     const sum = checksum(view, FRAME_HEADER_BYTES, FRAME_BYTES, head, isLittleEndian);
     const page = view.getUint32(0);
-    const isValid = page > 0 && isStored(sum, view, 16);
+    const isValid = page > 0 && matchesStored(sum, view, 16);
     before = storedChecksum(view, 16);
     yield { offset, page, pageCount: view.getUint32(4), salt: view.getBigUint64(8), isValid };
   }
@@ -122,6 +125,6 @@ function storedChecksum(view: DataView, at: number): Checksum {
   return [view.getUint32(at), view.getUint32(at + 4)];
 }
 
-function isStored([first, second]: Checksum, view: DataView, at: number): boolean {
+function matchesStored([first, second]: Checksum, view: DataView, at: number): boolean {
   return first === view.getUint32(at) && second === view.getUint32(at + 4);
 }

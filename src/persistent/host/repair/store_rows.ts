@@ -1,8 +1,6 @@
 /**
- * The rows of a store's file in any format, decoded without trusting them. Each decoder returns null
- * for a row that is damaged, or that belongs to another table.
- *
- * @module
+ * Defensive decoders for the rows of a store's file in any format. Each returns null for a row that
+ * is damaged or belongs to another table.
  */
 
 import { integer, text } from "../../../core/wire/validation.ts";
@@ -18,14 +16,14 @@ import {
 import { type Column, verifyChecksum } from "../row_checksum.ts";
 import type { StoreState as HistoryRow } from "../sqlite_queries.ts";
 
-/** The columns of a row. Those that were added after it was written may be missing. */
+/** The columns of a row. Columns that were added after the row was written may be missing. */
 export type Row = readonly Column[];
 
 /** Consecutive messages or answers, with the numbers of the first and the last. */
 export interface Run<T> {
   readonly first: number;
   readonly last: number;
-  /** The time of the last one. */
+  /** The time of the last item. */
   readonly at: number;
   readonly items: readonly T[];
 }
@@ -33,19 +31,17 @@ export interface Run<T> {
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 const name = text(1, 64);
 
-/** The decoder for each kind of row. */
 export const DECODERS = {
-  messages: orNull(messagesIn),
-  answers: orNull(answersIn),
-  members: orNull(memberIn),
-  name: orNull(nameIn),
-  history: orNull(historyIn),
+  messages: orNull(decodeMessageRow),
+  answers: orNull(decodeAnswerRow),
+  members: orNull(decodeMemberRow),
+  name: orNull(decodeNameRow),
+  history: orNull(decodeHistoryRow),
 } as const;
 
-/** A kind of row. */
 export type Kind = keyof typeof DECODERS;
 
-/** The tables that have each kind: that of the current format first. */
+/** The tables that hold each kind of row, current format first. */
 export const TABLES: Readonly<Record<Kind, readonly string[]>> = {
   messages: ["message_pages", "messages"],
   answers: ["answer_pages", "answers"],
@@ -54,11 +50,13 @@ export const TABLES: Readonly<Record<Kind, readonly string[]>> = {
   history: ["history"],
 };
 
-/** The rows of one kind, in the order of their keys. A null stands for any number of rows that can't be
- * read: it comes first if they may be the first ones, and last if they may be the last ones. */
+/**
+ * Returns the rows of one kind in key order. A null stands for any number of unreadable rows. It
+ * comes first if they may be the first rows, and last if they may be the last.
+ */
 export type StoreRows = (kind: Kind) => Iterable<Row | null>;
 
-function messagesIn([seq, time, third, fourth]: Row): Run<Message> {
+function decodeMessageRow([seq, time, third, fourth]: Row): Run<Message> {
   const last = count(seq, "seq");
   const at = count(time, "at");
   if (third instanceof Uint8Array) verifyChecksum(fourth, [last, at, third]);
@@ -67,20 +65,20 @@ function messagesIn([seq, time, third, fourth]: Row): Run<Message> {
     : messagesOf(last, [at, third, fourth]);
   const isSorted = items.every((message, i) => message.at >= (items[i - 1]?.at ?? 0));
   if (!isSorted || items.at(-1)?.at !== at) throw new TypeError("The times are wrong");
-  return runOf(items, last, at);
+  return makeRun(items, last, at);
 }
 
-function answersIn([n, time, third, fourth]: Row): Run<Answer> {
+function decodeAnswerRow([n, time, third, fourth]: Row): Run<Answer> {
   const last = count(n, "n");
   const at = count(time, "at");
   if (typeof third === "string") {
-    return runOf([{ request: third, seq: count(fourth, "seq") }], last, at);
+    return makeRun([{ request: third, seq: count(fourth, "seq") }], last, at);
   }
   verifyChecksum(fourth, [last, at, blob(third)]);
-  return runOf(decodeAnswers(blob(third)), last, at);
+  return makeRun(decodeAnswers(blob(third)), last, at);
 }
 
-function memberIn(row: Row): MemberRecord {
+function decodeMemberRow(row: Row): MemberRecord {
   const [id, host, port, state, session, cursor, offlineSince] = row;
   const [request = null, seq = null, checksum] = row.slice(7);
   verifyChecksum(checksum, row.slice(0, 9));
@@ -90,12 +88,12 @@ function memberIn(row: Row): MemberRecord {
   return memberRecord({ id, address, state, session, cursor, offlineSince, ...queued }, "member");
 }
 
-function nameIn(row: Row): string {
+function decodeNameRow(row: Row): string {
   if (row.length !== 1) throw new TypeError("The row has other columns");
   return name(row[0], "id");
 }
 
-function historyIn(row: Row): HistoryRow {
+function decodeHistoryRow(row: Row): HistoryRow {
   const [store, bytes, lastSeq, lastAt, changedAt, isBackup, checksum] = row;
   verifyChecksum(checksum, row.slice(0, 6));
   const history = decodeHistory(blob(bytes));
@@ -114,14 +112,14 @@ function historyIn(row: Row): HistoryRow {
   };
 }
 
-function runOf<T>(items: readonly T[], last: number, at: number): Run<T> {
+function makeRun<T>(items: readonly T[], last: number, at: number): Run<T> {
   if (items.length === 0 || items.length > last) throw new TypeError("The row's number is wrong");
   return { first: last - items.length + 1, last, at, items };
 }
 
 function blob(column: Column | undefined): Uint8Array {
   if (column instanceof Uint8Array) return column;
-  throw new TypeError("A column is no blob");
+  throw new TypeError("A column isn't a blob");
 }
 
 function orNull<T>(decode: (row: Row) => T): (row: Row | null) => T | null {

@@ -1,9 +1,7 @@
 /**
- * Checks and repairs a store in JetStream. It is read as a coordinator reads it, and so are all messages
- * that haven't been pruned. A repair is what a coordinator does when it takes over, except that it records
- * lost messages at once, and not when a member first needs them.
- *
- * @module
+ * Checks and repairs a store in JetStream. The check reads the store as a coordinator does, plus
+ * all unpruned messages. A repair does the same as a takeover, except that it records lost messages
+ * immediately rather than when a member first needs them.
  */
 
 import type { Checkpoint, Entry } from "../../protocol/replication/entries.ts";
@@ -32,16 +30,16 @@ import {
   withDeletions,
 } from "./findings.ts";
 
-/** One reading of the bucket and of the entries after the checkpoint. */
-interface Reading {
+/** The result of reading the bucket and the entries after the checkpoint. */
+interface StreamScan {
   readonly reader: StoreReader;
   readonly salvage: Salvage;
-  /** How many answers those entries have, and lack. */
+  /** The number of answers in those entries, and the number missing. */
   readonly answers: number;
   readonly lostAnswers: number;
 }
 
-/** Takes a stream that doesn't exist for an empty one, since the bucket may still have the members. */
+/** Treats a missing stream as empty, since the bucket may still have the members. */
 class OptionalStream extends EntryStream {
   override *bounds(): Task<Bounds> {
     try {
@@ -53,16 +51,18 @@ class OptionalStream extends EntryStream {
   }
 }
 
-/** Reads all of a store, and changes nothing.
+/**
+ * Reads a whole store without modifying it.
  *
- * @throws {Unusable} if there is none; a plain error if the servers don't answer. */
+ * @throws {Unusable} if there is no store; a plain error if the servers don't answer.
+ */
 export async function checkStream(jetStream: JetStream, options: CopyOptions): Promise<Findings> {
   return (await survey(jetStream, options)).findings;
 }
 
-/** Checks a store that no coordinator serves, and repairs it if it is damaged. */
+/** Checks a store that no coordinator is serving, and repairs it if it is damaged. */
 export async function repairStream(jetStream: JetStream, options: CopyOptions): Promise<Outcome> {
-  const { findings, reading } = await survey(jetStream, options);
+  const { findings, reading: scan } = await survey(jetStream, options);
   const outcome = outcomeOf(findings);
   if (outcome.result === "whole" || findings.state === null) return outcome;
   const unsafe = jetStream.admin.unsafeSettings();
@@ -70,10 +70,10 @@ export async function repairStream(jetStream: JetStream, options: CopyOptions): 
 
   options.signal.throwIfAborted();
   await jetStream.admin.create();
-  const { reader, salvage } = reading;
+  const { reader, salvage } = scan;
   const history = withDeletions(findings.state.history, findings.lost);
   const name = crypto.randomUUID();
-  // Nobody answers a ping of that name, so the next coordinator takes over.
+  // No process answers pings for this name, so the next coordinator takes over.
   const leader = {
     name,
     address: { host: "127.0.0.1", port: 1 },
@@ -81,7 +81,7 @@ export async function repairStream(jetStream: JetStream, options: CopyOptions): 
   };
   const start = { term: name, leader, time: salvage.state.time, name };
   const repair = reader.repair({ ...salvage, state: { ...salvage.state, history } }, start);
-  // No signal interrupts the few writes.
+  // These few writes aren't interrupted by signals.
   if (await new ReplicatedStore(jetStream).run(repair)) return { result: "repaired", findings };
   throw new Error("the stream has changed meanwhile: stop all of its coordinators first");
 }
@@ -91,14 +91,14 @@ async function survey(jetStream: JetStream, { signal, onProgress }: CopyOptions)
   if (parts.stream === null && parts.bucket === null) throw new Unusable("there is no such store");
   jetStream.admin.requireReadable();
   const store = new ReplicatedStore(jetStream, signal);
-  let reading = await store.run(read());
-  if (reading.reader.isBlank) throw new Unusable("the store is empty: no coordinator has used it");
-  const { messages, gaps } = await store.run(readMessages(reading, onProgress));
-  let findings = findingsOf(reading, gaps, messages);
+  let scan = await store.run(read());
+  if (scan.reader.isBlank) throw new Unusable("the store is empty: no coordinator has used it");
+  const { messages, gaps } = await store.run(readMessages(scan, onProgress));
+  let findings = buildFindings(scan, gaps, messages);
   if (outcomeOf(findings).result !== "whole") {
-    // A running coordinator may have pruned those entries meanwhile, or dealt with their loss.
-    reading = await store.run(read());
-    findings = findingsOf(reading, gaps, messages);
+    // A running coordinator may have pruned those entries or handled their loss in the meantime.
+    scan = await store.run(read());
+    findings = buildFindings(scan, gaps, messages);
   }
   const problems = [
     ...(parts.stream === null ? ["the stream doesn't exist"] : []),
@@ -106,17 +106,17 @@ async function survey(jetStream: JetStream, { signal, onProgress }: CopyOptions)
     jetStream.admin.unsafeSettings() ?? [],
     ...findings.problems,
   ].flat();
-  return { findings: { ...findings, problems }, reading };
+  return { findings: { ...findings, problems }, reading: scan };
 }
 
-function* read(): Task<Reading> {
+function* read(): Task<StreamScan> {
   const stored = yield* attempt("getCheckpoint", {});
   let answered = stored instanceof StreamFailure ? undefined : stored?.checkpoint?.answered;
   let answers = 0;
   let lostAnswers = 0;
   const onEntry = (entry: Entry) => {
     const before = entry.answered - entry.answers.length;
-    // The author of a snapshot has dealt with what came before.
+    // The snapshot's writer has already handled the earlier losses.
     lostAnswers = entry.isSnapshot ? 0 : lostAnswers + Math.max(0, before - (answered ?? before));
     answers += entry.answers.length;
     answered = entry.answered;
@@ -130,23 +130,23 @@ function* read(): Task<Reading> {
 }
 
 function* readMessages(
-  { reader, salvage: { state } }: Reading,
+  { reader, salvage: { state } }: StreamScan,
   onProgress: CopyOptions["onProgress"],
 ): Task<{ messages: number; gaps: Deletion[] }> {
   const gaps: Deletion[] = [];
   let messages = 0;
   for (let after = state.prunedUpTo; after < state.lastSeq;) {
-    const following = yield* reader.stream.messagesAfter(after, state);
-    if (following.missing !== null) gaps.push(following.missing);
-    after = following.missing?.last ?? following.messages.at(-1)!.seq;
-    onProgress("checked", messages += following.messages.length);
+    const result = yield* reader.stream.messagesAfter(after, state);
+    if (result.missing !== null) gaps.push(result.missing);
+    after = result.missing?.last ?? result.messages.at(-1)!.seq;
+    onProgress("checked", messages += result.messages.length);
   }
   return { messages, gaps };
 }
 
-function findingsOf(reading: Reading, gaps: readonly Deletion[], messages: number): Findings {
-  const { salvage: { state: checkpoint, loss, problems }, answers, lostAnswers } = reading;
-  const state = stateOf(checkpoint);
+function buildFindings(scan: StreamScan, gaps: readonly Deletion[], messages: number): Findings {
+  const { salvage: { state: checkpoint, loss, problems }, answers, lostAnswers } = scan;
+  const state = toStoreState(checkpoint);
   // The operator may delete messages that every member has.
   const acknowledged = Math.min(state.lastSeq, ...state.members.map(({ cursor }) => cursor));
   const firstNeeded = Math.max(state.prunedUpTo, loss?.membersAfter ?? acknowledged) + 1;
@@ -164,7 +164,7 @@ function findingsOf(reading: Reading, gaps: readonly Deletion[], messages: numbe
   return { problems, lost, state: isAnyLeft ? state : null, messages, answers };
 }
 
-function stateOf(checkpoint: Checkpoint): StoreState {
+function toStoreState(checkpoint: Checkpoint): StoreState {
   const { store, history = EMPTY_HISTORY, lastSeq, lastAt, prunedUpTo, members } = checkpoint;
   return { store, history, lastSeq, lastAt, prunedUpTo, members };
 }
