@@ -1,12 +1,10 @@
 /**
- * Requests to a coordinator over a kept connection, many at a time.
+ * Pipelined requests to a coordinator over a persistent connection.
  *
- * Answers come in the order of the requests. When the connection breaks, unanswered requests are
- * resent on a new one, in order and with the same IDs: the coordinator does each only once. If
- * there are several coordinators, the new connection goes to the next. Each connection has its own
- * fencing token, so what is delayed on an earlier one can't overtake it.
- *
- * @module
+ * Replies arrive in request order. When the connection breaks, pending requests are resent on a new
+ * one, in order and with the same IDs, so the coordinator executes each only once. With several
+ * coordinators, the new connection goes to the next one. Each connection has its own fencing token,
+ * so a request delayed on an earlier connection can't overtake it.
  */
 
 import { addAbortListener } from "node:events";
@@ -30,121 +28,135 @@ import type { Door } from "../../core/host/door.ts";
 import { connectTcp, isOutdated } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 
-/** The most unanswered requests: more hide longer delays to the coordinator. */
+/** The maximum number of pending requests. A larger window hides more latency. */
 const WINDOW_REQUESTS = 1024;
 
-/** The most unanswered payload bytes. */
+/** The maximum payload size of all pending requests. */
 const WINDOW_BYTES = 4 * 1024 * 1024;
 
-/** A connection is closed after this time without a request. A NAT that has forgotten the
- * connection by then would silently drop the next one. */
-const IDLE_MS = 10_000;
+/**
+ * An idle connection is closed after this time, because a NAT that has dropped its mapping would
+ * silently discard the next request.
+ */
+const IDLE_TIMEOUT_MS = 10_000;
 
-/** After this time without an answer, check whether either end has a new address. */
-const SUSPECT_MS = 1000;
+/** After this time without a reply, check whether either end has a new address. */
+const ADDRESS_CHECK_MS = 1000;
 
-/** How long a connection may take to open. */
-const CONNECT_MS = 5000;
+const CONNECT_TIMEOUT_MS = 5000;
 
-/** How a stream works. */
 export interface RequestStreamOptions {
-  /** Seals what is said, if the group is closed. */
+  /** Encrypts the connection if the group is closed. */
   readonly door?: Door | undefined;
-  /** Give up after this time without an answer, in milliseconds.
+  /**
+   * The stream fails after this time without a reply.
    *
-   * @default {10000} */
+   * @default {10000}
+   */
   readonly patienceMs?: number;
-  /** Told why no connection holds, while retrying: once until there is an answer again. */
+  /**
+   * Called with the reason when a round of connection attempts fails, once until the next reply.
+   */
   readonly onTrouble?: (reason: string) => void;
-  /** Told why a coordinator says that it can't answer, while retrying: once for each cause. */
+  /** Called once per cause when a coordinator explains why it can't answer. */
   readonly onCause?: (cause: string) => void;
 }
 
-/** An unanswered request. */
-interface Waiting {
+interface PendingRequest {
   readonly request: Request;
   readonly bytes: number;
   readonly answer: PromiseWithResolvers<Reply>;
 }
 
-/** An open connection. */
+/** The state of one connection. */
 interface Channel {
   readonly connection: TcpConnection;
-  /** One for each member whose requests it has carried. */
+  /** One for each member whose requests the connection has carried. */
   readonly fences: Map<MemberId, ConnectionFence>;
-  /** Whether the latest request sent asks for a token. Nothing may follow it before its answer. */
+  /**
+   * Whether the last request sent asks for a token. No other request may be sent until it is
+   * answered.
+   */
   isAwaitingToken: boolean;
-  /** How many of the oldest waiting requests have been sent with the current token. */
+  /** How many of the oldest pending requests have been sent with the current token. */
   sent: number;
-  /** How many of the next answers are to requests with an outdated token. */
+  /** How many of the next replies are for requests with a stale token. */
   outdated: number;
 }
 
-/** A stream of requests. */
 export class RequestStream {
-  readonly #choice: CoordinatorChoice;
+  readonly #selector: CoordinatorChoice;
   readonly #options: RequestStreamOptions;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   readonly #closing = new AbortController();
   /** Oldest first. */
-  #waiting: Waiting[] = [];
+  #waiting: PendingRequest[] = [];
   #isSendScheduled = false;
   #waitingBytes = 0;
-  #room: PromiseWithResolvers<void> | null = null;
+  #capacity: PromiseWithResolvers<void> | null = null;
   #channel: Channel | null = null;
   #running: Promise<void> | null = null;
   #failure: Error | null = null;
-  /** When the last answer came, or the wait for one began. */
-  #movedAt = 0;
+  /** When the last reply arrived, or when the wait for one started. */
+  #progressAt = 0;
 
-  /** A stream to the coordinator at this address, or to any of several. It connects when there is data to send. */
+  /**
+   * Creates a stream to one coordinator or to any of several. It connects when there is a request
+   * to send.
+   */
   constructor(coordinators: Coordinators | CoordinatorChoice, options: RequestStreamOptions = {}) {
-    this.#choice = CoordinatorChoice.of(coordinators);
+    this.#selector = CoordinatorChoice.of(coordinators);
     this.#options = options;
-    this.#patienceMs = options.patienceMs ?? PATIENCE_MS;
+    this.#timeoutMs = options.patienceMs ?? PATIENCE_MS;
   }
 
-  /** Unanswered requests. */
+  /** The number of pending requests. */
   get waiting(): number {
     return this.#waiting.length;
   }
 
-  /** Resolves when there is room for another request. Sending without waiting uses memory. */
+  /**
+   * Resolves when the window has room for another request. Sending without waiting buffers requests
+   * in memory.
+   */
   async untilRoom(): Promise<void> {
     while (this.#isFull && this.#failure === null) {
-      this.#room ??= Promise.withResolvers();
-      await this.#room.promise;
+      this.#capacity ??= Promise.withResolvers();
+      await this.#capacity.promise;
     }
   }
 
   /**
    * Sends a request after the previous ones. Its ID must be new.
    *
-   * @returns the answer; rejects in one line if there is none. The request may have been done or
-   * not.
+   * @returns the reply. Rejects with a one-line message on timeout, in which case the request may
+   * or may not have been executed.
    */
   send(request: Request): Promise<Reply> {
     if (this.#failure !== null) return Promise.reject(this.#failure);
     const bytes = request.type === "msend" ? request.payload.length : 0;
     const answer = Promise.withResolvers<Reply>();
-    if (this.#waiting.length === 0) this.#movedAt = performance.now();
+    if (this.#waiting.length === 0) this.#progressAt = performance.now();
     this.#waiting.push({ request, bytes, answer });
     this.#waitingBytes += bytes;
-    // All that this turn of the event loop brings goes in one write.
-    if (!this.#isSendScheduled) setImmediate(() => this.#sendWaiting());
+    // Coalesce the requests of one event loop iteration into one write.
+    if (!this.#isSendScheduled) setImmediate(() => this.#sendPending());
     this.#isSendScheduled = true;
     this.#running ??= this.#run();
     return answer.promise;
   }
 
-  /** Goes on with a new connection, whose token fences off all requests sent before, on any. */
+  /**
+   * Switches to a new connection, whose token fences off all requests sent earlier on any
+   * connection.
+   */
   reconnect(): void {
     const channel = this.#channel;
     this.#channel = null;
     channel?.connection.close();
   }
 
-  /** Ends. Abandons unanswered requests. */
+  /** Closes the stream and abandons the pending requests. */
   async close(): Promise<void> {
     this.#fail(new Error("The connection to the coordinator was closed here"));
     await this.#running;
@@ -154,55 +166,59 @@ export class RequestStream {
     return this.#waiting.length >= WINDOW_REQUESTS || this.#waitingBytes >= WINDOW_BYTES;
   }
 
-  /** Keeps a connection, replacing it as long as there is something to ask. */
+  /** Keeps a connection open, and reconnects as long as requests are pending. */
   async #run(): Promise<void> {
     const backoff = new Backoff();
-    const failures = new Failures(this.#choice);
-    using stall = new CoordinatorClient(this.#choice, this.#options.door).diagnose({
-      timeoutMs: this.#patienceMs,
-      waitingSince: () => this.#waiting.length === 0 ? null : this.#movedAt,
+    const failures = new Failures(this.#selector);
+    using stall = new CoordinatorClient(this.#selector, this.#options.door).diagnose({
+      timeoutMs: this.#timeoutMs,
+      waitingSince: () => this.#waiting.length === 0 ? null : this.#progressAt,
       onCause: this.#options.onCause,
     });
-    let toldAt = -1;
+    let warnedAt = -1;
     let failed = 0;
     for (;;) {
-      const address = this.#choice.round[0]!;
-      const error = await this.#converse(address, () => {
-        this.#choice.stayWith(address);
+      const address = this.#selector.round[0]!;
+      const error = await this.#runConnection(address, () => {
+        this.#selector.stayWith(address);
         backoff.reset();
         failures.clear();
         failed = 0;
       }).catch((error: Error) => error);
       if (this.#failure !== null || this.#waiting.length === 0) break;
       if (error === null) continue;
-      this.#choice.leave(address);
+      this.#selector.leave(address);
       failures.add(address, error);
-      const isRoundOver = ++failed % this.#choice.addresses.length === 0;
+      const isRoundOver = ++failed % this.#selector.addresses.length === 0;
       const retryAt = isRoundOver ? backoff.after(performance.now()) : performance.now();
-      if (failures.isHopeless || retryAt - this.#movedAt > this.#patienceMs) {
+      if (failures.isHopeless || retryAt - this.#progressAt > this.#timeoutMs) {
         this.#fail(stall.explain(failures.error));
         break;
       }
       if (!isRoundOver) continue;
-      if (toldAt !== this.#movedAt) this.#options.onTrouble?.(failures.error.message);
-      toldAt = this.#movedAt;
+      if (warnedAt !== this.#progressAt) this.#options.onTrouble?.(failures.error.message);
+      warnedAt = this.#progressAt;
       await pause(retryAt - performance.now(), this.#closing.signal);
     }
     this.#running = null;
   }
 
-  /** Sends what is pending on a new connection, and hears answers until it breaks. Returns why; null
-   * if there was nothing more to say. */
-  async #converse(address: Address, onFirstAnswer: () => void): Promise<Error | null> {
+  /**
+   * Sends the pending requests on a new connection, and processes replies until it closes. Returns
+   * the error, or null if this side closed it deliberately.
+   */
+  async #runConnection(address: Address, onFirstAnswer: () => void): Promise<Error | null> {
     const { signal } = this.#closing;
-    const silenceMs = this.#choice.silenceMs(this.#patienceMs);
+    const attemptTimeoutMs = this.#selector.silenceMs(this.#timeoutMs);
     using connection = await connectTcp("coordinator", address, {
-      signal, isServer: true, door: this.#options.door,
-      timeoutMs: Math.min(CONNECT_MS, silenceMs),
+      signal,
+      isServer: true,
+      door: this.#options.door,
+      timeoutMs: Math.min(CONNECT_TIMEOUT_MS, attemptTimeoutMs),
     });
     using _stop = addAbortListener(signal, () => connection.close());
     const openedAt = performance.now();
-    let lateMs: number | null = null;
+    let exceededMs: number | null = null;
     const channel: Channel = {
       connection,
       fences: new Map(),
@@ -210,18 +226,19 @@ export class RequestStream {
       sent: 0,
       outdated: 0,
     };
-    const watch = setInterval(() => {
-      lateMs = this.#lateness(openedAt, silenceMs);
-      const isIdle = this.#waiting.length === 0 && performance.now() - this.#movedAt >= IDLE_MS;
+    const watchdog = setInterval(() => {
+      exceededMs = this.#exceededTimeout(openedAt, attemptTimeoutMs);
+      const isIdle = this.#waiting.length === 0 &&
+        performance.now() - this.#progressAt >= IDLE_TIMEOUT_MS;
       if (isIdle) this.reconnect();
-      else if (lateMs !== null) connection.close();
-      else if (this.#lateness(openedAt, SUSPECT_MS) !== null) {
+      else if (exceededMs !== null) connection.close();
+      else if (this.#exceededTimeout(openedAt, ADDRESS_CHECK_MS) !== null) {
         void isOutdated(connection, address).then((isOld) => isOld && connection.close());
       }
-    }, Math.min(IDLE_MS, Math.max(1, Math.min(this.#patienceMs, silenceMs) / 8)));
+    }, Math.min(IDLE_TIMEOUT_MS, Math.max(1, Math.min(this.#timeoutMs, attemptTimeoutMs) / 8)));
     try {
       this.#channel = channel;
-      this.#sendWaiting();
+      this.#sendPending();
       for (let isFirst = true;;) {
         let isAnswered = false;
         const frames = await connection.receiveFrames();
@@ -231,22 +248,22 @@ export class RequestStream {
           if (message === undefined) break;
           if (this.#answer(channel, message, address)) isAnswered = true;
         }
-        if (!this.#isSendScheduled) this.#sendWaiting();
+        if (!this.#isSendScheduled) this.#sendPending();
         if (!isAnswered) continue;
-        this.#movedAt = performance.now();
+        this.#progressAt = performance.now();
         if (isFirst) onFirstAnswer();
         isFirst = false;
       }
       if (this.#channel !== channel) return null;
     } finally {
       this.#channel = null;
-      clearInterval(watch);
+      clearInterval(watchdog);
     }
-    const why = lateMs === null ? connection.ending : `no answer within ${lateMs} ms`;
+    const why = exceededMs === null ? connection.ending : `no answer within ${exceededMs} ms`;
     return new NoAnswer(address, why ?? "no answer");
   }
 
-  #sendWaiting(): void {
+  #sendPending(): void {
     this.#isSendScheduled = false;
     const channel = this.#channel;
     if (channel === null) return;
@@ -260,18 +277,22 @@ export class RequestStream {
     if (requests.length > 0) void channel.connection.sendFrame(encodeFrames(requests));
   }
 
-  /** The limit that the coordinator has exceeded if it hangs, which only shows while a request is
-   * pending; otherwise null. */
-  #lateness(openedAt: number, silenceMs: number): number | null {
+  /**
+   * Returns the timeout that the coordinator has exceeded, or null. A hang only shows while a
+   * request is pending.
+   */
+  #exceededTimeout(openedAt: number, attemptTimeoutMs: number): number | null {
     if (this.#waiting.length === 0) return null;
     const now = performance.now();
-    if (now - Math.max(openedAt, this.#movedAt) >= silenceMs) return silenceMs;
-    return now - this.#movedAt >= this.#patienceMs ? this.#patienceMs : null;
+    if (now - Math.max(openedAt, this.#progressAt) >= attemptTimeoutMs) return attemptTimeoutMs;
+    return now - this.#progressAt >= this.#timeoutMs ? this.#timeoutMs : null;
   }
 
-  /** Returns whether a request has its final answer now.
+  /**
+   * Processes a reply, and returns whether it completed a request.
    *
-   * @throws {Misunderstanding} If this isn't the answer that is due. */
+   * @throws {Misunderstanding} If it isn't the expected reply.
+   */
   #answer(channel: Channel, message: unknown, address: Address): boolean {
     try {
       const reply = decodeCoordinatorReply(message);
@@ -283,22 +304,23 @@ export class RequestStream {
       if (reply.type === "status" || first === undefined || channel.sent === 0) {
         throw new Error("it sent an answer without a request");
       }
-      // An error for an unreadable request has no ID: it is for the oldest, and the last one read.
-      const isUnread = reply.type === "error" && reply.request === "";
+      // The error for an unparsable request has no ID. It belongs to the oldest request, which is
+      // the last one that the coordinator read.
+      const isUnparsed = reply.type === "error" && reply.request === "";
       const { request } = first.request;
-      if (reply.request !== request && !isUnread) throw new Error("its answers are out of order");
+      if (reply.request !== request && !isUnparsed) throw new Error("its answers are out of order");
       channel.sent--;
-      const mustRepeat = channel.fences.get(first.request.id)!.mustRepeat(reply);
-      if (mustRepeat) {
+      const mustRetry = channel.fences.get(first.request.id)!.mustRepeat(reply);
+      if (mustRetry) {
         channel.outdated = channel.sent;
         channel.sent = 0;
       }
       if (channel.sent === 0) channel.isAwaitingToken = false;
-      if (mustRepeat) return false;
+      if (mustRetry) return false;
       this.#waiting.shift();
       this.#waitingBytes -= first.bytes;
-      first.answer.resolve(isUnread ? { ...reply, request } : reply);
-      if (!this.#isFull) this.#letGo();
+      first.answer.resolve(isUnparsed ? { ...reply, request } : reply);
+      if (!this.#isFull) this.#signalCapacity();
       return true;
     } catch (error) {
       throw new Misunderstanding(address, (error as Error).message);
@@ -310,16 +332,16 @@ export class RequestStream {
     this.#failure = failure;
     this.#closing.abort(failure);
     for (const { answer } of this.#waiting) {
-      answer.promise.catch(() => {}); // The sender may not await it.
+      answer.promise.catch(() => {}); // The sender may never await it.
       answer.reject(failure);
     }
     this.#waiting = [];
-    this.#letGo();
+    this.#signalCapacity();
   }
 
-  #letGo(): void {
-    this.#room?.resolve();
-    this.#room = null;
+  #signalCapacity(): void {
+    this.#capacity?.resolve();
+    this.#capacity = null;
   }
 }
 

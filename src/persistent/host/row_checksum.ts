@@ -1,22 +1,19 @@
 /**
- * The checksums of the rows in a store's file. SQLite has none, and returns changed bytes as they are.
+ * Row checksums for a store's file. SQLite has none, and returns corrupted bytes as they are.
  *
- * A row's last column is the CRC-32 of the others: of those that are no blob, as UTF-8 text with a line
- * break between them, followed by the blob.
- * Only a file that was created in format 3 has this column in all tables.
- *
- * @module
+ * A row's last column is the CRC-32 of the others: first the non-blob columns as UTF-8 text
+ * separated by line breaks, then the blob. Only a file that was created in format 3 has this column
+ * in all tables.
  */
 
 import { crc32 } from "node:zlib";
 
-/** What a column holds. */
 export type Column = null | number | string | Uint8Array;
 
 /** A row has changed since it was written. */
 export class ChecksumError extends TypeError {}
 
-/** The checksum of these columns, of which at most one is a blob. */
+/** Computes the checksum of these columns, of which at most one is a blob. */
 export function checksumOf(columns: readonly Column[]): number {
   let blob: Uint8Array | null = null;
   let text: string | null = null;

@@ -1,11 +1,9 @@
 /**
- * The checksum of a backup. Those of its rows don't show that a row is missing.
+ * The checksum of a whole backup, needed because row checksums don't reveal a missing row.
  *
- * It covers the schema and all rows, so it survives `VACUUM`. Pages of messages and answers count by their
- * own checksums. It is in the table `backup`, which a coordinator drops before it writes anything else, and
- * before it starts a write-ahead log.
- *
- * @module
+ * It covers the schema and all rows, so it survives `VACUUM`. Pages of messages and answers are
+ * represented by their own checksums. It is stored in the table `backup`, which a coordinator drops
+ * before it writes anything else or starts a write-ahead log.
  */
 
 import type { DatabaseSync } from "node:sqlite";
@@ -18,13 +16,13 @@ import { hasTable, pragma } from "./sqlite_schema.ts";
 /** How many rows one step reads. */
 const STEP_ROWS = 256;
 
-/** The columns that count of the tables with pages. */
+/** The columns that the checksum covers in the page tables. */
 const PAGE_COLUMNS: ReadonlyMap<string, string> = new Map([
   ["message_pages", "seq, at, checksum"],
   ["answer_pages", "n, at, checksum"],
 ]);
 
-/** Work that yields between its steps, so that its caller can notice a signal. */
+/** Work that yields between steps, so that its caller can handle signals. */
 export type Steps<T = void> = Generator<void, T>;
 
 /** Whether this is a backup that no coordinator has used yet. */
@@ -35,29 +33,33 @@ export function hasChecksum(db: DatabaseSync): boolean {
 /** Adds the checksum to a complete backup. */
 export function* addChecksum(db: DatabaseSync): Steps {
   db.exec("CREATE TABLE backup (checksum INTEGER NOT NULL) STRICT");
-  db.prepare("INSERT INTO backup VALUES (?)").run(yield* checksumOf(db));
+  db.prepare("INSERT INTO backup VALUES (?)").run(yield* backupChecksum(db));
 }
 
-/** Makes a backup an ordinary store, in the open transaction. */
+/** Turns a backup into an ordinary store, in the open transaction. */
 export function dropChecksum(db: DatabaseSync): void {
   db.exec("DROP TABLE backup");
 }
 
-/** Checks all of a backup but its pages, which are checked when they are read.
+/**
+ * Verifies a backup except for its pages, which are verified when they are read.
  *
- * @throws {Error} if it isn't what was written. */
+ * @throws {Error} if the backup has changed.
+ */
 export function* verifyChecksum(db: DatabaseSync, path: string): Steps {
-  const isCut = Deno.statSync(path).size < pragma(db, "page_count") * pragma(db, "page_size");
+  const isTruncated = Deno.statSync(path).size < pragma(db, "page_count") * pragma(db, "page_size");
   const stored = db.prepare("SELECT checksum FROM backup").get()?.checksum;
-  // A wrong key in a tree would make a search skip rows that a scan finds.
-  const isIntact = !isCut && db.prepare("PRAGMA quick_check(1)").get()!.quick_check === "ok";
-  if (isIntact && stored === (yield* checksumOf(db))) return;
+  // A corrupt key in a b-tree would make a search skip rows that a scan finds.
+  const isIntact = !isTruncated && db.prepare("PRAGMA quick_check(1)").get()!.quick_check === "ok";
+  if (isIntact && stored === (yield* backupChecksum(db))) return;
   throw new StoreError(`${path}: the backup is damaged: it doesn't match its checksum`);
 }
 
-/** Checks all of a backup at once.
+/**
+ * Verifies a whole backup synchronously.
  *
- * @throws {Error} if it isn't what was written. */
+ * @throws {Error} if the backup has changed.
+ */
 export function verifyBackup(db: DatabaseSync, path: string): void {
   Array.from(verifyChecksum(db, path));
   for (const rows of [prepareMessages(db), prepareAnswers(db)]) {
@@ -67,7 +69,7 @@ export function verifyBackup(db: DatabaseSync, path: string): void {
   }
 }
 
-function* checksumOf(db: DatabaseSync): Steps<number> {
+function* backupChecksum(db: DatabaseSync): Steps<number> {
   const schema = db.prepare(
     "SELECT name, sql FROM sqlite_schema WHERE type = 'table' ORDER BY name",
   )
@@ -78,7 +80,7 @@ function* checksumOf(db: DatabaseSync): Steps<number> {
     if (name === "backup") continue;
     const table = `"${name.replaceAll('"', '""')}"`;
     const rows = db.prepare(`SELECT ${PAGE_COLUMNS.get(name) ?? "*"} FROM ${table} ORDER BY 1`);
-    rows.setReadBigInts(true); // A damaged number may be too large for anything else.
+    rows.setReadBigInts(true); // A corrupt integer may not fit a `number`.
     for (const row of rows.iterate()) {
       for (const value of Object.values(row)) {
         const data = value instanceof Uint8Array ? value : `${typeof value} ${value}\n`;

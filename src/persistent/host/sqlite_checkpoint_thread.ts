@@ -1,8 +1,6 @@
 /**
- * A thread for checkpoints that would block the event loop for too long. It is started when first needed,
- * and then kept, because starting a thread blocks too.
- *
- * @module
+ * A worker thread for checkpoints that would block the event loop for too long. It is started on
+ * first use and then kept, because starting a thread blocks too.
  */
 
 import { Worker } from "node:worker_threads";
@@ -23,18 +21,18 @@ const PROGRAM = `
   });
 `;
 
-/** Runs one checkpoint at a time, on a connection of its own. */
+/** Runs one checkpoint at a time, on a separate connection. */
 export class CheckpointThread {
   #worker: Worker | null = null;
   #onDone: (() => void) | null = null;
   #isUsable = true;
 
-  /** False once the thread has failed: then the caller must checkpoint by itself. */
+  /** False once the thread has failed. The caller must then run checkpoints itself. */
   get isUsable(): boolean {
     return this.#isUsable;
   }
 
-  /** Whether a checkpoint is under way. */
+  /** Whether a checkpoint is in progress. */
   get isBusy(): boolean {
     return this.#onDone !== null;
   }
@@ -48,7 +46,7 @@ export class CheckpointThread {
     this.#onDone = onDone;
   }
 
-  /** Ends the thread. It calls back no more. */
+  /** Terminates the thread without calling back. */
   close(): void {
     this.#onDone = null;
     void this.#worker?.terminate();

@@ -1,8 +1,6 @@
 /**
- * Copies a store's write-ahead log (WAL) to its main file. SQLite's automatic checkpoints are off, because
- * each checkpoint needs a stamp: `sqlite_stamp.ts` has the three steps, and why.
- *
- * @module
+ * Copies a store's write-ahead log (WAL) to its main file. SQLite's automatic checkpoints are off,
+ * because each checkpoint needs a stamp. `sqlite_stamp.ts` explains the three steps.
  */
 
 import type { DatabaseSync } from "node:sqlite";
@@ -15,32 +13,36 @@ import type { StoreSpace } from "./sqlite_space.ts";
 import { newStampId, readMainStamp, readStamp, type Stamp, writeStamp } from "./sqlite_stamp.ts";
 import type { Transactions } from "./sqlite_transactions.ts";
 
-/** How many frames of the WAL call for a checkpoint: SQLite's default, and what fits into the reserve. */
+/**
+ * The number of WAL frames that triggers a checkpoint: SQLite's default, and a number that fits
+ * into the reserve.
+ */
 const CHECKPOINT_FRAMES = 1000;
 const CHECKPOINT_FRAMES_WHEN_FULL = 16;
 
-/** The frames that a checkpoint leaves in the WAL. */
+/** The number of frames that a checkpoint leaves in the WAL. */
 const STAMP_FRAMES = 1;
 
-/** If a reader has held back more frames than this, another thread copies them. */
+/** If a reader has held back more frames than this, the worker thread copies them. */
 const BLOCKING_FRAMES_MAX = 2500;
 
-/** How large the WAL stays after a checkpoint. A larger one shrinks by as much at a time, since freeing
- * space takes time too. */
+/**
+ * The WAL's size limit after a checkpoint. A larger WAL shrinks by this much at a time, since
+ * freeing space is slow too.
+ */
 const WAL_BYTES = 16 * 1024 * 1024;
 const WAL_BYTES_WHEN_FULL = 128 * 1024;
 
-/** What the owner of a {@linkcode Checkpointer} is told. */
 export interface CheckpointListener {
   /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
   onCheckpoint(id: string | null): void;
   /** This thread has written to the main file. */
   onMainWritten(): void;
-  /** The other thread has copied frames, so a checkpoint may now be complete. */
+  /** The worker thread has copied frames, so a checkpoint may now complete. */
   onBackgroundProgress(): void;
 }
 
-/** Keeps a store's stamp, and runs its checkpoints. The caller checks the files first. */
+/** Maintains a store's stamp and runs its checkpoints. The caller checks the files first. */
 export class Checkpointer {
   readonly #connection: Connection;
   readonly #db: DatabaseSync;
@@ -51,13 +53,15 @@ export class Checkpointer {
   /** The ID of the stamp in the main file, and of the latest one. They differ until a checkpoint succeeds. */
   #mainId: string;
   #stampId: string;
-  /** The state of the latest stamp; null if this process hasn't written one since the main file was
-   * complete. */
+  /**
+   * The state of the latest stamp, or null if this process hasn't written one since the main file
+   * was complete.
+   */
   #stampState: Stamp["state"] | null = null;
   #cookie: number;
-  /** Where the WAL ended when a checkpoint last fell short; null if the latest one was complete. */
+  /** The WAL's end when a checkpoint was last incomplete, or null if the latest one completed. */
   #blockedAt: number | null = null;
-  /** How many frames take half of the file size limit. */
+  /** The number of frames that fill half of the file size limit. */
   #limitFrames = Infinity;
 
   constructor(connection: Connection, space: StoreSpace, listener: CheckpointListener) {
@@ -78,12 +82,12 @@ export class Checkpointer {
     return [this.#mainId, this.#stampId];
   }
 
-  /** The main file's schema cookie; null if it isn't known. */
+  /** The main file's schema cookie, or null if it is unknown. */
   get mainCookie(): number | null {
     return this.#stampState === null || this.#blockedAt !== null ? null : this.#cookie;
   }
 
-  /** Whether the other thread is copying. */
+  /** Whether the worker thread is copying. */
   get isBusy(): boolean {
     return this.#thread.isBusy;
   }
@@ -93,7 +97,7 @@ export class Checkpointer {
     return this.#transactions.wal.log <= STAMP_FRAMES;
   }
 
-  /** Whether the WAL has grown enough for a checkpoint. It is asked after every commit. */
+  /** Whether the WAL has grown enough for a checkpoint. Checked after every commit. */
   get isDue(): boolean {
     const { log, checkpointed } = this.#transactions.wal;
     if (this.#blockedAt !== null) return log - this.#blockedAt >= CHECKPOINT_FRAMES;
@@ -101,32 +105,35 @@ export class Checkpointer {
     return log - checkpointed >= Math.min(frames, this.#limitFrames);
   }
 
-  /** Whether the latest checkpoint fell short, or has left a WAL that should shrink. */
+  /** Whether the latest checkpoint was incomplete, or left a WAL that should shrink. */
   get isUnfinished(): boolean {
     return this.#blockedAt !== null || this.#stampState !== "open" ||
       this.#connection.walBytes > WAL_BYTES;
   }
 
-  /** Notices a file size limit that was changed from outside. */
+  /** Rereads the file size limit, which can be changed from outside. */
   readFileSizeLimit(): void {
     this.#limitFrames = fileSizeLimit() / this.#connection.pageBytes / 2;
   }
 
-  /** Another connection has copied the WAL's stamp, so the main file claims to be complete. */
+  /**
+   * Records that another connection has copied the WAL's stamp, so that the main file claims to be
+   * complete.
+   */
   noteOtherCheckpoint(): void {
     if (this.#blockedAt === null) this.#stampState = null;
   }
 
-  /** Commits `write`, but only once the main file says that it needs the WAL. */
+  /** Commits `write`, after making sure that the main file is marked as needing the WAL. */
   commit(write: () => void): void {
     if (this.#stampState === null) this.#checkpoint("open");
-    // A checkpoint copies only the latest frame of a page. So the other thread's leaves the stamp in the main
-    // file alone, unless it copies everything.
+    // A checkpoint copies only the latest frame of each page. The worker's checkpoint therefore
+    // leaves the main file's stamp unchanged, unless it copies everything.
     if (this.#stampState === "open" && this.#blockedAt === null) this.#transactions.commit(write);
     else this.#commitStamp("open", write);
   }
 
-  /** Copies as much as readers allow; in the other thread, if that would take long. */
+  /** Copies as much as readers allow, in the worker thread if that would take long. */
   run(): void {
     const { log, checkpointed } = this.#transactions.wal;
     const isLong = this.#blockedAt !== null && log - checkpointed > BLOCKING_FRAMES_MAX;
@@ -145,14 +152,14 @@ export class Checkpointer {
     }
   }
 
-  /** The checkpoint of a clean stop: after it, the main file is complete. */
+  /** Runs the checkpoint of a clean shutdown, after which the main file is complete. */
   finish(): void {
     this.#checkpoint("closed");
-    // A reader keeps SQLite from removing the WAL, which would be in the way of a restore.
+    // A reader would keep SQLite from removing the WAL, which would then interfere with a restore.
     this.#db.exec("PRAGMA wal_checkpoint(TRUNCATE)");
   }
 
-  /** Ends the other thread. */
+  /** Terminates the worker thread. */
   close(): void {
     this.#thread.close();
   }
@@ -209,7 +216,7 @@ export class Checkpointer {
     const sql = `${SETTINGS} PRAGMA wal_checkpoint(PASSIVE)`;
     this.#thread.run(this.#connection.realPath, sql, () => {
       if (!this.#db.isOpen || transactions.lost !== null) return;
-      transactions.rollBack(); // So that the WAL's position can be read.
+      transactions.rollBack(); // The WAL's position can only be read between transactions.
       this.#blockedAt = transactions.wal.log;
       if (transactions.wal.checkpointed > before) this.#listener.onBackgroundProgress();
       transactions.holdWriteLock();

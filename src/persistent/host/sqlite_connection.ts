@@ -1,10 +1,9 @@
 /**
- * Opens a store's file for the one process that writes it: creates, checks, migrates and locks it.
+ * Opens a store's file for its single writer: creates, checks, migrates and locks it.
  *
- * A second coordinator is kept out by a `flock` on the write-ahead log (WAL), a file on which SQLite takes no
- * locks itself. Earlier versions need SQLite's exclusive lock, which no open connection allows.
- *
- * @module
+ * A second coordinator is excluded by a `flock` on the write-ahead log (WAL), on which SQLite takes
+ * no locks itself. Earlier versions are excluded because they need SQLite's exclusive lock, which
+ * any open connection prevents.
  */
 
 import { realpathSync } from "node:fs";
@@ -33,7 +32,7 @@ import {
 } from "./sqlite_stamp.ts";
 import { Transactions } from "./sqlite_transactions.ts";
 
-/** How long to wait for SQLite's write lock, which readers may hold for a moment. */
+/** How long to wait for SQLite's write lock, which readers may hold briefly. */
 const BUSY_MS = 50;
 const OPENING_BUSY_MS = 200;
 
@@ -44,11 +43,12 @@ export const SETTINGS = `
   PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON;
 `;
 
-/** How to open a store's file. */
 export interface FileOptions {
-  /** Starts afresh, discarding whatever it holds.
+  /**
+   * Discards the store's contents.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly fresh?: boolean;
 }
 
@@ -60,25 +60,28 @@ export class Connection {
   readonly db: DatabaseSync;
   readonly transactions: Transactions;
   readonly pageBytes: number;
-  /** Whether there was no store. */
+  /** Whether the store was just created. */
   readonly isNew: boolean;
-  /** Whether it is known to be a copy that may lack the latest changes of its original. */
+  /**
+   * Whether the file is known to be a copy that may be missing the latest changes of its original.
+   */
   readonly isOlderCopy: boolean;
-  /** What the operator should know about the files that were found. */
+  /** Warnings for the operator about the files that were found. */
   readonly warnings: string[];
   readonly #isExclusive: boolean;
   readonly #resources: DisposableStack;
   #walFile: Deno.FsFile | null = null;
   /** While this second connection is open, closing the first one doesn't checkpoint. */
-  #bystander: DatabaseSync | null = null;
+  #checkpointBlocker: DatabaseSync | null = null;
 
   /**
-   * Opens or creates the store at `path`, and migrates one of an earlier format.
+   * Opens or creates the store at `path`, and migrates an earlier format.
    *
-   * @param start Gets the connection inside a transaction, and calls {@linkcode commitOpening}. If it throws
-   * before that, the store stays as it was. On a full disk, it may be called again with another connection.
-   * @throws {Error} in one line that names the file: it is not such a store, or damaged, or incomplete, or in
-   * use by another process, or can't be read or written.
+   * @param start Gets the connection inside a transaction, and calls {@linkcode commitOpening}. If
+   * it throws before that, the store is unchanged. On a full disk, it may be called again with
+   * another connection.
+   * @throws {Error} with a one-line message that names the file, if it isn't a store, is damaged,
+   * incomplete or in use, or can't be read or written.
    */
   static open<T>(path: string, options: FileOptions, start: (connection: Connection) => T): T {
     const existed = path === IN_MEMORY || hasName(path);
@@ -96,8 +99,8 @@ export class Connection {
       return existed ? retryIfFull(path, attempt) : attempt(false);
     } catch (error) {
       const described = isOpenHere(path) ? storeError(error, path) : openingError(error, path);
-      const isOthers = existed || described.message.endsWith(IN_USE);
-      if (!isOthers) removeFiles(path, found === null ? [""] : ["", "-wal", "-shm", "-journal"]);
+      const isForeign = existed || described.message.endsWith(IN_USE);
+      if (!isForeign) removeFiles(path, found === null ? [""] : ["", "-wal", "-shm", "-journal"]);
       if (found !== null) putWalBack(found);
       throw described;
     }
@@ -110,7 +113,7 @@ export class Connection {
     isExclusive: boolean,
   ) {
     using resources = new DisposableStack();
-    const db = resources.use(new DatabaseSync(notUri(path), { timeout: OPENING_BUSY_MS }));
+    const db = resources.use(new DatabaseSync(escapeUriPrefix(path), { timeout: OPENING_BUSY_MS }));
     if (found !== null) resources.use(noteOpen(path));
     this.path = path;
     this.realPath = found === null ? path : realpathSync(path);
@@ -118,7 +121,7 @@ export class Connection {
     this.warnings = [...found?.warnings ?? []];
     this.#isExclusive = isExclusive;
     if (isExclusive) db.exec("PRAGMA locking_mode = EXCLUSIVE");
-    // Written into the file at once, so only if it holds nothing yet.
+    // This pragma writes to the file immediately, so only set it on an empty one.
     if (!found?.hasStore) db.exec("PRAGMA auto_vacuum = INCREMENTAL");
     db.exec(SETTINGS);
     if (usesWal(db)) this.#lock(resources);
@@ -126,9 +129,9 @@ export class Connection {
     this.isNew = createIfEmpty(db);
     this.pageBytes = pragma(db, "page_size");
     this.isOlderCopy = (found?.incomplete ?? null) !== null || isCopyOfRunning(db, this.realPath);
-    const isCut = found?.hasStore && !walBytes(this.realPath) &&
+    const isTruncated = found?.hasStore && !walBytes(this.realPath) &&
       Deno.statSync(path).size % this.pageBytes !== 0;
-    if (isCut) throw damagedError(path);
+    if (isTruncated) throw damagedError(path);
     checkContents(db, path);
     if (hasChecksum(db)) {
       if (!fresh) verifyBackup(db, path);
@@ -142,15 +145,18 @@ export class Connection {
     this.#resources = resources.move();
   }
 
-  /** The size of the WAL that is open, whatever has its name now. */
+  /** The size of the open WAL, even if another file is now at its path. */
   get walBytes(): number {
     return this.#walFile?.statSync().size ?? 0;
   }
 
-  /** Commits what opening has changed. Returns the WAL, open for reading; null for a store in memory. */
+  /**
+   * Commits the changes made while opening. Returns the WAL open for reading, or null for an
+   * in-memory store.
+   */
   commitOpening(): Deno.FsFile | null {
     const { db, transactions } = this;
-    // The next start mustn't take the same file for an older copy again.
+    // Clear the stamp, so that the next start doesn't mistake this file for an older copy again.
     transactions.commit(() => this.isOlderCopy && clearStamp(db));
     if (this.path === IN_MEMORY) return null;
     if (this.#walFile === null) {
@@ -160,30 +166,32 @@ export class Connection {
     db.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
     if (!this.#isExclusive) {
       const options = { readOnly: true, timeout: OPENING_BUSY_MS };
-      this.#bystander = new DatabaseSync(this.realPath, options);
-      this.#bystander.exec("SELECT 1 FROM store");
+      this.#checkpointBlocker = new DatabaseSync(this.realPath, options);
+      this.#checkpointBlocker.exec("SELECT 1 FROM store");
     }
     return this.#walFile;
   }
 
-  /** Closes it, and releases its locks.
+  /**
+   * Closes the connection and releases its locks.
    *
-   * @param isCheckpointed Lets SQLite remove the WAL. Otherwise that stays, as after a crash. */
+   * @param isCheckpointed Lets SQLite remove the WAL. Otherwise the WAL stays, as after a crash.
+   */
   close(isCheckpointed: boolean = false): void {
-    if (isCheckpointed) this.#bystander?.close();
+    if (isCheckpointed) this.#checkpointBlocker?.close();
     this.db.close();
-    if (!isCheckpointed) this.#bystander?.close();
+    if (!isCheckpointed) this.#checkpointBlocker?.close();
     this.#resources.dispose();
   }
 
-  /** SQLite must have opened the WAL, so that nobody removes it. */
+  /** SQLite must already have opened the WAL, so that no other process removes it. */
   #lock(resources: DisposableStack): void {
     this.#walFile = resources.use(Deno.openSync(`${this.realPath}-wal`));
     resources.use(lockWal(this.path));
   }
 }
 
-/** Opens a store with less and less need for disk space, until that succeeds. */
+/** Opens a store, retrying with modes that need less and less disk space. */
 function retryIfFull<T>(path: string, attempt: (isExclusive: boolean) => T): T {
   try {
     return attempt(false);
@@ -214,7 +222,7 @@ function clearStamp(db: DatabaseSync): void {
   writeStamp(db, { id, previous, state: "closed" });
 }
 
-/** SQLite takes a name that begins with `file:` for a URI. */
-function notUri(path: string): string {
+/** SQLite treats a name that starts with `file:` as a URI. */
+function escapeUriPrefix(path: string): string {
   return path.startsWith("file:") ? `./${path}` : path;
 }

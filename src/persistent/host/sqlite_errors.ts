@@ -1,8 +1,4 @@
-/**
- * Describes what went wrong with a store's file, in one line that names it.
- *
- * @module
- */
+/** Describes failures of a store's file in one line that names the file. */
 
 import { existsSync, realpathSync } from "node:fs";
 import { fileReason } from "../../core/host/files.ts";
@@ -11,13 +7,13 @@ import { TransientError } from "../../core/host/transient_error.ts";
 import { folderOf } from "./named_file.ts";
 import { ChecksumError } from "./row_checksum.ts";
 
-/** Reasons that are found in more than one way. */
+/** Reasons that several errors map to. */
 const DAMAGED = "the store is damaged";
 export const IN_USE = "another process is using this store";
 export const DISK_FULL = "the disk is full";
 const IO_ERROR = "the disk can't be read or written";
 
-/** How to report one of SQLite's errors. Deno passes on its message, but not its number. */
+/** How to report one of SQLite's errors. Deno exposes its message, but not its code. */
 interface Failure {
   readonly pattern: RegExp;
   readonly reason: string;
@@ -25,7 +21,7 @@ interface Failure {
   readonly isTransient: boolean;
 }
 
-/** SQLite doesn't say why it can't open a file, or only for reading: see {@linkcode accessError}. */
+/** SQLite doesn't report why it can't open a file for writing. See {@linkcode accessError}. */
 const NO_ACCESS = /^(unable to open database file|attempt to write a readonly database)/;
 
 const FAILURES: readonly Failure[] = [
@@ -50,13 +46,13 @@ const FAILURES: readonly Failure[] = [
   },
 ];
 
-/** A failure that is already described. */
+/** An error whose message is ready for the user. */
 export class StoreError extends Error {}
 
-/** How a copy of a store is incomplete. */
+/** The ways in which a copy of a store can be incomplete. */
 export type Incompleteness = "missing-wal" | "foreign-wal" | "empty";
 
-/** The files at a path aren't one whole store. */
+/** The files at a path don't form a complete store. */
 export class IncompleteStoreError extends StoreError {
   readonly kind: Incompleteness;
 
@@ -77,46 +73,49 @@ export class IncompleteStoreError extends StoreError {
   }
 }
 
-/** The command that repairs the store at `path`, in backticks. */
+/** Returns the command that repairs the store at `path`, in backticks. */
 export function repairCommand(path: string): string {
   return `\`mpcomm coordinator check --repair ${shellQuote(path)}\``;
 }
 
-/** Only a repair or a restore helps. */
+/** Returns the error for damage that needs a repair or a restore. */
 export function damagedError(path: string, cause?: unknown): StoreError {
   const detail = cause instanceof ChecksumError ? ": a row doesn't match its checksum" : "";
   const message = `${path}: ${DAMAGED}${detail}; ${repairCommand(path)} saves what is left`;
   return new StoreError(message, { cause });
 }
 
-/** A failure that may pass by itself. */
+/** Returns the error for a failure that may resolve itself. */
 export function transientError(path: string, reason: string): StoreError {
   return new StoreError(`${path}: ${reason}`, { cause: new TransientError(reason) });
 }
 
-/** What went wrong with the store at `path`, in one line. */
+/** Converts an error to a one-line message about the store at `path`. */
 export function storeError(error: unknown, path: string): Error {
   if (error instanceof StoreError) return error;
-  const [said] = (error as Error).message.split("\n");
+  const [sqliteMessage] = (error as Error).message.split("\n");
   const isUnreadable = error instanceof SyntaxError || error instanceof TypeError;
-  const failure = FAILURES.find(({ pattern }) => pattern.test(said!));
+  const failure = FAILURES.find(({ pattern }) => pattern.test(sqliteMessage!));
   if (isUnreadable || failure?.reason === DAMAGED) return damagedError(path, error);
-  const cause = failure?.isTransient ? new TransientError(said, { cause: error }) : error;
-  return new StoreError(`${path}: ${failure?.reason ?? said}`, { cause });
+  const cause = failure?.isTransient ? new TransientError(sqliteMessage, { cause: error }) : error;
+  return new StoreError(`${path}: ${failure?.reason ?? sqliteMessage}`, { cause });
 }
 
-/** The same for an error of the file system. */
+/** Like `storeError`, for a file system error. */
 export function fileError(error: unknown, path: string): Error {
   if (error instanceof StoreError) return error;
   return new StoreError(`${path}: ${fileReason(error)}`, { cause: error });
 }
 
-/** The same for a store that couldn't be opened for writing, and that this process has closed. */
+/**
+ * Like `storeError`, for a store that couldn't be opened for writing and that this process has
+ * closed.
+ */
 export function openingError(error: unknown, path: string): Error {
   return (isNoAccess(error) ? accessError(path) : null) ?? storeError(error, path);
 }
 
-/** Whether SQLite couldn't open or create one of a store's files, or only for reading. */
+/** Whether SQLite couldn't create one of a store's files, or open it for writing. */
 export function isNoAccess(error: unknown): boolean {
   return NO_ACCESS.test((error as Error).message);
 }
@@ -128,9 +127,11 @@ export function mayBeFull(error: unknown): boolean {
   return failure?.reason === DISK_FULL || failure?.reason === IO_ERROR;
 }
 
-/** Why a file can't be written: a missing permission, a read-only file system, too many open files. Null if
- * it can, or isn't there. SQLite must not have it open, because closing any descriptor of a file releases the
- * process's locks on it. */
+/**
+ * Returns why a file can't be written, such as a missing permission, a read-only file system, or
+ * too many open files. Returns null if it is writable or doesn't exist. SQLite must not have it
+ * open, because closing any descriptor of a file releases the process's locks on it.
+ */
 export function writeError(file: string): Error | null {
   try {
     // Deno's `access` only looks at the mode bits. Opening a pipe would block.
@@ -155,7 +156,7 @@ function storeWriteError(path: string): Error | null {
   return error;
 }
 
-/** Why SQLite can't write to a closed store, or create its files. Null if nothing is in the way now. */
+/** Returns why SQLite can't write to a closed store or create its files, or null if it can now. */
 function accessError(path: string): Error | null {
   const error = storeWriteError(path);
   if (error !== null) return error;

@@ -1,15 +1,13 @@
 /**
- * A store's SQLite file, open for the one process that writes it. Other processes may read it meanwhile.
+ * A store's SQLite file, open for its single writer. Other processes may read it concurrently.
  *
- * This module decides what happens around each commit, and when. Its parts:
+ * This module coordinates the work around each commit. Its parts are:
  *
  * - `sqlite_connection.ts` opens and locks the file, once `sqlite_prepare.ts` has accepted it;
- * - `sqlite_transactions.ts` commits, and keeps other writers out;
+ * - `sqlite_transactions.ts` commits, and excludes other writers;
  * - `sqlite_checkpoints.ts` copies the write-ahead log (WAL) to the main file;
  * - `sqlite_guard.ts` checks before each write that the files still hold the store;
- * - `sqlite_space.ts` deals with a full disk.
- *
- * @module
+ * - `sqlite_space.ts` handles a full disk.
  */
 
 import type { DatabaseSync } from "node:sqlite";
@@ -29,35 +27,42 @@ interface Disk {
   readonly checkpointer: Checkpointer;
 }
 
-/** A store's file, or one in memory. */
+/** A store's database, on disk or in memory. */
 export class StoreFile {
   readonly path: string;
   /** The path without symbolic links. */
   readonly realPath: string;
-  /** It is inside a transaction, except just after a commit, or if another process has the write lock. */
+  /**
+   * Always inside a transaction, except right after a commit or while another process has the write
+   * lock.
+   */
   readonly db: DatabaseSync;
-  /** Whether there was no store. */
+  /** Whether the store was just created. */
   readonly isNew: boolean;
-  /** Whether it is known to be a copy that may lack the latest changes of its original. */
+  /**
+   * Whether the file is known to be a copy that may be missing the latest changes of its original.
+   */
   readonly isOlderCopy: boolean;
-  /** What the operator should know about the files that were found. */
+  /** Warnings for the operator about the files that were found. */
   readonly warnings: readonly string[];
   readonly space: StoreSpace;
   /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
   onCheckpoint: (id: string | null) => void = () => {};
-  /** Runs the work that follows a commit: taking the write lock again, and a checkpoint if one is due. A
-   * host may first send its answers. */
+  /**
+   * Schedules the work that follows a commit: retaking the write lock, and a checkpoint if one is
+   * due. A host may send its replies first.
+   */
   afterCommit: (work: () => void) => void = (work) => work();
   readonly #connection: Connection;
   readonly #transactions: Transactions;
-  /** Null in memory, and until the store is loaded. */
+  /** Null for an in-memory store, and until the store is loaded. */
   #disk: Disk | null = null;
   #writeFailure: string | null = null;
 
   /**
-   * Opens or creates the store at `path`, and migrates one of an earlier format.
+   * Opens or creates the store at `path`, and migrates an earlier format.
    *
-   * @param load Reads the store, and may write to it. If it throws, the store stays as it was.
+   * @param load Reads the store, and may write to it. If it throws, the store is unchanged.
    * @throws {Error} as {@linkcode Connection.open} does.
    */
   static open<T>(path: string, options: FileOptions, load: (file: StoreFile) => T): T {
@@ -100,7 +105,7 @@ export class StoreFile {
     this.checkpoint();
   }
 
-  /** Why messages can't be stored; null if they can. */
+  /** Why messages can't be stored, or null if they can. */
   get failure(): string | null {
     return this.#writeFailure ?? this.space.refusal;
   }
@@ -108,9 +113,9 @@ export class StoreFile {
   // --- writing
 
   /**
-   * Runs `write` in a transaction, which is durable when this returns. It may be run twice.
+   * Runs `write` in a transaction, which is durable when this returns. `write` may run twice.
    *
-   * @throws {Error} in one line that names the file. Then nothing is stored.
+   * @throws {Error} with a one-line message that names the file. Nothing is stored then.
    */
   transact(write: () => void): void {
     try {
@@ -127,7 +132,7 @@ export class StoreFile {
       this.#writeFailure = described.message;
       throw described;
     } finally {
-      // When space is short, the checkpoint needs the reserve, which `endBatch` takes back.
+      // When space is short, checkpoint now: it needs the reserve, which `endBatch` reclaims.
       if (this.space.isShort) this.#prepareNextTransaction();
       else this.afterCommit(this.#prepareNextTransaction);
       this.space.endBatch();
@@ -190,7 +195,7 @@ export class StoreFile {
   // --- maintenance
 
   /**
-   * Does what can't wait for the next transaction. Call it about every second.
+   * Runs the maintenance that can't wait for the next transaction. Call it about once per second.
    *
    * @throws {StoreLostError} if the files no longer hold this store.
    */
@@ -210,12 +215,12 @@ export class StoreFile {
     this.space.maintain();
   }
 
-  /** Finds out whether writes work again. */
+  /** Tests whether writes work again. */
   #probe(): void {
     try {
       this.transact(() => writeStamp(this.db, readStamp(this.db)));
     } catch {
-      // `failure` says why not.
+      // `failure` has the reason.
     }
   }
 
@@ -226,14 +231,14 @@ export class StoreFile {
       if (this.#check(true) === "moved") return;
       this.#disk.checkpointer.run();
     } catch (error) {
-      // Nothing is lost, and the next transaction reports what still fails then.
+      // No data is lost, and the next transaction reports the failure if it persists.
       if (mayBeFull(error)) this.space.free();
       this.space.reclaim();
     }
     this.#transactions.holdWriteLock();
   }
 
-  /** Empties and shortens the WAL, as far as that is possible. */
+  /** Empties and truncates the WAL as far as possible. */
   #emptyWal(): void {
     if (this.#disk === null || this.#disk.checkpointer.isBusy) return;
     try {
@@ -247,7 +252,7 @@ export class StoreFile {
 
   // --- closing
 
-  /** Closes the file. If it is whole and nobody reads it, the main file then has everything. */
+  /** Closes the file. If it is intact and has no readers, the main file is then complete. */
   close(): void {
     if (!this.db.isOpen) return;
     const isCheckpointed = this.#disk !== null && this.#finish(this.#disk.checkpointer);
@@ -256,7 +261,7 @@ export class StoreFile {
     this.space.reclaim();
   }
 
-  /** Runs the last checkpoint. Returns false if that fails, or would write into another store. */
+  /** Runs the final checkpoint. Returns false if it fails or would write into another store. */
   #finish(checkpointer: Checkpointer): boolean {
     if (!this.#mayCheckpoint()) return false;
     try {

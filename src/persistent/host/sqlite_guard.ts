@@ -1,8 +1,6 @@
 /**
- * Notices when the files of a running store are moved, overwritten, truncated or deleted. SQLite would go on
- * committing to them, and nothing could be read back.
- *
- * @module
+ * Detects when the files of a running store are moved, overwritten, truncated or deleted. SQLite
+ * would keep committing to them, and nothing could be read back.
  */
 
 import { existsSync } from "node:fs";
@@ -10,9 +8,9 @@ import { StoreError } from "./sqlite_errors.ts";
 import { fileUnder } from "./sqlite_open.ts";
 import { hasFrame, readMainStamp, WAL } from "./sqlite_stamp.ts";
 
-/** The files no longer hold the store that this process has open, and won't again. */
+/** The files permanently no longer hold the store that this process has open. */
 export class StoreLostError extends StoreError {
-  /** Whether the open files are whole, so that a checkpoint saves everything. */
+  /** Whether the open files are intact, so that a checkpoint saves everything. */
   readonly canCheckpoint: boolean;
 
   constructor(path: string, reason: string, canCheckpoint: boolean) {
@@ -21,20 +19,19 @@ export class StoreLostError extends StoreError {
   }
 }
 
-/** What the files should hold. */
+/** The expected state of the files. */
 export interface Expected {
   /** The stamps that the main file may have. */
   readonly stampIds: readonly string[];
-  /** Its schema cookie; null if that may be out of date. */
+  /** The main file's schema cookie, or null if it may be stale. */
   readonly cookie: number | null;
   readonly pageBytes: number;
-  /** The committed frames in the WAL. */
+  /** The number of committed frames in the WAL. */
   readonly frames: number;
-  /** The least size of the main file. */
+  /** The minimum size of the main file. */
   leastBytes(): number;
 }
 
-/** Watches one store. */
 export class FileGuard {
   readonly #path: string;
   readonly #realPath: string;
@@ -42,7 +39,7 @@ export class FileGuard {
   readonly #wal: Deno.FsFile;
   readonly #walIno: number | null;
   readonly #shm: string | null;
-  /** The main file when it was last known to be right. */
+  /** The main file's metadata at the last successful check. */
   #main: Deno.FileInfo;
 
   /** @param wal The WAL, open for reading. */
@@ -56,20 +53,21 @@ export class FileGuard {
     this.#main = Deno.statSync(path);
   }
 
-  /** The size of the main file when it was last looked at. */
+  /** The size of the main file at the last check. */
   get mainBytes(): number {
     return this.#main.size;
   }
 
-  /** This process has written to the main file. */
+  /** Records that this process has written to the main file. */
   noteCheckpoint(): void {
     this.#main = this.#statMain() ?? this.#main;
   }
 
   /**
-   * Looks at the files; unless the main file has changed, that takes three system calls.
+   * Checks the files. Unless the main file has changed, this takes three system calls.
    *
-   * @param isThorough Reads the main file anyway, since a change within a clock tick leaves its time the same.
+   * @param isThorough Reads the main file regardless, since a change within one clock tick doesn't
+   * alter its timestamp.
    * @returns `checkpointed` if another connection has copied the WAL's stamp to the main file.
    * @throws {StoreLostError}
    */
@@ -78,7 +76,8 @@ export class FileGuard {
     if (main === null) return "moved";
     const frameBytes = WAL.frameHeaderBytes + expected.pageBytes;
     const lastFrame = WAL.headerBytes + (expected.frames - 1) * frameBytes;
-    // After a `stat`, Linux gives the next write a new timestamp, which makes its sync slower.
+    // Seek instead of `stat`: after a `stat`, Linux gives the next write a new timestamp, which
+    // makes its sync slower.
     if (expected.frames > 0 && this.#wal.seekSync(0, Deno.SeekMode.End) < lastFrame + frameBytes) {
       throw this.#overwritten(`${this.#path}-wal was truncated`);
     }
@@ -93,32 +92,36 @@ export class FileGuard {
       }
       this.#main = main;
     }
-    const isNamed = isThorough
+    const isAtPath = isThorough
       ? statOrNull(this.#walPath)?.ino === this.#walIno
       : existsSync(this.#walPath);
-    if (!isNamed) throw this.#deleted("wal");
+    if (!isAtPath) throw this.#deleted("wal");
     return isCheckpointed ? "checkpointed" : "unchanged";
   }
 
-  /** Without the WAL's index, other processes don't see this one's locks.
+  /**
+   * Checks the WAL's index, without which other processes don't see this one's locks.
    *
-   * @throws {StoreLostError} */
+   * @throws {StoreLostError}
+   */
   checkIndex(): void {
     if (fileUnder(`${this.#realPath}-shm`) !== this.#shm) throw this.#deleted("shm");
   }
 
-  /** `touch` and checkpoints change the file's time too, so look at what it holds. Returns
-   * whether it claims to be complete. */
-  #checkMain(main: Deno.FileInfo, { stampIds, cookie, leastBytes }: Expected): boolean {
+  /**
+   * Checks the file's contents, because `touch` and checkpoints change its timestamp too. Returns
+   * whether it claims to be complete.
+   */
+  #checkMain(main: Deno.FileInfo, { stampIds, cookie, leastBytes: minBytes }: Expected): boolean {
     // A read may be torn by the checkpoint of another thread or process.
-    for (let look = 0; look < 2 && main.size >= leastBytes(); look++) {
+    for (let attempt = 0; attempt < 2 && main.size >= minBytes(); attempt++) {
       try {
         const { id, state, actualCookie } = readMainStamp(this.#realPath);
         if (stampIds.includes(id) && actualCookie === (cookie ?? actualCookie)) {
           return state !== "partial";
         }
       } catch (error) {
-        // Without a free descriptor, or permission, the next check looks again.
+        // Without a free descriptor or permission, leave it to the next check.
         if (/^unable to open/.test((error as Error).message)) throw error;
       }
     }

@@ -1,5 +1,5 @@
 /**
- * The messages, members and answers of a coordinator in one SQLite file.
+ * Stores a coordinator's messages, members and answers in one SQLite file.
  *
  * ```ts
  * import { SqliteMessageLog } from "./sqlite_message_log.ts";
@@ -12,11 +12,9 @@
  * console.assert(log.read(0, 10, 1000)[0]?.sender === "ada");
  * ```
  *
- * Writes wait in memory for their commit, and then go into the file in one transaction. Rows no
- * longer needed are deleted some at a time, between commits; the space is reused, and returned to the
- * file system when more than half of the file is empty.
- *
- * @module
+ * Writes are buffered in memory until the commit, which writes them in one transaction. Pruned rows
+ * are deleted incrementally between commits. Their space is reused, and is returned to the file
+ * system when more than half of the file is empty.
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
@@ -48,33 +46,37 @@ import {
 } from "./sqlite_queries.ts";
 import { IN_MEMORY } from "./sqlite_schema.ts";
 
-/** How much of a table one step of cleaning deletes at most: more than a disk takes between two. */
+/**
+ * The most that one cleaning step deletes from a table: more than a disk can write between two
+ * steps.
+ */
 const CLEANED_ROWS = 1024;
 const CLEANED_BYTES = 8 * 1024 * 1024;
 
-/** How much space to return at a time, and how much must be empty, in pages of 4 KiB. */
+/** How many 4 KiB pages to return at a time, and how many must be empty first. */
 const VACUUM_PAGES = 256;
 const EMPTY_PAGES_MAX = 4096;
 
-/** The same limit while space is short: a step must fit into the reserve. */
+/** The row limit while space is short, when a step must fit into the reserve. */
 const CLEANED_ROWS_WHEN_FULL = 32;
 
-/** The most that a message and its answer take besides the payload, with the usual IDs. */
+/** An upper bound on the overhead of a message and its answer, with typical IDs. */
 const MESSAGE_OVERHEAD_BYTES = 200;
 
-/** How to open a store. */
 export interface StoreOptions extends FileOptions {
-  /** The most answers to remember: a power of two. Each takes 32 bytes of memory.
+  /**
+   * The maximum number of answers kept, which must be a power of two. Each takes 32 bytes of
+   * memory.
    *
-   * @default {1048576} */
+   * @default {1048576}
+   */
   readonly answersKept?: number;
 }
 
-/** A store in one SQLite file. */
 export class SqliteMessageLog implements MessageLog, Disposable {
-  /** The file, for its host to maintain. */
+  /** The file, which the host maintains. */
   readonly file: StoreFile;
-  /** As it is in the file; and in the open batch, if that changes it. */
+  /** The committed state, and the state in the open batch if that changes it. */
   #state: StoreState;
   #newState: StoreState | null = null;
   readonly #db: DatabaseSync;
@@ -82,28 +84,31 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   readonly #index: AnswerIndex;
   readonly #answersKept: number;
   readonly #members = new Map<MemberId, MemberRecord>();
-  /** The first and last messages that are kept in rows; Infinity and 0 if there is none. */
+  /** The first and last message that are kept in rows. Infinity and 0 if there are none. */
   #firstSeq = Infinity;
   #lastSeq = 0;
   #lastAt = 0;
   #lastAnswer = 0;
-  /** The open batch. Its answers are in the index already. */
+  /** The open batch. Its answers are already in the index. */
   #messages: Message[] = [];
   #answers: Answer[] = [];
   #answeredAt = 0;
   readonly #changes = new Map<MemberId, MemberRecord | null>();
-  /** What can be deleted. */
+  /** The limits up to which messages and answers may be deleted. */
   #prunable = 0;
   #answersBefore = 0;
   readonly #loaded = new LoadedMessages();
-  /** What `firstSince` has found last: a status asks the same for each member. */
-  #found = { at: NaN, seq: 0 };
+  /**
+   * The last result of `firstSince`, cached because a status request repeats the query for each
+   * member.
+   */
+  #lastLookup = { at: NaN, seq: 0 };
 
   /**
-   * Opens or creates the store at `path`; `:memory:` means one that ends with the process.
+   * Opens or creates the store at `path`. `:memory:` creates an in-memory store.
    *
-   * @throws {Error} in one line that names the file: it is something else, or damaged, or in use,
-   * or can't be read or written. It is then unchanged.
+   * @throws {Error} with a one-line message that names the file, if it isn't a store, is damaged or
+   * in use, or can't be read or written. The file is then unchanged.
    */
   static open(path: string, options: StoreOptions = {}): SqliteMessageLog {
     return StoreFile.open(path, options, (file) => new SqliteMessageLog(file, options));
@@ -133,17 +138,17 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     return this.#newState ?? this.#state;
   }
 
-  /** Identifies the store: no other has this name. */
+  /** The store's globally unique name. */
   get store(): string {
     return this.#currentState.store;
   }
 
-  /** Its epochs, restores and deletions, including the open batch. */
+  /** Includes the open batch. */
   get history(): StoreHistory {
     return this.#currentState.history;
   }
 
-  /** Whether it is marked as a backup, including the open batch. */
+  /** Whether the store is marked as a backup, including the open batch. */
   get isBackup(): boolean {
     return this.#currentState.isBackup;
   }
@@ -153,27 +158,26 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     return this.#state.changedAt;
   }
 
-  /** The latest message's number, including the open batch; 0 before the first. */
+  /** The latest sequence number, including the open batch, or 0 before the first message. */
   get lastSeq(): number {
     return Math.max(this.#messages.at(-1)?.seq ?? this.#lastSeq, this.#currentState.lastSeq);
   }
 
-  /** The latest message's time, likewise. */
+  /** The time of the latest message, or 0 before the first. */
   get lastAt(): number {
     return Math.max(this.#messages.at(-1)?.at ?? this.#lastAt, this.#currentState.lastAt);
   }
 
-  /** Whether it ends with the process. */
   get isInMemory(): boolean {
     return this.file.path === IN_MEMORY;
   }
 
-  /** Why messages can't be stored; null if they can. */
+  /** Why messages can't be stored, or null if they can. */
   get failure(): string | null {
     return this.file.failure;
   }
 
-  /** How many messages somebody may still need. */
+  /** The number of messages that members may still need. */
   get kept(): number {
     let kept = Math.max(0, this.#lastSeq - this.#firstSeq + 1);
     for (const { first, last } of this.#state.history.deletions) {
@@ -182,12 +186,15 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     return kept;
   }
 
-  /** What {@linkcode noteClock} has kept; null if nothing, as in a store of an earlier version. */
+  /**
+   * The reading that {@linkcode saveClockReading} stored, or null, as in a store of an earlier
+   * version.
+   */
   get clockNote(): ClockNote | null {
     return readClockNote(this.#db);
   }
 
-  /** Keeps a moment for the next start, if that is possible now. */
+  /** Stores a clock reading for the next start, on a best-effort basis. */
   noteClock({ at, upMs, boot }: ClockNote): void {
     try {
       this.file.transact(() => {
@@ -195,13 +202,12 @@ export class SqliteMessageLog implements MessageLog, Disposable {
         this.#db.prepare("INSERT INTO clock VALUES (?, ?, ?)").run(at, upMs, boot);
       });
     } catch {
-      // The next commit reports that the store fails.
+      // The next commit reports the failure.
     }
   }
 
   // --- writing
 
-  /** Replaces the store's name and history. */
   saveHistory(store: string, history: StoreHistory): void {
     const lastSeq = Math.max(
       this.#currentState.lastSeq,
@@ -210,7 +216,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#newState = { ...this.#currentState, store, history, lastSeq };
   }
 
-  /** Sets the number and the time of the latest message, for a store that doesn't have that message. */
+  /** Sets the latest sequence number and time, for a store that doesn't have that message. */
   advanceTo(lastSeq: number, lastAt: number): void {
     if (lastSeq < this.lastSeq || (lastSeq === this.lastSeq && lastAt <= this.lastAt)) return;
     this.#newState = { ...this.#currentState, lastSeq, lastAt };
@@ -222,42 +228,41 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#newState = { ...this.#currentState, isBackup };
   }
 
-  /** Sets space aside for a message in the open batch. Returns why there is none, or null. */
   makeRoom(payloadBytes: number): string | null {
     return this.file.space.admit(payloadBytes + MESSAGE_OVERHEAD_BYTES);
   }
 
-  /** Adds a message, the answer to a request. */
   append(message: Message, request: string): void {
     this.#messages.push(message);
     this.remember(request, message.seq, message.at);
   }
 
-  /** Adds messages whose answers are added separately, or forgotten. Gaps between them must be recorded
-   * as deletions. */
+  /**
+   * Appends messages whose answers are added separately or have expired. Gaps between them must be
+   * recorded as deletions.
+   */
   appendAll(messages: readonly Message[]): void {
     for (const message of messages) this.#messages.push(message);
   }
 
-  /** Keeps the answer to a request. */
   remember(request: string, seq: number, at: number): void {
     this.#answers.push({ request, seq });
     this.#answeredAt = at;
     this.#index.add(request, seq);
   }
 
-  /** Adds a member, or replaces its record. */
   saveMember(record: MemberRecord): void {
     this.#changes.set(record.id, record);
   }
 
-  /** Forgets a member. */
   removeMember(id: MemberId): void {
     this.#changes.set(id, null);
   }
 
-  /** Messages up to this number, and answers from before a time, are no longer needed. The latest
-   * message stays: it says where to go on. */
+  /**
+   * Marks messages and answers for deletion by `clean`. The latest message is kept, because it
+   * records where the sequence continues.
+   */
   prune(upTo: number, answersBefore: number): void {
     this.#prunable = Math.max(this.#prunable, upTo);
     this.#answersBefore = Math.max(this.#answersBefore, answersBefore);
@@ -266,7 +271,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   /**
    * Makes the open batch durable.
    *
-   * @throws {Error} in one line that names the file. Then nothing in the batch is stored.
+   * @throws {Error} with a one-line message that names the file. Nothing in the batch is stored
+   * then.
    */
   commit(): void {
     const messages = this.#messages;
@@ -314,24 +320,24 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 
   /**
-   * Deletes some unneeded rows, or returns some empty space. It takes some milliseconds.
+   * Deletes some pruned rows, or returns some empty space. A step takes a few milliseconds.
    *
    * @returns whether there is more to do.
-   * @throws {Error} in one line that names the file, as {@linkcode commit}.
+   * @throws {Error} as {@linkcode commit} does.
    */
   clean(): boolean {
     const { oldMessages, oldAnswers, deleteMessages, deleteAnswers } = this.#statements;
     const prunable = Math.min(this.#prunable, this.#lastSeq - 1);
-    const tooMany = this.#lastAnswer - this.#answersKept;
-    const seq = this.#excess(oldMessages, ({ last }) => last <= prunable);
-    const answer = this.#excess(
+    const evictedUpTo = this.#lastAnswer - this.#answersKept;
+    const seq = this.#findDeletable(oldMessages, ({ last }) => last <= prunable);
+    const answer = this.#findDeletable(
       oldAnswers,
-      ({ last, at }) => last <= tooMany || at < this.#answersBefore,
+      ({ last, at }) => last <= evictedUpTo || at < this.#answersBefore,
     );
     if (seq === 0 && answer === 0) {
-      // The rest shares a row with messages that are needed.
+      // The remaining pruned messages share a row with needed ones.
       this.#firstSeq = Math.max(this.#firstSeq, prunable + 1);
-      return this.#giveBack();
+      return this.#vacuumStep();
     }
     this.file.transact(() => {
       deleteMessages.run(seq);
@@ -346,19 +352,17 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.file.close();
   }
 
-  /** The same as {@linkcode close}. */
   [Symbol.dispose](): void {
     this.close();
   }
 
   // --- reading
 
-  /** The number that answered a request; undefined if there was none, or if it is forgotten. */
   seqOfRequest(request: string): number | undefined {
     return this.#index.find(request);
   }
 
-  /** The answers in the file, oldest first. */
+  /** Yields the answers in the file, oldest first. */
   *answers(): Generator<Answer> {
     try {
       for (const row of rowsOf<PageRow>(this.#statements.answers, 0)) yield* answersIn(row);
@@ -367,16 +371,19 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     }
   }
 
-  /** Messages above `after`, in order and without gaps, from the next one that is kept. Others may get the
-   * same array.
+  /**
+   * Returns consecutive messages after `after`, starting at the next one that is kept. Other
+   * callers may get the same array.
    *
-   * @throws {Error} in one line that names the file, if the next one is missing and no deletion says so. */
+   * @throws {Error} with a one-line message that names the file, if the next message is missing
+   * without a recorded deletion.
+   */
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[] {
     const from = Math.max(after, this.#firstSeq - 1);
     if (from >= this.#lastSeq) return upTo(this.#messages, after, maxMessages, maxBytes);
     const loaded = this.#loaded.after(from, maxMessages, maxBytes);
     if (loaded !== null) return loaded;
-    return this.#look(() => {
+    return this.#checkedRead(() => {
       const stored = untilGap(messagesAbove(this.#statements.messages, from));
       const checked = withoutUnrecordedGaps(stored, from, this.history.deletions);
       const messages = upTo(checked, from, LOAD_MESSAGES, LOAD_BYTES);
@@ -385,22 +392,20 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     });
   }
 
-  /** The lowest number of a stored message whose `at` is this time or later; `lastSeq + 1` if there
-   * is none. */
   firstSince(at: number): number {
     if (this.#lastSeq === 0 || this.#lastAt < at) {
       return this.#messages.find((message) => message.at >= at)?.seq ?? this.lastSeq + 1;
     }
-    if (at > 0 && this.#found.at !== at) {
-      this.#found = {
+    if (at > 0 && this.#lastLookup.at !== at) {
+      this.#lastLookup = {
         at,
-        seq: this.#look(() => this.#find(at)),
+        seq: this.#checkedRead(() => this.#find(at)),
       };
     }
-    return Math.max(this.#firstSeq, at > 0 ? this.#found.seq : 0);
+    return Math.max(this.#firstSeq, at > 0 ? this.#lastLookup.seq : 0);
   }
 
-  /** Finds the row by bisection: times never decrease. */
+  /** Finds the row by binary search, which works because times never decrease. */
   #find(at: number): number {
     let low = this.#firstSeq;
     let high = this.#lastSeq;
@@ -414,8 +419,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
       .seq;
   }
 
-  /** Reads from the file, whose damage may only show now. */
-  #look<T>(read: () => T): T {
+  /** Runs a read, which may reveal damage in the file. */
+  #checkedRead<T>(read: () => T): T {
     try {
       this.file.verify();
       return read();
@@ -424,7 +429,6 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     }
   }
 
-  /** All members. */
   *members(): Generator<MemberRecord> {
     for (const record of this.#members.values()) {
       if (!this.#changes.has(record.id)) yield record;
@@ -442,14 +446,17 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#firstSeq = messagesAbove(this.#statements.messages, 0).find(() => true)!.seq;
   }
 
-  /** The last number in the rows that one step deletes of a table; 0 if there are none. */
-  #excess(oldest: StatementSync, isNeedless: (row: Omit<PageRow, "page">) => boolean): number {
-    return this.#look(() => {
+  /**
+   * Returns the last number in the rows that one step should delete from a table, or 0 if there are
+   * none.
+   */
+  #findDeletable(oldest: StatementSync, isPruned: (row: Omit<PageRow, "page">) => boolean): number {
+    return this.#checkedRead(() => {
       let last = 0;
       let bytes = 0;
       const rows = this.file.space.isShort ? CLEANED_ROWS_WHEN_FULL : CLEANED_ROWS;
       for (const row of rowsOf<PageRow & { readonly bytes: number }>(oldest, rows)) {
-        if (bytes >= CLEANED_BYTES || !isNeedless(row)) break;
+        if (bytes >= CLEANED_BYTES || !isPruned(row)) break;
         last = row.last;
         bytes += row.bytes;
       }
@@ -457,8 +464,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     });
   }
 
-  /** Shrinks the file by a step if it is large and mostly empty. Returns whether it has. */
-  #giveBack(): boolean {
+  /** Shrinks the file by one step if it is large and mostly empty. Returns whether it shrank. */
+  #vacuumStep(): boolean {
     const { empty, whole } = this.#statements.space.get() as { empty: number; whole: number };
     if (empty < EMPTY_PAGES_MAX || empty < whole / 2 || this.file.space.isShort) return false;
     this.file.transact(() => this.#db.exec(`PRAGMA incremental_vacuum(${VACUUM_PAGES})`));
@@ -467,7 +474,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   }
 }
 
-/** The messages before the first gap between two of them. */
+/** Yields messages up to the first gap. */
 function* untilGap(messages: Iterable<Message>): Generator<Message> {
   let next: number | undefined;
   for (const message of messages) {
@@ -477,7 +484,7 @@ function* untilGap(messages: Iterable<Message>): Generator<Message> {
   }
 }
 
-/** Discards everything in the open transaction; the store gets a new name. */
+/** Deletes everything and gives the store a new name, in the open transaction. */
 function empty(db: DatabaseSync): void {
   db.exec("DELETE FROM message_pages; DELETE FROM answer_pages; DELETE FROM members");
   writeState(db, {

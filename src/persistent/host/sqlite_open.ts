@@ -1,8 +1,6 @@
 /**
- * What readers and writers of a store's file do before SQLite opens it: see what is there, without
+ * Inspects a store's files before SQLite opens them, for both readers and writers, without
  * disturbing the locks that this process holds.
- *
- * @module
  */
 
 import { realpathSync, statSync } from "node:fs";
@@ -16,14 +14,16 @@ import { hasRollbackJournal, isStore } from "./sqlite_schema.ts";
 import { findIncompleteness, isCompleteAlone, WAL, walBytes } from "./sqlite_stamp.ts";
 import { readMarker } from "./store_marker.ts";
 
-/** How often to look at files that seem not to belong together: a running coordinator may have
- * checkpointed in between. */
-const LOOKS = 5;
+/**
+ * How many times to check files that don't seem to belong together, since a running coordinator may
+ * have checkpointed in between.
+ */
+const INSPECTION_ATTEMPTS = 5;
 
 /** How many connections this process has to each file. */
 const openFiles = new Map<string, number>();
 
-/** Identifies the file that has a name now; null if there is none. */
+/** Returns the device and inode of the file at `path`, or null if there is none. */
 export function fileUnder(path: string): string | null {
   try {
     const { dev, ino } = Deno.statSync(path);
@@ -33,7 +33,7 @@ export function fileUnder(path: string): string | null {
   }
 }
 
-/** Notes that SQLite has a file open, until the result is disposed of. */
+/** Records that SQLite has a file open, until the result is disposed of. */
 export function noteOpen(path: string): Disposable {
   const file = fileUnder(path) ?? path;
   openFiles.set(file, (openFiles.get(file) ?? 0) + 1);
@@ -45,10 +45,12 @@ export function isOpenHere(path: string): boolean {
   return (openFiles.get(fileUnder(path) ?? path) ?? 0) > 0;
 }
 
-/** Keeps coordinators away from a store, until the result is disposed of. Without a WAL there is nothing to
- * lock: SQLite creates one when it opens a store that a coordinator has used.
+/**
+ * Locks coordinators out of a store until the result is disposed of. Without a WAL there is nothing
+ * to lock; SQLite creates one when it opens a store that a coordinator has used.
  *
- * @throws {Error} in one line that names the file, if another process has the lock. */
+ * @throws {Error} with a one-line message that names the file, if another process has the lock.
+ */
 export function lockWal(path: string): Disposable {
   using resources = new DisposableStack();
   const realPath = fileUnder(path) === null ? path : realpathSync(path);
@@ -62,19 +64,20 @@ export function lockWal(path: string): Disposable {
   return resources.move();
 }
 
-/** What is at a store's path. */
 export interface Inspection {
-  /** The path without symbolic links, beside which SQLite keeps the WAL. */
+  /** The path without symbolic links. SQLite keeps the WAL next to it. */
   readonly realPath: string;
-  /** False if there is no file, or one without contents. */
+  /** False if the file is missing or empty. */
   readonly hasStore: boolean;
   readonly incomplete: Incompleteness | null;
 }
 
-/** Looks at the files of a store.
+/**
+ * Inspects the files of a store.
  *
- * @param accepted The kinds of incompleteness that the caller deals with.
- * @throws {Error} if something else is there, or an incomplete copy. */
+ * @param accepted The kinds of incompleteness that the caller handles.
+ * @throws {Error} if the file isn't a store, or is an incomplete copy.
+ */
 export function inspect(path: string, accepted: readonly Incompleteness[]): Inspection {
   const hasStore = isOpenHere(path) || isStore(path);
   const exists = statSync(path, { throwIfNoEntry: false }) !== undefined;
@@ -85,14 +88,14 @@ export function inspect(path: string, accepted: readonly Incompleteness[]): Insp
   if (needsNoWal && hasWal) {
     incomplete = "foreign-wal";
   } else if (hasStore) {
-    for (let look = 0; look < LOOKS; look++) {
+    for (let attempt = 0; attempt < INSPECTION_ATTEMPTS; attempt++) {
       incomplete = findIncompleteness(realPath);
       if (incomplete === null) break;
     }
   } else if (exists) {
     if (hasWal || readMarker(realPath) !== null) incomplete = "empty";
   }
-  // A complete copy was put over a store that had crashed.
+  // A complete copy was written over a store that had crashed.
   const isRestore = incomplete === "foreign-wal" && isCompleteAlone(realPath, needsNoWal);
   if (incomplete !== null && !accepted.includes(incomplete) && !isRestore) {
     throw new IncompleteStoreError(path, incomplete);

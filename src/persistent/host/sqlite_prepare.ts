@@ -1,8 +1,6 @@
 /**
- * What a coordinator does with the files at a store's path before SQLite opens them, and how it undoes that
+ * Prepares the files at a store's path before a coordinator opens them with SQLite, and undoes that
  * if the start fails.
- *
- * @module
  */
 
 import { existsSync, rmSync } from "node:fs";
@@ -12,18 +10,24 @@ import { walBytes } from "./sqlite_stamp.ts";
 
 /** Files that are ready to be opened. */
 export interface Prepared extends Inspection {
-  /** The new name of a write-ahead log (WAL) that doesn't belong to the store; null if there was none. */
+  /**
+   * The new name of a write-ahead log (WAL) that doesn't belong to the store, or null if there was
+   * none.
+   */
   readonly foreignWal: string | null;
-  /** What the operator should know. */
+  /** Warnings for the operator. */
   readonly warnings: readonly string[];
 }
 
-/** Refuses an incomplete copy, and moves aside what doesn't belong to the store.
+/**
+ * Refuses an incomplete copy, and moves aside files that don't belong to the store.
  *
- * @param fresh The store is to be discarded, so it needn't be complete.
- * @throws {Error} in one line that names the file. Then nothing has changed. */
+ * @param fresh The store will be discarded, so it needn't be complete.
+ * @throws {Error} with a one-line message that names the file. Nothing has changed then.
+ */
 export function prepareFiles(path: string, fresh: boolean): Prepared {
-  // SQLite would open it for reading, and leave a WAL that its owner can't write to.
+  // SQLite would open a read-only file for reading, and leave behind a WAL that its owner can't
+  // write to.
   if (!isOpenHere(path)) requireWritable(path);
   const found = inspect(path, fresh ? ["missing-wal", "foreign-wal", "empty"] : []);
   const { realPath, hasStore, incomplete } = found;
@@ -51,7 +55,7 @@ export function prepareFiles(path: string, fresh: boolean): Prepared {
   return { ...found, foreignWal, warnings };
 }
 
-/** Gives the WAL a name that nothing has, and returns that. */
+/** Renames the WAL to an unused name, and returns that name. */
 function moveWalAside(path: string): string {
   let name = `${path}-wal.foreign`;
   for (let number = 2; hasName(name); number++) name = `${path}-wal.foreign.${number}`;
@@ -65,29 +69,29 @@ function moveWalAside(path: string): string {
   return name;
 }
 
-/** After a start that has failed, gives a WAL that was moved aside its name back. */
+/** Restores a WAL that was moved aside, after a failed start. */
 export function putWalBack({ realPath, foreignWal }: Prepared): void {
   try {
     if (foreignWal !== null && !hasName(`${realPath}-wal`)) {
       Deno.renameSync(foreignWal, `${realPath}-wal`);
     }
   } catch {
-    // It is kept under its new name, and the reason why the start has failed matters more.
+    // The WAL is kept under its new name, and the original error matters more.
   }
 }
 
-/** Removes the files with these suffixes, as far as possible. */
+/** Removes the files with these suffixes, ignoring errors. */
 export function removeFiles(path: string, suffixes: readonly string[]): void {
   for (const suffix of suffixes) {
     try {
       rmSync(path + suffix, { force: true });
     } catch {
-      // What stays is found again by the next start.
+      // The next start finds any file that remains.
     }
   }
 }
 
-/** Whether anything has this name, even a link that leads nowhere. */
+/** Whether anything exists at `path`, including a dangling link. */
 export function hasName(path: string): boolean {
   try {
     Deno.lstatSync(path);

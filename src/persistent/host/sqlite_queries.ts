@@ -31,15 +31,20 @@ import {
 /** A row has at most this many messages. */
 const ROW_MESSAGES = 1024;
 
-/** What a store knows besides its members, messages and answers. */
+/** A store's metadata: everything except its members, messages and answers. */
 export interface StoreState {
-  /** Its name. */
+  /** The store's name. */
   readonly store: string;
   readonly history: StoreHistory;
-  /** The number and the time of the latest message that may have no row; 0 if there is none. */
+  /**
+   * The sequence number and time of the latest message that may have no row, or 0 if there is none.
+   */
   readonly lastSeq: number;
   readonly lastAt: number;
-  /** When a request last changed a membership. It grows with each change, whatever the clock does. */
+  /**
+   * When a request last changed a membership. It increases with each change, even if the clock goes
+   * back.
+   */
   readonly changedAt: number;
   readonly isBackup: boolean;
 }
@@ -48,24 +53,23 @@ interface MemberRow extends Pick<MemberRecord, "id" | "state" | "session" | "cur
   readonly host: string;
   readonly port: number;
   readonly offline_since: number | null;
-  /** Format 1 lacks these two. */
+  /** Format 1 doesn't have these two columns. */
   readonly queued_request?: string | null;
   readonly queued_seq: number;
 }
 
 /** A row of `message_pages` or `answer_pages`. */
 export interface PageRow {
-  /** The number of the last message or answer in it, and its time. */
+  /** The number and time of the row's last message or answer. */
   readonly last: number;
   readonly at: number;
   readonly page: Uint8Array;
   readonly checksum?: number;
 }
 
-/** One for each operation on the file. */
+/** The prepared statements for all operations on the file. */
 export type Statements = Readonly<ReturnType<typeof prepareStatements>>;
 
-/** Prepares them. */
 export function prepareStatements(db: DatabaseSync) {
   const messages = (columns: string, rest: string) =>
     db.prepare(`SELECT seq AS last, ${columns} FROM message_pages ${rest}`);
@@ -92,19 +96,19 @@ export function prepareStatements(db: DatabaseSync) {
   };
 }
 
-/** Selects the rows with the messages above a number. */
+/** Selects the rows with the messages after a sequence number. */
 export function prepareMessages(db: DatabaseSync): StatementSync {
   const columns = `seq AS last, at, messages AS page${hasRowChecksums(db) ? ", checksum" : ""}`;
   return db.prepare(`SELECT ${columns} FROM message_pages WHERE seq > ? ORDER BY seq`);
 }
 
-/** Selects the rows with the answers after a place. */
+/** Selects the rows with the answers after an index. */
 export function prepareAnswers(db: DatabaseSync): StatementSync {
   const columns = `n AS last, at, answers AS page${hasRowChecksums(db) ? ", checksum" : ""}`;
   return db.prepare(`SELECT ${columns} FROM answer_pages WHERE n > ? ORDER BY n`);
 }
 
-/** Takes so many columns, and adds their checksum if the file has checksums. */
+/** Prepares an insert of `count` columns, which adds their checksum if the file has checksums. */
 function prepareInsert(db: DatabaseSync, insert: string, count: number) {
   const hasChecksum = hasRowChecksums(db);
   const statement = db.prepare(
@@ -118,14 +122,16 @@ function prepareInsert(db: DatabaseSync, insert: string, count: number) {
   };
 }
 
-/** The rows that a statement selects, one at a time. */
+/** Iterates over the rows that a statement selects. */
 export function rowsOf<T>(statement: StatementSync, ...values: number[]): Iterable<T> {
   return statement.iterate(...values) as Iterable<unknown> as Iterable<T>;
 }
 
-/** The messages above a number.
+/**
+ * Yields the messages after a sequence number.
  *
- * @param rows `Statements.messages`. */
+ * @param rows `Statements.messages`.
+ */
 export function* messagesAbove(rows: StatementSync, after: number): Generator<Message> {
   for (const { last, at, page, checksum } of rowsOf<PageRow>(rows, after)) {
     verifyChecksum(checksum, [last, at, page]);
@@ -133,15 +139,17 @@ export function* messagesAbove(rows: StatementSync, after: number): Generator<Me
   }
 }
 
-/** The answers in a row of `Statements.answers`. */
+/** Decodes a row of `Statements.answers`. */
 export function answersIn({ last, at, page, checksum }: PageRow): Answer[] {
   verifyChecksum(checksum, [last, at, page]);
   return decodeAnswers(page);
 }
 
-/** Passes on messages that should follow `after`; null stands for wherever they begin.
+/**
+ * Yields messages that should follow `after`, or that may start anywhere if it is null.
  *
- * @throws {TypeError} at a gap that no deletion explains. */
+ * @throws {TypeError} at a gap that no deletion explains.
+ */
 export function* withoutUnrecordedGaps(
   messages: Iterable<Message>,
   after: number | null,
@@ -159,7 +167,7 @@ export function* withoutUnrecordedGaps(
 
 /** Adds messages in the open transaction. */
 export function insertMessages(statements: Statements, messages: readonly Message[]): void {
-  for (const run of runsOf(messages)) {
+  for (const run of splitAtGaps(messages)) {
     for (const page of pagesOf(run, ROW_MESSAGES)) {
       const { seq, at } = page.messages.at(-1)!;
       statements.insertMessages.run(seq, at, encodeMessages(page.messages));
@@ -167,15 +175,15 @@ export function insertMessages(statements: Statements, messages: readonly Messag
   }
 }
 
-/** Cuts messages at their gaps. */
-function runsOf(messages: readonly Message[]): (readonly Message[])[] {
+/** Splits messages into consecutive runs. */
+function splitAtGaps(messages: readonly Message[]): (readonly Message[])[] {
   if (messages.length === 0) return [];
   if (messages.at(-1)!.seq - messages[0]!.seq === messages.length - 1) return [messages];
   const runs = Map.groupBy(messages, ({ seq }, index) => seq - index);
   return [...runs.values()];
 }
 
-/** Adds answers in the open transaction. The last one has this number and time. */
+/** Adds answers in the open transaction. `last` and `at` are the index and time of the last one. */
 export function insertAnswers(
   statements: Statements,
   answers: readonly Answer[],
@@ -185,7 +193,7 @@ export function insertAnswers(
   if (answers.length > 0) statements.insertAnswers.run(last, at, encodeAnswers(answers));
 }
 
-/** Replaces a member's record in the open transaction; null removes it. */
+/** Replaces a member's record in the open transaction, or removes it if `record` is null. */
 export function writeMember(
   statements: Statements,
   id: MemberId,
@@ -209,7 +217,7 @@ export function writeMember(
   );
 }
 
-/** All members, in the order of their IDs. */
+/** Returns all members, sorted by ID. */
 export function readMembers(db: DatabaseSync): MemberRecord[] {
   const rows = db.prepare("SELECT * FROM members ORDER BY id").all() as unknown as MemberRow[];
   return rows.map((row) => {
@@ -221,15 +229,17 @@ export function readMembers(db: DatabaseSync): MemberRecord[] {
   });
 }
 
-/** The latest moment that a coordinator has noted; null if there is none. */
+/** Returns the clock reading that a coordinator last stored, or null. */
 export function readClockNote(db: DatabaseSync): ClockNote | null {
   if (!hasTable(db, "clock")) return null;
   const row = db.prepare("SELECT at, up_ms AS upMs, boot FROM clock").get();
   return (row ?? null) as ClockNote | null;
 }
 
-/** The store's state. An earlier version that empties or renames a store leaves the row in `history`,
- * which then has another name and doesn't count. */
+/**
+ * Reads the store's metadata. An earlier version that empties or renames a store leaves the row in
+ * `history`, which then has a different name and is ignored.
+ */
 export function readState(db: DatabaseSync): StoreState {
   const { id: store } = db.prepare("SELECT id FROM store").get() as { id: string };
   const row = hasTable(db, "history")
@@ -249,13 +259,13 @@ export function readState(db: DatabaseSync): StoreState {
   };
 }
 
-/** @param row All of its columns. */
+/** @param row Must have all columns. */
 function verifyRow(row: object): void {
   const { checksum, ...columns } = row as Record<string, unknown>;
   verifyChecksum(checksum, Object.values(columns));
 }
 
-/** Replaces the store's state in the open transaction, and sets the format that it needs. */
+/** Replaces the store's metadata in the open transaction, and sets the format that it requires. */
 export function writeState(db: DatabaseSync, state: StoreState): void {
   const { store, history, lastSeq, lastAt, changedAt, isBackup } = state;
   addOptionalTables(db);

@@ -1,8 +1,6 @@
 /**
- * Reads a store's file as of one moment, in any format, whether a coordinator runs on it or not. It changes
- * nothing in the store. A running store's WAL grows until the reader is closed.
- *
- * @module
+ * Reads a snapshot of a store's file in any format, whether or not a coordinator is running on it.
+ * It doesn't modify the store. A running store's WAL grows until the reader is closed.
  */
 
 import { DatabaseSync, type StatementSync } from "node:sqlite";
@@ -35,36 +33,40 @@ import { formatOf } from "./sqlite_schema.ts";
 import { isCopyOfRunning, openMainFile, openSnapshot, usesWal, walBytes } from "./sqlite_stamp.ts";
 
 /** How long to wait for a coordinator that is starting or stopping. */
-const BUSY_MS = 1000;
+const BUSY_TIMEOUT_MS = 1000;
 
-/** An answer, and when it or a later one of its commit was given. */
+/** An answer, with the time of the last answer in its commit. */
 export interface TimedAnswer extends Answer {
   readonly at: number;
-  /** Its place among the store's answers. */
+  /** Its index among the store's answers. */
   readonly n: number;
 }
 
-/** How to read a store. */
 export interface ReaderOptions {
   /** Reads the main file of an incomplete copy alone, instead of refusing it. */
   readonly acceptsIncomplete?: boolean;
-  /** `renew` won't be called, so the WAL's index needn't be written to. */
+  /** `renew` won't be called, so the reader needn't write to the WAL's index. */
   readonly isOneSnapshot?: boolean;
 }
 
-/** A snapshot of a store. Whatever finds damage throws an error in one line that names the file. */
+/**
+ * A snapshot of a store. A method that finds damage throws an error with a one-line message that
+ * names the file.
+ */
 export class StoreReader implements Disposable {
   /** The connection, inside the snapshot's transaction. */
   readonly db: DatabaseSync;
   readonly format: number;
-  /** If not null, this reads the main file alone. */
+  /** If not null, the reader reads only the main file. */
   readonly incomplete: Incompleteness | null;
   readonly #path: string;
   readonly #realPath: string;
   readonly #resources: DisposableStack;
   #loadedState: StoreState | undefined;
-  /** These outlive a snapshot, since a statement's memory is freed only by a full garbage collection. Only
-   * a stopped store gets new deletions. */
+  /**
+   * Kept across snapshots, since only a full garbage collection frees a statement's memory. Only a
+   * stopped store gets new deletions.
+   */
   #messageRows: StatementSync | undefined;
   #answerRows: StatementSync | undefined;
   #deletions: StoreHistory["deletions"] | undefined;
@@ -72,8 +74,8 @@ export class StoreReader implements Disposable {
   /**
    * Takes a snapshot of the store at `path`.
    *
-   * @throws {Error} in one line that names the file: there is no store, or an incomplete copy that isn't
-   * accepted, or a coordinator of an earlier version has locked it.
+   * @throws {Error} with a one-line message that names the file, if there is no store, it is an
+   * incomplete copy that isn't accepted, or an older coordinator has locked it.
    */
   static open(path: string, options: ReaderOptions = {}): StoreReader {
     try {
@@ -97,7 +99,6 @@ export class StoreReader implements Disposable {
     this.#resources = resources.move();
   }
 
-  /** The store's name. */
   get store(): string {
     return this.#state.store;
   }
@@ -106,15 +107,20 @@ export class StoreReader implements Disposable {
     return this.#state.history;
   }
 
-  /** Whether a coordinator may write meanwhile, and {@linkcode renew} shows its changes. If not, one that
-   * does start may spoil the snapshot, since a reader without the permission to write takes no locks. */
+  /**
+   * Whether a coordinator may write concurrently, with {@linkcode renew} showing its changes. If
+   * not, a coordinator that starts may corrupt the snapshot, since a reader without write
+   * permission takes no locks.
+   */
   get seesChanges(): boolean {
     return usesWal(this.db) &&
       this.db.prepare("PRAGMA locking_mode").get()!.locking_mode === "normal";
   }
 
-  /** Whether it is marked as a backup, is SQLite's copy of a running store, or has replaced a store whose
-   * WAL is still there. */
+  /**
+   * Whether the file is marked as a backup, is SQLite's copy of a running store, or has replaced a
+   * store whose WAL is still there.
+   */
   get isBackup(): boolean {
     return this.#state.isBackup || this.incomplete === "foreign-wal" ||
       this.#read(() => isCopyOfRunning(this.db, this.#realPath));
@@ -125,12 +131,12 @@ export class StoreReader implements Disposable {
     return this.#state.changedAt;
   }
 
-  /** The latest message's number, even if the message is lost; 0 before the first. */
+  /** The latest sequence number, even if that message is lost, or 0 before the first. */
   get lastSeq(): number {
     return Math.max(this.#lastRow.seq, this.#state.lastSeq);
   }
 
-  /** The latest message's time, likewise. */
+  /** The time of the latest message, or 0 before the first. */
   get lastAt(): number {
     return Math.max(this.#lastRow.at, this.#state.lastAt);
   }
@@ -139,12 +145,15 @@ export class StoreReader implements Disposable {
     return this.#read(() => readClockNote(this.db));
   }
 
-  /** All members, in the order of their IDs. */
+  /** Returns all members, sorted by ID. */
   members(): MemberRecord[] {
     return this.#read(() => readMembers(this.db));
   }
 
-  /** The stored messages above a number, in order. A gap that the history doesn't record is damage. */
+  /**
+   * Yields the stored messages after `after`, in order. A gap that the history doesn't record
+   * counts as damage.
+   */
   *messages(after: number = 0): Generator<Message> {
     try {
       const stored = this.format === 1
@@ -161,13 +170,13 @@ export class StoreReader implements Disposable {
     }
   }
 
-  /** The place of the latest answer; 0 if there is none. */
+  /** The index of the latest answer, or 0 if there is none. */
   get lastAnswer(): number {
     const query = `SELECT max(n) AS n FROM ${this.format === 1 ? "answers" : "answer_pages"}`;
     return Number(this.#read(() => this.db.prepare(query).get())!.n);
   }
 
-  /** The stored answers after a place, oldest first. */
+  /** Yields the stored answers after an index, oldest first. */
   *answers(after: number = 0): Generator<TimedAnswer> {
     try {
       if (this.format === 1) {
@@ -200,7 +209,6 @@ export class StoreReader implements Disposable {
     this.#resources.dispose();
   }
 
-  /** The same as {@linkcode close}. */
   [Symbol.dispose](): void {
     this.close();
   }
@@ -227,13 +235,13 @@ export class StoreReader implements Disposable {
 
 function connect({ realPath, incomplete }: Inspection, options: ReaderOptions): DatabaseSync {
   if (incomplete !== null) return openMainFile(realPath);
-  // A connection that may write would checkpoint the WAL of a crashed store when it closes.
+  // A writable connection would checkpoint the WAL of a crashed store when it closes.
   if (walBytes(realPath) !== null) {
-    return openSnapshot(realPath, BUSY_MS, options.isOneSnapshot ?? false);
+    return openSnapshot(realPath, BUSY_TIMEOUT_MS, options.isOneSnapshot ?? false);
   }
   if (!isOpenHere(realPath) && writeError(realPath) !== null) return openMainFile(realPath);
-  // SQLite creates a WAL and its index, and only a connection that may write removes them.
-  const db = new DatabaseSync(realPath, { timeout: BUSY_MS });
+  // SQLite creates a WAL and its index, and only a writable connection removes them.
+  const db = new DatabaseSync(realPath, { timeout: BUSY_TIMEOUT_MS });
   try {
     db.exec("BEGIN; PRAGMA schema_version");
     return db;

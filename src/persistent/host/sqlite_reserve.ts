@@ -1,37 +1,42 @@
 /**
- * Disk space that a store holds back in a file of its own. Messages are accepted only while the reserve is
- * whole. When the disk is full, the store releases it, so that members can still come, go and catch up, and
- * messages can be deleted: in SQLite, even deleting needs space.
- *
- * @module
+ * Disk space that a store reserves in a separate file. Messages are accepted only while the reserve
+ * is complete. When the disk is full, the store releases the reserve, so that members can still
+ * join, leave and catch up, and messages can be deleted. In SQLite, even deleting needs space.
  */
 
 import { statSync } from "node:fs";
 import { fileReason } from "../../core/host/files.ts";
 import { DISK_FULL } from "./sqlite_errors.ts";
 
-/** What writes other than messages need: the WAL's index, a short WAL, and some thousand answers. */
+/**
+ * The space for writes other than messages: the WAL's index, a short WAL, and a few thousand
+ * answers.
+ */
 export const RESERVE_BYTES = 256 * 1024;
 
-/** The most that is held back. */
 const RESERVE_BYTES_MAX = 16 * 1024 * 1024;
 
 const CHUNK_BYTES = 65_536;
 
-/** The errors that mean a lack of space. After any other, the store works without a reserve. */
+/**
+ * The errors that mean that the disk is full. After any other error, the store works without a
+ * reserve.
+ */
 const FULL_ERRNOS: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT"]);
 
-/** The reserve of one store. */
 export class Reserve {
   readonly #path: string;
   #isReleased = false;
 
-  /** @param path The store's, without symbolic links. */
+  /** @param path The store's path, without symbolic links. */
   constructor(path: string) {
     this.#path = `${path}-reserve`;
   }
 
-  /** Grows to at least this size, as far as possible. Returns why there isn't enough space, or null. */
+  /**
+   * Grows the reserve to at least this size, as far as possible. Returns the reason if there isn't
+   * enough space, otherwise null.
+   */
   grow(bytes: number): string | null {
     const wantedBytes = Math.min(bytes, RESERVE_BYTES_MAX, fileSizeLimit());
     try {
@@ -51,18 +56,18 @@ export class Reserve {
     }
   }
 
-  /** Gives back everything, until {@linkcode reclaim}. */
+  /** Releases the whole reserve until {@linkcode reclaim}. */
   release(): void {
     this.#isReleased = this.shrink(0) || this.#isReleased;
   }
 
-  /** Takes back what is left of a released reserve, before another program takes it. */
+  /** Reclaims what is left of a released reserve, before another program uses the space. */
   reclaim(): void {
     if (this.#isReleased) this.grow(RESERVE_BYTES);
     this.#isReleased = false;
   }
 
-  /** Gives back all but this much. Returns whether there is a reserve. */
+  /** Shrinks the reserve to `bytes`. Returns whether there is a reserve. */
   shrink(bytes: number): boolean {
     try {
       if (Deno.statSync(this.#path).size > bytes) Deno.truncateSync(this.#path, bytes);
@@ -73,10 +78,10 @@ export class Reserve {
   }
 }
 
-/** The limit as it was last read, and when. It can be changed from outside. */
+/** The cached limit, and when it was read. It can be changed from outside. */
 let limit = { bytes: Infinity, readAt: -Infinity };
 
-/** How large this process may make a file (`ulimit -f`), in bytes. Only Linux says. */
+/** Returns this process's file size limit (`ulimit -f`) in bytes. Only Linux reports it. */
 export function fileSizeLimit(): number {
   const now = performance.now();
   if (Deno.build.os !== "linux" || now - limit.readAt < 1000) return limit.bytes;

@@ -1,8 +1,6 @@
 /**
- * The format of a coordinator's store in a SQLite file: its header, its tables, and the migration of
- * earlier formats. Other files are left alone.
- *
- * @module
+ * The format of a coordinator's SQLite store: its header, its tables, and the migration of earlier
+ * formats. Files of other programs are never modified.
  */
 
 import type { DatabaseSync } from "node:sqlite";
@@ -14,22 +12,24 @@ import { encodeAnswers, encodeMessages } from "../wire/stored_data.ts";
 import { PAGE_BYTES } from "./repair/sqlite_wal.ts";
 import { damagedError, repairCommand, StoreError } from "./sqlite_errors.ts";
 
-/** The path that means a store which ends with the process. */
+/** The path of an in-memory store. */
 export const IN_MEMORY = ":memory:";
 
-/** "mpcm", in the file's header, where `file` and we look for it. */
+/** "mpcm", in the file's header, where the `file` utility and mpcomm look for it. */
 export const APPLICATION_ID = 0x6d70_636d;
 
-/** A new file has format 3, with a checksum in each row. A file of an earlier version keeps the tables of
- * format 2, and has the number 3 only while that version would misread it: if it has lost messages, or is
- * marked as a backup. */
+/**
+ * A new file has format 3, with a checksum in each row. A file from an earlier version keeps the
+ * tables of format 2. It has the number 3 only while that version would misread it, which is if it
+ * has lost messages or is marked as a backup.
+ */
 export const USUAL_FORMAT = 2;
 export const LATEST_FORMAT = 3;
 
 /** The format of a copy that is still being written. */
 export const NO_FORMAT = 0;
 
-/** Where a SQLite file's header has its identifying fields. */
+/** The offsets of the identifying fields in a SQLite file's header. */
 const HEADER = {
   bytes: 100,
   writeVersion: 18,
@@ -42,7 +42,7 @@ const HEADER = {
 const ROLLBACK_JOURNAL = 1;
 const MAGIC = "SQLite format 3\0";
 
-/** Files up to this size are checked when opened: that takes less than a second. */
+/** Files up to this size are checked when they are opened, which takes less than a second. */
 const CHECKED_BYTES = 256 * 1024 * 1024;
 
 const SCHEMA = `
@@ -53,9 +53,11 @@ const SCHEMA = `
   ) STRICT, WITHOUT ROWID;
 `;
 
-/** What format 2 has added. A row holds what one commit brought, since a row for each message would
- * cost more than all else that is done with it. Rows are known by the number and the time of their
- * last message or answer. */
+/**
+ * The additions of format 2. A row holds the data of one commit, since a row per message would
+ * dominate the cost of handling it. Rows are keyed by the number and time of their last message or
+ * answer.
+ */
 const SCHEMA_2 = `
   CREATE TABLE message_pages (
     seq INTEGER PRIMARY KEY, at INTEGER NOT NULL, messages BLOB NOT NULL
@@ -68,7 +70,7 @@ const SCHEMA_2 = `
   PRAGMA user_version = ${USUAL_FORMAT};
 `;
 
-/** What a file has that was created in format 3: see `row_checksum.ts`. */
+/** The additions for a file that is created in format 3. See `row_checksum.ts`. */
 const SCHEMA_3 = `
   ALTER TABLE message_pages ADD COLUMN checksum INTEGER;
   ALTER TABLE answer_pages ADD COLUMN checksum INTEGER;
@@ -86,14 +88,17 @@ const OPTIONAL_TABLES = `
   CREATE TABLE IF NOT EXISTS stamp (stamp TEXT NOT NULL) STRICT;
 `;
 
-/** How many messages or answers of format 1 become one row at most. */
+/** The maximum number of format 1 messages or answers that are merged into one row. */
 const MIGRATED_ROWS = 256;
 
-/** Whether a store is there; false if nothing is, or an unfinished one. SQLite would write into
- * anything it takes for a database, so we look first. This process must not have the file open, because
- * closing any descriptor of a file releases the process's locks on it.
+/**
+ * Whether there is a store at `path`. False if the file is missing or an unfinished store. This
+ * check comes first because SQLite would write into anything that looks like a database. This
+ * process must not have the file open, because closing any descriptor of a file releases the
+ * process's locks on it.
  *
- * @throws {StoreError} if something else is there. */
+ * @throws {StoreError} if the file is something else.
+ */
 export function isStore(path: string): boolean {
   const header = new Uint8Array(HEADER.bytes);
   let length = 0;
@@ -113,9 +118,9 @@ export function isStore(path: string): boolean {
   }
   const view = new DataView(header.buffer);
   if (length < HEADER.bytes || new TextDecoder().decode(header.subarray(0, 16)) !== MAGIC) {
-    const mayBeOne = Deno.statSync(path).size % PAGE_BYTES === 0;
+    const mayBeStore = Deno.statSync(path).size % PAGE_BYTES === 0;
     const advice = `; if it was one, ${repairCommand(path)} saves what is left`;
-    throw new StoreError(`${path}: not a coordinator's store${mayBeOne ? advice : ""}`);
+    throw new StoreError(`${path}: not a coordinator's store${mayBeStore ? advice : ""}`);
   }
   if (isUnfinished(view)) return false;
   if (view.getUint32(HEADER.application) !== APPLICATION_ID) {
@@ -129,7 +134,10 @@ export function isStore(path: string): boolean {
   return true;
 }
 
-/** Whether the header of a store says that it has no write-ahead log. Read it as {@linkcode isStore} does. */
+/**
+ * Whether a store's header shows that it has no write-ahead log. The same restriction applies as
+ * for {@linkcode isStore}.
+ */
 export function hasRollbackJournal(path: string): boolean {
   using file = Deno.openSync(path);
   const header = new Uint8Array(HEADER.bytes);
@@ -156,12 +164,11 @@ function refuseMissingFolder(path: string): void {
   }
 }
 
-/** The value of a pragma that is a number. */
+/** Returns the value of a numeric pragma. */
 export function pragma(db: DatabaseSync, name: string): number {
   return Object.values(db.prepare(`PRAGMA ${name}`).get()!)[0] as number;
 }
 
-/** Whether the database has this table. */
 export function hasTable(db: DatabaseSync, name: string): boolean {
   return db.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?").get(name) !== undefined;
 }
@@ -172,16 +179,21 @@ export function hasRowChecksums(db: DatabaseSync): boolean {
   return db.prepare(query).get() !== undefined;
 }
 
-/** The store's format. The header in the file may be older than the one in the write-ahead log.
+/**
+ * Returns the store's format. The header in the file may be older than the one in the write-ahead
+ * log.
  *
- * @throws {StoreError} if this version doesn't know it. */
+ * @throws {StoreError} if this version doesn't support the format.
+ */
 export function formatOf(db: DatabaseSync, path: string): number {
   const format = pragma(db, "user_version");
   if (format >= 1 && format <= LATEST_FORMAT) return format;
   throw new StoreError(`${path}: made by another version of mpcomm`);
 }
 
-/** Makes an empty database a store, in the open transaction. Returns whether it was empty. */
+/**
+ * Initializes an empty database as a store, in the open transaction. Returns whether it was empty.
+ */
 export function createIfEmpty(db: DatabaseSync): boolean {
   if (db.prepare("SELECT 1 FROM sqlite_schema").get() !== undefined) return false;
   db.exec(`PRAGMA application_id = ${APPLICATION_ID}`);
@@ -190,7 +202,7 @@ export function createIfEmpty(db: DatabaseSync): boolean {
   return true;
 }
 
-/** Adds the tables that a store of an earlier version lacks, in the open transaction. */
+/** Adds the tables that an earlier version's store doesn't have, in the open transaction. */
 export function addOptionalTables(db: DatabaseSync): void {
   db.exec(OPTIONAL_TABLES);
 }
@@ -202,7 +214,7 @@ export function migrate(db: DatabaseSync): void {
   const selectAnswers = db.prepare(`SELECT * FROM answers ORDER BY n LIMIT ${MIGRATED_ROWS}`);
   const insertMessages = db.prepare("INSERT INTO message_pages VALUES (?, ?, ?)");
   const insertAnswers = db.prepare("INSERT INTO answer_pages VALUES (?, ?, ?)");
-  // Old rows go at once, so that the new ones get their space.
+  // Delete old rows immediately, so that the new ones reuse their space.
   const deleteMessages = db.prepare("DELETE FROM messages WHERE seq <= ?");
   const deleteAnswers = db.prepare("DELETE FROM answers WHERE n <= ?");
   for (;;) {

@@ -1,15 +1,14 @@
 /**
- * Admission control for a store's file: a message is accepted only if the disk will have room for it, in the
- * write-ahead log (WAL) and then in the main file, and the reserve for other writes stays whole.
- *
- * @module
+ * Admission control for a store's file. A message is accepted only if the disk will have space for
+ * it, first in the write-ahead log (WAL) and then in the main file, without touching the reserve
+ * for other writes.
  */
 
 import type { DatabaseSync } from "node:sqlite";
 import { fileSizeLimit, type Reserve, RESERVE_BYTES } from "./sqlite_reserve.ts";
 import { pragma } from "./sqlite_schema.ts";
 
-/** Space for messages is set aside in steps between these sizes. */
+/** Space for messages is reserved in steps between these sizes. */
 const ADMITTED_BYTES = 64 * 1024;
 const ADMITTED_BYTES_MAX = 1024 * 1024;
 
@@ -18,43 +17,47 @@ const ADMITTED_BYTES_MAX = 1024 * 1024;
 const SHRINK_PAGES = 16;
 const SHRINK_STEPS = 64;
 
-/** For this long after a refusal, messages need the room that the refused one's whole batch needed. So those
- * that were pipelined behind it don't overtake it. */
+/**
+ * For this long after a refusal, messages need as much space as the refused message's whole batch
+ * did, so that those pipelined behind it don't overtake it.
+ */
 const REFUSAL_MS = 200;
 
-/** What is needed of the store's file. */
+/** The operations on the store's file that admission control needs. */
 export interface SpaceUser {
   readonly db: DatabaseSync;
-  /** The size of the main file; null if the store takes no disk space. */
+  /** The size of the main file, or null for an in-memory store. */
   mainBytes(): number | null;
   /** Whether a checkpoint would gain nothing. */
   isCheckpointed(): boolean;
   emptyWal(): void;
-  /** Runs a transaction of its own. */
+  /** Runs a separate transaction. */
   commit(write: () => void): void;
 }
 
-/** A message that found no room. */
+/** A message that didn't fit. */
 interface Refusal {
   readonly reason: string;
   /** Smaller messages may still fit. */
   readonly bytes: number;
-  /** The room that it and its batch needed. */
+  /** The space that the message and its batch needed. */
   readonly wantedBytes: number;
   readonly at: number;
 }
 
-/** The disk space of one store. */
 export class StoreSpace {
   readonly #path: string;
   readonly #reserve: Reserve;
   readonly #file: SpaceUser;
-  /** The bytes of messages that may still be admitted without a look, and those in the open batch. */
-  #roomBytes = 0;
+  /**
+   * The message bytes that can still be admitted without checking the disk, and those in the open
+   * batch.
+   */
+  #availableBytes = 0;
   #batchBytes = 0;
-  /** How much was last set aside. */
+  /** The size of the last reservation step. */
   #stepBytes = 0;
-  /** Null once there is room again. */
+  /** Null once there is space again. */
   #refusal: Refusal | null = null;
   #isShort = false;
 
@@ -69,63 +72,66 @@ export class StoreSpace {
     return this.#isShort;
   }
 
-  /** Why messages are refused; null if they aren't. */
+  /** Why messages are refused, or null if they are accepted. */
   get refusal(): string | null {
     return this.#refusal?.reason ?? null;
   }
 
-  /** Sets space aside for a message in the open batch. Returns why there is none, or null. */
+  /**
+   * Reserves space for a message in the open batch. Returns the reason if it doesn't fit, otherwise
+   * null.
+   */
   admit(bytes: number): string | null {
-    if (bytes > this.#roomBytes) {
-      const reason = this.#findRoom(bytes);
+    if (bytes > this.#availableBytes) {
+      const reason = this.#findSpace(bytes);
       if (reason !== null) return reason;
     }
-    this.#roomBytes -= bytes;
+    this.#availableBytes -= bytes;
     this.#batchBytes += bytes;
     return null;
   }
 
-  /** The open batch was committed, or has failed. */
+  /** Called after the open batch has committed or failed. */
   endBatch(): void {
     this.#batchBytes = 0;
     this.reclaim();
   }
 
-  /** Releases the reserve and empties the WAL, for a write that has found no space. */
+  /** Releases the reserve and empties the WAL, for a write that ran out of space. */
   free(): void {
     this.#isShort = true;
-    this.#roomBytes = 0;
+    this.#availableBytes = 0;
     this.#reserve.release();
     this.#file.emptyWal();
   }
 
-  /** Takes back what that write has left of the reserve. */
+  /** Reclaims what that write has left of the reserve. */
   reclaim(): void {
     this.#reserve.reclaim();
   }
 
-  /** Finds out whether a full store has room again. Call it about every second. */
+  /** Checks whether a full store has space again. Call it about once per second. */
   maintain(): void {
     if (this.#refusal !== null && isRecent(this.#refusal)) return;
-    if (this.#isShort) this.#setAside(ADMITTED_BYTES);
+    if (this.#isShort) this.#allocate(ADMITTED_BYTES);
     else this.#reserve.grow(RESERVE_BYTES);
-    this.#roomBytes = this.#stepBytes = 0;
+    this.#availableBytes = this.#stepBytes = 0;
   }
 
-  /** Keeps only what the next start needs, and makes room for the last checkpoint. */
+  /** Keeps only what the next start needs, and frees space for the final checkpoint. */
   beforeClosing(): void {
     this.#reserve.shrink(RESERVE_BYTES);
     if (this.#isShort) this.#reserve.release();
   }
 
-  #findRoom(bytes: number): string | null {
+  #findSpace(bytes: number): string | null {
     if (this.#file.mainBytes() === null) return null;
     const refusal = this.#refusal;
     const isBehind = refusal !== null && bytes >= refusal.bytes && isRecent(refusal);
     const wantedBytes = Math.max(bytes, isBehind ? refusal.wantedBytes : ADMITTED_BYTES);
     let reason: string | null;
     try {
-      reason = this.#setAsideMore(bytes) ? null : this.#setAside(wantedBytes);
+      reason = this.#allocateMore(bytes) ? null : this.#allocate(wantedBytes);
     } catch {
       return null; // The file can't be read, which the commit reports.
     }
@@ -139,20 +145,22 @@ export class StoreSpace {
     return reason;
   }
 
-  /** Under load, sets aside twice as much as last time, if that is easy. */
-  #setAsideMore(bytes: number): boolean {
+  /** Under load, tries to reserve twice as much as last time without freeing anything. */
+  #allocateMore(bytes: number): boolean {
     const stepBytes = Math.min(2 * this.#stepBytes, ADMITTED_BYTES_MAX);
     if (this.#isShort || bytes > stepBytes || this.#growReserve(stepBytes) !== null) {
       return false;
     }
-    this.#roomBytes = this.#stepBytes = stepBytes;
+    this.#availableBytes = this.#stepBytes = stepBytes;
     return true;
   }
 
-  /** Makes room for this many more bytes of messages. Returns why it can't, or null. */
-  #setAside(bytes: number): string | null {
+  /**
+   * Reserves space for `bytes` more of messages. Returns the reason if it can't, otherwise null.
+   */
+  #allocate(bytes: number): string | null {
     let reason = this.#growReserve(bytes);
-    // A store that stays full doesn't release its reserve again and again.
+    // A store that stays full shouldn't release its reserve over and over.
     if (reason !== null && (!this.#isShort || !this.#file.isCheckpointed())) {
       this.free();
       reason = this.#growReserve(bytes);
@@ -161,15 +169,17 @@ export class StoreSpace {
       reason = this.#growReserve(bytes);
     }
     this.#isShort = reason !== null;
-    this.#roomBytes = this.#stepBytes = reason === null ? bytes : 0;
+    this.#availableBytes = this.#stepBytes = reason === null ? bytes : 0;
     if (reason === null) this.#refusal = null;
     else this.#reserve.shrink(RESERVE_BYTES);
     this.#reserve.reclaim();
     return reason && `${this.#path}: ${reason}`;
   }
 
-  /** The reserve must cover the batch in the WAL, and what the next checkpoint adds to the main file.
-   * Returns why it can't, or null. */
+  /**
+   * Grows the reserve to cover the batch in the WAL, and what the next checkpoint adds to the main
+   * file. Returns the reason if it can't, otherwise null.
+   */
   #growReserve(bytes: number): string | null {
     const batchBytes = this.#batchBytes + bytes;
     const { db } = this.#file;
@@ -184,7 +194,7 @@ export class StoreSpace {
     return this.#reserve.grow(RESERVE_BYTES + batchBytes + growthBytes);
   }
 
-  /** Gives some free pages back to the file system. Returns whether there were any. */
+  /** Returns some free pages to the file system, and reports whether there were any. */
   #shrink(): boolean {
     const free = pragma(this.#file.db, "freelist_count");
     if (free === 0) return false;
@@ -203,7 +213,7 @@ function isRecent({ at }: Refusal): boolean {
   return performance.now() - at < REFUSAL_MS;
 }
 
-/** The reason for a write beyond the file size limit. */
+/** Returns the reason for a write beyond the file size limit. */
 export function limitReached(): string {
   return `the file size limit of ${fileSizeLimit()} bytes is reached`;
 }

@@ -1,6 +1,7 @@
 /**
- * Tells whether a store's main file and its write-ahead log (WAL) are complete and belong together. SQLite
- * can't: it opens a main file without its WAL as an older state, and applies any WAL to any main file.
+ * Detects whether a store's main file and its write-ahead log (WAL) are complete and belong
+ * together. SQLite can't: it opens a main file without its WAL as an older state, and applies any
+ * WAL to any main file.
  *
  * So a store has a **stamp**, a row that changes around each checkpoint:
  *
@@ -8,11 +9,9 @@
  * 2. checkpoint, which copies that stamp to the main file;
  * 3. commit the state `open`, which stays in the WAL.
  *
- * The main file alone therefore reads as `partial`. Whatever includes the WAL reads as `open`: both files,
- * SQLite's own backups, and a main file that another program has checkpointed. The stamp in the WAL also
- * names the stamps that its main file may have.
- *
- * @module
+ * The main file alone therefore reads as `partial`. Anything that includes the WAL reads as `open`:
+ * both files together, SQLite's own backups, and a main file that another program has checkpointed.
+ * The stamp in the WAL also names the stamps that its main file may have.
  */
 
 import { existsSync, statSync } from "node:fs";
@@ -23,18 +22,20 @@ import { type Incompleteness, isNoAccess, mayBeFull, writeError } from "./sqlite
 import { hasTable, pragma } from "./sqlite_schema.ts";
 import { readMarker } from "./store_marker.ts";
 
-/** A stamp as it is stored. */
 export interface Stamp {
   readonly id: string;
   /** The ID in the main file until a checkpoint has copied this stamp. */
   readonly previous: string;
-  /** `closed` after a clean stop. */
+  /** `closed` after a clean shutdown. */
   readonly state: "partial" | "open" | "closed";
-  /** SQLite's schema cookie at the time. `.backup` and `VACUUM INTO` give their copies another one. */
+  /**
+   * SQLite's schema cookie when the stamp was written. `.backup` and `VACUUM INTO` give their
+   * copies a different one.
+   */
   readonly cookie: number;
 }
 
-/** The stamp that a connection sees, and the schema cookie that it sees. */
+/** A stamp as a connection reads it, with the database's current schema cookie. */
 export interface SeenStamp extends Stamp {
   readonly actualCookie: number;
 }
@@ -42,13 +43,12 @@ export interface SeenStamp extends Stamp {
 /** The ID of a store that has no stamp. */
 const NO_ID = "0".repeat(16);
 
-/** Stamps have one length, so that SQLite overwrites them in place. */
+/** Stamps have a fixed length, so that SQLite overwrites them in place. */
 const STAMP = /mpcomm stamp (\w{16}) (\w{16}) (partial|open|closed) +(-?\d+)\./;
 
 /** The layout of a WAL: see https://sqlite.org/fileformat.html#the_write_ahead_log. */
 export const WAL = { headerBytes: 32, frameHeaderBytes: 24, salts: 16, frameSalts: 8 } as const;
 
-/** A new ID. */
 export function newStampId(): string {
   return crypto.getRandomValues(new Uint8Array(8)).toHex();
 }
@@ -62,7 +62,7 @@ export function writeStamp(db: DatabaseSync, { id, previous, state }: Omit<Stamp
     .run(`mpcomm stamp ${id} ${previous} ${state.padEnd(7)} ${cookie.padStart(11)}.`);
 }
 
-/** The stamp of the store, including its WAL. */
+/** Reads the stamp of the store, including its WAL. */
 export function readStamp(db: DatabaseSync): SeenStamp {
   const actualCookie = pragma(db, "schema_version");
   const row = hasTable(db, "stamp") ? db.prepare("SELECT stamp FROM stamp").get() : undefined;
@@ -77,7 +77,10 @@ function parseStamp(text: string): Stamp | null {
   return { id, previous: previous!, state: state as Stamp["state"], cookie: Number(cookie) };
 }
 
-/** Opens the main file without its WAL, for reading. It takes no locks, and keeps those of this process. */
+/**
+ * Opens the main file for reading, without its WAL. This takes no locks and doesn't release those
+ * of this process.
+ */
 export function openMainFile(path: string): DatabaseSync {
   const options = { readOnly: true, defensive: false };
   const db = new DatabaseSync(`${pathToFileURL(path).href}?immutable=1`, options);
@@ -86,9 +89,13 @@ export function openMainFile(path: string): DatabaseSync {
   return db;
 }
 
-/** Opens a store that has a WAL, inside a read transaction. A read-only connection never checkpoints.
+/**
+ * Opens a store that has a WAL, inside a read transaction. A read-only connection never
+ * checkpoints.
  *
- * @param isOneSnapshot No other transaction follows, so if possible, it doesn't write to the WAL's index. */
+ * @param isOneSnapshot No other transaction follows, so the connection avoids writing to the WAL's
+ * index if it can.
+ */
 export function openSnapshot(path: string, timeout: number, isOneSnapshot: boolean): DatabaseSync {
   const open = (parameters: string, settings: string = ""): DatabaseSync => {
     using resources = new DisposableStack();
@@ -100,10 +107,10 @@ export function openSnapshot(path: string, timeout: number, isOneSnapshot: boole
   };
   const hasIndex = existsSync(`${path}-shm`);
   try {
-    // With an unusable WAL, SQLite would take it for one that keeps changing, and retry for ten seconds.
+    // SQLite would mistake an unusable WAL for one that keeps changing, and retry for ten seconds.
     if (hasIndex && isOneSnapshot && hasUsableWal(path)) return open("readonly_shm=1");
   } catch {
-    // The index needs an update. Other errors happen again.
+    // The index needs an update. Any other error recurs below.
   }
   try {
     // An index that another user has created would lock the owner out.
@@ -111,8 +118,9 @@ export function openSnapshot(path: string, timeout: number, isOneSnapshot: boole
   } catch (error) {
     if (hasIndex || !isNoAccess(error)) throw error;
   }
-  // Nobody uses the store, and no index can be created, as in a mounted snapshot. In exclusive mode, SQLite
-  // keeps the index in memory. It can't lock a read-only file for that, so it is told to take no locks.
+  // No process is using the store, and no index can be created, as in a mounted snapshot. In
+  // exclusive mode, SQLite keeps the index in memory. It can't lock a read-only file for that, so
+  // use a VFS without locks.
   const vfs = Deno.build.os === "windows" ? "win32-none" : "unix-none";
   return open(`vfs=${vfs}`, "PRAGMA locking_mode = EXCLUSIVE;");
 }
@@ -124,7 +132,7 @@ function hasUsableWal(path: string): boolean {
     hasFrame(wal, WAL.headerBytes);
 }
 
-/** The stamp in the main file alone. */
+/** Reads the stamp in the main file alone. */
 export function readMainStamp(path: string): SeenStamp {
   using db = openMainFile(path);
   return readStamp(db);
@@ -143,32 +151,35 @@ export function usesWal(db: DatabaseSync): boolean {
   return db.prepare("PRAGMA journal_mode").get()!.journal_mode === "wal";
 }
 
-/** The size of a store's WAL; null if there is none. */
+/** Returns the size of a store's WAL, or null if there is none. */
 export function walBytes(path: string): number | null {
   return statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? null;
 }
 
-/** What is wrong with the files of a store; null if nothing. It changes neither of them. While a
- * coordinator checkpoints, the answer may be wrong.
+/**
+ * Returns how the files of a store are incomplete, or null if they aren't. Doesn't modify them. The
+ * result may be wrong while a coordinator checkpoints.
  *
- * @param path Without symbolic links, since the WAL is beside the real file. */
+ * @param path Without symbolic links, since the WAL is next to the real file.
+ */
 export function findIncompleteness(path: string): Incompleteness | null {
-  if ((walBytes(path) ?? 0) < WAL.headerBytes) return lacksWal(path) ? "missing-wal" : null;
+  if ((walBytes(path) ?? 0) < WAL.headerBytes) return needsMissingWal(path) ? "missing-wal" : null;
   const main = readMainStamp(path);
   const first = firstStampInWal(path);
   const isCopy = main.cookie !== main.actualCookie;
   if (first !== null && isCopy && first.cookie !== main.actualCookie) return "foreign-wal";
   const isFirstRelated = first === null || [first.id, first.previous].includes(main.id) ||
     main.previous === first.id;
-  // If the main file has its stamp elsewhere, or none, SQLite doesn't see the WAL's. Otherwise the latest one
-  // decides: readers may have kept the WAL from restarting for several checkpoints.
+  // If the main file has its stamp on another page, or has none, SQLite doesn't see the WAL's.
+  // Otherwise the latest stamp decides, since readers may have kept the WAL from restarting for
+  // several checkpoints.
   if (!isFirstRelated && first.page !== stampPageInMain(path)) return "foreign-wal";
   try {
     using db = openSnapshot(path, 200, true);
     const whole = readStamp(db);
     return [whole.id, whole.previous].includes(main.id) ? null : "foreign-wal";
   } catch (error) {
-    // Without space for the WAL's index, the first frame must do.
+    // Without space for the WAL's index, rely on the first frame.
     if (mayBeFull(error) && isFirstRelated) return null;
     throw error;
   }
@@ -179,8 +190,8 @@ function stampPageInMain(path: string): unknown {
   return db.prepare("SELECT rootpage FROM sqlite_schema WHERE name = 'stamp'").get()?.rootpage;
 }
 
-/** Whether the main file says that a WAL has its latest changes. */
-function lacksWal(path: string): boolean {
+/** Whether the main file shows that its latest changes are in a WAL. */
+function needsMissingWal(path: string): boolean {
   using db = openMainFile(path);
   const { id, state, cookie, actualCookie } = readStamp(db);
   if (id === NO_ID) return pragma(db, "user_version") === 2 && isBeforeFirstCheckpoint(db);
@@ -188,17 +199,21 @@ function lacksWal(path: string): boolean {
   return state === "partial" && cookie === actualCookie && readMarker(path)?.checkpoint !== id;
 }
 
-/** Whether the main file proves that it needs no WAL. That of an earlier version can't.
+/**
+ * Whether the main file proves that it needs no WAL. An earlier version's file can't prove that.
  *
- * @param hasRollbackJournal What its header says. */
+ * @param hasRollbackJournal From the file's header.
+ */
 export function isCompleteAlone(path: string, hasRollbackJournal: boolean): boolean {
   const { id, state } = readMainStamp(path);
   return id === NO_ID ? hasRollbackJournal : state !== "partial";
 }
 
-/** Whether an earlier version's store is as it was created, like its main file until the first checkpoint.
- * In format 2, the first thing in the WAL is the table `clock`. In format 1, a store that has never had a
- * member is the same, byte for byte. */
+/**
+ * Whether an earlier version's store is still as it was created, as its main file is until the
+ * first checkpoint. In format 2, the first thing in the WAL is the table `clock`. In format 1, a
+ * store that has never had a member is identical, byte for byte.
+ */
 export function isBeforeFirstCheckpoint(db: DatabaseSync): boolean {
   if (hasTable(db, "clock")) return false;
   const isFormat1 = pragma(db, "user_version") === 1;
@@ -207,7 +222,10 @@ export function isBeforeFirstCheckpoint(db: DatabaseSync): boolean {
     .every((table) => db.prepare(`SELECT 1 FROM ${table}`).get() === undefined);
 }
 
-/** The stamp in the first frame. Step 3 restarts the WAL, so ours usually begin with one. */
+/**
+ * Returns the stamp in the first frame. Step 3 restarts the WAL, so a store's WAL usually starts
+ * with one.
+ */
 function firstStampInWal(path: string): (Stamp & { readonly page: number }) | null {
   using file = Deno.openSync(`${path}-wal`);
   if (!hasFrame(file, WAL.headerBytes)) return null;
@@ -223,7 +241,7 @@ function firstStampInWal(path: string): (Stamp & { readonly page: number }) | nu
   return stamp && { ...stamp, page: new DataView(header.buffer).getUint32(WAL.headerBytes) };
 }
 
-/** Whether a frame of the WAL's current generation begins at this offset. */
+/** Whether a frame of the WAL's current generation starts at this offset. */
 export function hasFrame(wal: Deno.FsFile, offset: number): boolean {
   const salts = readAt(wal, WAL.salts, 8).toHex();
   return salts !== "0".repeat(16) && readAt(wal, offset + WAL.frameSalts, 8).toHex() === salts;

@@ -1,10 +1,8 @@
 /**
- * The transactions of the one connection that writes a store.
+ * The transactions of a store's single writer.
  *
- * Other writers are kept out by SQLite's write lock: the next transaction begins as soon as one has been
- * answered. A writer that gets in between is noticed.
- *
- * @module
+ * SQLite's write lock excludes other writers: the next transaction begins as soon as the previous
+ * one's replies are sent. A writer that gets in between is detected.
  */
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
@@ -12,7 +10,7 @@ import { StoreLostError } from "./sqlite_guard.ts";
 import { IN_MEMORY } from "./sqlite_schema.ts";
 import { walBytes } from "./sqlite_stamp.ts";
 
-/** How many frames the write-ahead log (WAL) has, and how many of those the main file has too. */
+/** The number of frames in the write-ahead log (WAL), and how many of them are checkpointed. */
 export interface WalPosition {
   readonly log: number;
   readonly checkpointed: number;
@@ -20,7 +18,7 @@ export interface WalPosition {
 
 const EMPTY_WAL: WalPosition = { log: 0, checkpointed: 0 };
 
-/** Begins and ends transactions, and follows the WAL's position. */
+/** Begins and ends transactions, and tracks the WAL's position. */
 export class Transactions {
   /** Set once the files no longer hold this store. */
   lost: StoreLostError | null = null;
@@ -33,7 +31,10 @@ export class Transactions {
   /** Changes when another connection has written. */
   #dataVersion: number;
   #wal = EMPTY_WAL;
-  /** A transaction has ended since `#wal` was read. It can only be read between two transactions. */
+  /**
+   * Whether a transaction has ended since `#wal` was read. It can only be read between
+   * transactions.
+   */
   #isWalStale = false;
 
   /** @param realPath The store's path without symbolic links. */
@@ -99,7 +100,6 @@ export class Transactions {
     }
   }
 
-  /** Ends the transaction without storing anything. */
   rollBack(): void {
     // SQLite may have done that already, as it does when the disk is full.
     if (this.#db.isTransaction) this.#db.exec("ROLLBACK");

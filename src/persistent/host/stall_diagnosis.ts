@@ -1,54 +1,58 @@
 /**
- * Finds out why a request has no answer.
+ * Finds out why a request is stalled.
  *
- * A coordinator that can't use its store leaves requests unanswered, because an error would say that
- * nothing was done. Only its answer to `status` names the cause. So a client asks for that while it
- * still waits, and its timeout gets no longer.
- *
- * @module
+ * A coordinator that can't use its store leaves requests unanswered, because an error would mean
+ * that nothing was changed. Only its reply to `status` gives the cause. The client therefore
+ * requests the status while it is still waiting, which doesn't extend its timeout.
  */
 
 import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { NoAnswer, NoLeader } from "./coordinator_choice.ts";
 
-/** A request is stalled after this time: later than a leader is usually replaced, so that the members of
- * a large group don't all ask the new one. With a short timeout, it is stalled sooner. */
+/**
+ * A request counts as stalled after this time, or sooner with a short timeout. It is longer than a
+ * typical change of leader, so that the members of a large group don't all query the new one.
+ */
 const STALLED_MS: Millis = 3000;
 const STALLED_MIN_MS: Millis = 100;
 
-/** Within this time, a coordinator gives its status or says why it can't. */
-const STATUS_MS: Millis = 2500;
+/** A coordinator answers `status`, or explains why it can't, within this time. */
+const STATUS_TIMEOUT_MS: Millis = 2500;
 
-/** The pause before a coordinator is asked again. One that gave its status is merely busy, and gets the
- * longer pause. */
+/**
+ * The delay before a coordinator is probed again. One that returned its status is merely busy, and
+ * gets the longer delay.
+ */
 const RETRY_MS: Millis = 500;
 const BUSY_RETRY_MS: Millis = 5000;
 
-/** What a diagnosis needs of its client. */
 export interface StallOptions {
-  /** After how long the client gives up. */
+  /** The client's timeout. */
   readonly timeoutMs: Millis;
-  /** Since when it has waited for an answer, by `performance.now`; null if it waits for none. */
+  /**
+   * Returns since when the client has been waiting for a reply (by `performance.now`), or null if
+   * it isn't waiting.
+   */
   readonly waitingSince: () => Millis | null;
   /** Called once for each cause of a stall. */
   readonly onCause?: ((cause: string) => void) | undefined;
 }
 
-/** Asks one coordinator for its status, once. */
+/** Requests one coordinator's status, without retrying. */
 export type StatusProbe = (address: Address, signal: AbortSignal) => Promise<unknown>;
 
-/** What is known of one wait for an answer. */
+/** The state of one stalled wait. */
 interface Stall {
   readonly since: Millis;
-  /** What each coordinator has said last. */
+  /** The latest cause that each coordinator has reported. */
   readonly causes: Map<Address, string>;
-  /** When each may be asked again; Infinity while it is being asked. */
+  /** When each coordinator may be probed again. Infinity while a probe is in flight. */
   readonly askAt: Map<Address, Millis>;
   readonly reported: Set<string>;
 }
 
-/** Asks all coordinators for their status while a client's request is stalled. */
+/** Probes all coordinators while a client's request is stalled. */
 export class StallDiagnosis implements Disposable {
   readonly #addresses: readonly Address[];
   readonly #probe: StatusProbe;
@@ -56,18 +60,23 @@ export class StallDiagnosis implements Disposable {
   readonly #stalledMs: Millis;
   #timer: ReturnType<typeof setTimeout>;
   #stall: Stall | null = null;
-  /** Null until a coordinator is asked: most requests never need it. */
+  /** Null until the first probe, since most requests never need one. */
   #closing: AbortController | null = null;
 
   constructor(addresses: readonly Address[], probe: StatusProbe, options: StallOptions) {
     this.#addresses = addresses;
     this.#probe = probe;
     this.#options = options;
-    this.#stalledMs = Math.max(STALLED_MIN_MS, Math.min(STALLED_MS, options.timeoutMs - STATUS_MS));
+    this.#stalledMs = Math.max(
+      STALLED_MIN_MS,
+      Math.min(STALLED_MS, options.timeoutMs - STATUS_TIMEOUT_MS),
+    );
     this.#timer = setTimeout(() => this.#check(), this.#stalledMs);
   }
 
-  /** The error with which the client gives up, with the causes that coordinators have named. */
+  /**
+   * Returns the client's timeout error, extended with the causes that coordinators have reported.
+   */
   explain(error: Error): Error {
     const causes = new Set(this.#currentStall?.causes.values());
     if (causes.size === 0) return error;
@@ -87,23 +96,27 @@ export class StallDiagnosis implements Disposable {
   #check(): void {
     const now = performance.now();
     const since = this.#options.waitingSince() ?? now;
-    const restMs = since + this.#stalledMs - now;
-    this.#timer = setTimeout(() => this.#check(), restMs > 0 ? Math.ceil(restMs) : RETRY_MS);
-    if (restMs > 0) return;
+    const remainingMs = since + this.#stalledMs - now;
+    this.#timer = setTimeout(
+      () => this.#check(),
+      remainingMs > 0 ? Math.ceil(remainingMs) : RETRY_MS,
+    );
+    if (remainingMs > 0) return;
     const stall = this.#stall = this.#currentStall ??
       { since, causes: new Map(), askAt: new Map(), reported: new Set() };
     for (const address of this.#addresses) {
-      if (now >= (stall.askAt.get(address) ?? now)) void this.#ask(address, stall);
+      if (now >= (stall.askAt.get(address) ?? now)) void this.#runProbe(address, stall);
     }
   }
 
-  async #ask(address: Address, stall: Stall): Promise<void> {
+  async #runProbe(address: Address, stall: Stall): Promise<void> {
     const { signal } = this.#closing ??= new AbortController();
     stall.askAt.set(address, Infinity);
     const error = await this.#probe(address, signal).then(() => null, (error: Error) => error);
     if (signal.aborted || stall !== this.#currentStall) return;
     stall.askAt.set(address, performance.now() + (error === null ? BUSY_RETRY_MS : 0));
-    // A coordinator closes its connections when its term ends, which doesn't remove the cause.
+    // A coordinator closes its connections when its term ends, which doesn't mean that the cause is
+    // gone.
     if (error instanceof NoAnswer) return;
     if (!(error instanceof NoLeader)) return void stall.causes.delete(address);
     stall.causes.set(address, error.message);

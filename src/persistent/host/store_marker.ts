@@ -1,11 +1,9 @@
 /**
- * A small file beside a store that says how far the store has got. Copying an old store over the current one
- * looks like a restart, except that the store is then behind its marker.
+ * A small marker file next to a store that records the store's progress. Copying an old store over
+ * the current one looks like a restart, except that the store is then behind its marker.
  *
- * A marker is written after the commit that it describes, so it is never ahead of its own store. One that is
- * missing, stale or damaged proves nothing.
- *
- * @module
+ * The marker is written after the commit that it describes, so it is never ahead of its own store.
+ * A missing, stale or damaged marker proves nothing.
  */
 
 import { realpathSync } from "node:fs";
@@ -21,25 +19,23 @@ import {
 
 const FORMAT = 1;
 
-/** A marker is padded to one size and overwritten in place, which needs no free space. */
+/** The marker is padded to a fixed size and overwritten in place, which needs no free space. */
 const MARKER_BYTES = 2048;
 
 /** How many of the latest epochs a marker has. */
 const MARKER_EPOCHS = 8;
 
-/** The least time between two writes. */
+/** The minimum time between two writes. */
 const WRITE_INTERVAL_MS = 100;
 
-/** How far a store has got. */
 export interface StoreProgress {
   readonly store: string;
   readonly history: StoreHistory;
   readonly lastSeq: number;
-  /** When a request last changed a membership; 0 if that isn't known. */
+  /** When a request last changed a membership, or 0 if that is unknown. */
   readonly changedAt: number;
 }
 
-/** The contents of a marker. */
 export interface Marker {
   readonly store: string;
   /** The store's names before its restores. */
@@ -47,11 +43,11 @@ export interface Marker {
   readonly epochs: readonly Epoch[];
   readonly lastSeq: number;
   readonly changedAt: number;
-  /** The stamp of a checkpoint that is under way, with nothing committed after it; otherwise null. */
+  /** The stamp of a checkpoint in progress with nothing committed after it. Otherwise null. */
   readonly checkpoint: string | null;
 }
 
-/** The marker of the store at `path`; null if there is none that can be read. */
+/** Reads the marker of the store at `path`. Returns null if it is missing or unreadable. */
 export function readMarker(path: string): Marker | null {
   try {
     const markerPath = `${realpathSync(path)}-marker`;
@@ -66,7 +62,9 @@ export function readMarker(path: string): Marker | null {
   }
 }
 
-/** What a store has lost since a marker was written; null if it isn't behind that marker. */
+/**
+ * Returns what a store has lost since a marker was written, or null if it isn't behind the marker.
+ */
 export function lossSince(marker: Marker, progress: StoreProgress): Loss | null {
   const { store, history, lastSeq, changedAt } = progress;
   const formerNames = history.restores.map((restore) => restore.store);
@@ -84,7 +82,10 @@ export function lossSince(marker: Marker, progress: StoreProgress): Loss | null 
   return isBehind ? { after, upTo: Math.max(after, marker.lastSeq) } : null;
 }
 
-/** Keeps the marker of a running store. It never syncs: after a power failure, the marker is merely stale. */
+/**
+ * Maintains the marker of a running store. It never syncs, since after a power failure the marker
+ * is merely stale.
+ */
 export class MarkerWriter {
   readonly #path: string;
   readonly #onWarning: (reason: string) => void;
@@ -95,38 +96,38 @@ export class MarkerWriter {
   #hasWarned = false;
 
   /**
-   * Writes the marker.
+   * Writes the initial marker.
    *
-   * @param path The store's, without symbolic links.
+   * @param path The store's path, without symbolic links.
    * @param onWarning Called once if the marker can't be written.
    */
   constructor(path: string, progress: StoreProgress, onWarning: (reason: string) => void) {
     this.#path = `${path}-marker`;
     this.#onWarning = onWarning;
-    this.#progress = copyOf(progress);
+    this.#progress = copyProgress(progress);
     this.#write();
   }
 
-  /** Takes note of what is committed, and writes it soon. */
+  /** Records the committed progress, and schedules a write. */
   update(progress: StoreProgress): void {
     const { lastSeq, changedAt, history } = this.#progress;
     const isSame = progress.lastSeq === lastSeq && progress.changedAt === changedAt &&
       progress.history === history;
     if (isSame) return;
-    this.#progress = copyOf(progress);
+    this.#progress = copyProgress(progress);
     this.#timer ??= setTimeout(
       () => this.#write(),
       Math.max(0, this.#writtenAt + WRITE_INTERVAL_MS - performance.now()),
     );
   }
 
-  /** Writes {@linkcode Marker.checkpoint} at once. */
+  /** Writes {@linkcode Marker.checkpoint} immediately. */
   noteCheckpoint(id: string | null): void {
     this.#checkpoint = id;
     this.#write();
   }
 
-  /** Writes what is still due. */
+  /** Writes any pending update. */
   flush(): void {
     if (this.#timer !== undefined) this.#write();
   }
@@ -161,6 +162,6 @@ export class MarkerWriter {
   }
 }
 
-function copyOf({ store, history, lastSeq, changedAt }: StoreProgress): StoreProgress {
+function copyProgress({ store, history, lastSeq, changedAt }: StoreProgress): StoreProgress {
   return { store, history, lastSeq, changedAt };
 }

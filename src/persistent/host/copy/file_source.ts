@@ -86,14 +86,14 @@ export class FileSource implements Disposable {
       this.#isVerified = true;
     }
     const { store } = this.#reader;
-    const takeSnapshot = await this.#copyMessages(sink);
-    await this.#copyAnswers(sink, takeSnapshot);
+    const snapshot = await this.#copyMessages(sink);
+    await this.#copyAnswers(sink, snapshot);
     if (this.#reader.store !== store) throw this.#replacedError();
     // A reader without write permission takes no locks.
     if (!this.#seesChanges && fileVersion(this.#path) !== this.#modified) {
       throw this.#replacedError();
     }
-    return takeSnapshot.state;
+    return snapshot.state;
   }
 
   [Symbol.dispose](): void {
@@ -101,16 +101,16 @@ export class FileSource implements Disposable {
   }
 
   async #copyMessages(sink: StoreSink): Promise<Snapshot> {
-    let takeSnapshot = this.#takeSnapshot();
+    let snapshot = this.#takeSnapshot();
     for (
-      let after = takeSnapshot.state.prunedUpTo, attempts = 1;
-      after < takeSnapshot.state.lastSeq;
+      let after = snapshot.state.prunedUpTo, attempts = 1;
+      after < snapshot.state.lastSeq;
     ) {
-      const messages = takeChunk(this.#reader.messages(after), takeSnapshot.state.lastSeq);
+      const messages = takeChunk(this.#reader.messages(after), snapshot.state.lastSeq);
       if (messages[0]?.seq !== after + 1 && this.#prunedUpTo() > after) {
         if (++attempts > MOMENTS_MAX) throw overtaken();
-        takeSnapshot = this.#takeSnapshot();
-        after = takeSnapshot.state.prunedUpTo;
+        snapshot = this.#takeSnapshot();
+        after = snapshot.state.prunedUpTo;
         continue;
       }
       if (messages.length === 0) break; // The remaining messages were lost.
@@ -118,7 +118,7 @@ export class FileSource implements Disposable {
       await this.#betweenChunks();
       await sink.addMessages(messages);
     }
-    return takeSnapshot;
+    return snapshot;
   }
 
   /** Skips answers that the coordinator has pruned since the snapshot. */

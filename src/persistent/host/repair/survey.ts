@@ -1,8 +1,6 @@
 /**
- * Reads all rows of a store's file, decides which of them can be kept, and finds what is missing. The
- * same rules serve a check and a repair, whether SQLite reads the rows or they are salvaged.
- *
- * @module
+ * Reads all rows of a store's file, decides which can be kept, and finds what is missing. Checks
+ * and repairs use the same rules, whether the rows come from SQLite or from salvaged pages.
  */
 
 import { LOAD_BYTES, LOAD_MESSAGES } from "../../protocol/loaded_messages.ts";
@@ -15,24 +13,23 @@ import { lossSince, type Marker } from "../store_marker.ts";
 import { type Findings, type Lost, unrecorded } from "./findings.ts";
 import { DECODERS, type Row, type Run, type StoreRows } from "./store_rows.ts";
 
-/** What is known about a store besides its rows. */
+/** What is known about a store apart from its rows. */
 export interface Evidence {
   /** Null if the header is damaged. */
   readonly format: number | null;
   readonly marker: Marker | null;
-  /** Whether its latest commits may be missing. */
+  /** Whether the latest commits may be missing. */
   readonly isEndInDoubt: boolean;
 }
 
-/** What a file has. */
 export interface FileFindings extends Findings {
-  /** Whether it is marked as a backup. */
+  /** Whether the file is marked as a backup. */
   readonly isBackup: boolean;
 }
 
-/** What one pass over a table of messages or answers has found. */
-interface Pass {
-  /** The first and the last that are kept; 0 without any. */
+/** The result of one pass over a table of messages or answers. */
+interface TableScan {
+  /** The first and last numbers that are kept, or 0 if there are none. */
   first: number;
   last: number;
   lastAt: number;
@@ -49,24 +46,24 @@ interface Members {
   readonly lost: Lost | null;
 }
 
-/** Gives the sink what can be kept. */
+/** Copies the usable rows into the sink, and returns the findings. */
 export async function surveyRows(
   rows: StoreRows,
   evidence: Evidence,
   sink: StoreSink,
 ): Promise<FileFindings> {
-  const { head, isNamed, ...identity } = readHead(rows, evidence);
+  const { head, isNamed: hasName, ...identity } = readHead(rows, evidence);
   const { store, history } = head;
   const members = readMembers(rows("members"));
   const messages = await readMessages(rows("messages"), sink);
 
-  // What a member has acknowledged did exist, so those numbers aren't reused. But if the end of the table
-  // is intact, it is as likely that the cursor is wrong.
+  // A message that a member has acknowledged did exist, so its number isn't reused. But if the end
+  // of the table is intact, it is just as likely that the cursor is corrupt.
   const isEndInDoubt = evidence.isEndInDoubt || messages.isEndDamaged;
   const acknowledged = Math.max(0, ...members.records.map(({ cursor }) => cursor));
   const lastSeq = Math.max(messages.last, head.lastSeq, isEndInDoubt ? acknowledged : 0);
   const prunedUpTo = firstNeeded(members, messages, lastSeq, evidence) - 1;
-  const lost = gapsOf(messages, prunedUpTo, lastSeq)
+  const lost = findGaps(messages, prunedUpTo, lastSeq)
     .flatMap((gap) => unrecorded(gap, history))
     .map((range): Lost => ({ what: "messages", ...range }));
 
@@ -96,14 +93,14 @@ export async function surveyRows(
       ? [...identity.problems, "some rows of messages can't be read"]
       : identity.problems,
     lost: [...lost, ...identity.lost],
-    state: isNamed || members.records.length + messages.count > 0 ? state : null,
+    state: hasName || members.records.length + messages.count > 0 ? state : null,
     messages: messages.count,
     answers: answers.count,
     isBackup: head.isBackup,
   };
 }
 
-/** The name and the history. The name is stored twice, and the marker has it too. */
+/** Reads the name and the history. The name is stored twice, and also in the marker file. */
 function readHead(rows: StoreRows, { format, marker }: Evidence) {
   const [name] = [...rows("name")].map(DECODERS.name).filter((name) => name !== null);
   const historyRows = [...rows("history")].map(DECODERS.history);
@@ -147,13 +144,13 @@ function readMembers(rows: Iterable<Row | null>): Members {
   };
 }
 
-async function readMessages(rows: Iterable<Row | null>, sink: StoreSink): Promise<Pass> {
-  const pass = newPass();
+async function readMessages(rows: Iterable<Row | null>, sink: StoreSink): Promise<TableScan> {
+  const scan = newTableScan();
   let batch: Message[] = [];
   let bytes = 0;
   const isInOrder = (one: Run<Message>, next: Run<Message>) =>
     one.last < next.first && one.at <= next.items[0]!.at;
-  for (const run of keptRuns(Iterator.from(rows).map(DECODERS.messages), isInOrder, pass)) {
+  for (const run of keptRuns(Iterator.from(rows).map(DECODERS.messages), isInOrder, scan)) {
     const isFull = batch.length >= LOAD_MESSAGES || bytes >= LOAD_BYTES;
     if (isFull || batch.length > 0 && batch.at(-1)!.seq + 1 !== run.first) {
       await sink.addMessages(batch);
@@ -166,17 +163,17 @@ async function readMessages(rows: Iterable<Row | null>, sink: StoreSink): Promis
     }
   }
   if (batch.length > 0) await sink.addMessages(batch);
-  return pass;
+  return scan;
 }
 
-/** Answers above `lastSeq` aren't kept: a client that repeats such a request has it done again. */
+/** Answers above `lastSeq` are dropped, so a retry of such a request is executed again. */
 async function readAnswers(rows: Iterable<Row | null>, lastSeq: number, sink: StoreSink) {
-  const pass = newPass();
+  const scan = newTableScan();
   let batch: Answer[] = [];
   let highestSeq = 0;
   let count = 0;
   const isInOrder = (one: Run<Answer>, next: Run<Answer>) => one.last < next.first;
-  for (const run of keptRuns(Iterator.from(rows).map(DECODERS.answers), isInOrder, pass)) {
+  for (const run of keptRuns(Iterator.from(rows).map(DECODERS.answers), isInOrder, scan)) {
     for (const answer of run.items) {
       highestSeq = Math.max(highestSeq, answer.seq);
       if (answer.seq <= lastSeq) batch.push(answer);
@@ -186,13 +183,13 @@ async function readAnswers(rows: Iterable<Row | null>, lastSeq: number, sink: St
     count += batch.length;
     batch = [];
   }
-  if (batch.length > 0) await sink.addAnswers(batch, pass.lastAt);
-  const missing = pass.gaps.reduce((sum, { first, last }) => sum + last - first + 1, 0);
-  const isAnyLost = missing > 0 || pass.isStartDamaged || pass.isEndDamaged;
+  if (batch.length > 0) await sink.addAnswers(batch, scan.lastAt);
+  const missing = scan.gaps.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+  const isAnyLost = missing > 0 || scan.isStartDamaged || scan.isEndDamaged;
   return { count: count + batch.length, highestSeq, lost: isAnyLost ? missing : null };
 }
 
-function newPass(): Pass {
+function newTableScan(): TableScan {
   return {
     first: 0,
     last: 0,
@@ -205,36 +202,39 @@ function newPass(): Pass {
   };
 }
 
-/** The rows that are in order. Each is held back until the next one agrees with it, or else a row
- * without a checksum whose number or time is too high would rule out all that follow it. */
+/**
+ * Yields the rows that are in order. Each row is held back until the next one is consistent with
+ * it. Otherwise a row without a checksum whose number or time is too high would disqualify all
+ * later rows.
+ */
 function* keptRuns<T>(
   runs: Iterable<Run<T> | null>,
   isInOrder: (one: Run<T>, next: Run<T>) => boolean,
-  pass: Pass,
+  scan: TableScan,
 ): Generator<Run<T>> {
   let kept: Run<T> | null = null;
   let held: Run<T> | null = null;
   const keep = (run: Run<T>): Run<T> => {
     if (kept !== null && run.first > kept.last + 1) {
-      pass.gaps.push({ first: kept.last + 1, last: run.first - 1 });
+      scan.gaps.push({ first: kept.last + 1, last: run.first - 1 });
     }
-    pass.first ||= run.first;
-    pass.last = run.last;
-    pass.lastAt = run.at;
-    pass.count += run.items.length;
+    scan.first ||= run.first;
+    scan.last = run.last;
+    scan.lastAt = run.at;
+    scan.count += run.items.length;
     return kept = run;
   };
   for (const run of runs) {
     if (run === null || kept !== null && !isInOrder(kept, run)) {
-      pass.isDamaged = pass.isEndDamaged = true;
-      pass.isStartDamaged ||= held === null && kept === null;
+      scan.isDamaged = scan.isEndDamaged = true;
+      scan.isStartDamaged ||= held === null && kept === null;
       continue;
     }
-    pass.isEndDamaged = false;
+    scan.isEndDamaged = false;
     if (held !== null && !isInOrder(held, run)) {
-      // Either may be the wrong one, so neither is kept.
-      pass.isDamaged = pass.isEndDamaged = true;
-      pass.isStartDamaged ||= kept === null;
+      // Either row may be the corrupt one, so neither is kept.
+      scan.isDamaged = scan.isEndDamaged = true;
+      scan.isStartDamaged ||= kept === null;
       held = null;
       continue;
     }
@@ -244,16 +244,18 @@ function* keptRuns<T>(
   if (held !== null) yield keep(held);
 }
 
-/** The first message that the store should have. */
+/** Returns the first message that the store should have. */
 function firstNeeded(
   members: Members,
-  messages: Pass,
+  messages: TableScan,
   lastSeq: number,
   evidence: Evidence,
 ): number {
-  // Nothing tells what lost members still need, or which of the unreadable messages were pruned.
+  // It is unknown what the lost members still need, and which of the unreadable messages were
+  // pruned.
   if (members.lost !== null && messages.isStartDamaged) return 1;
-  // Format 1 pruned past members that were away for longer than td, without moving their cursors.
+  // Format 1 pruned past members that were offline for longer than td, without moving their
+  // cursors.
   const mayBeStale = evidence.format === 1 && !messages.isStartDamaged;
   const cursors = members.records
     .filter(({ offlineSince }) => !mayBeStale || offlineSince === null)
@@ -261,7 +263,11 @@ function firstNeeded(
   return Math.min(messages.first || lastSeq + 1, ...cursors);
 }
 
-function gapsOf({ first, last, gaps }: Pass, neededAfter: number, lastSeq: number): Deletion[] {
+function findGaps(
+  { first, last, gaps }: TableScan,
+  neededAfter: number,
+  lastSeq: number,
+): Deletion[] {
   const all = first === 0 ? [{ first: neededAfter + 1, last: lastSeq }] : [
     { first: neededAfter + 1, last: first - 1 },
     ...gaps,

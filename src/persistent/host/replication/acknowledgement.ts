@@ -1,11 +1,9 @@
 /**
- * Finds out what an acknowledgement of JetStream means.
+ * Determines the durability of a JetStream acknowledgement.
  *
- * It is on disk only if each server that has the stream runs with `sync_interval: always`. No client
- * is told that. A server's monitoring endpoint is: `/varz` has `jetstream.config.sync_always`, from
- * 2.10 on, where the setting exists.
- *
- * @module
+ * An acknowledged write is on disk only if every server that has the stream runs with
+ * `sync_interval: always`. Clients can't see that setting, but a server's monitoring endpoint shows
+ * it: `/varz` has `jetstream.config.sync_always` from 2.10 on, when the setting was added.
  */
 
 import type { StreamInfo } from "@nats-io/jetstream";
@@ -16,13 +14,15 @@ import type { Acknowledgement, ServerView } from "../../wire/persistent_messages
 import type { JetStream } from "./jet_stream.ts";
 import type { Room } from "./server_room.ts";
 
-/** How long a monitoring endpoint may take. */
-const ANSWER_MS: Millis = 1000;
+const MONITOR_TIMEOUT_MS: Millis = 1000;
 
-/** What stays free on each server, for the writes of others since it was last asked. */
+/** Space to leave free on each server, for other clients' writes since the last query. */
 const MARGIN_BYTES = 64 * 1024;
 
-/** The stream's leader hears from the others every second. */
+/**
+ * A server counts as away after this much silence. The stream's leader hears from the others every
+ * second.
+ */
 const AWAY_NANOSECONDS = 3e9;
 
 /** The part of `/varz` that is used here. */
@@ -30,47 +30,50 @@ interface Varz {
   readonly server_name?: string;
   readonly version?: string;
   readonly cluster?: { readonly name?: string };
-  /** The number of other servers that it has routes to. */
+  /** The number of other servers that this one has routes to. */
   readonly remotes?: number;
   readonly jetstream?: {
     readonly config?: { readonly sync_always?: boolean; readonly max_storage?: number };
     readonly stats?: { readonly storage?: number };
-    /** Counts the servers with JetStream: also absent ones, and those of other clusters. */
+    /** The number of servers with JetStream, including absent ones and those of other clusters. */
     readonly meta?: { readonly cluster_size?: number };
   };
 }
 
-/** What is known of a server. */
-interface Known {
+interface SyncSetting {
   readonly version: string;
   readonly syncs: boolean;
 }
 
 /**
- * Asks the servers. Nothing is remembered, since a server may come back with another configuration. One
- * that is away confirms nothing, so it needn't be known.
+ * Queries the servers. Nothing is cached, since a server may restart with a different
+ * configuration. A server that is away confirms no writes, so its setting doesn't matter.
  *
- * @param monitors Where their monitoring endpoints may be.
- * @throws {Unusable | Error} in one line, if they can't say who has the stream.
+ * @param monitors The candidate addresses of the monitoring endpoints.
+ * @throws {Unusable | Error} with a one-line message if the servers can't report which of them have
+ * the stream.
  */
 export async function findAcknowledgement(
   jetStream: JetStream,
   monitors: readonly Address[],
 ): Promise<Acknowledgement> {
   const { server } = jetStream;
-  const [info, answers] = await Promise.all([jetStream.describe(), askMonitors(server, monitors)]);
+  const [info, answers] = await Promise.all([
+    jetStream.describe(),
+    queryMonitors(server, monitors),
+  ]);
   if (info === null) throw new Error("the stream has been deleted");
   if (server === undefined || server.cluster && !info.cluster?.leader) {
     throw new Error("the servers haven't elected a leader for the stream");
   }
-  return judge(holdersOf(info, server.server_name), server, answers, monitors);
+  return determineDurability(streamServers(info, server.server_name), server, answers, monitors);
 }
 
 /**
- * What an acknowledgement will mean for a stream that has yet to be created. Any server of the cluster
- * may get it, so this is `disk` only if all that run with JetStream sync.
+ * Predicts the durability for a stream that doesn't exist yet. It may be placed on any server of
+ * the cluster, so the result is `disk` only if all running JetStream servers sync.
  *
- * @throws {Error} in one line, if too few servers run for that stream.
+ * @throws {Error} with a one-line message if too few servers are running for the stream.
  */
 export async function predictAcknowledgement(
   jetStream: JetStream,
@@ -78,7 +81,7 @@ export async function predictAcknowledgement(
 ): Promise<Acknowledgement> {
   const { server, admin: { newReplicas } } = jetStream;
   if (server === undefined) throw new Error("the connection to a server has ended");
-  const answers = await askMonitors(server, monitors);
+  const answers = await queryMonitors(server, monitors);
   const all = [...answers.values()];
   const names = new Set(server.jetstream ? [server.server_name] : []);
   for (const [name, { jetstream }] of answers) {
@@ -92,22 +95,22 @@ export async function predictAcknowledgement(
     throw new Error(`the stream needs ${newReplicas} servers with JetStream, and fewer run`);
   }
   const holders = [...names].map((name) => ({ name, state: "follower" } as const));
-  return judge(holders, server, answers, monitors);
+  return determineDurability(holders, server, answers, monitors);
 }
 
-/** @param answers The monitoring data, by the names of the servers. */
-function judge(
+/** @param answers The monitoring data by server name. */
+function determineDurability(
   holders: readonly Omit<ServerView, "syncs">[],
   server: ServerInfo,
   answers: ReadonlyMap<string, Varz>,
   monitors: readonly Address[],
 ): Acknowledgement {
-  const known = new Map<string, Known>();
+  const known = new Map<string, SyncSetting>();
   if (server.jetstream && !canSync(server.version)) {
     known.set(server.server_name, { ...server, syncs: false });
   }
   for (const [name, { version = "", jetstream }] of answers) {
-    // One that has disabled JetStream confirms nothing, and is soon counted as away.
+    // A server that has disabled JetStream confirms no writes, and soon counts as away.
     if (jetstream?.config === undefined) continue;
     known.set(name, { version, syncs: jetstream.config.sync_always === true });
   }
@@ -115,7 +118,8 @@ function judge(
     ...holder,
     syncs: known.get(holder.name)?.syncs ?? null,
   }));
-  // One that runs but is cut off from the stream's leader may confirm entries again at any moment.
+  // A running server that is cut off from the stream's leader may start confirming writes again at
+  // any time.
   const { name } = servers.find(({ syncs }) => syncs === false) ??
     servers.find(({ state, syncs }) => state !== "away" && syncs === null) ?? {};
   if (name === undefined) return { means: "disk", servers };
@@ -124,7 +128,7 @@ function judge(
 
 function whyNotOnDisk(
   name: string,
-  known: Known | undefined,
+  known: SyncSetting | undefined,
   monitors: readonly Address[],
 ): string {
   if (known === undefined) {
@@ -136,19 +140,23 @@ function whyNotOnDisk(
     : `${name} is NATS ${known.version}, and only 2.10 and later have sync_interval: always`;
 }
 
-/** Whether it may mean more than is known. */
+/** Whether the real durability may be higher than the known one. */
 export function isUncertain({ means, servers = [] }: Acknowledgement): boolean {
   return means !== "disk" && servers.every(({ syncs }) => syncs !== false);
 }
 
-/** The servers that have the stream, by name. */
-function holdersOf({ cluster }: StreamInfo, own: string): Omit<ServerView, "syncs">[] {
+/** Returns the servers that have the stream, sorted by name. */
+function streamServers(
+  { cluster }: StreamInfo,
+  connectedName: string,
+): Omit<ServerView, "syncs">[] {
   const others = (cluster?.replicas ?? []).map(({ name, current, offline, active }) => {
-    // In a quiet stream, one that has ended stays current. One that was never heard has no time.
+    // In an idle stream, a server that has exited stays `current`. One that was never heard from
+    // has no `active` time.
     const isAway = offline || active > AWAY_NANOSECONDS || !active && !current;
     return { name, state: isAway ? "away" : "follower" } as const;
   });
-  return [{ name: cluster?.leader || own, state: "leader" } as const, ...others]
+  return [{ name: cluster?.leader || connectedName, state: "leader" } as const, ...others]
     .sort((one, other) => one.name < other.name ? -1 : 1);
 }
 
@@ -157,14 +165,14 @@ function canSync(version: string): boolean {
   return major > 2 || minor >= 10;
 }
 
-/** How much more can be stored below the limits that `server_room.ts` describes. */
+/** Returns the space left below the limits that `server_quota.ts` describes. */
 export async function findRoom(jetStream: JetStream, monitors: readonly Address[]): Promise<Room> {
   const { leader = "", replicas = [] } = (await jetStream.describe())?.cluster ?? {};
   if (replicas.length === 0) {
     const bytes = await jetStream.admin.accountRoom();
     return { bytes, refusal: "resource limits exceeded for account" };
   }
-  const answers = await askMonitors(jetStream.server, monitors);
+  const answers = await queryMonitors(jetStream.server, monitors);
   const free = [leader, ...replicas.map(({ name }) => name)].map((name) => {
     const { config, stats } = answers.get(name)?.jetstream ?? {};
     return (config?.max_storage || Infinity) - (stats?.storage ?? 0);
@@ -172,29 +180,29 @@ export async function findRoom(jetStream: JetStream, monitors: readonly Address[
   return { bytes: Math.min(...free) - MARGIN_BYTES, refusal: "insufficient resources" };
 }
 
-/** The answers of the servers in the cluster of `server`, by their names. */
-async function askMonitors(
+/** Returns the monitoring data of the servers in the cluster of `server`, by name. */
+async function queryMonitors(
   server: ServerInfo | undefined,
   monitors: readonly Address[],
 ): Promise<Map<string, Varz>> {
   const answers = new Map<string, Varz>();
-  for (const varz of await Promise.all(monitors.map(askMonitor))) {
+  for (const varz of await Promise.all(monitors.map(queryMonitor))) {
     const isOwn = (varz?.cluster?.name ?? "") === (server?.cluster ?? "");
     if (varz?.server_name !== undefined && isOwn) answers.set(varz.server_name, varz);
   }
   return answers;
 }
 
-/** Null if there is no such endpoint. A proxy that the environment names is not asked. */
-async function askMonitor(address: Address): Promise<Varz | null> {
+/** Returns null if there is no such endpoint. Bypasses any proxy in the environment. */
+async function queryMonitor(address: Address): Promise<Varz | null> {
   using client = Deno.createHttpClient({
     proxy: { transport: "tcp", hostname: address.host, port: address.port },
   });
-  const giveUp = new AbortController();
-  const timer = setTimeout(() => giveUp.abort(), ANSWER_MS);
+  const timeout = new AbortController();
+  const timer = setTimeout(() => timeout.abort(), MONITOR_TIMEOUT_MS);
   try {
     const url = `http://${formatAddress(address)}/varz`;
-    return await (await fetch(url, { client, signal: giveUp.signal, redirect: "error" })).json();
+    return await (await fetch(url, { client, signal: timeout.signal, redirect: "error" })).json();
   } catch {
     return null;
   } finally {

@@ -1,8 +1,7 @@
 /**
- * A replicated store on NATS JetStream: a stream for the entries, a key-value bucket for the checkpoint,
- * and plain requests between coordinators. docs/replicated.md says what is relied on.
- *
- * @module
+ * A replicated store on NATS JetStream: a stream for the entries, a key-value bucket for the
+ * checkpoints, and plain requests between coordinators. docs/replicated.md lists the guarantees
+ * that it relies on.
  */
 
 import {
@@ -42,14 +41,16 @@ import { ServerRoom } from "./server_room.ts";
 import { isOptionalSubject, StreamAdmin } from "./stream_admin.ts";
 import { entrySubject } from "./stream_config.ts";
 
-/** Every entry is published with this header, so a message without it is another program's. */
+/** Every entry is published with this header, so a message without it is from another program. */
 const INDEX_HEADER = "Nats-Expected-Last-Sequence";
 
-/** How long a call may take; a ping, which waits for no disk, half as long. */
-const CALL_MS: Millis = 2000;
+/** The timeout of a call. A ping doesn't wait for a disk, and gets half of it. */
+const CALL_TIMEOUT_MS: Millis = 2000;
 
-/** What the servers say if the stream doesn't end where it is expected to: the second since 2.12, while
- * another append is under way. */
+/**
+ * The errors for a stream that doesn't end at the expected index. Since 2.12, the second occurs
+ * while another append is in flight.
+ */
 const CONFLICTS: readonly number[] = [
   JetStreamApiCodes.StreamWrongLastSequence,
   JetStreamApiCodes.StreamWrongLastSequenceUnknown,
@@ -58,91 +59,109 @@ const CONFLICTS: readonly number[] = [
 /** The calls that change the store. */
 const WRITES: ReadonlySet<Call["type"]> = new Set(["append", "purge", "delete", "putCheckpoint"]);
 
-/** A connection to the servers, which moves to another one when its own fails. */
+/** A connection to the servers, which fails over to another server when its own fails. */
 export class JetStream {
   readonly admin: StreamAdmin;
   readonly room = new ServerRoom();
   /** Called whenever {@linkcode problem} may have changed. */
   onProblem: () => void = () => {};
-  readonly #place: NatsPlace;
+  readonly #location: NatsPlace;
   readonly #link: NatsLink;
   readonly #connection: NatsConnection;
   readonly #client: JetStreamClient;
   readonly #manager: JetStreamManager;
   readonly #bucket: KV;
   readonly #subject: string;
-  /** The latest term that was begun, and what that was when the stream was last deleted. */
+  /**
+   * The latest term that this coordinator started, and the term at the time the stream was last
+   * deleted.
+   */
   #term: string | null = null;
   #fencedTerm: string | null = null;
-  /** How far the server's count is ahead of the stream's last number: 2.10.27 also counts publications
-   * that an account's limit has refused. */
+  /**
+   * How far the server's count is ahead of the stream's last sequence number. NATS 2.10.27 also
+   * counts publications that an account's limit refused.
+   */
   #skew = 0;
-  /** Ends calls that are under way. */
+  /** Functions that cancel the calls in flight. */
   readonly #cancels = new Set<(outcome: StreamFailure) => void>();
 
   readonly #forbidden = Promise.withResolvers<never>();
 
-  /** Connects to any of the servers.
+  /**
+   * Connects to any of the servers.
    *
-   * @throws {Unusable | Error} in one line; after a plain `Error`, another attempt may succeed. */
-  static async connect(place: NatsPlace): Promise<JetStream> {
-    const link = await NatsLink.open(place);
+   * @throws {Unusable | Error} with a one-line message. After a plain `Error`, a retry may succeed.
+   */
+  static async connect(location: NatsPlace): Promise<JetStream> {
+    const link = await NatsLink.open(location);
     const { connection } = link;
-    const options = { timeout: CALL_MS, checkAPI: false };
+    const options = { timeout: CALL_TIMEOUT_MS, checkAPI: false };
     const client = jetstream(connection, options);
     const manager = await jetstreamManager(connection, options);
-    const bucket = await new Kvm(client).open(place.name, { allow_direct: false });
-    return new JetStream(place, link, client, manager, bucket);
+    const bucket = await new Kvm(client).open(location.name, { allow_direct: false });
+    return new JetStream(location, link, client, manager, bucket);
   }
 
   private constructor(
-    place: NatsPlace,
+    location: NatsPlace,
     link: NatsLink,
     client: JetStreamClient,
     manager: JetStreamManager,
     bucket: KV,
   ) {
-    this.#place = place;
+    this.#location = location;
     this.#link = link;
     this.#connection = link.connection;
     this.#client = client;
     this.#manager = manager;
     this.#bucket = bucket;
     link.onChange = () => this.onProblem();
-    this.admin = new StreamAdmin(place, link.connection, client, manager, () => this.onProblem());
-    this.#subject = entrySubject(place.name);
-    this.#forbidden.promise.catch(() => {}); // It may not be awaited.
-    this.#connection.subscribe(`$JS.EVENT.ADVISORY.STREAM.DELETED.${place.name}`, {
+    this.admin = new StreamAdmin(
+      location,
+      link.connection,
+      client,
+      manager,
+      () => this.onProblem(),
+    );
+    this.#subject = entrySubject(location.name);
+    this.#forbidden.promise.catch(() => {}); // The caller may never await it.
+    this.#connection.subscribe(`$JS.EVENT.ADVISORY.STREAM.DELETED.${location.name}`, {
       callback: (error) => {
         if (error === null) this.#fencedTerm = this.#term;
       },
     });
-    void this.#followConnection();
+    void this.#watchConnection();
   }
 
-  /** Rejects when the login turns out to lack a permission. */
+  /** Rejects if the login turns out to be missing a permission. */
   get forbidden(): Promise<never> {
     return this.#forbidden.promise;
   }
 
-  /** Why nothing can be written until an operator acts, such as an unsafe setting of the stream or a
-   * refused login; otherwise null. */
+  /**
+   * A problem that blocks writes until an operator fixes it, such as an unsafe stream setting or a
+   * refused login. Otherwise null.
+   */
   get problem(): string | null {
     return this.#link.problem ?? this.admin.unsafeSettings();
   }
 
-  /** Whether what is said to the servers is encrypted. */
+  /** Whether the connection is encrypted. */
   get isEncrypted(): boolean {
     const { tls_required, tls_available } = this.#connection.info ?? {};
     return Boolean(tls_required || tls_available);
   }
 
-  /** What the server that it is connected to says about itself; undefined while there is none. */
+  /** The connected server's information, or undefined while disconnected. */
   get server() {
     return this.#connection.info;
   }
 
-  /** What the servers know of the stream; null if there is none. See {@linkcode StreamAdmin.inspect}. */
+  /**
+   * Returns the stream's information, or null if it doesn't exist. See {@linkcode
+   * StreamAdmin.inspect}.
+   */
   async describe(): Promise<StreamInfo | null> {
     return (await this.admin.inspect()).stream;
   }
@@ -157,7 +176,7 @@ export class JetStream {
     return this.admin.destroy();
   }
 
-  /** @throws {Unusable} if the login lacks the permission for {@linkcode answerPings}. */
+  /** @throws {Unusable} if the login doesn't have the permission for {@linkcode answerPings}. */
   requirePingAccess(): Promise<void> {
     return requireSubscribing(this.#connection, this.#pingSubject(crypto.randomUUID()));
   }
@@ -169,11 +188,11 @@ export class JetStream {
     try {
       await this.#bucket.put(key, encodePlain(checkpoint));
     } catch (error) {
-      throw this.#failureOf({ type: "putCheckpoint" }, error);
+      throw this.#toFailure({ type: "putCheckpoint" }, error);
     }
   }
 
-  /** Answers pings for the coordinator of this name. */
+  /** Answers pings for the coordinator with this name. */
   answerPings(name: string, pong: () => Pong): void {
     this.#connection.subscribe(this.#pingSubject(name), {
       callback: (error, ping) => void (error === null && ping.respond(encodePlain(pong()))),
@@ -191,34 +210,36 @@ export class JetStream {
     };
     this.#cancels.add(end);
     if (call.type === "pause") return promise.then(() => null);
-    (WRITES.has(call.type) ? this.#write(call) : this.#ask(call)).then(end, (error) => {
+    (WRITES.has(call.type) ? this.#write(call) : this.#execute(call)).then(end, (error) => {
       const isConflict = CONFLICTS.includes(codeOf(error)!);
-      end(isConflict ? false : this.#failureOf(call, error));
+      end(isConflict ? false : this.#toFailure(call, error));
     });
     return promise;
   }
 
-  #failureOf({ type }: Pick<Call, "type">, error: unknown): StreamFailure {
+  #toFailure({ type }: Pick<Call, "type">, error: unknown): StreamFailure {
     if (error instanceof StreamFailure) return error;
     if (codeOf(error) === JetStreamApiCodes.StreamNotFound) {
       const part = type === "getCheckpoint" || type === "putCheckpoint" ? "bucket" : "stream";
-      return new MissingFailure(`the ${part} ${this.#place.name} has been deleted`);
+      return new MissingFailure(`the ${part} ${this.#location.name} has been deleted`);
     }
     if (isFull(error)) return new FullFailure(explain(error));
     return new StreamFailure(this.#link.problem ?? explain(error));
   }
 
-  /** Ends all calls, and the connection. */
+  /** Cancels all calls and closes the connection. */
   async close(): Promise<void> {
     this.#cancelAll("this coordinator is stopping");
     await this.#link.close();
   }
 
-  /** Checks before, so that nothing goes into an unsafe store, and after, so that nothing is confirmed
-   * that a change has overtaken. */
+  /**
+   * Checks the settings before the write, so that nothing goes into an unsafe store, and after it,
+   * so that no write is confirmed that raced with a change.
+   */
   async #write(call: Exclude<Call, { readonly type: "pause" }>): Promise<unknown> {
     if (this.admin.isStale || this.problem !== null) await this.#requireNoProblem();
-    const outcome = await this.#ask(call);
+    const outcome = await this.#execute(call);
     if (this.admin.isStale || this.problem !== null) await this.#requireNoProblem();
     return outcome;
   }
@@ -228,23 +249,23 @@ export class JetStream {
     if (this.problem !== null) throw new Error(this.problem);
   }
 
-  async #ask(call: Exclude<Call, { readonly type: "pause" }>): Promise<unknown> {
-    const { name } = this.#place;
+  async #execute(call: Exclude<Call, { readonly type: "pause" }>): Promise<unknown> {
+    const { name } = this.#location;
     switch (call.type) {
       case "append":
         return await this.#append(call.entry, call.needsPrevious ?? false);
       case "get": {
         this.admin.requireReadable();
         const stored = await this.#manager.direct.getMessage(name, { seq: call.index });
-        // A mirror may answer too, with what this stream had before it was deleted.
-        return stored?.header.last("Nats-Stream") === name ? entryOf(stored) : null;
+        // A mirror may answer too, with data that this stream had before it was deleted.
+        return stored?.header.last("Nats-Stream") === name ? toEntry(stored) : null;
       }
       case "locate": {
         const query = { seq: call.index, next_by_subj: this.#subject };
         return (await this.#manager.streams.getMessage(name, query))?.seq ?? null;
       }
       case "bounds":
-        return boundsOf(await this.#manager.streams.info(name));
+        return toBounds(await this.#manager.streams.info(name));
       case "purge":
         // Below 2, older servers delete everything.
         if (call.before > 1) await this.#manager.streams.purge(name, { seq: call.before });
@@ -285,8 +306,8 @@ export class JetStream {
     if (!this.room.take(data.length)) await this.room.require(data.length);
     if (entry.leader !== null) this.#term = entry.term;
     this.#refuseFenced(entry);
-    // Without Nats-Msg-Id: 2.10 calls a repetition a duplicate while the first is only proposed.
-    // A purge keeps the stream's last number, but not that of the subject.
+    // Don't set Nats-Msg-Id: 2.10 reports a retry as a duplicate while the first attempt is only
+    // proposed. A purge keeps the stream's last sequence number, but not the subject's.
     const publish = (lastSequence: number) =>
       this.#client.publish(this.#subject, data, {
         expect: needsPrevious ? { lastSequence, lastSubjectSequence: last } : { lastSequence },
@@ -305,19 +326,22 @@ export class JetStream {
     return seq === entry.index;
   }
 
-  /** Whether the stream is on one server, which says that it ends at this index. */
+  /** Whether the stream has a single replica that ends at this index. */
   async #endsAt(index: number): Promise<boolean> {
-    const { config, state } = await this.#manager.streams.info(this.#place.name);
+    const { config, state } = await this.#manager.streams.info(this.#location.name);
     return config.num_replicas === 1 && state.last_seq === index;
   }
 
-  /** A term ends with its stream. A restored one may end just where a replaced leader expects it to. */
+  /**
+   * A term ends when its stream is deleted, because a restored stream may end exactly where a
+   * deposed leader expects.
+   */
   #refuseFenced({ term }: Entry): void {
     if (term !== this.#fencedTerm) return;
-    throw new MissingFailure(`the stream ${this.#place.name} has been deleted`);
+    throw new MissingFailure(`the stream ${this.#location.name} has been deleted`);
   }
 
-  /** A key that was deleted or overwritten has a revision, but no checkpoint. */
+  /** A key that was deleted or overwritten has a revision but no checkpoint. */
   async #readKey(key: CheckpointKey): Promise<Partial<StoredCheckpoint>> {
     const stored = await this.#bucket.get(key);
     if (stored === null) return {};
@@ -331,9 +355,9 @@ export class JetStream {
 
   async #ping(name: string): Promise<Pong | null> {
     try {
-      const options = { timeout: CALL_MS / 2 };
+      const options = { timeout: CALL_TIMEOUT_MS / 2 };
       const { data } = await this.#connection.request(this.#pingSubject(name), undefined, options);
-      return decoded("a coordinator's answer", decodePong, data);
+      return decodeCopy("a coordinator's answer", decodePong, data);
     } catch (error) {
       if (error instanceof errors.RequestError && error.isNoResponders()) return null;
       throw error;
@@ -341,14 +365,14 @@ export class JetStream {
   }
 
   #pingSubject(name: string): string {
-    return `mpcomm.${this.#place.name}.coordinators.${name}`;
+    return `mpcomm.${this.#location.name}.coordinators.${name}`;
   }
 
-  /** No answer comes to what was asked over a connection that has ended. */
-  async #followConnection(): Promise<void> {
+  /** Cancels pending calls on a disconnect, because their replies will never arrive. */
+  async #watchConnection(): Promise<void> {
     for await (const status of this.#connection.status()) {
       if (status.type === "disconnect") this.#cancelAll("the connection to a server has ended");
-      // Advisories are lost while there is no connection.
+      // Advisories are lost while disconnected.
       if (status.type === "reconnect") this.admin.markStale("stream");
       if (status.type === "error" && status.error instanceof errors.PermissionViolationError) {
         if (isOptionalSubject(status.error.subject)) continue;
@@ -367,17 +391,17 @@ function isRefusable({ isSnapshot, messages, padding }: Entry): boolean {
   return !isSnapshot && (messages.length > 0 || padding !== undefined);
 }
 
-function entryOf({ seq, data, header }: StoredMsg): Entry | Unreadable {
+function toEntry({ seq, data, header }: StoredMsg): Entry | Unreadable {
   try {
     const entry = decodeEntry(new Uint8Array(data));
     if (entry.index === seq) return entry;
   } catch {
-    // The header tells whether it ever was an entry.
+    // The header shows whether it ever was an entry.
   }
   return header.has(INDEX_HEADER) ? "damaged" : "foreign";
 }
 
-function boundsOf({ created, state }: StreamInfo): Bounds {
+function toBounds({ created, state }: StreamInfo): Bounds {
   const { first_seq: first, last_seq: last, messages } = state;
   return {
     first,
@@ -388,8 +412,8 @@ function boundsOf({ created, state }: StreamInfo): Bounds {
   };
 }
 
-/** The library's buffers are views that it may reuse. */
-function decoded<T>(what: string, decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T {
+/** Decodes a copy, because the library may reuse its buffers. */
+function decodeCopy<T>(what: string, decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T {
   try {
     return decode(new Uint8Array(bytes));
   } catch {

@@ -1,8 +1,4 @@
-/**
- * A connection to any usable one of a store's NATS servers, and the reason whenever there is none.
- *
- * @module
- */
+/** A connection to any usable NATS server of a store, with a diagnosis whenever there is none. */
 
 import { X509Certificate } from "node:crypto";
 import { isIP, Socket } from "node:net";
@@ -22,40 +18,44 @@ import { type Credentials, type NatsLogin, readCredentials } from "./nats_login.
 import { type Finding, isNotTls, isTlsAlert, probe } from "./nats_probe.ts";
 import { MAX_PUBLICATION_BYTES } from "./stream_config.ts";
 
-/** Where a replicated store is, and how to get in. */
+/** The address and login of a replicated store. */
 export interface NatsPlace extends NatsLogin {
   readonly servers: readonly Address[];
-  /** Of the stream and of the bucket. */
+  /** The name of the stream and the bucket. */
   readonly name: string;
-  /** Whether to insist on TLS. It is used anyway if the servers do. */
+  /** Whether to require TLS. It is also used if the servers require it. */
   readonly isTls: boolean;
   /** Whether the TLS handshake comes before the server's greeting. */
   readonly isTlsFirst?: boolean;
 }
 
-/** How long one server may take to accept a connection and a login. */
-const CONNECT_MS: Millis = 2000;
+/** The timeout for connecting and logging in to one server. */
+const CONNECT_TIMEOUT_MS: Millis = 2000;
 
-/** How long the client gets to find a usable server before the cause is looked for, and the pause
- * between two such diagnoses. */
-const DIAGNOSIS_MS: Millis = 1000;
+/**
+ * How long the client may look for a usable server before a diagnosis starts, and the interval
+ * between diagnoses.
+ */
+const DIAGNOSIS_INTERVAL_MS: Millis = 1000;
 
-// The library (3.4.0) takes all listeners off a socket that it is done with, or hands on. An error that
-// comes just then, such as a reset by a server that was killed, would end the process.
+// The library (3.4.0) removes all listeners from a socket that it closes or hands over. An error at
+// that moment, such as a reset from a killed server, would crash the process.
 const { removeAllListeners } = Socket.prototype;
 Socket.prototype.removeAllListeners = function (this: Socket, ...names: [string?]) {
   removeAllListeners.apply(this, names);
   return names.length === 0 ? this.on("error", () => {}) : this;
 };
 
-/** The ports that have last failed to greet. The library leaves its socket open in that case, so they
- * are probed before it gets another attempt. */
+/**
+ * The ports that sent no greeting last time. The library leaks its socket in that case, so they are
+ * probed before it tries again.
+ */
 const silentPorts = new Set<string>();
 
 /** Nothing answers at a server's address. The message is the bare reason, such as "timeout". */
 class Unreachable extends Error {}
 
-/** A connection that moves to another server when its own fails or is unsuitable. */
+/** A connection that fails over to another server when its own fails or is unsuitable. */
 export class NatsLink {
   readonly connection: NatsConnection;
   /** Called whenever {@linkcode problem} may have changed. */
@@ -63,26 +63,28 @@ export class NatsLink {
   readonly #dialer: Dialer;
   readonly #closing = new AbortController();
   #isConnected = true;
-  /** Counts disconnections and reconnections, so that a late finding can be dropped. */
+  /** Counts disconnects and reconnects, so that a stale diagnosis can be discarded. */
   #changes = 0;
   #problem: string | null = null;
   #isRecovering = false;
 
-  /** Connects to a usable server.
+  /**
+   * Connects to a usable server.
    *
-   * @throws {Unusable | Error} in one line; after a plain `Error`, another attempt may succeed. */
-  static async open(place: NatsPlace): Promise<NatsLink> {
-    const dialer = new Dialer(place, await readCredentials(place));
+   * @throws {Unusable | Error} with a one-line message. After a plain `Error`, a retry may succeed.
+   */
+  static async open(location: NatsPlace): Promise<NatsLink> {
+    const dialer = new Dialer(location, await readCredentials(location));
     return new NatsLink(await dialer.connect(), dialer);
   }
 
   private constructor(connection: NatsConnection, dialer: Dialer) {
     this.connection = connection;
     this.#dialer = dialer;
-    void this.#followStatus();
+    void this.#watchStatus();
   }
 
-  /** Why no server can be used although some are there, such as a refused login; otherwise null. */
+  /** Why no reachable server can be used, such as a refused login. Otherwise null. */
   get problem(): string | null {
     return this.#problem;
   }
@@ -92,7 +94,7 @@ export class NatsLink {
     await this.connection.close();
   }
 
-  async #followStatus(): Promise<void> {
+  async #watchStatus(): Promise<void> {
     for await (const { type } of this.connection.status()) {
       if (type !== "disconnect" && type !== "reconnect") continue;
       this.#isConnected = type === "reconnect";
@@ -102,25 +104,31 @@ export class NatsLink {
     }
   }
 
-  /** The library reconnects to any server that lets it in. */
+  /**
+   * Checks the server after a reconnect, because the library takes any server that accepts the
+   * login.
+   */
   async #checkServer(): Promise<void> {
     const changes = this.#changes;
     const unsuitable = await checkServer(this.connection).then(() => null, (error) => error);
     if (changes !== this.#changes) return;
     this.#setProblem(unsuitable instanceof Unusable ? unsuitable.message : null);
     if (this.#problem === null) return;
-    await pause(DIAGNOSIS_MS, this.#closing.signal);
+    await pause(DIAGNOSIS_INTERVAL_MS, this.#closing.signal);
     if (changes === this.#changes && !this.#closing.signal.aborted) {
       await this.connection.reconnect();
     }
   }
 
-  /** The library doesn't say why its attempts to reconnect fail, so this makes attempts of its own. */
+  /**
+   * The library doesn't report why its reconnects fail, so this makes separate attempts to find
+   * out.
+   */
   async #diagnoseUntilConnected(): Promise<void> {
     const { signal } = this.#closing;
     this.#isRecovering = true;
     for (;;) {
-      await pause(DIAGNOSIS_MS, signal);
+      await pause(DIAGNOSIS_INTERVAL_MS, signal);
       if (signal.aborted || this.#isConnected) break;
       const changes = this.#changes;
       const problem = await this.#dialer.diagnose();
@@ -137,27 +145,30 @@ export class NatsLink {
 
 /** Connects to one server at a time, so that the failure of each is known. */
 class Dialer {
-  readonly #place: NatsPlace;
+  readonly #location: NatsPlace;
   /** The library reads this object at each reconnection. */
   readonly #tls: NonNullable<ConnectionOptions["tls"]>;
   #credentials: Credentials;
 
-  constructor(place: NatsPlace, credentials: Credentials) {
-    this.#place = place;
+  constructor(location: NatsPlace, credentials: Credentials) {
+    this.#location = location;
     this.#credentials = credentials;
     const options = {
       ...credentials.tls,
-      handshakeFirst: place.isTlsFirst === true,
-      checkServerIdentity: identityCheck(place),
+      handshakeFirst: location.isTlsFirst === true,
+      checkServerIdentity: identityCheck(location),
     };
     this.#tls = options;
   }
 
-  /** A connection that can move to all named servers, and to those that the cluster announces.
+  /**
+   * Returns a connection that can fail over to all configured servers and to those that the cluster
+   * announces.
    *
-   * @throws {Unusable | Error} as {@linkcode NatsLink.open}. */
+   * @throws {Unusable | Error} as {@linkcode NatsLink.open}.
+   */
   async connect(): Promise<NatsConnection> {
-    const { servers } = this.#place;
+    const { servers } = this.#location;
     let [connection, address] = await this.#dialAny();
     if (connection.info?.cluster) {
       await connection.close();
@@ -172,7 +183,7 @@ class Dialer {
 
   /** Tries the servers in random order. */
   async #dialAny(): Promise<[NatsConnection, Address]> {
-    const { servers } = this.#place;
+    const { servers } = this.#location;
     const first = Math.floor(Math.random() * servers.length);
     const failures: Error[] = [];
     for (let count = 0; count < servers.length; count++) {
@@ -186,11 +197,14 @@ class Dialer {
     throw summarize(servers, failures, servers.length);
   }
 
-  /** Reads the login's files again, and tries them. Null if that works, or if no server is there. */
+  /**
+   * Rereads the login files and tries them. Returns the problem, or null if the login works or no
+   * server is reachable.
+   */
   async diagnose(): Promise<string | null> {
     let unreadable: string | null = null;
     try {
-      this.#credentials = await readCredentials(this.#place);
+      this.#credentials = await readCredentials(this.#location);
       Object.assign(this.#tls, this.#credentials.tls);
     } catch (error) {
       unreadable = (error as Error).message; // The old login may still work.
@@ -205,13 +219,15 @@ class Dialer {
     }
   }
 
-  /** @param discovers Whether to use the servers that this one announces. After a refusal, the library
-   *   then tries those too, and reports only the last one's failure. */
+  /**
+   * @param discovers Whether to use the servers that this one announces. After a refusal, the
+   * library then tries those too, and reports only the last failure.
+   */
   async #dial(address: Address, discovers: boolean): Promise<NatsConnection> {
     const server = formatAddress(address);
     const finding = silentPorts.has(server) ? await this.#probe(address) : null;
     if (finding !== null) throw finding;
-    const { isTls, isTlsFirst } = this.#place;
+    const { isTls, isTlsFirst } = this.#location;
     const hasTls = isTls || isTlsFirst || Object.keys(this.#credentials.tls).length > 0;
     const connection = await connect({
       servers: [server],
@@ -219,11 +235,11 @@ class Dialer {
       name: "mpcomm coordinator",
       authenticator: (nonce) => this.#credentials.authenticator(nonce),
       ...(hasTls ? { tls: this.#tls } : {}),
-      timeout: CONNECT_MS,
+      timeout: CONNECT_TIMEOUT_MS,
       maxReconnectAttempts: -1,
       reconnectTimeWait: 200,
       ignoreAuthErrorAbort: true,
-      // A server that is stopped or cut off is left after two pings without an answer.
+      // Leave a paused or partitioned server after two unanswered pings.
       pingInterval: 1000,
       maxPingOut: 2,
       noAsyncTraces: true,
@@ -241,9 +257,9 @@ class Dialer {
     }
   }
 
-  /** Null if the probe finds nothing wrong. */
+  /** Returns null if the probe finds no problem. */
   async #probe(address: Address): Promise<Error | null> {
-    const finding = await probe(address, this.#place.isTlsFirst === true, this.#credentials);
+    const finding = await probe(address, this.#location.isTlsFirst === true, this.#credentials);
     if (finding.type === "nats") silentPorts.delete(formatAddress(address));
     else silentPorts.add(formatAddress(address));
     return this.#explainFinding(finding);
@@ -295,7 +311,8 @@ class Dialer {
       return certificateRejected(this.#credentials.tls.cert, reason);
     }
     const isTls = isTlsAlert(error) || /certificate|\btls\b|UnknownIssuer/i.test(reason);
-    // A server that ends during the handshake is unreachable, like one that ends before it.
+    // A server that exits during the handshake counts as unreachable, like one that exits before
+    // it.
     if (!isTls || /socket disconnected|handshake eof/.test(reason)) return new Unreachable(reason);
     // Deno gives this message for an unknown authority, but also for a certificate that has expired or
     // isn't valid yet, as when the clock is behind after a boot.
@@ -308,7 +325,7 @@ class Dialer {
   }
 }
 
-/** Whether the connection has ended before the greeting. The library may have missed a TLS alert. */
+/** Whether the connection closed before the greeting. The library may have missed a TLS alert. */
 function isUnexplainedClose({ message }: Error): boolean {
   return /node provided an undefined error/.test(message);
 }
@@ -336,15 +353,17 @@ function certificateRejected(cert: string | undefined, alert: string): Unusable 
   return new Unusable(`${rejected} (${alert}): it must be for clients, and from its ca_file`);
 }
 
-/** One error for the failures of these servers. It is final only if at least half of all that are
- * named refuse: the others may merely not have started yet. */
+/**
+ * Combines the failures of these servers into one error. It is permanent only if at least half of
+ * the configured servers refuse, since the others may not have started yet.
+ */
 function summarize(
   servers: readonly Address[],
   failures: readonly Error[],
-  namedCount: number,
+  configuredCount: number,
 ): Error {
-  const present = failures.filter((failure) => !(failure instanceof Unreachable));
-  if (present.length === 0) {
+  const reachable = failures.filter((failure) => !(failure instanceof Unreachable));
+  if (reachable.length === 0) {
     const reasons = new Set(failures.map(({ message }) => message));
     return new Unreachable(`no NATS server answers (${[...reasons].join(", ")})`);
   }
@@ -356,12 +375,14 @@ function summarize(
     byReason.size === 1 ? reason : `${group.map(formatAddress).join(", ")}: ${reason}`
   ).join("; ");
   const refusals = failures.filter((failure) => failure instanceof Unusable);
-  if (2 * refusals.length < namedCount) return new Error(message);
+  if (2 * refusals.length < configuredCount) return new Error(message);
   return new Unusable(message, { cause: refusals.find(isTransient) });
 }
 
-/** @throws {Unusable} if the store can't be used through the server of this connection.
- * @throws {Error} if the connection fails meanwhile. */
+/**
+ * @throws {Unusable} if the store can't be used through this connection's server.
+ * @throws {Error} if the connection fails.
+ */
 async function checkServer(connection: NatsConnection): Promise<void> {
   // The limits of the login's account arrive in a second greeting, after the first PONG.
   await connection.flush();
@@ -377,19 +398,24 @@ async function checkServer(connection: NatsConnection): Promise<void> {
   });
 }
 
-/** A server without JetStream passes calls on to the others of its cluster, if any of them has it. */
+/**
+ * A server without JetStream forwards calls to the rest of its cluster, if any of those servers has
+ * it.
+ */
 async function forwardsToJetStream(connection: NatsConnection): Promise<boolean> {
   try {
-    await connection.request("$JS.API.INFO", undefined, { timeout: CONNECT_MS });
+    await connection.request("$JS.API.INFO", undefined, { timeout: CONNECT_TIMEOUT_MS });
     return true;
   } catch (error) {
-    // After a timeout, there are such servers, but they have no leader yet.
+    // A timeout means that such servers exist, but have no leader yet.
     return !(error instanceof errors.RequestError && error.isNoResponders());
   }
 }
 
-/** The library checks a server that is named by its IP address against "localhost". Here it may have
- * any of the addresses that are named. */
+/**
+ * The library checks the certificate of a server with an IP address against "localhost". This check
+ * accepts any of the configured addresses instead.
+ */
 function identityCheck({ servers }: NatsPlace) {
   const hosts = servers.map(({ host }) => host);
   return (name: string, certificate: PeerCertificate): Error | undefined => {

@@ -1,17 +1,15 @@
-/**
- * Explains the errors of JetStream calls in terms of their cause.
- *
- * @module
- */
+/** Translates the errors of JetStream calls into their causes. */
 
 import { JetStreamApiCodes, JetStreamApiError } from "@nats-io/jetstream";
 import { errors, type PermissionViolationError } from "@nats-io/transport-node";
 
-/** The servers can't be used as they are, so the command ends instead of waiting. If the cause is
- * transient, a later start may succeed. */
+/**
+ * The servers can't be used in their current configuration, so the command exits instead of
+ * waiting. If the cause is transient, a later start may succeed.
+ */
 export class Unusable extends Error {}
 
-/** JetStream's number for an error, if it has one. */
+/** Returns JetStream's error code, if the error has one. */
 export function codeOf(error: unknown): number | undefined {
   return error instanceof JetStreamApiError ? error.code : undefined;
 }
@@ -22,19 +20,22 @@ export function isAccountWithoutJetStream(error: unknown): boolean {
     .some((one) => codeOf(one) === JetStreamApiCodes.JetStreamNotEnabledForAccount);
 }
 
-/** Whether a write was refused for a limit of the server, the account or the stream. */
+/** Whether a write was refused because of a server, account or stream limit. */
 export function isFull(error: unknown): boolean {
   return /insufficient (?:storage )?resources|resource limits exceeded|maximum \w+ exceeded/
     .test((error as Error).message);
 }
 
-/** The missing permission that has made a call fail, if that is the cause. */
+/** Returns the permission violation that caused an error, if any. */
 export function permissionErrorOf(error: unknown): PermissionViolationError | undefined {
   return [error, (error as Error).cause]
     .find((one) => one instanceof errors.PermissionViolationError);
 }
 
-/** The library says that JetStream isn't enabled whenever nobody takes a request. */
+/**
+ * Describes an error for the user. The library claims that JetStream isn't enabled whenever a
+ * request has no responder.
+ */
 export function explain(error: unknown): string {
   if (error instanceof errors.TimeoutError) return "the servers don't answer";
   const { name, message } = error as Error;

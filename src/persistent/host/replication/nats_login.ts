@@ -1,8 +1,6 @@
 /**
- * Reads the files of a NATS login, and turns them into options of the client. No message shows their
- * contents.
- *
- * @module
+ * Reads the files of a NATS login and turns them into client options. Error messages never include
+ * their contents.
  */
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
@@ -30,12 +28,12 @@ export const FILE_VARIABLES = [
 ] as const;
 export type FileVariable = (typeof FILE_VARIABLES)[number];
 
-/** A login as the user has given it. */
+/** A login as the user specified it. */
 export interface NatsLogin {
   readonly user?: string | undefined;
   readonly pass?: string | undefined;
   readonly token?: string | undefined;
-  /** Paths, by the variable that names them. */
+  /** File paths by environment variable. */
   readonly files?: Readonly<Partial<Record<FileVariable, string>>>;
 }
 
@@ -44,7 +42,7 @@ export interface Credentials {
   readonly authenticator: Authenticator;
   /** Certificates and the key, in PEM. */
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
-  /** What to say if a server refuses the login. The server itself gives no reason. */
+  /** Returns the message for a refused login. The server itself gives no reason. */
   whyRefused(): string;
 }
 
@@ -58,9 +56,11 @@ const PEM_BLOCK = /-----BEGIN ([A-Z\d ]+)-----([^]*?)-----END \1-----/g;
 /** The contents of pipes, which can be read only once. */
 const pipes = new Map<string, Uint8Array>();
 
-/** Reads the files as they are now, so that renewed ones take effect.
+/**
+ * Reads the files on every call, so that renewed credentials take effect.
  *
- * @throws {Unusable} that names the variable and the cause. */
+ * @throws {Unusable} naming the variable and the cause.
+ */
 export async function readCredentials(login: NatsLogin): Promise<Credentials> {
   const files: Partial<Record<FileVariable, LoginFile>> = {};
   for (const variable of FILE_VARIABLES) {
@@ -128,13 +128,16 @@ function clientCertificate(certFile: LoginFile | undefined, keyFile: LoginFile |
   if (own === undefined) {
     throw (keyFile ?? certFile).error("the key doesn't belong to the certificate in NATS_CERT");
   }
-  // TLS wants the client's own certificate first.
+  // TLS requires the client's own certificate to come first.
   return { cert: [own, ...chain.filter((pem) => pem !== own)].join(""), key: key.pem };
 }
 
-/** One file of a login. Its methods throw an {@linkcode Unusable} if it lacks what they look for. */
+/**
+ * One file of a login. Its methods throw an {@linkcode Unusable} if it doesn't have the expected
+ * contents.
+ */
 export class LoginFile {
-  readonly #place: string;
+  readonly #source: string;
   readonly #text: string;
 
   static async read(variable: FileVariable, path: string): Promise<LoginFile> {
@@ -143,38 +146,39 @@ export class LoginFile {
       bytes = pipes.get(path) ?? await readBoundedFile(path, FILE_MAX_BYTES);
       if (bytes !== null && !pipes.has(path) && !await isRegularFile(path)) pipes.set(path, bytes);
     } catch (error) {
-      // The variable may have been given the secret itself. Deno's error would show it too.
+      // The variable may hold the secret itself rather than a path, so don't show it or Deno's
+      // error message.
       const mayBeSecret = variable.endsWith("_FILE") ||
         /-----|eyJ|S[A-Z2-7]{20}|\n|.{256}/.test(path);
       throw mayBeSecret
         ? new Unusable(`${variable} must name a file: ${fileReason(error)}`, { cause: error })
         : new Unusable(`${variable}: ${path}: ${fileReason(error)}`, { cause: error });
     }
-    const place = `${variable}: ${path}`;
-    if (bytes === null) throw new Unusable(`${place}: longer than ${FILE_MAX_BYTES} bytes`);
+    const source = `${variable}: ${path}`;
+    if (bytes === null) throw new Unusable(`${source}: longer than ${FILE_MAX_BYTES} bytes`);
     try {
-      return new LoginFile(place, decodeText(bytes));
+      return new LoginFile(source, decodeText(bytes));
     } catch {
       const advice = /CERT|_KEY|CA/.test(variable)
         ? ": convert DER or PKCS #12 to PEM"
         : " in UTF-8";
-      throw new Unusable(`${place}: not a text file${advice}`);
+      throw new Unusable(`${source}: not a text file${advice}`);
     }
   }
 
-  /** @param place Names the file in errors. */
-  constructor(place: string, text: string) {
-    this.#place = place;
+  /** @param source Identifies the file in errors. */
+  constructor(source: string, text: string) {
+    this.#source = source;
     this.#text = text;
   }
 
   error(reason: string): Unusable {
     return new Unusable(
-      `${this.#place}: ${this.#text.trim() === "" ? "the file is empty" : reason}`,
+      `${this.#source}: ${this.#text.trim() === "" ? "the file is empty" : reason}`,
     );
   }
 
-  /** A password or token, without the white space around it. */
+  /** Returns a password or token without surrounding white space. */
   line(): string {
     const line = this.#text.trim();
     if (!/^[^\r\n]+$/.test(line)) throw this.error("expected one line with only the secret");
@@ -211,7 +215,7 @@ export class LoginFile {
     return seed;
   }
 
-  /** Whether it has a PEM block whose label ends like this. */
+  /** Whether the file has a PEM block whose label ends with `label`. */
   has(label: string): boolean {
     return this.#blocks(label).length > 0;
   }
@@ -246,7 +250,10 @@ export class LoginFile {
     }
   }
 
-  /** The PEM blocks whose label ends like this, with plain line ends and no indentation. */
+  /**
+   * Returns the PEM blocks whose label ends with `label`, with normalized line ends and no
+   * indentation.
+   */
   #blocks(label: string): string[] {
     return [...this.#text.matchAll(PEM_BLOCK)]
       .filter(([, name]) => name!.endsWith(label))

@@ -1,8 +1,6 @@
 /**
- * Tests a login's permissions before a store is deleted or created. NATS doesn't list them, so each test
- * is a request that the servers reject after they have checked the permission.
- *
- * @module
+ * Tests a login's permissions before a store is deleted or created. NATS has no way to list them,
+ * so each test is a request that the servers reject after checking the permission.
  */
 
 import { headers, type NatsConnection } from "@nats-io/transport-node";
@@ -12,12 +10,14 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import { explain, permissionErrorOf, Unusable } from "./nats_errors.ts";
 import { entrySubject, PARTS, streamName } from "./stream_config.ts";
 
-/** How long to wait for rejections, once the connection's own server has checked the permissions. */
-const REPLY_MS: Millis = 500;
+/** How long to wait for rejections after the connected server has checked the permissions. */
+const REPLY_WAIT_MS: Millis = 500;
 
-/** A request that has timed out is no longer told of a missing permission. A connection whose server is
- * silent ends well before this. */
-const REQUEST_MS: Millis = 30_000;
+/**
+ * Long, because a request that has timed out no longer gets the permission error. A connection to a
+ * silent server closes well before this.
+ */
+const REQUEST_TIMEOUT_MS: Millis = 30_000;
 
 /** @throws {Unusable} if the login may not create and write a group's store. */
 export async function requireWriteAccess(connection: NatsConnection, group: string): Promise<void> {
@@ -57,7 +57,7 @@ async function requirePublishing(
   connection: NatsConnection,
   subjects: readonly string[],
 ): Promise<void> {
-  const options = { headers: headers(), timeout: REQUEST_MS };
+  const options = { headers: headers(), timeout: REQUEST_TIMEOUT_MS };
   options.headers.set("Nats-Expected-Stream", "no such stream");
   const failures: unknown[] = [];
   const replies = Promise.all(
@@ -66,7 +66,7 @@ async function requirePublishing(
     ),
   );
   await connection.flush();
-  await waitAtMost(REPLY_MS, replies);
+  await waitAtMost(REPLY_WAIT_MS, replies);
   throwIfForbidden(failures);
 }
 

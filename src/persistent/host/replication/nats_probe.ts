@@ -1,10 +1,9 @@
 /**
- * Finds out what is at a port after the NATS client has failed to connect to it. The client reports a
- * silent port, a server that waits for TLS and a rejected client certificate alike, as a timeout.
+ * Finds out what is listening at a port after the NATS client has failed to connect. The client
+ * reports a silent port, a server that waits for TLS, and a rejected client certificate all as a
+ * timeout.
  *
- * A probe sends no login, and checks no server's certificate.
- *
- * @module
+ * A probe sends no login and doesn't verify the server's certificate.
  */
 
 import { connect as connectTcp, isIP, type Socket } from "node:net";
@@ -13,27 +12,25 @@ import type { Address } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Credentials } from "./nats_login.ts";
 
-/** How long each step of a probe may take. */
-const STEP_MS: Millis = 1000;
+/** The timeout for each step of a probe. */
+const STEP_TIMEOUT_MS: Millis = 1000;
 
-/** What a probe has found. */
 export type Finding =
   /** A NATS server that greets as the client expects. */
   | { readonly type: "nats" }
-  /** A server that greets only after a TLS handshake; the client expects the reverse. */
+  /** A server that greets only after a TLS handshake, while the client expects the reverse. */
   | { readonly type: "tlsFirst" }
-  /** A server that greets before TLS; the client expects the reverse. */
+  /** A server that greets before TLS, while the client expects the reverse. */
   | { readonly type: "greetsFirst" }
   | { readonly type: "otherProgram" }
-  /** It accepts connections, and says nothing. */
+  /** The port accepts connections but sends nothing. */
   | { readonly type: "silent" }
-  /** The connection has failed, or has ended with a TLS alert. */
+  /** The connection failed, or was closed with a TLS alert. */
   | { readonly type: "failed"; readonly error: Error };
 
-/** The first bytes from a peer; null if it has stayed silent. */
+/** The first bytes from a peer, or null if it sent nothing. */
 type Reply = string | Error | null;
 
-/** Probes one port. */
 export async function probe(
   address: Address,
   isTlsFirst: boolean,
@@ -47,21 +44,22 @@ export async function probe(
     keep(connectTls({ ...tls, socket, servername, rejectUnauthorized: false }));
 
   const plain = open();
-  const greeting = await replyOf(plain);
+  const greeting = await readReply(plain);
   if (greeting instanceof Error) return { type: "failed", error: greeting };
   if (plain.connecting) return { type: "failed", error: new Error("timeout") };
   if (greeting !== null) {
     if (!isGreeting(greeting)) return { type: "otherProgram" };
     if (isTlsFirst) return { type: "greetsFirst" };
     if (!/"tls_verify":\s*true/.test(greeting)) return { type: "nats" };
-    // In TLS 1.3, the verdict on a client's certificate arrives after the client's handshake.
+    // In TLS 1.3, the server rejects a client certificate only after the client has finished its
+    // handshake.
     const secured = secure(plain);
     secured.write("PING\r\n");
-    const reply = await replyOf(secured);
+    const reply = await readReply(secured);
     return reply instanceof Error ? { type: "failed", error: reply } : { type: "nats" };
   }
-  const lateGreeting = replyOf(plain, 2 * STEP_MS);
-  const reply = await replyOf(secure(open()));
+  const lateGreeting = readReply(plain, 2 * STEP_TIMEOUT_MS);
+  const reply = await readReply(secure(open()));
   if (reply === null) return { type: "silent" };
   if (reply instanceof Error) {
     if (isTlsAlert(reply) && !isTlsFirst) return { type: "tlsFirst" };
@@ -74,12 +72,12 @@ export async function probe(
   return { type: isTlsFirst ? "nats" : "tlsFirst" };
 }
 
-/** Whether the peer has ended a TLS connection with an alert. */
+/** Whether the peer closed a TLS connection with an alert. */
 export function isTlsAlert({ message }: Error): boolean {
   return /received fatal alert/.test(message);
 }
 
-/** Whether the peer has answered a TLS handshake with something else. */
+/** Whether the peer answered a TLS handshake with something else. */
 export function isNotTls({ message }: Error): boolean {
   return /received corrupt message/.test(message);
 }
@@ -88,7 +86,7 @@ function isGreeting(text: string): boolean {
   return /^INFO\s/i.test(text);
 }
 
-function replyOf(socket: Socket, waitMs: Millis = STEP_MS): Promise<Reply> {
+function readReply(socket: Socket, waitMs: Millis = STEP_TIMEOUT_MS): Promise<Reply> {
   const { promise, resolve } = Promise.withResolvers<Reply>();
   const timer = setTimeout(() => resolve(null), waitMs);
   socket.once("data", (bytes) => resolve(String(bytes)));

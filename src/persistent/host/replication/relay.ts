@@ -1,9 +1,7 @@
 /**
- * How a coordinator that doesn't lead serves a client: it passes the requests on to the leader, and the
- * answers back. So clients needn't know who leads, nor that there are several. A delivery connection
- * that a participant opens is passed on as it is.
- *
- * @module
+ * How a follower serves a client: it relays the requests to the leader, and the replies back.
+ * Clients therefore needn't know which coordinator is the leader, or that there are several. A
+ * delivery connection that a participant opens is relayed unchanged.
  */
 
 import type { Door } from "../../../core/host/door.ts";
@@ -16,37 +14,38 @@ import { MsendReader } from "../../wire/request_frames.ts";
 import { leadingReceive, typed } from "../coordinator_clients.ts";
 import { NO_LEADER_TEXTS } from "../../wire/no_leader.ts";
 
-/** How long the leader has to accept a connection. */
-const CONNECT_MS = 2000;
+const CONNECT_TIMEOUT_MS = 2000;
 
-/** How to relay. */
 export interface RelayOptions {
   readonly door: Door | undefined;
   readonly signal: AbortSignal;
-  /** Has this end of the connection to the leader, as `HOST:PORT`, while that is open. */
+  /** Holds the local `HOST:PORT` of the connection to the leader while it is open. */
   readonly ends: Set<string>;
 }
 
 /**
- * Relays until either side ends, or the signal aborts. A client that has only closed its sending
- * direction still gets its answers.
+ * Relays until either side closes or the signal aborts. A client that has half-closed its
+ * connection still gets its replies.
  *
- * @param first What the client has sent so far.
- * @throws {Error} in one line, if the leader can't be reached. Nothing has been passed on then.
+ * @param first The frames that the client has sent so far.
+ * @throws {Error} with a one-line message if the leader can't be reached. Nothing has been relayed
+ * then.
  */
 export async function relay(
   client: TcpConnection,
   first: Uint8Array,
   address: Address,
-  { door, signal, ends }: RelayOptions,
+  { door, signal, ends: localAddresses }: RelayOptions,
 ): Promise<void> {
   using leader = await connectTcp(NO_LEADER_TEXTS.leaderRole, address, {
-    door, signal, timeoutMs: CONNECT_MS,
+    door,
+    signal,
+    timeoutMs: CONNECT_TIMEOUT_MS,
   });
-  const end = formatAddress(leader.local);
-  ends.add(end);
+  const localAddress = formatAddress(leader.local);
+  localAddresses.add(localAddress);
   const stop = () => {
-    ends.delete(end);
+    localAddresses.delete(localAddress);
     leader.close();
   };
   signal.addEventListener("abort", stop);
@@ -57,7 +56,7 @@ export async function relay(
   stop();
 }
 
-/** Copies frames in both directions until either side ends. */
+/** Copies frames in both directions until either side closes. */
 async function relayDeliveries(
   client: TcpConnection,
   first: Uint8Array,
@@ -81,8 +80,8 @@ async function relayRequests(
   stop: () => void,
 ): Promise<void> {
   let unanswered = 0;
-  let isAsking = true;
-  const passRequests = async () => {
+  let isSending = true;
+  const forwardRequests = async () => {
     const msend = new MsendReader();
     for (
       let frames: Uint8Array | undefined = first;
@@ -91,30 +90,32 @@ async function relayRequests(
     ) {
       let sent = Promise.resolve(true);
       for (const body of bodiesOf(frames)) {
-        const isUsual = msend.read(body, 0, body.length) !== null;
-        const passed = isUsual ? body : withObservedHost(body, client);
-        if (passed === null) break;
+        const isPlainMsend = msend.read(body, 0, body.length) !== null;
+        const forwarded = isPlainMsend ? body : withObservedHost(body, client);
+        if (forwarded === null) break;
         unanswered++;
-        sent = leader.sendFrame(frameOf(passed));
+        sent = leader.sendFrame(frameOf(forwarded));
       }
       if (!await sent) return;
     }
-    isAsking = false;
+    isSending = false;
     if (unanswered === 0 || !client.isClosedThere) stop();
   };
-  const asking = passRequests();
-  while (isAsking || unanswered > 0) {
+  const sending = forwardRequests();
+  while (isSending || unanswered > 0) {
     const frames = await leader.receiveFrames();
     if (frames === undefined || !await client.sendFrame(frames)) break;
     unanswered -= bodiesOf(frames).length;
   }
   stop();
   await client.finish();
-  await asking;
+  await sending;
 }
 
-/** A request as the leader must get it, which doesn't see where it came from. Null if it isn't even
- * msgpack: that ends the client's connection. */
+/**
+ * Fills in the client's host, which the leader can't observe. Returns null if the request isn't
+ * valid msgpack, which closes the client's connection.
+ */
 function withObservedHost(body: Uint8Array, client: TcpConnection): Uint8Array | null {
   const message = client.decode(body);
   if (message === undefined) return null;

@@ -1,9 +1,8 @@
 /**
- * One of several coordinators on NATS JetStream: its protocol on real sockets and a real clock.
+ * Runs one of several coordinators on NATS JetStream, with real sockets and a real clock.
  *
- * While it leads, it acts as a coordinator with a file does. Otherwise it relays to the leader.
- *
- * @module
+ * As the leader, it behaves like a coordinator with a file store. As a follower, it relays to the
+ * leader.
  */
 
 import type { Door } from "../../../core/host/door.ts";
@@ -33,34 +32,33 @@ import { relay } from "./relay.ts";
 import { findAcknowledgement, findRoom, isUncertain } from "./acknowledgement.ts";
 import { NO_LEADER_TEXTS, noLeaderReply } from "../../wire/no_leader.ts";
 
-/** How long a client is kept waiting for a leader: less than it waits for an answer. */
-const LEADER_MS: Millis = 1500;
+/** How long a client's connection waits for a leader. Shorter than the client's timeout. */
+const LEADER_WAIT_MS: Millis = 1500;
 
-/** How often the servers are asked what an acknowledgement means; and how often in a row that may be
- * unknown before it is said. */
-const LOOK_MS: Millis = 2000;
-const DOUBTS_MAX = 3;
+/**
+ * How often the servers' durability is polled, and how many uncertain results in a row it takes to
+ * report a change.
+ */
+const POLL_INTERVAL_MS: Millis = 2000;
+const MAX_UNCERTAIN_POLLS = 3;
 
-/** How a coordinator of a replicated store runs. */
 export interface ReplicaHostOptions {
   /** The persistence threshold. */
   readonly tdMs: Millis;
-  /** The store, which the host closes at the end. */
+  /** The store, which the host closes when it stops. */
   readonly jetStream: JetStream;
-  /** Where the status says that the store is. */
+  /** The store's location, for the status. */
   readonly location?: string;
-  /** The servers' monitoring endpoints, and what they have said last. */
+  /** The servers' monitoring endpoints, and the durability that they last reported. */
   readonly monitors: readonly Address[];
   readonly acknowledgement: Acknowledgement;
-  /** Where other coordinators reach this one, if it listens at this address. */
+  /** Maps the listening address to the one at which other coordinators reach this one. */
   readonly advertise: (listening: Address) => Address;
-  /** Lets in who may take part; everybody by default. */
+  /** Authenticates peers. By default all are admitted. */
   readonly door?: Door | undefined;
-  /** Called for every change. */
   readonly onEvent: (event: CoordinatorEvent) => void;
 }
 
-/** A coordinator that listens. */
 export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   readonly #options: ReplicaHostOptions;
   readonly #clock: MachineClock;
@@ -68,30 +66,33 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   readonly #closing = new AbortController();
   #acknowledgement: Acknowledgement;
   #server!: TcpServer;
-  /** Where other coordinators reach this one. */
+  /** The address at which other coordinators reach this one. */
   #advertised!: Address;
   #replica: Replica | null = null;
-  /** Null while it doesn't lead. */
-  #acting: ActingCoordinator<Term> | null = null;
-  /** Null unless another one is known to lead. */
+  /** Null unless this coordinator is the leader. */
+  #active: ActingCoordinator<Term> | null = null;
+  /** Null unless another coordinator is known to be the leader. */
   #leader: Leader | null = null;
-  /** Aborted, and replaced, whenever either of the two changes. */
+  /** Aborted and replaced whenever `#active` or `#leader` changes. */
   #role = new AbortController();
-  /** What must end before this does. */
-  #ending: Promise<unknown> = Promise.resolve();
-  /** This end of its connections to the leader, as `HOST:PORT`. */
+  /** Background work that `close` waits for. */
+  #background: Promise<unknown> = Promise.resolve();
+  /** The local `HOST:PORT` of each connection to the leader. */
   readonly #relaying = new Set<string>();
   /** The leader that was last found to have this coordinator's address. */
   #misaddressed: Leader | null = null;
-  /** Why the protocol's calls fail, and the reason that was reported: a known cause goes first. */
+  /**
+   * Why the protocol's calls fail, and the reason that was last reported. A known root cause takes
+   * precedence.
+   */
   #callFailure: string | null = null;
   #storeFailure: string | null = null;
   #deliveredBefore = 0;
 
   /**
-   * Listens on `address`, port 0 for any. It takes part from `begin` on.
+   * Listens on `address`; port 0 picks a free port. The replica starts with `begin`.
    *
-   * @throws {Error} in one line that names the address, if that fails.
+   * @throws {Error} with a one-line message that names the address.
    */
   static async listen(address: Address, options: ReplicaHostOptions): Promise<ReplicaHost> {
     const host = new ReplicaHost(options, await readBoot());
@@ -104,7 +105,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     this.#options = options;
     this.#acknowledgement = options.acknowledgement;
     this.#clock = new MachineClock(boot);
-    this.#failed.promise.catch(() => {}); // It may not be awaited.
+    this.#failed.promise.catch(() => {}); // The caller may never await it.
   }
 
   /** Reads the store, and follows the leader or becomes it. */
@@ -118,7 +119,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     jetStream.answerPings(name, () => replica.pinged(this.#clock.now()));
     const replica = this.#replica = new Replica(options, this, this.#clock.now());
     this.#clock.follow(null, ({ at }, aheadMs) => replica.clockSetAhead(aheadMs, at));
-    this.#ending = this.#watchServers();
+    this.#background = this.#watchServers();
     jetStream.onProblem = () => this.#reportStore();
     jetStream.forbidden.catch(this.#failed.reject);
   }
@@ -131,7 +132,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     return this.#acknowledgement;
   }
 
-  /** Replaces the prediction for a stream that didn't exist when this began to listen. */
+  /** Replaces the prediction for a stream that didn't exist when the host started listening. */
   set acknowledgement(acknowledgement: Acknowledgement) {
     this.#acknowledgement = acknowledgement;
   }
@@ -143,19 +144,21 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   get figures(): CoordinatorFigures {
     return {
       ...this.#server.counters,
-      status: this.#acting?.status() ?? null,
-      delivered: this.#deliveredBefore + (this.#acting?.core.delivered ?? 0),
+      status: this.#active?.status() ?? null,
+      delivered: this.#deliveredBefore + (this.#active?.core.delivered ?? 0),
       storeFailure: this.#storeFailure,
     };
   }
 
-  /** Unanswered requests are left to the next leader, which notices at once that this one is gone. */
+  /**
+   * Pending requests are left to the next leader, which detects immediately that this one is gone.
+   */
   async close(): Promise<void> {
     this.#closing.abort();
     this.#changeRole(null);
     await this.#options.jetStream.close();
     await this.#server.close();
-    await this.#ending;
+    await this.#background;
   }
 
   // --- ReplicaOutbox
@@ -164,7 +167,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     void this.#options.jetStream.perform(call).then((outcome) => {
       if (this.#closing.signal.aborted) return;
       this.#replica!.answered(number, outcome, this.#clock.now());
-      this.#acting?.afterTurn();
+      this.#active?.afterTurn();
     }).catch(this.#failed.reject);
   }
 
@@ -173,15 +176,17 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     this.#changeRole(null);
     onEvent({ type: "leading" });
     const leader = formatAddress(this.#advertised);
-    this.#acting = new ActingCoordinator({
-      tdMs, door, begin, onEvent, onError: this.#failed.reject,
+    this.#active = new ActingCoordinator({
+      tdMs,
+      door,
+      begin,
+      onEvent,
+      onError: this.#failed.reject,
       now: () => this.#clock.now(),
       log: (term) => term.log,
       confirm: (term, onConfirmed) => term.confirm(onConfirmed),
       whyUnconfirmed: () =>
-        `${NO_LEADER_TEXTS.storeUnavailable}: ${
-          this.#storeFailure ?? "the servers don't answer"
-        }`,
+        `${NO_LEADER_TEXTS.storeUnavailable}: ${this.#storeFailure ?? "the servers don't answer"}`,
       describe: () => ({ acknowledgement: this.#acknowledgement, leader, location }),
     });
   }
@@ -214,34 +219,39 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   // --- roles
 
   #changeRole(leader: Leader | null): void {
-    if (this.#acting !== null) {
-      this.#deliveredBefore += this.#acting.core.delivered;
-      this.#ending = Promise.all([this.#ending, this.#acting.close()]).then(() => {});
+    if (this.#active !== null) {
+      this.#deliveredBefore += this.#active.core.delivered;
+      this.#background = Promise.all([this.#background, this.#active.close()]).then(() => {});
     }
-    this.#acting = null;
+    this.#active = null;
     this.#leader = leader;
     this.#role.abort();
     this.#role = new AbortController();
   }
 
-  /** Without a leader, a request gets no answer: an error would say that nothing has been done, but an
-   * earlier attempt may have been. */
+  /**
+   * Without a leader, requests get no reply. An error would mean that nothing was changed, but an
+   * earlier attempt may have been executed.
+   */
   async #serve(connection: TcpConnection): Promise<void> {
     const first = await connection.receiveFrames();
     if (first === undefined) return;
-    const isOwn = this.#relaying.has(formatAddress(connection.remote));
-    const reason = isOwn ? this.#tellMisaddressed() : await this.#passOn(connection, first);
+    const isLoop = this.#relaying.has(formatAddress(connection.remote));
+    const reason = isLoop ? this.#reportLoop() : await this.#serveOrRelay(connection, first);
     if (reason === null) return;
     if (typed(connection.decode(bodiesOf(first)[0]!), "").type !== "status") return;
     await connection.send(noLeaderReply(reason));
   }
 
-  /** Has a connection served by whoever leads. Returns why that isn't possible, or null. */
-  async #passOn(connection: TcpConnection, first: Uint8Array): Promise<string | null> {
+  /**
+   * Serves a connection locally or relays it to the leader. Returns the reason if neither is
+   * possible, otherwise null.
+   */
+  async #serveOrRelay(connection: TcpConnection, first: Uint8Array): Promise<string | null> {
     let unreachable: string | null = null;
-    for (const end = performance.now() + LEADER_MS; performance.now() < end;) {
+    for (const end = performance.now() + LEADER_WAIT_MS; performance.now() < end;) {
       if (this.#closing.signal.aborted) return null;
-      if (this.#acting !== null) return this.#acting.serve(connection, first).then(() => null);
+      if (this.#active !== null) return this.#active.serve(connection, first).then(() => null);
       const { signal } = this.#role;
       const options = { door: this.#options.door, signal, ends: this.#relaying };
       try {
@@ -258,8 +268,8 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
       : `${NO_LEADER_TEXTS.noLeader}: ${this.#storeFailure ?? "one is taking over"}`;
   }
 
-  /** What it has passed on has come back to it. */
-  #tellMisaddressed(): string {
+  /** Handles a relayed connection that has looped back to this coordinator. */
+  #reportLoop(): string {
     const reason = `${NO_LEADER_TEXTS.misaddressed}: give each one an address ` +
       "that the others can reach, with --listen or --advertise";
     if (this.#misaddressed !== this.#leader) this.#options.onEvent({ type: "warning", reason });
@@ -267,7 +277,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     return reason;
   }
 
-  /** Follows a change of this machine's address. */
+  /** Handles a change of this machine's address. */
   #checkAddress(): void {
     const address = this.#options.advertise(this.address);
     const { host } = this.#advertised;
@@ -279,21 +289,28 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   async #watchServers(): Promise<void> {
     const { signal } = this.#closing;
     const { jetStream, monitors, onEvent } = this.#options;
-    let doubts = 0;
-    for (await pause(LOOK_MS, signal); !signal.aborted; await pause(LOOK_MS, signal)) {
+    let uncertainPolls = 0;
+    for (
+      await pause(POLL_INTERVAL_MS, signal);
+      !signal.aborted;
+      await pause(POLL_INTERVAL_MS, signal)
+    ) {
       try {
         const acknowledgement = await findAcknowledgement(jetStream, monitors);
         this.#checkAddress();
         await jetStream.room.refresh();
-        // A server that has just ended is still counted for some seconds.
-        doubts = isUncertain(acknowledgement) ? doubts + 1 : 0;
+        // A server that has just exited is still counted for a few seconds.
+        uncertainPolls = isUncertain(acknowledgement) ? uncertainPolls + 1 : 0;
         const hasChanged = acknowledgement.means !== this.#acknowledgement.means ||
           acknowledgement.servers?.length !== this.#acknowledgement.servers?.length;
-        if (signal.aborted || hasChanged && doubts > 0 && doubts < DOUBTS_MAX) continue;
+        if (
+          signal.aborted || hasChanged && uncertainPolls > 0 && uncertainPolls < MAX_UNCERTAIN_POLLS
+        ) continue;
         this.#acknowledgement = acknowledgement;
         if (hasChanged) onEvent({ type: "acknowledgement", acknowledgement });
       } catch {
-        // Unsafe settings are reported through `onProblem`, and absent servers by the calls that fail.
+        // Unsafe settings are reported through `onProblem`, and unreachable servers by the calls
+        // that fail.
       }
     }
   }

@@ -2,15 +2,13 @@
  * The configuration of a replicated store's stream and bucket: which streams belong to a group, and
  * which settings are safe.
  *
- * The table covers every field of `StreamConfig` in nats-server's `server/stream.go`, from 2.9 to 2.15.
- * A field that a later server adds is accepted only with its zero value.
- *
- * @module
+ * The rules cover every field of `StreamConfig` in nats-server's `server/stream.go`, from 2.9 to
+ * 2.15. A field that a later server adds is accepted only with its zero value.
  */
 
 import { MAX_ENTRY_BYTES } from "../../protocol/replication/limits.ts";
 
-/** Marks our streams and buckets, and says their format. */
+/** Marks mpcomm's streams and buckets, and records their format. */
 export const DESCRIPTION = "A part of an mpcomm coordinator's store, format 1";
 
 /** The size of the largest entry with its headers. */
@@ -29,26 +27,27 @@ export type Part = (typeof PARTS)[number];
 /** A stream's configuration as the servers report it, including fields that the client doesn't know. */
 export type Settings = Readonly<Record<string, unknown>>;
 
-/** The subject of a group's entries. */
 export function entrySubject(group: string): string {
   return `mpcomm.${group}.entries`;
 }
 
-/** The name of the stream behind a part. */
+/** Returns the name of the stream behind a part. */
 export function streamName(group: string, part: Part): string {
   return part === "stream" ? group : `KV_${group}`;
 }
 
-function subjectOf(group: string, part: Part): string {
+function partSubject(group: string, part: Part): string {
   return part === "stream" ? entrySubject(group) : `$KV.${group}.>`;
 }
 
-/** Why a stream with a part's name isn't that part; null if it is. The name alone proves nothing: the
- * bucket of the group `shop` and the stream of the group `KV_shop` have the same one. */
+/**
+ * Returns why a stream with a part's name isn't that part, or null if it is. The name alone proves
+ * nothing: the bucket of the group `shop` and the stream of the group `KV_shop` have the same name.
+ */
 export function whyForeign(group: string, part: Part, settings: Settings): string | null {
   const hasSubject = (subject: string) =>
     Array.isArray(settings.subjects) && settings.subjects.includes(subject);
-  const subject = subjectOf(group, part);
+  const subject = partSubject(group, part);
   const what = `the ${part} ${group}`;
   const advice = "end the URL with another /NAME";
   if (settings.description !== DESCRIPTION) {
@@ -60,12 +59,12 @@ export function whyForeign(group: string, part: Part, settings: Settings): strin
   if (hasSubject(subject)) return null;
   const other = part === "stream" ? group.replace(/^KV_/, "") : `KV_${group}`;
   const otherPart = part === "stream" ? "bucket" : "stream";
-  return hasSubject(subjectOf(other, otherPart))
+  return hasSubject(partSubject(other, otherPart))
     ? `${what} would have the same name in NATS as the ${otherPart} of the group ${other}: ${advice}`
     : `${what} doesn't have the subject ${subject}: set subjects back to that, or ${advice}`;
 }
 
-/** What a rule may look at besides the value of its field. */
+/** The inputs of a rule besides the value of its field. */
 interface Context {
   readonly group: string;
   readonly part: Part;
@@ -74,7 +73,7 @@ interface Context {
   readonly streamReplicas: number;
 }
 
-/** Returns the harm that a value does and how to undo it; null if the value is safe. */
+/** Returns why a value is unsafe and how to fix it, or null if it is safe. */
 type Rule = (value: unknown, context: Context) => string | null;
 
 /** For the settings that the servers refuse to change. */
@@ -116,7 +115,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   retention: oneOf(
     ["limits"],
     "so it keeps messages only for consumers",
-    "set it to limits, or if NATS refuses that, restore a backup with --fresh",
+    "the test",
   ),
   max_age: unset("a limit by which it drops messages", "set it to 0"),
   max_msgs: (value, context) =>
@@ -139,7 +138,7 @@ const RULES: Readonly<Record<string, Rule>> = {
     unset("so one publication can delete all entries", "set it to false"),
   ),
   template_owner: unset("so it is deleted with that template", RECREATE),
-  // The stream's own number is reported as part of what an acknowledgement means.
+  // The stream's own replica count is reported as part of the acknowledgement's durability.
   num_replicas: onlyFor(
     "bucket",
     (value, { streamReplicas }) =>
@@ -151,7 +150,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   // Settings that add or move messages. An entry's index must be its sequence number in the stream.
   subjects: (value, { group, part }) =>
     (value as readonly string[]).length > 1
-      ? `so it takes messages of other programs: set it to ${subjectOf(group, part)}`
+      ? `so it takes messages of other programs: set it to ${partSubject(group, part)}`
       : null,
   mirror: unset("so it takes another stream's messages", RECREATE),
   sources: unset("so it takes other streams' messages"),
@@ -195,9 +194,11 @@ const RULES: Readonly<Record<string, Rule>> = {
 
 const UNKNOWN: Rule = unset("a setting that this version of mpcomm doesn't know to be safe");
 
-/** Names every unsafe setting of a part and how to undo it; null if all are safe.
+/**
+ * Lists every unsafe setting of a part and how to fix it. Returns null if all are safe.
  *
- * @param streamReplicas `num_replicas` of the group's stream. */
+ * @param streamReplicas `num_replicas` of the group's stream.
+ */
 export function whyUnsafe(
   group: string,
   part: Part,
@@ -214,13 +215,15 @@ export function whyUnsafe(
   return findings.length === 0 ? null : `the ${part} ${group} has ${findings.join("; and ")}`;
 }
 
-/** How many of a stream's `max_msgs` are kept for entries without messages. The leader's reserve of
- * padding can't serve for that: it has many bytes, but few entries. */
+/**
+ * Returns how many of a stream's `max_msgs` are reserved for entries without messages. The leader's
+ * padding can't serve that purpose, since it has many bytes but few entries.
+ */
 export function spareEntries(maxMessages: number): number {
   return Math.min(Math.floor(maxMessages / 2), SPARE_ENTRIES_MAX);
 }
 
-/** Names the safe settings of a group's stream with which it can't recover from being full. */
+/** Lists the safe settings with which a group's stream can't recover from being full. */
 export function whyStuckWhenFull(group: string, settings: Settings): string[] {
   const { deny_delete: deniesDelete, max_msgs: maxMessages } = settings;
   const reasons: string[] = [];
@@ -244,7 +247,7 @@ function isLimit(value: unknown): value is number {
   return typeof value === "number" && value > 0;
 }
 
-/** Whether it is the JSON of a zero value in Go. */
+/** Whether a value is the JSON form of a Go zero value. */
 function isZero(value: unknown): boolean {
   return !value || typeof value === "object" && Object.values(value).every(isZero);
 }
