@@ -36,7 +36,7 @@ import {
 import type { ReplicaOptions, Surroundings } from "./open_replica.ts";
 import { formatNatsPlace, parseNatsPlace } from "./store_option.ts";
 import { type CoordinatorConfig, loadCoordinatorConfig } from "./persistent_config.ts";
-import { COORDINATOR_METRICS } from "./persistent_metrics.ts";
+import { COORDINATOR_METRICS } from "./coordinator_metrics.ts";
 import {
   advertisedField,
   tellReach,

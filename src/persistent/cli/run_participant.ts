@@ -21,7 +21,7 @@ import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_arg
 import { ParticipantOutput } from "./participant_output.ts";
 import { PARTICIPANT_COMMANDS, ParticipantSession, splitCommands } from "./participant_session.ts";
 import { loadParticipantConfig, type ParticipantConfig } from "./persistent_config.ts";
-import { PARTICIPANT_METRICS } from "./persistent_metrics.ts";
+import { PARTICIPANT_METRICS } from "./participant_metrics.ts";
 import { warnIfExposed, warnIfUnreachable } from "../../core/cli/warnings.ts";
 
 /** Takes part until it is told to stop; returns the exit code. */

@@ -7,7 +7,7 @@
  */
 
 import { addAbortListener } from "node:events";
-import { Backoff } from "../protocol/backoff.ts";
+import { ReconnectBackoff } from "../protocol/reconnect_backoff.ts";
 import { ConnectionFence } from "../protocol/fencing.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import { isOutbound } from "../protocol/outbound_address.ts";
@@ -178,7 +178,7 @@ export class CoordinatorClient {
   ): Promise<T> {
     const end = performance.now() + timeoutMs;
     const attemptTimeoutMs = Math.min(ATTEMPT_TIMEOUT_MS, this.#selector.silenceMs(timeoutMs));
-    const backoff = new Backoff();
+    const backoff = new ReconnectBackoff();
     const failures = new Failures(this.#selector);
     for (let round = 1;; round++) {
       for (const address of this.#selector.round) {

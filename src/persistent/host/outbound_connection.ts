@@ -10,7 +10,7 @@ import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import { Backoff } from "../protocol/backoff.ts";
+import { ReconnectBackoff } from "../protocol/reconnect_backoff.ts";
 import {
   decodeCoordinatorReply,
   decodeDeliveryMessage,
@@ -67,7 +67,7 @@ export class OutboundConnection {
 
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
-    const backoff = new Backoff();
+    const backoff = new ReconnectBackoff();
     while (!signal.aborted) {
       if (await this.#connectToAny() >= STABLE_MS) backoff.reset();
       // The jitter spreads out the members that lost their coordinator at the same time.

@@ -110,7 +110,7 @@ export class ParticipantRequests {
     return { patienceMs: timeoutMs, isOnce: true, signal: this.signal };
   }
 
-  #retryOptions(timeoutMs = this.#options.patienceMs) {
+  #retryOptions(timeoutMs = this.#options.patienceMs): AskOptions {
     const onCause = (cause: string) =>
       this.#options.onEvent({ type: "warning", reason: `${cause}; trying again` });
     return { patienceMs: timeoutMs, signal: this.signal, onTrouble: this.#onWarning, onCause };

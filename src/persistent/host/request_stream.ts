@@ -10,7 +10,7 @@
 import { addAbortListener } from "node:events";
 import { setImmediate } from "node:timers";
 import { bodiesOf, encodeFrames } from "../../core/wire/framing.ts";
-import { Backoff } from "../protocol/backoff.ts";
+import { ReconnectBackoff } from "../protocol/reconnect_backoff.ts";
 import { ConnectionFence } from "../protocol/fencing.ts";
 import type { MemberId, Reply, Request } from "../protocol/messages.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -168,7 +168,7 @@ export class RequestStream {
 
   /** Keeps a connection open, and reconnects as long as requests are pending. */
   async #run(): Promise<void> {
-    const backoff = new Backoff();
+    const backoff = new ReconnectBackoff();
     const failures = new Failures(this.#selector);
     using stall = new CoordinatorClient(this.#selector, this.#options.door).diagnose({
       timeoutMs: this.#timeoutMs,

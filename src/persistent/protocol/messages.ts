@@ -6,6 +6,9 @@
 import type { Address } from "../../core/protocol/address.ts";
 import type { History, LogPosition } from "./store_history.ts";
 
+// The wire layer validates histories against these limits.
+export { MAX_CHANGED, MAX_DELETIONS, MAX_EPOCH_ID, MAX_EPOCHS, MAX_RESTORES } from "./store_history.ts";
+
 /** The longest member ID, in characters. */
 export const MAX_ID = 64;
 

@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import { Backoff } from "./backoff.ts";
+import { ReconnectBackoff } from "./reconnect_backoff.ts";
 import type { DeliveryLink } from "./delivery_link.ts";
 import type { MemberId } from "./messages.ts";
 import type { MemberRecord, MessageLog } from "./message_log.ts";
@@ -45,7 +45,7 @@ export class Member implements Progress {
   isAwaited = false;
   /** When to retry connecting. */
   retryAt: Millis = Infinity;
-  readonly backoff = new Backoff();
+  readonly backoff = new ReconnectBackoff();
 
   constructor(id: MemberId, record: MemberRecord | null, now: Millis) {
     this.id = id;

@@ -11,19 +11,8 @@ import {
   text,
   wrong,
 } from "../../core/wire/validation.ts";
-import {
-  type Deletion,
-  type Epoch,
-  type History,
-  type LogPosition,
-  MAX_CHANGED,
-  MAX_DELETIONS,
-  MAX_EPOCH_ID,
-  MAX_EPOCHS,
-  MAX_RESTORES,
-  type Restore,
-  type StoreHistory,
-} from "../protocol/store_history.ts";
+import { MAX_CHANGED, MAX_DELETIONS, MAX_EPOCH_ID, MAX_EPOCHS, MAX_RESTORES } from "../protocol/messages.ts";
+import type { Deletion, Epoch, History, LogPosition, Restore, StoreHistory } from "../protocol/store_history.ts";
 import { memberId } from "./message_columns.ts";
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);

@@ -115,7 +115,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   retention: oneOf(
     ["limits"],
     "so it keeps messages only for consumers",
-    "the test",
+    "set it to limits, or if NATS refuses that, restore a backup with --fresh",
   ),
   max_age: unset("a limit by which it drops messages", "set it to 0"),
   max_msgs: (value, context) =>

@@ -17,7 +17,7 @@
 
 import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { Backoff } from "../backoff.ts";
+import { ReconnectBackoff } from "../reconnect_backoff.ts";
 import { Coordinator, type CoordinatorOptions } from "../coordinator.ts";
 import { REPLICATION_LANDMARKS } from "../landmarks.ts";
 import type { CoordinatorOutbox } from "../message_log.ts";
@@ -136,7 +136,7 @@ export class Replica {
   #ledTerm: string | null = null;
   #nextTermAt: Millis = -Infinity;
   readonly #lastFull: Fullness = { at: -Infinity, reason: "" };
-  readonly #backoff = new Backoff();
+  readonly #backoff = new ReconnectBackoff();
   /** This coordinator's term, from the start of a takeover attempt. Null while it is a follower. */
   #term: string | null = null;
   #terms = 0;

@@ -8,7 +8,6 @@ import { SERVER_METRICS } from "../../core/cli/common_metrics.ts";
 import { counter, each, gauge, type Metrics } from "../../core/host/metrics.ts";
 import { shownState } from "../host/coordinator_client.ts";
 import type { CoordinatorFigures } from "../host/coordinator_news.ts";
-import type { ParticipantHost } from "../host/participant_host.ts";
 
 const STATES = ["online", "offline"] as const;
 
@@ -63,20 +62,3 @@ export const COORDINATOR_METRICS: Metrics<CoordinatorFigures> = {
   ),
 };
 
-/** How a participant is. */
-export const PARTICIPANT_METRICS: Metrics<
-  Pick<ParticipantHost, "state" | "isConnected" | "lastSeq">
-> = {
-  mpcomm_participant_online: gauge(
-    "1 while the participant is online",
-    ({ state }) => Number(state === "online"),
-  ),
-  mpcomm_participant_connected: gauge(
-    "1 while it has a delivery connection",
-    ({ isConnected }) => Number(isConnected),
-  ),
-  mpcomm_participant_latest_message: gauge(
-    "The number of the latest message in its log",
-    ({ lastSeq }) => lastSeq,
-  ),
-};

@@ -1,0 +1,21 @@
+/** The Prometheus metrics of a participant. */
+
+import { gauge, type Metrics } from "../../core/host/metrics.ts";
+import type { ParticipantHost } from "../host/participant_host.ts";
+
+export const PARTICIPANT_METRICS: Metrics<
+  Pick<ParticipantHost, "state" | "isConnected" | "lastSeq">
+> = {
+  mpcomm_participant_online: gauge(
+    "1 while the participant is online",
+    ({ state }) => Number(state === "online"),
+  ),
+  mpcomm_participant_connected: gauge(
+    "1 while it has a delivery connection",
+    ({ isConnected }) => Number(isConnected),
+  ),
+  mpcomm_participant_latest_message: gauge(
+    "The number of the latest message in its log",
+    ({ lastSeq }) => lastSeq,
+  ),
+};

@@ -1,0 +1,22 @@
+/** The backoff that coordinators and participants use between connection or takeover attempts. */
+
+import { Backoff } from "../../core/protocol/backoff.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+
+const INITIAL_DELAY_MS = 50;
+
+/** Low enough that recovery is quick even after a long outage. */
+const MAX_DELAY_MS = 2000;
+
+export class ReconnectBackoff extends Backoff {
+  constructor() {
+    super(INITIAL_DELAY_MS, MAX_DELAY_MS);
+  }
+
+  /** Returns the time of the next attempt, and doubles the following delay. */
+  after(now: Millis): Millis {
+    if (this.delayMs === MAX_DELAY_MS) PERSISTENT_LANDMARKS.slowestRetry.pass();
+    return now + this.next();
+  }
+}
