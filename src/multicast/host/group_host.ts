@@ -1,8 +1,4 @@
-/**
- * One process of a group in one run: the protocol, on a real socket and a real clock.
- *
- * @module
- */
+/** Runs the group protocol for one process in one run, on a real socket and a real clock. */
 
 import { DeliveryDigest } from "../../core/history/delivery_digest.ts";
 import { isLoopback } from "../../core/protocol/address.ts";
@@ -33,14 +29,15 @@ import { GroupNetwork } from "./group_network.ts";
 import type { Lifelines } from "./lifelines.ts";
 import { MemberLinks } from "./member_links.ts";
 
-/** A turn ends after this many multicasts, even if there is room for more. */
+/** The maximum number of multicasts in one turn of the event loop. */
 const MAX_MULTICASTS_PER_TURN = 512;
 
-/** Where messages aren't acknowledged, round trips are measured at this interval, if the
- * workload depends on them. */
+/**
+ * The interval for measuring round trips, if the workload needs them and messages aren't
+ * acknowledged.
+ */
 const MEASURE_EVERY_MS: Millis = 1000;
 
-/** What a run is. */
 export interface GroupHostOptions extends Load {
   /** Distinguishes this run's datagrams from others. */
   readonly run: number;
@@ -49,35 +46,47 @@ export interface GroupHostOptions extends Load {
   readonly members: readonly Member[];
   /** The emulated link to each process; null for no emulation. */
   readonly links: ((to: ProcessId) => LinkSpec) | null;
-  /** How long a member may be silent before the others go on without it. If omitted, the members
-   * never change; nor do they without an order, or without a log for those who join.
+  /**
+   * How long a member may be silent before the others remove it. Membership is fixed if this is
+   * omitted, if the order is `none`, or if there is no log to give to joiners.
    *
-   * @default {Infinity} */
+   * @default {Infinity}
+   */
   readonly patienceMs?: Millis | undefined;
-  /** Whether all members know probes, side ports and notices. With `patienceMs` they do anyway.
+  /**
+   * Whether all members support probes, side ports and notices. Implied by `failureTimeoutMs`.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly probes?: boolean | undefined;
-  /** Whether the run is on already, and this process asks to be let in.
+  /**
+   * Whether the run has already started, so that this process has to request admission.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly joins?: boolean | undefined;
-  /** Whether to go on after the last own message, until {@linkcode GroupHost.stop}.
+  /**
+   * Whether to keep running after the last own message, until {@linkcode GroupHost.stop}.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly stays?: boolean | undefined;
-  /** Called when members have changed, or too few are left. */
-  readonly onNews?: (news: GroupNews) => void;
-  /** Shows when others end. */
+  /** Called on view changes and on loss of quorum. */
+  readonly onNews?: (event: GroupNews) => void;
+  /** Detects the exit of other members. */
   readonly lifelines?: Pick<Lifelines, "watch" | "rest">;
-  /** The largest datagram between processes on one machine, which saves system calls.
+  /**
+   * The datagram size between processes on one machine. Larger datagrams save system calls.
    *
-   * @default {1232} */
+   * @default {1232}
+   */
   readonly loopbackBytes?: number;
 }
 
-/** A process in a run. It starts at once and runs until closed: even after it has delivered
- * everything, others may still need it. */
+/**
+ * One process in a run. It starts immediately and runs until it is closed, because others may still
+ * need it after it has delivered everything.
+ */
 export class GroupHost {
   readonly #options: GroupHostOptions;
   readonly #socket: DatagramSocket;
@@ -86,33 +95,33 @@ export class GroupHost {
   readonly #group: LastingGroup;
   readonly #payloads: Payloads;
   readonly #workload: Workload;
-  /** Whether members may come and go. */
-  readonly #isLasting: boolean;
+  /** Whether the membership may change. */
+  readonly #hasViewChanges: boolean;
   readonly #completed = Promise.withResolvers<void>();
   readonly #recorder: Recorder;
   readonly #sentBefore: { readonly datagrams: number; readonly bytes: number };
   readonly #clock = new WallClock();
   readonly #startedAt: Millis = performance.now();
   #now: Millis = this.#startedAt;
-  /** The same moment by the wall clock. */
+  /** `#now` on the wall clock. */
   #at: Millis = this.#clock.at(this.#now);
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   readonly #closing = new AbortController();
   #measureAt: Millis = Infinity;
   #stays: boolean;
   #isComplete = false;
-  /** How many of its own messages it has delivered. */
+  /** The number of this process's own messages that it has delivered. */
   #ownDelivered = 0;
-  /** How many deliveries came with the group's state, for the view that begins next. */
+  /** The number of deliveries that came by state transfer, recorded with the next view. */
   #restored = 0;
 
-  /** What happened here; null if no log is kept. */
+  /** This process's events; null if no log is kept. */
   readonly journal: Journal | null;
   /** Replaces the journal if no log is kept; otherwise null. */
   readonly digest: DeliveryDigest | null;
-  /** Deliveries whose payload isn't what its sender multicast. */
+  /** The number of deliveries whose payload differs from what the sender multicast. */
   corrupted = 0;
-  /** Without whom the group can't go on, because too few are left; nobody if it can. */
+  /** The unreachable members, while the group has no quorum; otherwise empty. */
   haltedBy: readonly ProcessId[] = [];
 
   /** @throws {RangeError} if the group is larger than 200 processes. */
@@ -127,10 +136,10 @@ export class GroupHost {
     const isLocal = members.every(({ host }) => isLoopback(host));
     const isOneMachine = isLocal && links === null;
     const maxDatagramBytes = isOneMachine ? loopbackBytes : pathBytes;
-    // Older members would take probes for nonsense.
+    // Older members would count probes as malformed.
     const { probes = options.patienceMs !== undefined } = options;
-    const knowProbes = probes && maxDatagramBytes === pathBytes;
-    const largerDatagrams = !knowProbes
+    const supportsProbes = probes && maxDatagramBytes === pathBytes;
+    const largerDatagrams = !supportsProbes
       ? []
       : isLocal
       ? [loopbackBytes]
@@ -138,8 +147,8 @@ export class GroupHost {
     this.#options = options;
     this.#socket = socket;
     this.#sentBefore = { ...socket.counts };
-    this.#isLasting = options.patienceMs !== undefined && order !== "none" && log;
-    this.#stays = this.#isLasting && options.stays === true;
+    this.#hasViewChanges = options.patienceMs !== undefined && order !== "none" && log;
+    this.#stays = this.#hasViewChanges && options.stays === true;
     this.#links = new MemberLinks(
       {
         run,
@@ -147,8 +156,8 @@ export class GroupHost {
         self,
         members,
         links,
-        // Older members know no side ports, and on one machine they are of no use.
-        roundTripMs: (id) => knowProbes ? this.#roundTripMs(id) : null,
+        // Older members don't support side ports, and on one machine they don't help.
+        roundTripMs: (id) => supportsProbes ? this.#roundTripMs(id) : null,
       },
       socket,
     );
@@ -156,17 +165,17 @@ export class GroupHost {
       order,
       maxDatagramBytes,
       send: (...datagram) => this.#links.send(...datagram),
-      hears: (from, message) => this.#hears(from, message),
+      hears: (from, message) => this.#accepts(from, message),
     });
     this.#payloads = new Payloads(payloadBytes);
     this.#workload = new Workload(options, workloadRandom(seed, self));
     if (order === "none" && options.outstanding !== null) this.#measureAt = -Infinity;
-    // Each process multicasts this many: each message is received and delivered everywhere.
+    // Reserve two events per message: each one is received and delivered everywhere.
     this.journal = log ? Journal.withRoom(self, 2 * size * options.messages) : null;
     this.digest = log ? null : new DeliveryDigest(self, size);
     this.#recorder = (this.journal ?? this.digest)!;
     const { fragmentBytes } = this.#network;
-    const patienceMs = this.#isLasting ? options.patienceMs! : Infinity;
+    const patienceMs = this.#hasViewChanges ? options.patienceMs! : Infinity;
     this.#group = new LastingGroup(
       members[self]!,
       {
@@ -184,7 +193,7 @@ export class GroupHost {
     socket.scheduleTurn();
   }
 
-  /** The protocol, read-only. */
+  /** A read-only view of the protocol state. */
   get group(): Readonly<
     Pick<
       LastingGroup,
@@ -194,7 +203,7 @@ export class GroupHost {
     return this.#group;
   }
 
-  /** How the group is, in numbers, with what this process had done before. */
+  /** Returns the group's stats, including the counts from earlier runs. */
   figures(before: GroupCounts): GroupFigures {
     return figuresOf(this.#group, before);
   }
@@ -204,17 +213,17 @@ export class GroupHost {
     return this.#group.paths.map(({ to, path }) => ({ to, path: this.#network.sized(path) }));
   }
 
-  /** Resolves when everything is delivered everywhere, as far as this process knows. */
+  /** Resolves when this process knows that every member has delivered everything. */
   get completed(): Promise<void> {
     return this.#completed.promise;
   }
 
-  /** Has everything been delivered everywhere? */
+  /** Whether every member has delivered everything. */
   get complete(): boolean {
     return this.#isComplete;
   }
 
-  /** Invalid datagrams and frames. */
+  /** The number of invalid datagrams and frames. */
   get malformed(): number {
     return this.#network.malformed;
   }
@@ -235,38 +244,38 @@ export class GroupHost {
     return this.#clock.aheadMs + this.#clock.backMs;
   }
 
-  /** Nothing more befalls the group: comes to an end after the last own message. */
+  /** Called when no more faults are planned, so that the run can end after the last own message. */
   stop(): void {
     this.#stays = false;
     this.#socket.scheduleTurn();
   }
 
-  /** Loses everything from and to these processes for this long. */
+  /** Drops all traffic from and to these processes for `ms`. */
   cut(from: readonly ProcessId[], ms: Millis): void {
     this.#links.cut(from, ms);
   }
 
-  /** This member has closed its connection, and its port refuses new ones. */
+  /** Called when a member has closed its connection, and its port refuses new ones. */
   suspect(member: Member): Promise<void> {
     return this.#afterLinkDelay(member, () => this.#group.suspect(member));
   }
 
-  /** The local kernel has proved that this member's process has exited. */
+  /** Called when the local kernel has proved that a member's process has exited. */
   end(member: Member): Promise<void> {
     return this.#afterLinkDelay(member, () => this.#group.end(member));
   }
 
-  /** News of a crash takes as long over emulated links as it would over real ones. */
-  async #afterLinkDelay(member: Member, tell: () => void): Promise<void> {
+  /** Delays a crash notification by the emulated link's latency, as a real network would. */
+  async #afterLinkDelay(member: Member, notify: () => void): Promise<void> {
     const { signal } = this.#closing;
     const delayMs = this.#links.newsDelayMs(member);
     if (delayMs > 0) await pause(delayMs, signal);
-    if (signal.aborted || !this.#isLasting) return;
-    tell();
+    if (signal.aborted || !this.#hasViewChanges) return;
+    notify();
     this.#socket.scheduleTurn();
   }
 
-  /** Leaves the run. The journal or digest stays as it is. */
+  /** Leaves the run. The journal or digest remains available. */
   close(): void {
     this.#closing.abort();
     this.#options.lifelines?.rest();
@@ -274,18 +283,18 @@ export class GroupHost {
     this.#timer.stop();
   }
 
-  /** Takes in a datagram. Those of other runs are ignored. */
+  /** Handles a datagram. Datagrams of other runs are ignored. */
   receive(bytes: Uint8Array): void {
     if (this.#closing.signal.aborted || this.#links.receive(bytes)) return;
-    this.#look();
+    this.#updateClock();
     this.#network.receive(bytes, this.#group, this.#now);
   }
 
-  /** Does what is due, and sets the timer for the rest. */
+  /** Runs the work that is due, and sets the timer for the next deadline. */
   endTurn(): void {
     if (this.#closing.signal.aborted) return;
-    this.#look();
-    // First deliver, then multicast in response: acknowledgements ride on that.
+    this.#updateClock();
+    // Deliver first and multicast afterwards, so that acknowledgements are piggybacked.
     const isDue = this.#group.deadline <= this.#now;
     if (isDue) this.#group.advance(this.#now);
     if (this.#multicastDue() || isDue) this.#group.tick(this.#now);
@@ -300,17 +309,20 @@ export class GroupHost {
     return this.#group.paths.find(({ to }) => to.id === id)?.path.roundTripMs ?? null;
   }
 
-  #look(): void {
+  #updateClock(): void {
     this.#now = performance.now();
     this.#at = this.#clock.at(this.#now);
   }
 
-  /** Whoever has finished hands its log over, and lets nobody in any more. */
-  #hears(from: Member, message: ViewMessage | null): boolean {
+  /**
+   * Filters incoming traffic. A finished process is handing over its log, so it ignores join
+   * requests.
+   */
+  #accepts(from: Member, message: ViewMessage | null): boolean {
     if (this.#links.isCut(from)) return false;
     if (message === null) return true;
     const isOver = this.#isComplete && message.news.type === "join";
-    return this.#isLasting && message.group === this.#options.run && !isOver;
+    return this.#hasViewChanges && message.group === this.#options.run && !isOver;
   }
 
   // --- the group
@@ -321,8 +333,8 @@ export class GroupHost {
       open: (...channel) => network.open(...channel),
       close: (run) => network.close(run),
       tell: (to, message) => {
-        // Older members know nothing of views.
-        if (this.#isLasting) network.tell(to, message);
+        // Older members don't support views.
+        if (this.#hasViewChanges) network.tell(to, message);
       },
       multicasted: (seq, time, sizeBytes) => {
         this.#recorder.multicast(seq, time, this.#at, sizeBytes);
@@ -331,14 +343,15 @@ export class GroupHost {
       deliver: (sender, seq, time, payload) => this.#deliver(sender, seq, time, payload),
       save: () => saveDeliveries(this.journal!),
       restore: (state) => this.#restore(state),
-      news: (news) => this.#hear(news),
+      news: (event) => this.#handleEvent(event),
     };
   }
 
   #deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void {
     if (sender === this.#options.self) {
-      // Without a total order it delivers its own messages at once. If it was left out, they come again.
-      if (this.#isLasting && seq <= this.#ownDelivered) return;
+      // Without a total order, a process delivers its own messages immediately. After an exclusion
+      // they are delivered again, so skip those.
+      if (this.#hasViewChanges && seq <= this.#ownDelivered) return;
       this.#ownDelivered = seq;
       this.#workload.delivered(this.#now, this.#group.roundTripMs);
     }
@@ -346,29 +359,29 @@ export class GroupHost {
     if (!this.#payloads.check(sender, seq, payload)) this.corrupted++;
   }
 
-  /** Takes in what the others have delivered without this process. */
+  /** Applies a state transfer: the deliveries that this process missed. */
   #restore(state: Uint8Array): void {
-    const missed = restoreDeliveries(this.journal!, state);
-    this.#restored = sum(missed);
-    const missedOwn = missed[this.#options.self]!;
-    this.#ownDelivered += missedOwn;
-    for (let i = missedOwn; i > 0; i--) this.#workload.delivered(this.#now, 0);
+    const restoredCounts = restoreDeliveries(this.journal!, state);
+    this.#restored = sum(restoredCounts);
+    const restoredOwn = restoredCounts[this.#options.self]!;
+    this.#ownDelivered += restoredOwn;
+    for (let i = restoredOwn; i > 0; i--) this.#workload.delivered(this.#now, 0);
   }
 
-  #hear(news: GroupNews): void {
-    if (!this.#isLasting) return;
-    if (news.type !== "view" || news.number > 1) this.#options.onNews?.(news);
-    if (news.type === "halted") this.haltedBy = news.from.map(({ id }) => id);
-    if (news.type !== "view") return;
-    this.#options.lifelines?.watch(this.#options.run, this.#group.self, news.members);
+  #handleEvent(event: GroupNews): void {
+    if (!this.#hasViewChanges) return;
+    if (event.type !== "view" || event.number > 1) this.#options.onNews?.(event);
+    if (event.type === "halted") this.haltedBy = event.from.map(({ id }) => id);
+    if (event.type !== "view") return;
+    this.#options.lifelines?.watch(this.#options.run, this.#group.self, event.members);
     if (this.#isComplete) return; // The log is being handed over.
     this.journal!.view({
       after: this.journal!.length,
       restored: this.#restored,
-      number: news.number,
-      members: news.members.map(({ id }) => id),
-      left: news.left.map(({ member, why }) => ({ process: member.id, why })),
-      since: this.#at - (this.#now - Math.max(news.since, this.#startedAt)),
+      number: event.number,
+      members: event.members.map(({ id }) => id),
+      left: event.left.map(({ member, why }) => ({ process: member.id, why })),
+      since: this.#at - (this.#now - Math.max(event.since, this.#startedAt)),
       at: this.#at,
     });
     this.#restored = 0;
@@ -376,7 +389,10 @@ export class GroupHost {
 
   // --- the workload
 
-  /** Multicasts what is due, as far as there is room. Returns whether it sent any. */
+  /**
+   * Multicasts the messages that are due, as far as flow control allows. Returns whether it sent
+   * any.
+   */
   #multicastDue(): boolean {
     const group = this.#group;
     if (!group.ready) return false;

@@ -1,8 +1,6 @@
 /**
- * The datagrams of a group that outlives its members: messages about views, and the frames of each
- * view, which is a run of its own.
- *
- * @module
+ * Encodes and routes the datagrams of a view-synchronous group: view messages, and the frames of
+ * each view. Every view has its own run number.
  */
 
 import { ByteBlocks } from "../../core/wire/byte_blocks.ts";
@@ -18,30 +16,32 @@ import { DatagramReader } from "../wire/datagram_reader.ts";
 import { DatagramWriter, headerBytes } from "../wire/datagram_writer.ts";
 import { decodeViewMessage, encodeViewMessage, isViewDatagram } from "../wire/view_messages.ts";
 
-/** What a network is like. */
 export interface GroupNetworkOptions {
   readonly order: Order;
-  /** The largest datagram, unless a single segment takes more.
+  /**
+   * The maximum datagram size, unless a single segment needs more.
    *
-   * @default {1232} */
+   * @default {1232}
+   */
   readonly maxDatagramBytes?: number;
-  /** Sends a datagram, whose bytes don't change afterwards. If it isn't for all, it may be a repair. */
+  /**
+   * Sends a datagram, whose bytes don't change afterwards. A datagram that isn't for all may be a
+   * repair.
+   */
   readonly send: (to: Member, datagram: Uint8Array, isForAll?: boolean) => void;
-  /** Whether to take in what a member says: a message about views, or null for a frame. If omitted,
-   * all is taken in. */
+  /** Filters incoming traffic; `message` is null for a frame. By default everything is accepted. */
   readonly hears?: (from: Member, message: ViewMessage | null) => boolean;
 }
 
-/** What a process has sent, and what it couldn't read. */
+/** The traffic that a process has sent, and the datagrams that it couldn't decode. */
 export interface GroupTraffic extends DatagramCounts {
-  /** Datagrams that made no sense. */
   readonly malformed: number;
 }
 
-/** Takes in what comes for a group. */
+/** The part of a group that receives traffic. */
 export type GroupPort = Pick<LastingGroup, "receive" | "receiveFrame">;
 
-/** Frames with one run number. */
+/** The decoding state for the frames of one run number. */
 interface Channel {
   readonly run: number;
   readonly members: readonly Member[];
@@ -49,15 +49,14 @@ interface Channel {
   readonly frame: Frame;
 }
 
-/** Connects one process to the others. */
 export class GroupNetwork implements Pick<LastingOutbox, "open" | "close" | "tell"> {
   readonly #options: GroupNetworkOptions;
   readonly #maxDatagramBytes: number;
-  /** The latest first: nearly all frames belong to it. */
+  /** Newest first, because nearly all frames belong to the newest channel. */
   #channels: readonly Channel[] = [];
   readonly #blocks = new ByteBlocks();
 
-  /** Datagrams that made no sense. */
+  /** The number of malformed datagrams received. */
   malformed = 0;
 
   constructor(options: GroupNetworkOptions) {
@@ -65,20 +64,22 @@ export class GroupNetwork implements Pick<LastingOutbox, "open" | "close" | "tel
     this.#maxDatagramBytes = options.maxDatagramBytes ?? PATH_DATAGRAM_BYTES;
   }
 
-  /** The largest fragment in a view of `size` members, in bytes. */
+  /** Returns the maximum fragment size in a view of `size` members. */
   readonly fragmentBytes = (size: number): number => this.#maxDatagramBytes - headerBytes(size);
 
-  /** A path with the size of its datagrams, also where nothing larger than usual is known to pass. */
+  /**
+   * Fills in a path's datagram size, which is the default unless probing has found a larger one.
+   */
   sized(path: PathState): PathState {
     return { ...path, datagramBytes: Math.max(path.datagramBytes, this.#maxDatagramBytes) };
   }
 
-  /** Takes in a datagram for `group`. Those of other groups and runs are ignored. */
+  /** Passes a datagram to `group`. Datagrams of other groups and runs are ignored. */
   receive(bytes: Uint8Array, group: GroupPort, now: Millis): void {
-    const isFine = isViewDatagram(bytes)
+    const isValid = isViewDatagram(bytes)
       ? this.#receiveMessage(bytes, group, now)
       : this.#receiveFrame(bytes, group, now);
-    if (!isFine) this.malformed++;
+    if (!isValid) this.malformed++;
   }
 
   /** Opens a channel for frames with this run number, between these members. */
@@ -107,7 +108,7 @@ export class GroupNetwork implements Pick<LastingOutbox, "open" | "close" | "tel
     this.#channels = this.#channels.filter((channel) => channel.run !== run);
   }
 
-  /** Sends a message about views. */
+  /** Sends a view message. */
   tell(to: Member, message: ViewMessage): void {
     this.#options.send(to, encodeViewMessage(message));
   }
@@ -119,20 +120,20 @@ export class GroupNetwork implements Pick<LastingOutbox, "open" | "close" | "tel
     } catch {
       return false;
     }
-    return !this.#hears(message.from, message) || group.receive(message, now);
+    return !this.#accepts(message.from, message) || group.receive(message, now);
   }
 
   #receiveFrame(bytes: Uint8Array, group: GroupPort, now: Millis): boolean {
     for (const { run, members, reader, frame } of this.#channels) {
-      const reading = reader.read(bytes, frame);
-      if (reading === "other run") continue;
-      if (reading === "malformed") return false;
-      return !this.#hears(members[frame.from]!, null) || group.receiveFrame(run, frame, now);
+      const result = reader.read(bytes, frame);
+      if (result === "other run") continue;
+      if (result === "malformed") return false;
+      return !this.#accepts(members[frame.from]!, null) || group.receiveFrame(run, frame, now);
     }
     return true;
   }
 
-  #hears(from: Member, message: ViewMessage | null): boolean {
+  #accepts(from: Member, message: ViewMessage | null): boolean {
     return this.#options.hears?.(from, message) ?? true;
   }
 }

@@ -1,12 +1,10 @@
 /**
- * One run of a group, as the comparison server follows it: who takes part, what befalls them, and when
- * it is over.
+ * Drives one run from the comparison server: starts the processes, injects faults, and decides when
+ * the run is over.
  *
- * A group outlives its members if all of them can. Then the run goes on without those who are gone, and
- * whoever is started again in their place is let in. Otherwise nobody can finish without them, and the
- * run is cut short.
- *
- * @module
+ * If all processes support view changes, the run continues without failed processes, and their
+ * restarted replacements are admitted. Otherwise no process can finish after a failure, and the run
+ * is cut short.
  */
 
 import type { TracedFault } from "../../core/history/network_trace.ts";
@@ -26,26 +24,28 @@ import { PeerLink } from "./peer_link.ts";
 import { type RunNews, ViewNews } from "./run_news.ts";
 import type { RunFollower, RunProgress, RunSpec } from "./run_spec.ts";
 
-/** When those who are left have finished, or can't, the others get this much time. */
+/** Once the remaining processes have finished, or can't finish, the others get this much longer. */
 const GRACE_MS: Millis = 2000;
 
-/** The same if too few hear each other to go on: the others may be back soon. */
-const STANDSTILL_MS: Millis = 10_000;
+/** The longer grace period for a group without a quorum, since the others may be back soon. */
+const NO_QUORUM_GRACE_MS: Millis = 10_000;
 
-/** How often the processes are told that this comparison server is still there. */
-const ALIVE_MS: Millis = MAX_SILENCE_MS / 5;
+/** The interval of the comparison server's heartbeats to the processes. */
+const HEARTBEAT_MS: Millis = MAX_SILENCE_MS / 5;
 
-/** How often to ask who has been started again. */
+/** The interval for polling the manager for restarted processes. */
 const POLL_MS: Millis = 150;
 
-/** A planned restart that nobody has seen to is told after this time: a machine may be slow. */
-const AWAITED_MS: Millis = 3000;
+/** A planned restart is reported as overdue after this time, which allows for a slow machine. */
+const RESTART_OVERDUE_MS: Millis = 3000;
 
-/** Several processes that stand still are told together, if no more than this lies between them. */
-const GATHER_MS: Millis = 400;
+/** Processes that lose their quorum within this interval are reported together. */
+const BATCH_MS: Millis = 400;
 
-/** Whether a group of these can outlive its members. Where nothing is ordered, there is nothing to
- * agree on; and a digest can't be handed to somebody who joins. */
+/**
+ * Returns whether a run of these members uses view changes. The order `none` has nothing to agree
+ * on, and a digest can't be transferred to a joiner.
+ */
 export function isLasting(
   members: readonly Member[],
   { order, log }: Pick<RunSpec, "order" | "log">,
@@ -53,33 +53,32 @@ export function isLasting(
   return order !== "none" && log && members.every(({ lasting }) => lasting === true);
 }
 
-/** Whose older version keeps a group from outliving its members; null if nobody's. */
+/** Returns the name of a member (or the manager) that is too old for view changes, or null. */
 export function outdatedOf(members: readonly Member[]): string | null {
   const old = members.find(({ lasting }) => lasting !== true);
   if (old === undefined) return null;
   return old.lasting === false ? old.name : "the manager";
 }
 
-/** Who is the slowest is found out this often. */
-const SLOWEST_MS: Millis = 1000;
+/** The interval for recomputing the slowest process. */
+const SLOWEST_INTERVAL_MS: Millis = 1000;
 
-/** The place of a process in the group, which another one takes if it is gone. */
-interface Place {
-  /** Who has it now. */
+/** A position in the group. When its process dies, a restarted process can take it over. */
+interface Slot {
+  /** The current occupant. */
   link: PeerLink;
-  /** How many messages that one multicasts. */
+  /** The number of messages that the occupant multicasts. */
   messages: number;
-  /** Whether somebody may take it, and whether that is planned. */
+  /** Whether the slot is open to a replacement, and whether that was planned. */
   open: "planned" | "unplanned" | null;
-  /** When to tell that nobody takes it, though that is planned. */
+  /** When to report that the planned replacement is overdue. */
   awaitedAt: Millis;
 }
 
-/** A run from its start to its end. */
 export class GroupRun {
   readonly #spec: RunSpec;
-  readonly #follow: RunFollower;
-  readonly #isLasting: boolean;
+  readonly #observer: RunFollower;
+  readonly #hasViewChanges: boolean;
   readonly #start: Omit<Start, "process" | "members" | "messages">;
   readonly #shownEvents: number;
   readonly #limits: { processes: number; maxEvents: number };
@@ -87,111 +86,110 @@ export class GroupRun {
   readonly #views: ViewNews;
   readonly #cut = new AbortController();
   readonly #over = Promise.withResolvers<void>();
-  readonly #places: readonly Place[];
+  readonly #slots: readonly Slot[];
   /** Whether the processes wait for `stop`. */
   #stays: boolean;
   #end: { readonly afterMs: Millis; readonly timer: ReturnType<typeof setTimeout> } | null = null;
-  #halted = "";
-  /** Whether it has been said that the run ends early. */
-  #isTold = false;
-  #haltedTimer: ReturnType<typeof setTimeout> | undefined;
+  #blocked = "";
+  /** Whether the early end of the run has been reported. */
+  #hasReportedLoss = false;
+  #blockedTimer: ReturnType<typeof setTimeout> | undefined;
   #slowest: ProcessId | null = null;
-  /** When to find that out again. */
-  #lookAt: Millis = 0;
+  /** When to recompute `#slowest`. */
+  #nextSlowestAt: Millis = 0;
 
-  /** Those in whose place older versions were started. */
+  /** The processes that were restarted with an outdated version. */
   readonly #outdated = new Set<ProcessId>();
 
   /** The processes, by number. */
   readonly links: PeerLink[];
-  /** Those that were started again, by their new numbers: which ones they had been. */
+  /** Maps the new number of each restarted process to its previous one. */
   readonly returns = new Map<ProcessId, ProcessId>();
-  /** What befell them. */
-  readonly faults = new FaultNotes();
+  readonly faults = new FaultRecorder();
 
-  constructor(contacts: readonly Contact[], spec: RunSpec, follow: RunFollower) {
+  constructor(contacts: readonly Contact[], spec: RunSpec, observer: RunFollower) {
     const { timeoutMs: _, senders, messages, plan, patienceMs, ...load } = spec;
     const processes = contacts.length;
     this.#spec = spec;
-    this.#follow = follow;
+    this.#observer = observer;
     const members = contacts.map(({ member }) => member);
-    this.#isLasting = isLasting(members, spec);
-    this.#stays = this.#isLasting && isPlanned(plan);
+    this.#hasViewChanges = isLasting(members, spec);
+    this.#stays = this.#hasViewChanges && isPlanned(plan);
     this.links = contacts.map((each, process) => new PeerLink(process, each));
-    this.#places = this.links.map((link, place) => ({
+    this.#slots = this.links.map((link, slot) => ({
       link,
-      messages: place < senders ? messages : 0,
+      messages: slot < senders ? messages : 0,
       open: null,
       awaitedAt: Infinity,
     }));
     this.#views = new ViewNews([...this.links.keys()]);
-    // Multicast or received once, and delivered once.
+    // Each message has one multicast or receive event, and one delivery.
     const maxEvents = 2 * Math.min(senders, processes) * messages + 16;
     this.#limits = { processes, maxEvents };
-    const { viewer = null } = follow;
+    const { viewer = null } = observer;
     this.#shownEvents = viewer === null ? 0 : Math.max(1, Math.floor(viewer.maxEvents / processes));
-    // What a process has reported outlives it. But where the rate is measured, that would lower it.
+    // Streamed events survive a crash of their process, but streaming would lower a measured rate.
     const isMeasured = load.intervalMaxMs === 0 && !isPlanned(plan);
-    const wanted = this.#isLasting && !isMeasured ? maxEvents : this.#shownEvents;
+    const wanted = this.#hasViewChanges && !isMeasured ? maxEvents : this.#shownEvents;
     this.#start = {
       type: "start",
       ...load,
       ...(wanted === 0 ? {} : { liveEvents: Math.min(wanted, MAX_LIVE_EVENTS) }),
       silenceMs: MAX_SILENCE_MS,
       run: newRun(),
-      ...(this.#isLasting
+      ...(this.#hasViewChanges
         ? { patienceMs }
         : load.order !== "none" && outdatedOf(members) === null
         ? { probes: true }
         : {}),
     };
     this.#player = new FaultPlayer(plan, {
-      crash: (place) => this.#crash(this.#places[place]!.link),
-      restart: (place) => {
-        this.#places[place]!.open = "planned";
-        this.#places[place]!.awaitedAt = performance.now() + AWAITED_MS;
+      crash: (slot) => this.#crash(this.#slots[slot]!.link),
+      restart: (slot) => {
+        this.#slots[slot]!.open = "planned";
+        this.#slots[slot]!.awaitedAt = performance.now() + RESTART_OVERDUE_MS;
       },
-      stop: (place, ms) => this.#stop(this.#places[place]!.link, ms),
+      stop: (slot, ms) => this.#stop(this.#slots[slot]!.link, ms),
       cut: (parts, ms) => {
-        const present = this.#cutOff(parts, ms);
+        const present = this.#partition(parts, ms);
         this.faults.cut(present, ms);
-        this.#tell({ type: "cut", parts: present, ms });
+        this.#emit({ type: "cut", parts: present, ms });
       },
     });
   }
 
-  /** Who has the places of the group. */
+  /** The current occupants of the slots. */
   get contacts(): readonly Contact[] {
-    return this.#places.map(({ link }) => link.contact);
+    return this.#slots.map(({ link }) => link.contact);
   }
 
-  /** Runs until it is over. */
+  /** Runs to completion. */
   async run(): Promise<void> {
-    const { signal } = this.#follow;
+    const { signal } = this.#observer;
     const cut = () => this.#cut.abort();
     const timer = setTimeout(cut, this.#spec.timeoutMs);
-    const alive = setInterval(() => {
+    const heartbeat = setInterval(() => {
       for (const link of this.links) link.sayAlive();
-    }, ALIVE_MS);
+    }, HEARTBEAT_MS);
     signal.addEventListener("abort", cut);
     if (signal.aborted) cut();
     try {
-      for (const place of this.#places) this.#begin(place);
-      if (this.#isLasting) this.#letInOthers().catch(this.#over.reject);
+      for (const slot of this.#slots) this.#startProcess(slot);
+      if (this.#hasViewChanges) this.#admitRestarted().catch(this.#over.reject);
       await this.#over.promise;
     } finally {
       this.#player.stop();
       this.#endAfter(null);
-      clearTimeout(this.#haltedTimer);
+      clearTimeout(this.#blockedTimer);
       clearTimeout(timer);
-      clearInterval(alive);
+      clearInterval(heartbeat);
       signal.removeEventListener("abort", cut);
       cut();
     }
     for (const link of this.links) link.send({ type: "release" });
   }
 
-  #begin({ link, messages }: Place, more: Pick<Start, "joins"> = {}): void {
+  #startProcess({ link, messages }: Slot, more: Pick<Start, "joins"> = {}): void {
     const members = this.links.map(({ contact: { member: { name, udp, region } } }) => ({
       name,
       udp,
@@ -203,36 +201,38 @@ export class GroupRun {
       cut: this.#cut.signal,
       limits: this.#limits,
       plays: this.#stays,
-      onChange: () => this.#look(),
-      onView: (view) => this.#takeView(view),
-      viewer: this.#follow.viewer ?? null,
+      onChange: () => this.#update(),
+      onView: (view) => this.#handleView(view),
+      viewer: this.#observer.viewer ?? null,
       shownEvents: this.#shownEvents,
     }).catch(this.#over.reject);
   }
 
-  /** Looks where the run stands. */
-  #look(): void {
-    this.#follow.onProgress(this.#progress());
-    if (!this.#cut.signal.aborted) { // Then connections are given up.
+  /** Re-evaluates the run after any process's state has changed. */
+  #update(): void {
+    this.#observer.onProgress(this.#progress());
+    if (!this.#cut.signal.aborted) { // After a cut, closed connections aren't crashes.
       for (const { process, hasVanished, hasBegun, lastEventAt } of this.links) {
         if (hasVanished && hasBegun) this.faults.crashed(process, lastEventAt);
       }
     }
-    if (this.#isLasting) { for (const place of this.#places) this.#noteDeath(place); }
+    if (this.#hasViewChanges) { for (const slot of this.#slots) this.#detectDeath(slot); }
     if (this.links.every(({ isOn }) => !isOn)) {
-      if (this.#isLasting && this.links.every(({ hasVanished }) => hasVanished)) this.#tellLost();
+      if (this.#hasViewChanges && this.links.every(({ hasVanished }) => hasVanished)) {
+        this.#reportLost();
+      }
       return this.#over.resolve();
     }
     const present = this.links.filter(({ isGone }) => !isGone);
     if (present.every(({ isReady }) => isReady)) this.#player.begin();
-    if (this.#isLasting) {
-      this.#noteHalted(present);
+    if (this.#hasViewChanges) {
+      this.#reportNoQuorum(present);
       if (this.#stays && this.#isSettled(present)) {
         this.#stays = false;
         for (const link of present) link.send({ type: "stop" });
       }
     }
-    this.#endAfter(this.#hopelessAfter());
+    this.#endAfter(this.#gracePeriod());
   }
 
   #progress(): RunProgress {
@@ -249,11 +249,11 @@ export class GroupRun {
     return { multicast, delivered, processes, awaited, slowest: this.#findSlowest() };
   }
 
-  /** Who keeps all others from going faster, as far as they have said. */
+  /** Returns the process that the others report as the bottleneck. */
   #findSlowest(): ProcessId | null {
     const now = performance.now();
-    if (now < this.#lookAt) return this.#slowest;
-    this.#lookAt = now + SLOWEST_MS;
+    if (now < this.#nextSlowestAt) return this.#slowest;
+    this.#nextSlowestAt = now + SLOWEST_INTERVAL_MS;
     return this.#slowest = slowestOf(
       this.links.flatMap(({ process: from, progress }) =>
         (progress?.paths ?? []).map((path) => ({ from, ...path }))
@@ -261,87 +261,89 @@ export class GroupRun {
     );
   }
 
-  #tell(news: RunNews): void {
-    this.#follow.onNews?.(news, Math.max(0, this.#player.sinceBeginMs));
+  #emit(event: RunNews): void {
+    this.#observer.onNews?.(event, Math.max(0, this.#player.sinceBeginMs));
   }
 
-  // --- when it is over
+  // --- ending the run
 
-  /** Whether the group has got over all that was planned. */
+  /** Returns whether the group has recovered from all planned faults. */
   #isSettled(present: readonly PeerLink[]): boolean {
     return this.#player.sinceBeginMs >= plannedMs(this.#spec.plan, this.#spec.patienceMs) &&
-      this.#places.every(({ open }) => open !== "planned") &&
+      this.#slots.every(({ open }) => open !== "planned") &&
       present.every((link) => link.isReady && !this.isLeftOut(link) && link.haltedBy.length === 0);
   }
 
-  /** After what time a run ends in which nobody can finish any more; null if somebody can. */
-  #hopelessAfter(): Millis | null {
-    if (!this.#isLasting) return this.links.some(({ isGone }) => isGone) ? GRACE_MS : null;
+  /** Returns the grace period if no process can finish any more; otherwise null. */
+  #gracePeriod(): Millis | null {
+    if (!this.#hasViewChanges) return this.links.some(({ isGone }) => isGone) ? GRACE_MS : null;
     if (this.#isLost) return GRACE_MS;
-    if (this.#player.isOn || this.#places.some(({ open }) => open === "planned")) return null;
+    if (this.#player.isOn || this.#slots.some(({ open }) => open === "planned")) return null;
     const inside = this.links.filter((link) => link.isOn && !this.isLeftOut(link));
-    // Who has finished lets nobody in.
+    // Finished processes don't admit joiners.
     if (inside.length === 0 && this.links.some(({ end }) => end?.complete)) return GRACE_MS;
-    return inside.every(({ haltedBy }) => haltedBy.length > 0) ? STANDSTILL_MS : null;
+    return inside.every(({ haltedBy }) => haltedBy.length > 0) ? NO_QUORUM_GRACE_MS : null;
   }
 
-  /** Whether the group can never go on. Whoever is started again doesn't help: only a group that goes
-   * on lets others in. */
+  /**
+   * Whether the group has lost its quorum permanently. Restarts don't help, because admitting a
+   * joiner needs a quorum.
+   */
   get #isLost(): boolean {
     const { members } = this.#views;
     const ended = members.filter((process) => this.links[process]!.hasVanished).length;
     return !isQuorum(members.length, members.length - ended, ended);
   }
 
-  /** Whether the group has gone on without it, or hasn't let it in yet. */
+  /** Returns whether the process is outside the current view: excluded, or not yet admitted. */
   isLeftOut({ process }: PeerLink): boolean {
     return !this.#views.members.includes(process);
   }
 
-  /** Cuts the run short after this time, unless something else is said before. */
+  /** Schedules the run to be cut short after `afterMs`; null cancels that. */
   #endAfter(afterMs: Millis | null): void {
     if (afterMs === (this.#end?.afterMs ?? null)) return;
     clearTimeout(this.#end?.timer);
     this.#end = afterMs === null
       ? null
-      : { afterMs, timer: setTimeout(() => this.#giveUp(), afterMs) };
+      : { afterMs, timer: setTimeout(() => this.#abort(), afterMs) };
   }
 
-  #giveUp(): void {
-    if (this.#isLasting && this.links.every(({ end }) => end === null)) this.#tellLost();
+  #abort(): void {
+    if (this.#hasViewChanges && this.links.every(({ end }) => end === null)) this.#reportLost();
     this.#cut.abort();
   }
 
-  /** Says that the run ends early, and who is left. */
-  #tellLost(): void {
-    if (this.#isTold) return;
-    this.#isTold = true;
+  /** Reports that the run ends early, and which processes remain. */
+  #reportLost(): void {
+    if (this.#hasReportedLoss) return;
+    this.#hasReportedLoss = true;
     const left = this.#views.members.filter((process) => this.links[process]!.isOn);
-    this.#tell({ type: "lost", processes: left });
+    this.#emit({ type: "lost", processes: left });
   }
 
-  // --- what befalls the group
+  // --- faults
 
   #crash(link: PeerLink): void {
     if (!link.isOn) return;
     link.hasToCrash = true;
     link.send({ type: "crash" });
     this.faults.killed(link.process);
-    this.#tell({ type: "crash", process: link.process });
+    this.#emit({ type: "crash", process: link.process });
   }
 
   #stop(link: PeerLink, ms: Millis): void {
     link.send({ type: "pause", ms });
     this.faults.stopped(link.process, ms);
-    this.#tell({ type: "stop", process: link.process, ms });
+    this.#emit({ type: "stop", process: link.process, ms });
   }
 
-  /** Cuts the parts off from each other; returns the present numbers of those in them. */
-  #cutOff(
-    places: readonly (readonly ProcessId[])[],
+  /** Partitions the slots, and returns the parts with their current process numbers. */
+  #partition(
+    slots: readonly (readonly ProcessId[])[],
     ms: Millis,
   ): readonly (readonly ProcessId[])[] {
-    const parts = places.map((part) => part.map((place) => this.#places[place]!.link.process));
+    const parts = slots.map((part) => part.map((slot) => this.#slots[slot]!.link.process));
     for (const part of parts) {
       const from = parts.filter((other) => other !== part).flat();
       for (const process of part) this.links[process]!.send({ type: "cut", from, ms });
@@ -349,142 +351,142 @@ export class GroupRun {
     return parts;
   }
 
-  #takeView(view: ViewRecord): void {
-    const news = this.#views.take(view);
-    if (news === null) return;
-    // The members may only have missed somebody whose process has ended.
-    const left = news.left.map(({ process, why }) => {
+  #handleView(view: ViewRecord): void {
+    const event = this.#views.take(view);
+    if (event === null) return;
+    // The members may only have seen silence from a process that we know has exited.
+    const left = event.left.map(({ process, why }) => {
       const { hasVanished, hasToCrash } = this.links[process]!;
       const hasEnded = why === "silent" && (hasVanished || hasToCrash);
       return { process, why: hasEnded ? "ended" as const : why };
     });
-    this.#tell({ ...news, left });
+    this.#emit({ ...event, left });
   }
 
-  /** Tells of those that too few can hear. */
-  #noteHalted(present: readonly PeerLink[]): void {
-    const halted = present.filter(({ isOn, haltedBy }) => isOn && haltedBy.length > 0);
-    const text = halted.map(({ process }) => process).join();
-    if (text === this.#halted) return;
-    this.#halted = text;
-    clearTimeout(this.#haltedTimer);
-    this.#haltedTimer = setTimeout(() => {
-      const without = new Set(halted.flatMap(({ haltedBy }) => haltedBy));
-      const processes = halted.map(({ process }) => process);
-      this.#tell({ type: "halted", processes, without: [...without].sort((a, b) => a - b) });
-    }, GATHER_MS);
+  /** Reports the processes that have no quorum. */
+  #reportNoQuorum(present: readonly PeerLink[]): void {
+    const blocked = present.filter(({ isOn, haltedBy }) => isOn && haltedBy.length > 0);
+    const text = blocked.map(({ process }) => process).join();
+    if (text === this.#blocked) return;
+    this.#blocked = text;
+    clearTimeout(this.#blockedTimer);
+    this.#blockedTimer = setTimeout(() => {
+      const without = new Set(blocked.flatMap(({ haltedBy }) => haltedBy));
+      const processes = blocked.map(({ process }) => process);
+      this.#emit({ type: "halted", processes, without: [...without].sort((a, b) => a - b) });
+    }, BATCH_MS);
   }
 
-  // --- who comes back
+  // --- restarts
 
-  #noteDeath(place: Place): void {
-    const { link, open } = place;
+  #detectDeath(slot: Slot): void {
+    const { link, open } = slot;
     if (!link.hasVanished || link.hasToCrash || open !== null) return;
-    place.open = "unplanned";
-    this.#tell({ type: "gone", process: link.process, reason: link.trouble! });
+    slot.open = "unplanned";
+    this.#emit({ type: "gone", process: link.process, reason: link.trouble! });
   }
 
-  /** Lets in whoever is started again, until the run is over. */
-  async #letInOthers(): Promise<void> {
+  /** Admits restarted processes until the run is over. */
+  async #admitRestarted(): Promise<void> {
     const { signal } = this.#cut;
     for (; !signal.aborted; await pause(POLL_MS, signal)) {
-      const free = this.#places.filter(({ link, open }) => open !== null && link.hasVanished);
+      const free = this.#slots.filter(({ link, open }) => open !== null && link.hasVanished);
       if (free.length === 0) continue;
-      const members = await this.#follow.registered?.().catch(() => []) ?? [];
-      for (const place of free) {
-        this.#tellAwaited(place);
-        const { name } = place.link.contact.member;
+      const members = await this.#observer.registered?.().catch(() => []) ?? [];
+      for (const slot of free) {
+        this.#reportOverdue(slot);
+        const { name } = slot.link.contact.member;
         const member = members.find((each) => each.name === name);
         if (member === undefined) continue;
         if (!member.lasting) {
-          this.#tellOutdated(place.link.process);
+          this.#reportOutdated(slot.link.process);
           continue;
         }
-        const found = await contact(member, signal, this.#follow.door);
-        if (found.connection === null) continue; // It is still the one that is gone.
-        if (this.#mayJoin) this.#letIn(place, found);
+        const found = await contact(member, signal, this.#observer.door);
+        if (found.connection === null) continue; // This is still the dead process's registration.
+        if (this.#mayJoin) this.#admit(slot, found);
         else found.connection.close();
       }
     }
   }
 
-  #tellAwaited(place: Place): void {
-    if (performance.now() < place.awaitedAt) return;
-    place.awaitedAt = Infinity;
-    this.#tell({ type: "awaited", process: place.link.process });
+  #reportOverdue(slot: Slot): void {
+    if (performance.now() < slot.awaitedAt) return;
+    slot.awaitedAt = Infinity;
+    this.#emit({ type: "awaited", process: slot.link.process });
   }
 
-  #tellOutdated(process: ProcessId): void {
+  #reportOutdated(process: ProcessId): void {
     if (this.#outdated.has(process)) return;
     this.#outdated.add(process);
-    this.#tell({ type: "outdated", process });
+    this.#emit({ type: "outdated", process });
   }
 
-  /** Whether the group lets others in. Once somebody has finished, it doesn't. */
+  /** Whether the group admits joiners. It stops once any process has finished. */
   get #mayJoin(): boolean {
     return !this.#cut.signal.aborted && this.links.length < MAX_GROUP_SIZE &&
       this.links.every(({ end }) => end === null);
   }
 
-  #letIn(place: Place, found: Contact): void {
-    const before = place.link;
+  #admit(slot: Slot, found: Contact): void {
+    const before = slot.link;
     const link = new PeerLink(this.links.length, found);
     this.links.push(link);
     this.returns.set(link.process, before.process);
-    place.link = link;
-    place.open = null;
-    place.awaitedAt = Infinity;
-    // It multicasts what the other one didn't.
-    place.messages = Math.max(0, place.messages - before.multicastCount);
+    slot.link = link;
+    slot.open = null;
+    slot.awaitedAt = Infinity;
+    // The replacement multicasts the messages that its predecessor didn't.
+    slot.messages = Math.max(0, slot.messages - before.multicastCount);
     this.#limits.processes++;
-    this.#limits.maxEvents += 2 * place.messages;
-    this.#follow.viewer?.onReturned(link.process, before.process, found.member);
-    this.#tell({ type: "restart", process: link.process, formerly: before.process });
-    this.#begin(place, { joins: true });
-    for (const { parts, ms } of this.#player.cuts) this.#cutOff(parts, ms);
+    this.#limits.maxEvents += 2 * slot.messages;
+    this.#observer.viewer?.onReturned(link.process, before.process, found.member);
+    this.#emit({ type: "restart", process: link.process, formerly: before.process });
+    this.#startProcess(slot, { joins: true });
+    for (const { parts, ms } of this.#player.cuts) this.#partition(parts, ms);
   }
 }
 
-/** A number no other run is likely to have, 1 to 2^48 - 1. */
+/** Returns a random run number from 1 to 2^48 - 1. */
 function newRun(): number {
   const [high, low] = crypto.getRandomValues(new Uint32Array(2));
   return (high! & 0xffff) * 2 ** 32 + low! || 1;
 }
 
-/** The notes on one run. */
-class FaultNotes {
+/** Records the faults of a run, with timestamps from this machine's clock. */
+class FaultRecorder {
   readonly #clock = new WallClock();
   readonly #all: TracedFault[] = [];
   readonly #killedAt = new Map<ProcessId, Millis>();
 
-  /** All so far. */
   get all(): readonly TracedFault[] {
     return this.#all;
   }
 
-  /** A process is told to crash, which takes a moment. */
+  /** Records when a process was asked to crash. The crash follows shortly afterwards. */
   killed(process: ProcessId): void {
     this.#killedAt.set(process, this.#clock.now());
   }
 
-  /** A process has ended, some time after its last event. Further calls change nothing. */
+  /**
+   * Records that a process has exited, no earlier than its last event. Further calls have no
+   * effect.
+   */
   crashed(process: ProcessId, lastEventAt: Millis): void {
     if (crashedIn(this.#all).has(process)) return;
     const at = Math.max(lastEventAt, this.#killedAt.get(process) ?? this.#clock.now());
     this.#all.push({ kind: "crash", process, links: [], at, end: null });
   }
 
-  /** A process stands still for this long. */
   stopped(process: ProcessId, ms: Millis): void {
-    this.#note({ kind: "pause", process }, ms);
+    this.#record({ kind: "pause", process }, ms);
   }
 
-  /** These parts are cut off from each other for this long. */
   cut(parts: readonly (readonly ProcessId[])[], ms: Millis): void {
-    this.#note({ kind: "partition", links: linksBetween(parts) }, ms);
+    this.#record({ kind: "partition", links: linksBetween(parts) }, ms);
   }
 
-  #note(fault: Pick<TracedFault, "kind"> & Partial<TracedFault>, ms: Millis): void {
+  #record(fault: Pick<TracedFault, "kind"> & Partial<TracedFault>, ms: Millis): void {
     const at = this.#clock.now();
     this.#all.push({ process: null, links: [], ...fault, at, end: at + ms });
   }

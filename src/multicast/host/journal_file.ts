@@ -1,17 +1,15 @@
 /**
- * A process's own log: the events of its runs, appended to a file of JSON lines as they happen.
+ * A process's own log file: the events of its runs, appended as JSON lines while they happen.
  *
- * Each run is between two lines about it:
+ * Each run is enclosed by two marks:
  *
  * ```json
  * {"event":"start","run":"1234567890ab","order":"lamport","process":0,"peers":3,"name":"a"}
  * {"event":"end","run":"1234567890ab","process":0,"complete":true}
  * ```
  *
- * Without the second one, the process was killed, or the disk was full. The run never waits for the
- * file.
- *
- * @module
+ * A missing end mark means that the process was killed, or the disk was full. The run never waits
+ * for the file.
  */
 
 import { dirname } from "node:path";
@@ -22,21 +20,21 @@ import { checkWritable } from "../../core/host/new_paths.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
 
-/** How often new events are written. Who is killed loses the last ones. */
+/** The flush interval. A killed process loses the events since the last flush. */
 const FLUSH_MS: Millis = 200;
 
-/** A single write that takes longer is worth a word. */
+/** A single write that takes longer than this causes a warning. */
 const SLOW_MS: Millis = 3000;
 
 const NEWLINE = "\n".charCodeAt(0);
 
-/** A run, and this process's place in it. */
+/** The fields of a run's start mark. */
 export interface LoggedRunStart {
   /** The run's number, the same at all its processes. */
   readonly run: number;
   readonly order: Order;
   readonly process: ProcessId;
-  /** How many processes take part. */
+  /** The number of processes. */
   readonly size: number;
   /** This process's name. */
   readonly name: string;
@@ -52,31 +50,31 @@ interface OpenRun extends LoggedRunStart {
 /** A file open for appending. */
 export class JournalFile {
   readonly #path: string;
-  /** Null until it is created. */
+  /** Null until the file is created. */
   #file: Deno.FsFile | null;
-  readonly #onTrouble: (reason: string) => void;
+  readonly #onWarning: (reason: string) => void;
   readonly #encoder = new TextEncoder();
   readonly #open = new Map<Journal, OpenRun>();
   #written: Promise<void> = Promise.resolve();
-  /** Whether the file ends with a part of a line. */
+  /** Whether the file ends with an incomplete line. */
   #isMidLine: boolean;
   #isSlow = false;
 
-  /** Whether some of it couldn't be written. */
+  /** Whether any write has failed. */
   hasFailed = false;
 
   /**
-   * Opens the file, so that a bad path is noticed before the first run. If there is none, it only checks
-   * the folder: see {@linkcode create}.
+   * Opens the file, so that a bad path is noticed before the first run. If the file doesn't exist,
+   * this only checks the folder; see {@linkcode create}.
    *
-   * @param onTrouble Called if the file can't be written or is slow, with a line that names it.
-   * @throws {Error} in one line that names the file, if it can't be written.
+   * @param onWarning Called if a write fails or is slow.
+   * @throws {Error} with a one-line message that names the file, if it isn't writable.
    */
-  static async open(path: string, onTrouble: (reason: string) => void): Promise<JournalFile> {
+  static async open(path: string, onWarning: (reason: string) => void): Promise<JournalFile> {
     try {
       const file = await openExisting(path);
       if (file === null) await checkWritable(dirname(path));
-      return new JournalFile(path, file, onTrouble, file !== null && await endsMidLine(path));
+      return new JournalFile(path, file, onWarning, file !== null && await endsMidLine(path));
     } catch (error) {
       throw new Error(cannotWrite(path, error), { cause: error });
     }
@@ -85,37 +83,37 @@ export class JournalFile {
   private constructor(
     path: string,
     file: Deno.FsFile | null,
-    onTrouble: (reason: string) => void,
+    onWarning: (reason: string) => void,
     isMidLine: boolean,
   ) {
     this.#path = path;
     this.#file = file;
-    this.#onTrouble = onTrouble;
+    this.#onWarning = onWarning;
     this.#isMidLine = isMidLine;
   }
 
   /**
-   * Creates the file if there is none, once the process is sure to run. It can't be created earlier and
-   * removed after a failure, because other processes may append to it too.
+   * Creates the file if necessary, once the process is certain to run. Creating it earlier and
+   * removing it on failure would be unsafe, because other processes may append to it too.
    *
-   * @throws {Error} in one line that names the file, if that isn't possible.
+   * @throws {Error} with a one-line message that names the file, if it can't be created.
    */
   create(): void {
     try {
-      this.#created();
+      this.#ensureOpen();
     } catch (error) {
       throw new Error(cannotWrite(this.#path, error), { cause: error });
     }
   }
 
-  /** Writes a run from now on, after the earlier ones, until {@linkcode end} is called. */
+  /** Starts writing a run, after any earlier ones, until {@linkcode end} is called. */
   begin(start: LoggedRunStart, journal: Journal): void {
     const run = { ...start, journal, ended: new AbortController(), isComplete: false };
     this.#open.set(journal, run);
-    this.#written = this.#written.then(() => this.#follow(run));
+    this.#written = this.#written.then(() => this.#writeRun(run));
   }
 
-  /** Ends a run, whose journal no longer grows. `isComplete` means that it has reached its end. */
+  /** Ends a run, whose journal must no longer grow. `isComplete` means that it wasn't cut short. */
   end(journal: Journal, isComplete: boolean): void {
     const run = this.#open.get(journal);
     if (run === undefined) return;
@@ -124,38 +122,38 @@ export class JournalFile {
     run.ended.abort();
   }
 
-  /** Waits until all is written, and closes the file. */
+  /** Flushes all runs and closes the file. */
   async close(): Promise<void> {
     for (const journal of this.#open.keys()) this.end(journal, false);
     await this.#written;
     this.#file?.close();
   }
 
-  #created(): Deno.FsFile {
+  #ensureOpen(): Deno.FsFile {
     return this.#file ??= Deno.openSync(this.#path, { append: true, create: true });
   }
 
-  async #follow(open: OpenRun): Promise<void> {
+  async #writeRun(open: OpenRun): Promise<void> {
     const { journal, ended, order, process, size, name } = open;
     const run = open.run.toString(16).padStart(12, "0");
     try {
       await this.#write(line({ event: "start", run, order, process, peers: size, name }));
       let written = 0;
-      let told = 0;
+      let writtenViews = 0;
       while (true) {
         const isOver = ended.signal.aborted;
         const length = journal.length;
-        const views = journal.views.slice(told);
+        const views = journal.views.slice(writtenViews);
         for (const text of formatJournal(journal, written, length, views)) await this.#write(text);
         written = length;
-        told += views.length;
+        writtenViews += views.length;
         if (isOver) break;
         await pause(FLUSH_MS, ended.signal);
       }
       await this.#write(line({ event: "end", run, process, complete: open.isComplete }));
     } catch (error) {
       this.hasFailed = true;
-      this.#onTrouble(cannotWrite(this.#path, error));
+      this.#onWarning(cannotWrite(this.#path, error));
     }
   }
 
@@ -163,9 +161,9 @@ export class JournalFile {
   async #write(text: string): Promise<void> {
     const bytes = this.#encoder.encode(this.#isMidLine ? `\n${text}` : text);
     this.#isMidLine = true;
-    const timer = setTimeout(() => this.#tellSlow(), SLOW_MS);
+    const timer = setTimeout(() => this.#warnSlow(), SLOW_MS);
     try {
-      const file = this.#created();
+      const file = this.#ensureOpen();
       for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
     } finally {
       clearTimeout(timer);
@@ -173,10 +171,10 @@ export class JournalFile {
     this.#isMidLine = false;
   }
 
-  #tellSlow(): void {
+  #warnSlow(): void {
     if (this.#isSlow) return;
     this.#isSlow = true;
-    this.#onTrouble(`${this.#path} takes long to write: the log is behind the run`);
+    this.#onWarning(`writing ${this.#path} is slow: the log is behind the run`);
   }
 }
 
@@ -197,7 +195,7 @@ async function openExisting(path: string): Promise<Deno.FsFile | null> {
   }
 }
 
-/** Whether an earlier process was killed while it wrote a line. */
+/** Returns whether the file ends with an incomplete line, as left by a killed process. */
 async function endsMidLine(path: string): Promise<boolean> {
   const { isFile, size } = await Deno.stat(path);
   if (!isFile || size === 0) return false;
@@ -208,6 +206,6 @@ async function endsMidLine(path: string): Promise<boolean> {
     await file.read(last);
     return last[0] !== NEWLINE;
   } catch {
-    return true; // If it can only be written: an empty line does no harm.
+    return true; // The file may be write-only; an extra empty line is harmless.
   }
 }

@@ -1,13 +1,10 @@
 /**
- * How a journal gets from a peer to the comparison server: all after the run, or its start during
- * the run and the rest afterwards. Each event travels once, in the journal's order, and each view
- * after the events that come before it.
+ * Transfers a journal from a peer to the comparison server, either after the run or streamed during
+ * it. Each event is sent once, in journal order, and each view follows the events that precede it.
  *
- * Its columns are cut into `log` messages of at most {@linkcode MAX_LOG_EVENTS} events, some 240 kB
- * each, and sent as they are in memory, which is little-endian on every machine that Deno supports:
- * a million events are encoded and decoded without an object for each.
- *
- * @module
+ * The columns are split into `log` messages of at most {@linkcode MAX_LOG_EVENTS} events, about 240
+ * kB each. They are sent in their memory layout, which is little-endian on every platform that Deno
+ * supports, so no object is allocated per event.
  */
 
 import type { Journal } from "../../core/history/journal.ts";
@@ -19,32 +16,34 @@ import {
   type ViewBegun,
 } from "../wire/control_messages.ts";
 
-/** How often new events are sent during the run. */
+/** The interval for streaming new events during the run. */
 const LIVE_INTERVAL_MS: Millis = 100;
 
-/** The part of a connection used here. */
+/** The part of a connection that a transfer uses. */
 export interface LogReceiver {
-  /** Sends a message; resolves with false if the connection ended first. The message may change
-   * once this returns. */
+  /**
+   * Sends a message, and resolves to false if the connection ends first. The caller may modify the
+   * message once this returns.
+   */
   send(message: Log | ViewBegun): Promise<boolean>;
 }
 
-/** Sends one journal to one receiver. */
 export class JournalTransfer {
   readonly #journal: Journal;
   readonly #receiver: LogReceiver;
-  /** How many events have been sent, and how many views. */
+  /** The numbers of events and views sent so far. */
   #sent = 0;
   #sentViews = 0;
 
-  /** Nothing is sent yet. */
   constructor(journal: Journal, receiver: LogReceiver) {
     this.#journal = journal;
     this.#receiver = receiver;
   }
 
-  /** Repeatedly sends new events, up to the journal's event number `events`, until that is sent or
-   * `stop` is called. Adds nothing while the receiver hasn't taken what was sent before. */
+  /**
+   * Streams new events periodically, until `events` have been sent or `stop` is called. Skips an
+   * interval while the previous batch is still being sent.
+   */
   sendAlong(events: number): { stop(): void } {
     if (events === 0) return { stop() {} };
     let isSending = false;
@@ -66,14 +65,14 @@ export class JournalTransfer {
     return true;
   }
 
-  /** Sends what there is now, all before the journal can grow; waits until it is taken. */
+  /** Queues all current events before the journal can grow, and waits until they are sent. */
   async #sendUpTo(events: number): Promise<void> {
     let last: Promise<boolean> | undefined;
     for (const part of this.#unsent(events)) last = this.#receiver.send(part);
     await last;
   }
 
-  /** What has yet to be sent, up to event number `until`. */
+  /** Yields the unsent events and views, up to event number `until`. */
   *#unsent(until = Infinity): Generator<Log | ViewBegun> {
     for (;;) {
       const view = this.#journal.views[this.#sentViews];
@@ -89,16 +88,18 @@ export class JournalTransfer {
   }
 }
 
-/** What a journal may hold. */
+/** Limits for validating a received journal. */
 export interface JournalLimits {
-  /** The group's number of processes: senders are below it. */
+  /** The number of processes; senders must be below it. */
   readonly processes: number;
-  /** The most events accepted, so that a peer can't fill our memory. */
+  /** The maximum number of events, so that a peer can't exhaust the server's memory. */
   readonly maxEvents: number;
 }
 
-/** The journal in chunks, earliest events first; only events from position `first` up to but
- * excluding `last`. They are views of the journal's memory: append nothing while using them. */
+/**
+ * Yields the events in `[first, last)` in chunks. The chunks are views of the journal's memory, so
+ * nothing may be appended while they are in use.
+ */
 export function* journalChunks(
   journal: Journal,
   first = 0,
@@ -121,7 +122,7 @@ export function* journalChunks(
 }
 
 /**
- * Appends a chunk from the wire: either all its events or none.
+ * Validates a received chunk, and appends either all its events or none.
  *
  * @throws {TypeError} naming the invalid column and event.
  */
@@ -137,16 +138,16 @@ export function appendChunk(journal: Journal, chunk: Log, limits: JournalLimits)
   const size = new Int32Array(column(chunk, "size", 4));
 
   for (let i = 0; i < kind.length; i++) {
-    if (kind[i]! > 2) throw wrong("kind", i, "0, 1 or 2");
-    if (sender[i]! >= limits.processes) throw wrong("sender", i, `below ${limits.processes}`);
+    if (kind[i]! > 2) throw invalid("kind", i, "0, 1 or 2");
+    if (sender[i]! >= limits.processes) throw invalid("sender", i, `below ${limits.processes}`);
     if (kind[i] === 0 && sender[i] !== journal.process) {
-      throw wrong("sender", i, `${journal.process}: the process itself multicast`);
+      throw invalid("sender", i, `${journal.process}: the process itself multicast`);
     }
-    if (seq[i] === 0) throw wrong("seq", i, "counted from 1");
-    if (!isClock(time[i]!)) throw wrong("time", i, "a logical time from 0 to 2^53 - 1, or NaN");
-    if (!isTime(at[i]!)) throw wrong("at", i, "milliseconds since the epoch, or NaN");
+    if (seq[i] === 0) throw invalid("seq", i, "counted from 1");
+    if (!isClock(time[i]!)) throw invalid("time", i, "a logical time from 0 to 2^53 - 1, or NaN");
+    if (!isTime(at[i]!)) throw invalid("at", i, "milliseconds since the epoch, or NaN");
     if (size[i]! < -1 || size[i]! > MAX_PAYLOAD_BYTES) {
-      throw wrong("size", i, `from -1 to ${MAX_PAYLOAD_BYTES}`);
+      throw invalid("size", i, `from -1 to ${MAX_PAYLOAD_BYTES}`);
     }
   }
   for (let i = 0; i < kind.length; i++) {
@@ -155,7 +156,7 @@ export function appendChunk(journal: Journal, chunk: Log, limits: JournalLimits)
 }
 
 /**
- * Notes a view from the wire.
+ * Validates and appends a received view.
  *
  * @throws {TypeError} naming the invalid field.
  */
@@ -179,8 +180,10 @@ function bytesOf(column: Uint32Array | Int32Array | Float64Array): Uint8Array {
   return new Uint8Array(column.buffer, column.byteOffset, column.byteLength);
 }
 
-/** A copy of the column's bytes, to lay a typed array over: in the message they may have any
- * offset. */
+/**
+ * Copies a column's bytes, because a typed array needs alignment and the message doesn't guarantee
+ * it.
+ */
 function column(chunk: Log, name: "sender" | "seq" | "time" | "at" | "size", width: number) {
   const bytes = chunk[name];
   if (bytes.length !== chunk.kind.length * width) {
@@ -201,6 +204,6 @@ function isTime(at: number): boolean {
   return Number.isNaN(at) || (at >= 0 && at <= Number.MAX_SAFE_INTEGER);
 }
 
-function wrong(column: string, event: number, expected: string): TypeError {
+function invalid(column: string, event: number, expected: string): TypeError {
   return new TypeError(`Column ${column} of event ${event} must be ${expected}`);
 }

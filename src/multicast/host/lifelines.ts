@@ -1,19 +1,18 @@
 /**
- * TCP connections that detect a crash faster than heartbeats do.
+ * Liveness connections: TCP connections that detect a crash faster than heartbeats do.
  *
- * Each process listens on TCP at the number of its UDP port, and connects to the next few members of
- * its view there. A member neither closes these connections nor stops listening. When a process exits,
- * its kernel does both; a process that is stopped keeps both. There are two results:
+ * Each process listens on TCP at the number of its UDP port, and connects to the next few members
+ * of its view. A member never closes these connections or stops listening. When a process exits,
+ * its kernel does both; a paused process keeps both. There are two results:
  *
  * - **Suspicion**: the connection was closed, and the port then refuses a new one. A firewall or a
  *   proxy can do the same to a live member, so this only speeds up the decision of a majority.
- * - **Proof**: the connection has ended, and the process's kernel says that it has exited. A member on
- *   the same machine asks that kernel itself; others get the answer from a process restarted there.
+ * - **Proof**: the connection has ended, and the process's kernel confirms that it has exited. A
+ *   member on the same machine asks that kernel directly; others get the answer from a process
+ *   restarted there.
  *
- * A machine that vanishes closes nothing: its connections stay half open for hours. Windows resets
- * the connections of a process that exits. In both cases only heartbeats tell.
- *
- * @module
+ * A machine that vanishes closes nothing, and its connections stay half open for hours. Windows
+ * resets the connections of a process that exits. In both cases only heartbeats detect the failure.
  */
 
 import type { Address } from "../../core/protocol/address.ts";
@@ -40,76 +39,84 @@ import {
   type Watch,
 } from "../wire/lifeline_messages.ts";
 
-/** A connection that doesn't say what it wants within this time is closed. */
-const FIRST_REQUEST_MS: Millis = 10_000;
+/** A connection that sends no request within this time is closed. */
+const REQUEST_TIMEOUT_MS: Millis = 10_000;
 
-/** How many ports to try. */
+/** The number of ephemeral ports to try until one is free for both UDP and TCP. */
 const MAX_PORTS = 5;
 
-/** The pause before the second attempt to connect; it doubles up to the longest. */
+/** The initial and maximum delay between attempts to connect. */
 const FIRST_RETRY_MS: Millis = 1;
 const MAX_RETRY_MS: Millis = 1000;
 
-/** The kernel closes a process's files before it reports the exit. Suspicion of a local process waits
- * this long for the proof, so that the survivor of two doesn't first report that it is cut off. */
+/**
+ * The kernel closes a process's files before it reports the exit. Suspicion of a local process
+ * waits this long for the proof, so that the survivor in a group of two doesn't first report that
+ * it is cut off.
+ */
 const PROOF_WAIT_MS: Millis = 100;
 
-/** Options of {@linkcode Lifelines}. */
 export interface LifelinesOptions {
   /** Called when a watched member has closed its connection, and its port refuses a new one. */
   readonly onSuspect: (member: Member) => void;
-  /** Called when its kernel proves that a watched member's process has exited. */
+  /** Called when a watched member's kernel proves that its process has exited. */
   readonly onExit: (member: Member) => void;
   readonly door?: Door | undefined;
-  /** How many members to watch. Each costs a connection; there is no proof about the others.
+  /**
+   * The number of members to watch. Each costs a connection; unwatched members get no proof.
    *
-   * @default {3} */
+   * @default {3}
+   */
   readonly watchedCount?: number;
-  /** Answers any request but `watch`.
+  /**
+   * Handles any request other than `watch`.
    *
-   * @throws {Error} if the request is invalid. */
+   * @throws {Error} if the request is invalid.
+   */
   readonly answer?: (request: unknown) => object;
 }
 
-/** The connections of one process. */
+/** The incoming and outgoing liveness connections of one process. */
 export class Lifelines {
   readonly #options: LifelinesOptions;
   /** Null if another program has the port. */
   #server: TcpServer | null = null;
-  /** Who has asked, and for whom. */
+  /** The incoming connections, each with the member that it wants to watch. */
   readonly #watchers = new Map<TcpConnection, Watch>();
   #self: Omit<Watch, "type"> | null = null;
-  #watched: readonly Lifeline[] = [];
+  #watched: readonly LivenessConnection[] = [];
 
   constructor(options: LifelinesOptions) {
     this.#options = options;
   }
 
-  /** Opens a socket for datagrams, and listens on TCP at the same port number. If another program has
-   * that, the others notice this process's end by its silence; if any port will do, another one is
-   * tried first.
+  /**
+   * Opens a UDP socket, and listens on TCP at the same port number. If the TCP port is taken and
+   * any port will do, tries another one. Without a TCP port, others detect this process's exit only
+   * by heartbeats.
    *
-   * @throws {Error} as `DatagramSocket.open`. */
+   * @throws {Error} like `DatagramSocket.open`.
+   */
   async open(udp: Address, handler: DatagramHandler): Promise<DatagramSocket> {
     for (let attempt = 1;; attempt++) {
       const socket = await DatagramSocket.open(udp, handler, this.#options.door);
-      const isOver = udp.port !== 0 || attempt === MAX_PORTS;
-      if (await this.listen(socket.address) || isOver) return socket;
+      const isLastAttempt = udp.port !== 0 || attempt === MAX_PORTS;
+      if (await this.listen(socket.address) || isLastAttempt) return socket;
       await socket.close();
     }
   }
 
-  /** Whether others can see that this process is still there. */
+  /** Whether other members can watch this process. */
   get isListening(): boolean {
     return this.#server !== null;
   }
 
-  /** Listens on TCP at this process's UDP address. Returns false if another program does. */
+  /** Listens on TCP at this process's UDP address. Returns false if the port is taken. */
   async listen(udp: Address): Promise<boolean> {
     const serve = (connection: TcpConnection) => this.#serve(connection);
     try {
       this.#server = await TcpServer.listen(udp, serve, {
-        firstDeadlineMs: FIRST_REQUEST_MS,
+        firstDeadlineMs: REQUEST_TIMEOUT_MS,
         door: this.#options.door,
       });
       return true;
@@ -118,9 +125,11 @@ export class Lifelines {
     }
   }
 
-  /** Tells the others that this process is `self`, and watches the next few members after it.
+  /**
+   * Identifies this process as `self` to its watchers, and watches the next few members after it.
    *
-   * @param group A number that only the group knows, the same at all its members. */
+   * @param group A number that all members of the group share, and outsiders don't know.
+   */
   watch(group: number, self: Member, members: readonly Member[]): void {
     this.#self = { group, id: self.id };
     for (const [connection, watch] of this.#watchers) this.#answer(connection, watch);
@@ -130,32 +139,35 @@ export class Lifelines {
     const next = others.slice(0, watchedCount);
     const before = this.#watched;
     this.#watched = next.map((member) =>
-      before.find((line) => line.group === group && isSame(line.member, member)) ??
-        new Lifeline(group, member, this.#options)
+      before.find((connection) =>
+        connection.group === group && isSame(connection.member, member)
+      ) ??
+        new LivenessConnection(group, member, this.#options)
     );
-    for (const line of before) if (!this.#watched.includes(line)) line.close();
+    for (const connection of before) if (!this.#watched.includes(connection)) connection.close();
   }
 
-  /** Watches nobody, and is nobody any more. */
+  /** Stops watching others, and stops identifying as a member. */
   rest(): void {
     this.#self = null;
-    for (const line of this.#watched) line.close();
+    for (const connection of this.#watched) connection.close();
     this.#watched = [];
   }
 
-  /** Answers somebody who watches, once this process is who they mean, and keeps the connection. */
+  /**
+   * Holds a watcher's connection open, and replies once this process is the member that it wants.
+   */
   async hold(connection: TcpConnection, watch: Watch): Promise<void> {
     if (watch.identity !== undefined && hasExited(watch.identity)) {
       await connection.send({ type: "exited" } satisfies Exited);
     }
     this.#watchers.set(connection, watch);
     this.#answer(connection, watch);
-    // Whatever else they say must be read, or the connection would be reset in the end.
+    // Drain the input, or closing would send a reset.
     while (await connection.receive() !== undefined);
     this.#watchers.delete(connection);
   }
 
-  /** Closes everything. */
   async close(): Promise<void> {
     this.rest();
     await this.#server?.close();
@@ -183,8 +195,8 @@ export class Lifelines {
   }
 }
 
-/** The connection to one member. */
-class Lifeline {
+/** The outgoing liveness connection to one member. */
+class LivenessConnection {
   readonly #options: LifelinesOptions;
   readonly #closing = new AbortController();
   /** The member's identity, if the local kernel has shown that process running. An equal scope isn't
@@ -192,7 +204,7 @@ class Lifeline {
   #localIdentity: ProcessIdentity | null = null;
   /** The member's identity, on whichever machine it runs. */
   #identity: ProcessIdentity | undefined;
-  /** Stops asking the kernel; null while it isn't being asked. */
+  /** Cancels polling the kernel; null while not polling. */
   #polling: AbortController | null = null;
 
   readonly group: number;
@@ -212,7 +224,7 @@ class Lifeline {
 
   async #watch(): Promise<void> {
     const { signal } = this.#closing;
-    /** Whether the member had said that it was there, and then closed the connection. */
+    /** Whether the member confirmed its identity and then closed the connection. */
     let hasClosed = false;
     const backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
     while (!signal.aborted) {
@@ -234,7 +246,7 @@ class Lifeline {
     }
   }
 
-  /** Asks the kernel until the process has exited, or answers on a new connection. */
+  /** Polls the kernel until the process has exited or answers on a new connection. */
   async #pollForExit(identity: ProcessIdentity): Promise<void> {
     const { signal } = this.#polling = new AbortController();
     const backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
@@ -254,8 +266,10 @@ class Lifeline {
     this.#polling = null;
   }
 
-  /** Connects, and returns how that ended: the port refused; the member was there and closed the
-   * connection, or it broke; or it never said that it was there. */
+  /**
+   * Connects and waits for the connection to end. Returns `refused` if the port refused it,
+   * `closed` or `broken` if the member had confirmed its identity, and otherwise `unknown`.
+   */
   async #connect(): Promise<"refused" | "closed" | "broken" | "unknown"> {
     const { signal } = this.#closing;
     const { group, member: { id, host, port } } = this;

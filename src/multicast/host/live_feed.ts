@@ -1,102 +1,99 @@
 /**
- * A sequence of messages that anyone may start reading at any time, at their own pace, as
- * server-sent events.
+ * A log of messages that readers consume as server-sent events, each at its own pace.
  *
- * Latecomers get everything still of interest, then what is new. A message is stored once, however
- * many read it, and a reader is only a position in the sequence: a slow one costs no memory. One
- * that takes nothing for a while although there is something loses its place; a browser then
- * reconnects by itself, and says where it was.
- *
- * @module
+ * A new reader gets all retained messages, and then the new ones. Each message is stored once and a
+ * reader is only a position, so a slow reader costs no memory. A reader that stalls is dropped; a
+ * browser then reconnects and resumes from its last event ID.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** How a feed treats its readers. */
 export interface LiveFeedOptions {
-  /** A reader that takes nothing for this long, although there is something, is dropped.
+  /**
+   * A reader that leaves pending data unread for this long is dropped.
    *
-   * @default {10000} */
+   * @default {10000}
+   */
   readonly stallMs?: Millis;
 }
 
 /** How long a browser waits before reconnecting. */
 const RETRY_MS: Millis = 1000;
 
-/** How many bytes a reader is given at a time, to see whether it takes them. */
-const PIECE_BYTES = 65_536;
+/** The chunk size. Small chunks show whether a reader is making progress. */
+const CHUNK_BYTES = 65_536;
 
-/** Messages and their readers. */
 export class LiveFeed {
   readonly #stallMs: Millis;
-  /** Distinguishes this feed's numbers from others'. */
+  /** Distinguishes this feed's event IDs from those of other feeds. */
   readonly #token = crypto.randomUUID().slice(0, 8);
-  /** By number; null for what is no longer of interest. */
+  /** Indexed by ID; null for withdrawn messages. */
   readonly #messages: (Uint8Array<ArrayBuffer> | null)[] = [];
   readonly #readers = new Set<Reader>();
   readonly #first = Promise.withResolvers<void>();
-  /** Resolves when there is a message, a reader comes or leaves, or the feed ends. */
-  #news = Promise.withResolvers<void>();
+  /** Resolves when a message is published, a reader joins or leaves, or the feed ends. */
+  #changed = Promise.withResolvers<void>();
   #ended = false;
 
-  /** No messages or readers yet. */
   constructor({ stallMs = 10_000 }: LiveFeedOptions = {}) {
     this.#stallMs = stallMs;
   }
 
-  /** How many read now. */
+  /** The number of connected readers. */
   get readers(): number {
     return this.#readers.size;
   }
 
-  /** Resolves when the first reader comes; it may have left since. */
+  /** Resolves when the first reader connects; it may have left since. */
   get firstReader(): Promise<void> {
     return this.#first.promise;
   }
 
   /** Resolves when `isEnough` accepts the reader count. */
   async untilReaders(isEnough: (count: number) => boolean): Promise<void> {
-    while (!isEnough(this.readers)) await this.#news.promise;
+    while (!isEnough(this.readers)) await this.#changed.promise;
   }
 
-  /** Adds a message, which must be valid as JSON. Returns its number. */
+  /** Appends a JSON-serializable message, and returns its ID. */
   publish(message: unknown): number {
     const id = this.#messages.length;
     const text = `id: ${this.#token}-${id}\ndata: ${JSON.stringify(message)}\n\n`;
     this.#messages.push(new TextEncoder().encode(text));
-    this.#tell();
+    this.#wakeWaiters();
     return id;
   }
 
-  /** Skips a message for all who haven't received it yet. */
+  /** Withdraws a message from all readers that haven't received it yet. */
   withdraw(id: number): void {
     this.#messages[id] = null;
   }
 
-  /** No more will be published: readers leave when they have everything. */
+  /** Ends the feed. Readers are closed once they have read everything. */
   end(): void {
     this.#ended = true;
-    this.#tell();
+    this.#wakeWaiters();
   }
 
-  /** Starts reading: after the message that `lastId` names, if it is from this feed, otherwise at
-   * the beginning. */
+  /**
+   * Opens a reader. It resumes after `lastId` if that is from this feed, and otherwise starts at
+   * the beginning.
+   */
   read(lastId: string | null): ReadableStream<Uint8Array<ArrayBuffer>> {
     const reader: Reader = {
-      place: this.#placeAfter(lastId),
+      place: this.#positionAfter(lastId),
       rest: new TextEncoder().encode(`retry: ${RETRY_MS}\n\n`),
       stall: undefined,
     };
     this.#readers.add(reader);
     this.#first.resolve();
-    this.#tell();
+    this.#wakeWaiters();
     return new ReadableStream({
       pull: (controller) => this.#pull(reader, controller),
       cancel: () => this.#leave(reader),
     });
   }
 
-  /** Called when the reader has taken what it was last given. */
+  /** Called when the reader has consumed its previous chunk. */
   async #pull(reader: Reader, controller: ReadableStreamDefaultController): Promise<void> {
     clearTimeout(reader.stall);
     while (this.#readers.has(reader) && !this.#fill(reader)) {
@@ -105,18 +102,21 @@ export class LiveFeed {
         controller.close();
         return;
       }
-      await this.#news.promise;
+      await this.#changed.promise;
     }
     if (!this.#readers.has(reader)) return;
-    controller.enqueue(reader.rest.slice(0, PIECE_BYTES));
-    reader.rest = reader.rest.subarray(PIECE_BYTES);
+    controller.enqueue(reader.rest.slice(0, CHUNK_BYTES));
+    reader.rest = reader.rest.subarray(CHUNK_BYTES);
     reader.stall = setTimeout(() => {
       this.#leave(reader);
-      controller.error(new Error("It takes nothing"));
+      controller.error(new Error("The reader has stalled"));
     }, this.#stallMs);
   }
 
-  /** Gives the reader its next message, if none is in transit. False if none exists yet. */
+  /**
+   * Loads the reader's next message unless one is partly sent. Returns false if there is nothing to
+   * send.
+   */
   #fill(reader: Reader): boolean {
     while (reader.rest.length === 0 && reader.place < this.#messages.length) {
       reader.rest = this.#messages[reader.place++] ?? reader.rest;
@@ -127,25 +127,24 @@ export class LiveFeed {
   #leave(reader: Reader): void {
     if (!this.#readers.delete(reader)) return;
     clearTimeout(reader.stall);
-    this.#tell();
+    this.#wakeWaiters();
   }
 
-  #tell(): void {
-    this.#news.resolve();
-    this.#news = Promise.withResolvers();
+  #wakeWaiters(): void {
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
   }
 
-  #placeAfter(lastId: string | null): number {
+  #positionAfter(lastId: string | null): number {
     const [, token, digits] = /^([0-9a-f]+)-(\d{1,15})$/.exec(lastId ?? "") ?? [];
     return token === this.#token ? Math.min(Number(digits) + 1, this.#messages.length) : 0;
   }
 }
 
-/** A reader. */
 interface Reader {
-  /** The number of the next message. */
+  /** The ID of the next message. */
   place: number;
-  /** The unsent rest of this message. */
+  /** The unsent part of the current message. */
   rest: Uint8Array<ArrayBuffer>;
   stall: ReturnType<typeof setTimeout> | undefined;
 }

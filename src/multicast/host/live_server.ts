@@ -1,13 +1,9 @@
 /**
- * A small web server for watching something as it runs: one page, and what happens as server-sent
- * events.
+ * A small web server for the live page: one HTML page, and its updates as server-sent events.
  *
- * It answers nothing else, and only requests that name it by address: a page from elsewhere can
- * make a browser use a name of its own that leads here (DNS rebinding), and could then read the
- * answers. Such a page can link to the page here, but neither embed it nor read the events itself:
- * the first viewer may start something, and each takes a place.
- *
- * @module
+ * It serves only requests whose Host header is an address, to prevent DNS rebinding. Other sites
+ * may link to the page, but may neither embed it nor read its events: the first viewer can start a
+ * run, and each viewer uses one of a limited number of slots.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -17,18 +13,18 @@ import { LiveFeed, type LiveFeedOptions } from "./live_feed.ts";
 import { bind } from "../../core/host/bind.ts";
 import { isIP } from "../../core/host/resolve.ts";
 
-/** How a page is served. */
 export interface LiveServerOptions extends LiveFeedOptions {
-  /** Whether only those who have the link may see it, which then holds a secret of its own.
+  /**
+   * Whether to put a secret token in the URL, so that only holders of the link can see the page.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly isClosed?: boolean;
 }
 
-/** The bytes of the secret in a link. */
 const TOKEN_BYTES = 16;
 
-/** The most viewers at a time; others are told to come later. */
+/** The maximum number of concurrent viewers; further ones get a 503. */
 const MAX_VIEWERS = 16;
 
 const HEADERS = {
@@ -39,24 +35,22 @@ const HEADERS = {
   "referrer-policy": "no-referrer",
 };
 
-/** Shows viewers what happens. */
 export class LiveServer {
-  /** What is shown. */
   readonly feed: LiveFeed;
   /** The page's URL, for browsers on this machine. */
   readonly url: string;
-  /** Where it listens, with the actual port. */
+  /** The listen address, with the actual port. */
   readonly address: Address;
-  /** Where the page is; its events are below. */
+  /** The path of the page; the event stream is below it. */
   readonly #path: string;
   readonly #host: string;
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
   #page: string;
 
   /**
-   * Listens on `address`, port 0 for any, and serves the page.
+   * Serves the page at `address`; port 0 means any port.
    *
-   * @throws {Error} in one line that names the address, if that fails.
+   * @throws {Error} with a one-line message that names the address, if that fails.
    */
   static async open(
     address: Address,
@@ -99,13 +93,14 @@ export class LiveServer {
     }${this.#path}`;
   }
 
-  /** Serves this page from now on. */
   setPage(page: string): void {
     this.#page = page;
   }
 
-  /** Closes as soon as all viewers have everything, but waits no longer than `withinMs`: a
-   * connection whose other end has stopped ends with this process. */
+  /**
+   * Closes once all viewers have received everything, or after `withinMs`. Stalled connections end
+   * when this process exits.
+   */
   async close(withinMs: Millis): Promise<void> {
     this.feed.end();
     await waitAtMost(withinMs, this.#server.shutdown());
@@ -144,8 +139,10 @@ export class LiveServer {
     return new Response(body, { headers: { ...HEADERS, "content-type": "text/event-stream" } });
   }
 
-  /** Whether the request names us by address, as `localhost`, or by our configured name. The port
-   * may differ, as through a tunnel. */
+  /**
+   * Returns whether the Host header is an IP address, `localhost`, or the configured name. The port
+   * may differ, as it does through a tunnel.
+   */
   #isByAddress({ headers }: Request): boolean {
     const host = (headers.get("host") ?? "").replace(/:\d*$/, "").toLowerCase();
     const literal = host.replace(/^\[(.*)\]$/, "$1");
@@ -153,8 +150,10 @@ export class LiveServer {
   }
 }
 
-/** Whether the browser asks on behalf of another site's page, or one at another port. To another
- * machine's address a browser sends not its site but, for an event stream, its origin. */
+/**
+ * Returns whether the request comes from a page of another site or port. For a remote address,
+ * browsers omit Sec-Fetch-Site, but they do send Origin for an event stream.
+ */
 function isForeign({ headers }: Request): boolean {
   const site = headers.get("sec-fetch-site");
   if (site === "cross-site" || site === "same-site") return true;
@@ -162,13 +161,13 @@ function isForeign({ headers }: Request): boolean {
   return origin !== null && origin !== `http://${headers.get("host")}`;
 }
 
-/** Whether the browser will show the answer as a page or within one; it then accepts documents. */
+/** Returns whether the browser will show the response as a page or in a frame. */
 function isNavigation({ headers }: Request): boolean {
   return headers.get("sec-fetch-mode") === "navigate" ||
     (headers.get("accept") ?? "").includes("text/html");
 }
 
-/** Whether someone followed a link, so that the answer is a page of its own. */
+/** Returns whether the request is a top-level navigation, such as a followed link. */
 function isLink(request: Request): boolean {
   return isNavigation(request) && request.headers.get("sec-fetch-dest") === "document";
 }

@@ -9,26 +9,25 @@ import { ProcessKeys } from "../../core/history/process_keys.ts";
 import { asUtf8 } from "../../core/host/text_source.ts";
 import { unlessTransient } from "../../core/host/transient_error.ts";
 
-/** How much of a file is looked at. */
 const SNIFFED_BYTES = 65_536;
 /** Hidden files, and documents, which may quote events. */
-const NO_LOG = /^\.|^readme\b|\.(md|rst|html?)$/i;
-/** Logs in an archive format that can't be looked into. */
+const NOT_A_LOG = /^\.|^readme\b|\.(md|rst|html?)$/i;
+/** Logs in a compression format that can't be read. */
 const COMPRESSED_LOG =
   /(^\d+|\.(jsonl?|ndjson|csv|tsv|log)(\.\d+)?)\.(zstd?|xz|bz2|lz4|br|zip|7z)$/i;
 
-/** Whether a regular file looks like a log, by its name or its beginning. */
+/** Returns whether a regular file looks like a log, by its name or its first bytes. */
 export async function looksLikeLog(file: string, name: string): Promise<boolean> {
-  if (NO_LOG.test(name)) return false;
+  if (NOT_A_LOG.test(name)) return false;
   if (COMPRESSED_LOG.test(name)) return true;
-  const chunks = await readBeginning(file).catch(unlessTransient([]));
+  const chunks = await readHead(file).catch(unlessTransient([]));
   if (isJsonWithEvents(await new Blob(chunks).text())) return true;
   const log = await parseLog(ReadableStream.from(chunks), file, new ProcessKeys(), "?")
     .catch(unlessTransient(null));
   return log !== null && log.parts.length > 0;
 }
 
-async function readBeginning(file: string): Promise<Uint8Array<ArrayBuffer>[]> {
+async function readHead(file: string): Promise<Uint8Array<ArrayBuffer>[]> {
   using handle = await Deno.open(file);
   const chunks: Uint8Array<ArrayBuffer>[] = [];
   let length = 0;
@@ -40,7 +39,7 @@ async function readBeginning(file: string): Promise<Uint8Array<ArrayBuffer>[]> {
   return chunks;
 }
 
-/** Whether a text begins as JSON that has events, in any layout. */
+/** Returns whether the text starts as JSON with events, in any layout. */
 function isJsonWithEvents(text: string): boolean {
   if (!/^\s*(\[\s*)?\{/.test(text) || !/"seq"\s*:/.test(text)) return false;
   const isList = text.trimStart().startsWith("[");

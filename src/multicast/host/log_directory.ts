@@ -1,9 +1,7 @@
 /**
  * Reads runs from folders of logs: `DIR/<order>/<process>.jsonl`, plus `run.json` and, for a
- * simulated run, `network.json`. `run_folder.ts` writes them; logs from elsewhere may have other
+ * simulated run, `network.json`. `run_folder.ts` writes them. Other programs' logs may have other
  * names, and no `run.json`.
- *
- * @module
  */
 
 import { type ParsedLog, parseLog } from "../../core/history/parse_log.ts";
@@ -23,20 +21,18 @@ import { looksLikeLog } from "./log_detection.ts";
 export { listKinds } from "../history/event_kinds.ts";
 export type { LoggedRun, RunNotes };
 
-/** Holds what the logs beside it don't say. */
+/** The metadata of a run, stored next to its logs. */
 export const FACTS_FILE = "run.json";
-/** A `run.json` larger than this isn't one of ours. */
+/** mpcomm never writes a larger `run.json`. */
 export const MAX_FACTS_BYTES = 1_048_576;
 export const TRACE_FILE = "network.json";
-/** The same for `network.json`. */
 const MAX_TRACE_BYTES = 64 * 1_048_576;
 
 /**
- * Reads what the network did to a run of this many processes from the folder with its logs. The
- * file may come from anywhere.
+ * Reads the network trace of a run from its log folder. The file is untrusted.
  *
- * @returns null if there is no such file.
- * @throws {Error} It can't be read, or isn't such a file; the message names it in one line.
+ * @returns null if there is no trace file.
+ * @throws {Error} with a one-line message that names the file, if it is unreadable or invalid.
  */
 export async function readTrace(
   directory: string,
@@ -59,21 +55,22 @@ export async function readTrace(
 }
 
 /**
- * Reads the runs of a folder: those in its own logs, or else each subfolder with logs as a run of
- * the order it is named after. Folders called `round-2`, `round-3`... have such subfolders too.
+ * Reads the runs of a folder: those in its own logs, or else one run per subfolder, of the order
+ * that the subfolder is named after. The folders `round-2`, `round-3`... have such subfolders too.
  *
- * The runs come in the order of the known orders, others by name, and later rounds after earlier
- * ones.
+ * Runs are sorted by round, then with known orders first, and then by name.
  *
- * @param order Judges the folder's own logs by its promises; by default the order that they name,
- * or else `lamport`.
- * @throws {Error} There is no such folder, it can't be read, it has no logs, or it isn't clear which
- * process a log belongs to; the message names the culprit in one line.
+ * @param order The order to check the folder's own logs against. Defaults to the one that they
+ * name, or else `lamport`.
+ * @throws {Error} with a one-line message that names the path, if the folder is missing or
+ * unreadable, has no logs, or has a log whose process is unclear.
  */
 export async function readRuns(dir: string, order: string | null = null): Promise<LoggedRun[]> {
   const files = await listFiles(dir);
   const own = files.filter(isLog);
-  if (own.length > 0) return withHidden(dir, numberRuns(await readFolder(dir, order, own)));
+  if (own.length > 0) {
+    return withShadowedFolders(dir, numberRuns(await readFolder(dir, order, own)));
+  }
   const runs = await readOrders(dir);
   for (const { name, round } of await listRounds(dir)) {
     runs.push(...(await readOrders(`${dir}/${name}`)).map((run) => ({ ...run, number: round })));
@@ -84,11 +81,11 @@ export async function readRuns(dir: string, order: string | null = null): Promis
   return numberRuns(await readFolder(dir, order, others));
 }
 
-/** Notes the runs in subfolders that a folder's own logs keep from being judged. */
-async function withHidden(dir: string, runs: LoggedRun[]): Promise<LoggedRun[]> {
+/** Reports the subfolders that are skipped because the folder has its own logs. */
+async function withShadowedFolders(dir: string, runs: LoggedRun[]): Promise<LoggedRun[]> {
   const folders = await list(dir, ({ isDirectory }) => isDirectory);
   const hidden = folders.filter((name) => ROUND.test(name) || ORDER_NAMES.includes(name));
-  const reason = `Not judged, because ${dir} has logs of its own: give the path of those you want`;
+  const reason = `Not checked, because ${dir} has logs of its own: give the path of those you want`;
   const problems = hidden.map((name) => ({ file: `${dir}/${name}`, line: 0, reason }));
   return withProblems(runs, problems);
 }
@@ -104,11 +101,12 @@ function withProblems(runs: readonly LoggedRun[], problems: readonly Problem[]):
   );
 }
 
-/** Says what a folder has in place of logs. */
+/** Describes what a folder contains instead of logs. */
 async function describeMissing(dir: string, files: readonly string[]): Promise<string> {
   const folders = await list(dir, ({ isDirectory }) => isDirectory);
   const found = [...folders.map((name) => `${name}/`), ...files];
-  const only = found.slice(0, NAMES_SHOWN).join(", ") + (found.length > NAMES_SHOWN ? "..." : "");
+  const only = found.slice(0, MAX_NAMES_SHOWN).join(", ") +
+    (found.length > MAX_NAMES_SHOWN ? "..." : "");
   return `No logs (*.jsonl, *.csv, *.log) in ${dir}${only === "" ? "" : `, only ${only}`}`;
 }
 
@@ -152,7 +150,7 @@ async function readFolder(
   const logs: LogFile[] = [];
   for (const fileName of names) {
     const file = `${directory}/${fileName}`;
-    const name = stemOf(fileName);
+    const name = fileStem(fileName);
     logs.push({ file, name, ...await readLog(file, name, keys) });
   }
   const runs = findRuns({ directory, order, logs, keys, facts: await readFacts(directory) });
@@ -160,16 +158,17 @@ async function readFolder(
   return withProblems(runs.map((run) => ({ ...run, unseen: run.unseen ?? unseen })), problems);
 }
 
-function stemOf(fileName: string): string {
+function fileStem(fileName: string): string {
   return fileName.replace(/(\.gz)?$/i, "").replace(/\.\w+$/, "");
 }
 
-const SKIPPED = "Not judged, although it looks like a log: " +
-  "move it away, or save it as .jsonl with one event a line, or as .csv";
+const SKIPPED =
+  "Not checked, although it looks like a log: move it away, or save it as .jsonl with one event " +
+  "per line, or as .csv";
 
 /**
- * Finds what looks like a log in a folder, and wasn't read. Unless it only repeats logs that were
- * read, as the output that a log was filtered from does, `unseen` says so.
+ * Finds files that look like logs but weren't read. Sets `unseen`, unless such a file only repeats
+ * logs that were read, like the raw output that a log was filtered from.
  */
 async function findSkipped(
   directory: string,
@@ -187,33 +186,33 @@ async function findSkipped(
       problems.push({
         file,
         line: 0,
-        reason: "Not judged: it is a broken link, or no regular file",
+        reason: "Not checked: it is a broken link, or not a regular file",
       });
       unseen ??= `${file} can't be read`;
     }
     if (!info?.isFile || !await isLogLike(directory, name)) continue;
     problems.push({ file, line: 0, reason: SKIPPED });
     if (unseen !== null) continue;
-    const digests = await digestsOf(directory, [name]).catch(unlessTransient(new Set<string>()));
+    const digests = await hashLogs(directory, [name]).catch(unlessTransient(new Set<string>()));
     const isCopy = digests.size > 0 &&
-      digests.isSubsetOf(known ??= await digestsOf(directory, read));
+      digests.isSubsetOf(known ??= await hashLogs(directory, read));
     if (!isCopy) unseen = `${file} wasn't read`;
   }
   return { problems, unseen };
 }
 
-/** Whether a regular file that isn't read with the run looks like a log. */
+/** Returns whether a regular file that isn't part of the run looks like a log. */
 async function isLogLike(directory: string, name: string): Promise<boolean> {
   const file = `${directory}/${name}`;
   return !isRunFile(name) && await naming(file, () => looksLikeLog(file, name));
 }
 
-/** A hash for each process in each of these logs, of the process and its sequence of events. */
-async function digestsOf(directory: string, names: Iterable<string>): Promise<Set<string>> {
+/** Hashes the event sequence of each process in each of these logs. */
+async function hashLogs(directory: string, names: Iterable<string>): Promise<Set<string>> {
   const digests = new Set<string>();
   for (const name of names) {
     const keys = new ProcessKeys();
-    const { parts } = await readLog(`${directory}/${name}`, stemOf(name), keys);
+    const { parts } = await readLog(`${directory}/${name}`, fileStem(name), keys);
     for (const journal of parts.flatMap(({ journals }) => journals)) {
       const { kind, sender, seq } = journal.columns();
       const senders = Array.from(sender, (each) => keys.keyOf(each));
@@ -232,7 +231,7 @@ async function readLog(file: string, name: string, keys: ProcessKeys): Promise<P
   });
 }
 
-/** `run.json`, if there is one. */
+/** Reads `run.json`, if it exists. */
 async function readFacts(directory: string): Promise<LogFolder["facts"]> {
   const file = `${directory}/${FACTS_FILE}`;
   try {
@@ -250,23 +249,23 @@ async function readFacts(directory: string): Promise<LogFolder["facts"]> {
   }
 }
 
-/** Whether a file of this name in a run's folder is read with the run. */
+/** Returns whether a file of this name in a run's folder is read as part of the run. */
 export function isRunFile(name: string): boolean {
   return isLog(name) || name === FACTS_FILE || name === TRACE_FILE;
 }
 
-const NAMES_SHOWN = 5;
+const MAX_NAMES_SHOWN = 5;
 
-/** How the names of logs end. */
+/** The extensions of logs. */
 const LOG = /\.(jsonl|ndjson|csv|tsv)(\.gz)?$/i;
-/** The same where there are no others. */
+/** Extensions that count as logs only if there are no others. */
 const OTHER_LOG = /^[^.].*\.(log|txt)(\.gz)?$/i;
 
 function isLog(name: string): boolean {
   return LOG.test(name) && !name.startsWith(".");
 }
 
-/** The process number in a log's name: 3 for "3.jsonl". */
+/** Returns the process number in a log's name: 3 for "3.jsonl". */
 export function processInName(name: string): ProcessId | undefined {
   const digits = /^(\d{1,5})\.jsonl$/.exec(name)?.[1];
   if (digits === undefined || Number(digits) >= MAX_PROCESSES) return undefined;
@@ -282,7 +281,7 @@ const ORDER_NAMES: readonly string[] = ORDERS;
 /** Folders for rounds after the first. */
 const ROUND = /^round-([1-9]\d{0,5})$/;
 
-/** The rounds after the first, in sequence. */
+/** Lists the folders of the rounds after the first, in order. */
 async function listRounds(directory: string): Promise<{ name: string; round: number }[]> {
   const names = await list(directory, ({ isDirectory }) => isDirectory);
   return names.flatMap((name) => {
@@ -301,7 +300,7 @@ async function listOrders(directory: string): Promise<string[]> {
   return names.sort((a, b) => rank(a) - rank(b));
 }
 
-/** The names in a folder that lead to what is wanted, sorted, symbolic links followed. */
+/** Returns the sorted names of the entries that match `wanted`, following symbolic links. */
 export async function list(
   directory: string,
   wanted: (info: Deno.FileInfo) => boolean,
@@ -313,13 +312,13 @@ export async function list(
       if (info === null && name.includes("\uFFFD")) {
         throw new Error(`rename ${JSON.stringify(name)}: its name isn't valid UTF-8`);
       }
-      if (info !== null && wanted(info)) names.push(name); // A broken link leads nowhere.
+      if (info !== null && wanted(info)) names.push(name); // Skip broken links.
     }
     return names.sort();
   });
 }
 
-/** Runs a file action; if it fails, the error is one line that names the file. */
+/** Runs a file operation, and turns any failure into a one-line error that names the path. */
 export async function naming<T>(path: string, action: () => Promise<T>): Promise<T> {
   try {
     return await action();

@@ -1,15 +1,12 @@
-/**
- * Which machine this is, for processes that want to know whether they share one.
- *
- * @module
- */
+/** Identifies the machine, so that processes can determine whether they share a clock. */
 
-/** Identifies this machine. Two processes with the same value read the same clock: it combines the
- * host name and the network interfaces' hardware addresses, so that copies of one virtual machine
- * differ. Processes on one machine may differ too, in containers; then their clocks are not
- * compared, which is the safe side. */
+/**
+ * Returns an ID that is equal only for processes that read the same clock. It hashes the host name
+ * and the MAC addresses, so that clones of a virtual machine differ. Containers on one machine may
+ * differ too; their clocks are then not compared, which is safe.
+ */
 export async function machineId(): Promise<string> {
-  const parts = [tell(() => Deno.hostname()), ...tell(hardwareAddresses).split(" ")];
+  const parts = [orEmpty(() => Deno.hostname()), ...orEmpty(hardwareAddresses).split(" ")];
   const bytes = new TextEncoder().encode(parts.join("\n"));
   const digest = await crypto.subtle.digest("SHA-256", bytes);
   return new Uint8Array(digest).toHex().slice(0, 32);
@@ -20,10 +17,10 @@ function hardwareAddresses(): string {
   return [...addresses].sort().join(" ");
 }
 
-/** What can't be read, for lack of permission or support, is omitted. */
-function tell(what: () => string): string {
+/** Returns an empty string if the value can't be read, for lack of permission or support. */
+function orEmpty(read: () => string): string {
   try {
-    return what();
+    return read();
   } catch {
     return "";
   }

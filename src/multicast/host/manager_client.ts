@@ -1,8 +1,4 @@
-/**
- * A process and its group manager: staying in the list as long as wanted, and reading it.
- *
- * @module
- */
+/** The client of the group manager: keeps a process registered, and reads the list of members. */
 
 import { type Address, formatAddress, isLoopback } from "../../core/protocol/address.ts";
 import {
@@ -25,26 +21,27 @@ import { foundInstead } from "../../core/host/who_listens.ts";
 
 export type { Member };
 
-/** How to ask. */
 export interface RequestOptions {
-  /** Seals what is said, if the group is closed. */
+  /** Authenticates and encrypts the connection, if the group has a secret. */
   readonly door?: Door | undefined;
-  /** For connecting, and again for the answer.
+  /**
+   * The timeout for connecting, and again for the reply.
    *
-   * @default {5000} */
+   * @default {5000}
+   */
   readonly timeoutMs?: number;
-  /** Gives up when aborted. */
+  /** Cancels the request. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The manager can't be reached or doesn't answer, which may change by itself. */
+/** The manager is unreachable or doesn't reply. Retrying may help. */
 class ManagerUnavailable extends Error {}
 
 /**
- * Asks a manager one thing.
+ * Sends one request to a manager, and returns the reply.
  *
- * @throws {Error} in one line that names the manager: it is unreachable, doesn't answer in time or
- * as a manager does, or says why it can't grant the request.
+ * @throws {Error} with a one-line message that names the manager, if it is unreachable, times out,
+ * sends an invalid reply, or refuses the request.
  */
 export async function askManager(
   manager: Address,
@@ -65,37 +62,37 @@ export async function askManager(
       : new ManagerUnavailable(message, { cause });
   });
   const where = `The manager at ${formatAddress(manager)}`;
-  const giveUp = () => connection.close();
-  signal?.addEventListener("abort", giveUp);
+  const cancel = () => connection.close();
+  signal?.addEventListener("abort", cancel);
   try {
     void connection.send(request);
     const answer = await connection.receive();
     if (answer === undefined) {
       throw new ManagerUnavailable(`${where} didn't answer (${connection.ending})`);
     }
-    const reply = typed(answer, manager);
+    const reply = decodeReply(answer, manager);
     if (reply.type === "error") throw new Error(`${where} refused: ${reply.reason}`);
     return reply;
   } catch (error) {
     throw signal?.aborted ? error : await foundInstead("manager", manager, error as Error, door);
   } finally {
-    signal?.removeEventListener("abort", giveUp);
+    signal?.removeEventListener("abort", cancel);
     connection.close();
   }
 }
 
-/** How to wait for a manager that is down, or whose name doesn't resolve yet. */
+/** The options for waiting for a manager that is down, or whose name doesn't resolve yet. */
 export interface Retry {
-  /** Ends the wait; its reason is thrown. */
+  /** Cancels the wait; its reason is thrown. */
   readonly signal: AbortSignal;
-  /** Called with a line about the first failure. */
+  /** Called for the first failure only. */
   readonly onTrouble: (reason: string) => void;
 }
 
 /**
  * Repeats `attempt` while the manager is unavailable. Without `retry` there is only one attempt.
  *
- * @throws {Error} that retrying can't fix, such as a wrong secret or another program on the port.
+ * @throws {Error} if retrying can't help, as with a wrong secret or another program on the port.
  */
 export async function retryWhileUnavailable<Result>(
   attempt: () => Promise<Result>,
@@ -114,26 +111,29 @@ export async function retryWhileUnavailable<Result>(
   }
 }
 
-/** What a manager knows. */
 export interface MemberList {
   /** In order of registration. */
   readonly members: readonly Member[];
-  /** Whether all are among them who can reach it. After a restart it takes a while until they have
-   * registered again. */
+  /**
+   * Whether the list includes every process that can reach the manager. After a restart, the
+   * processes need some time to register again.
+   */
   readonly knowsAll: boolean;
-  /** Those who can't reach it any more. They may still be there. */
+  /** The processes that have stopped renewing, but may still be alive. */
   readonly lost: readonly LostMember[];
-  /** Whether a group was asked for, and the manager keeps track of groups. Older ones list everybody,
-   * and can't forget a process. */
+  /**
+   * Whether the list is specific to the requested group. Older managers list all processes, and
+   * can't forget one.
+   */
   readonly isForGroup: boolean;
-  /** If so, the host from which the request came, as the manager saw it. */
+  /** The source host of the request as the manager saw it; only in a group's list. */
   readonly seenAt: string | undefined;
 }
 
 /**
- * Reads who is registered; with `group`, who may be in that group of programs.
+ * Lists the registered processes or, with `group`, the possible members of that group of programs.
  *
- * @throws {Error} as {@linkcode askManager} does.
+ * @throws {Error} like {@linkcode askManager}.
  */
 export async function readList(
   manager: Address,
@@ -143,14 +143,14 @@ export async function readList(
   const reply = await askManager(manager, { type: "list", ...(group && { group }) }, options);
   if (reply.type !== "members") throw unexpected(manager, reply);
   const { members, upMs = Infinity, lost = [], isTruncated = false, seenAt } = reply;
-  const knowsAll = upMs >= KNOWS_ALL_AFTER_MS && !isTruncated;
-  return { members, knowsAll, lost, isForGroup: reply.group !== undefined, seenAt };
+  const isComplete = upMs >= COMPLETE_AFTER_MS && !isTruncated;
+  return { members, knowsAll: isComplete, lost, isForGroup: reply.group !== undefined, seenAt };
 }
 
 /**
- * The lost members of the groups of programs that appear in the manager's list.
+ * Returns the lost members of all groups of programs in the manager's list.
  *
- * @throws {Error} as {@linkcode askManager} does.
+ * @throws {Error} like {@linkcode askManager}.
  */
 export async function listLostInGroups(
   manager: Address,
@@ -158,19 +158,19 @@ export async function listLostInGroups(
 ): Promise<readonly LostMember[]> {
   const all = await readList(manager, options);
   const groups = [...all.members, ...all.lost].flatMap(({ name }) => groupNameOf(name) ?? []);
-  const found: LostMember[] = [];
+  const advertised: LostMember[] = [];
   for (const group of new Set(groups)) {
     // Only a group's own list has its superseded members.
     const { lost } = await readList(manager, { ...options, group });
-    found.push(...lost.filter(({ name }) => groupNameOf(name) === group));
+    advertised.push(...lost.filter(({ name }) => groupNameOf(name) === group));
   }
-  return found;
+  return advertised;
 }
 
 /**
- * Declares members of a group of programs dead. Only for a manager whose list `isForGroup`.
+ * Declares members of a group of programs dead. Requires a manager whose list has `isForGroup`.
  *
- * @throws {Error} as {@linkcode askManager} does.
+ * @throws {Error} like {@linkcode askManager}.
  */
 export async function askToForget(
   manager: Address,
@@ -183,16 +183,17 @@ export async function askToForget(
   throw unexpected(manager, reply);
 }
 
-/** How often to ask whether a process is still heard. */
-const HEARD_POLL_MS = 250;
+/** The interval for polling whether a process still renews its lease. */
+const RENEWAL_POLL_MS = 250;
 
 /**
- * Makes the manager forget the lost and silent processes called `name` in a group of programs, on an
- * operator's word. If one holds a lease, this waits until it renews or is late: a few seconds.
+ * Makes the manager forget the lost and silent processes called `name` in a group of programs, at
+ * an operator's request. If one holds a lease, this waits a few seconds until it renews or is
+ * overdue.
  *
- * @returns `heard` if nothing was forgotten and the process renews its lease; `unknown` if the manager
- * lists no such process; `unsupported` if the manager is too old.
- * @throws {Error} as {@linkcode askManager} does.
+ * @returns `heard` if nothing was forgotten because the process renews its lease; `unknown` if the
+ * manager lists no such process; `unsupported` if the manager is too old.
+ * @throws {Error} like {@linkcode askManager}.
  */
 export async function forgetMember(
   manager: Address,
@@ -209,14 +210,14 @@ export async function forgetMember(
     const outcome = await askToForget(manager, { by: "operator", name: listed }, options);
     const silentMs = members.find((member) => member.name === listed)?.silentMs ?? Infinity;
     if (outcome !== "heard" || silentMs < waitedMs) return outcome;
-    await pause(HEARD_POLL_MS, options.signal);
+    await pause(RENEWAL_POLL_MS, options.signal);
   }
 }
 
 /**
- * The members of the group, in order of registration.
+ * Returns the registered members, in order of registration.
  *
- * @throws {Error} as {@linkcode askManager} does.
+ * @throws {Error} like {@linkcode askManager}.
  */
 export async function listMembers(
   manager: Address,
@@ -226,12 +227,12 @@ export async function listMembers(
 }
 
 /**
- * Where a process receives unless told otherwise: any port of 127.0.0.1 if the manager is on this
- * machine's loopback address, or else of the address from which the manager is reached, so that the
- * group's other machines reach it too. If they also reach the manager of a closed group on this machine, it
- * is all addresses. With `retry`, it first waits until the manager answers.
+ * Returns the default listen address, with port 0. The host is the local address from which the
+ * manager is reached, so that the group's other machines can reach it too. For a manager on
+ * loopback it is 127.0.0.1, or 0.0.0.0 if the group has a secret and other machines can reach that
+ * manager. With `retry`, this first waits until the manager replies.
  *
- * @throws {Error} in one line that names the manager, if it can't be reached.
+ * @throws {Error} with a one-line message that names the manager, if it is unreachable.
  */
 export async function usualAddress(
   manager: Address,
@@ -242,8 +243,8 @@ export async function usualAddress(
     const ask = () => listMembers(manager, { timeoutMs, door, signal: retry.signal });
     await retryWhileUnavailable(ask, retry);
   }
-  const isForOthers = door?.seal && await outwardHostOf(manager, 4) !== null;
-  const here = { host: isForOthers ? "0.0.0.0" : "127.0.0.1", port: 0 };
+  const isPublic = door?.seal && await outwardHostOf(manager, 4) !== null;
+  const here = { host: isPublic ? "0.0.0.0" : "127.0.0.1", port: 0 };
   if (isLoopback(manager.host)) return here;
   const connection = await connectTcp("manager", manager, { timeoutMs, isServer: true });
   const { host } = connection.local;
@@ -251,90 +252,106 @@ export async function usualAddress(
   return isLoopback(host) ? here : { host, port: 0 };
 }
 
-/** Whether others can find the process.
+/**
+ * The state of a registration.
  *
- * - `registered`: it is in the list.
- * - `unreachable`: the manager is absent or refuses; retries go on. It may still be in the list.
+ * - `registered`: the process is in the list.
+ * - `unreachable`: the manager is down or refuses, and retries continue. The process may still be
+ *   listed.
  * - `replaced`: the process `by` has taken its name or one of its addresses. It doesn't register
- *   again by itself, but still reports its view. */
+ *   again by itself, but still reports its view.
+ */
 export type RegistrationState =
   | { readonly type: "registered" }
   | { readonly type: "unreachable"; readonly reason: string }
   | { readonly type: "replaced"; readonly by: string };
 
-/** The pause after the first failure. It doubles each time, and varies by half so that a group
- * doesn't return all at once. */
+/**
+ * The delay after the first failure. It doubles each time, with jitter so that a group's retries
+ * spread out.
+ */
 const RETRY_MS = 250;
 
-/** The longest pause: how long after a manager's return a process may be missing from its list. */
+/**
+ * The maximum delay, which bounds how long a process is missing from a restarted manager's list.
+ */
 const MAX_RETRY_MS = 3000;
 
-/** So long after its start, a manager knows all who can reach it. */
-const KNOWS_ALL_AFTER_MS = MAX_RETRY_MS + 500;
+/** After this uptime, every process that can reach a manager has registered again. */
+const COMPLETE_AFTER_MS = MAX_RETRY_MS + 500;
 
 function backoffMs(failures: number): number {
   return Math.min(RETRY_MS * 2 ** (failures - 1), MAX_RETRY_MS) * (0.5 + Math.random() / 2);
 }
 
-/** How to stay registered. */
 export interface RegistrationOptions extends Pick<RequestOptions, "door"> {
-  /** For connecting to the manager, and again for its answer.
+  /**
+   * The timeout for connecting to the manager, and again for its reply.
    *
-   * @default {5000} */
+   * @default {5000}
+   */
   readonly timeoutMs?: number;
-  /** How long a graceful end may take, including a pending request.
+  /**
+   * The timeout for closing, including a pending request.
    *
-   * @default {1000} */
+   * @default {1000}
+   */
   readonly closeMs?: number;
   /** Called when the state changes, and on each new registration. */
   readonly onState?: (state: RegistrationState) => void;
-  /** Called once, with a line for people, if others are on other machines and this process
-   * registered an address that they can't reach. */
+  /**
+   * Called once with advice for the user, if the registered address is unreachable from the other
+   * members' machines.
+   */
   readonly onHidden?: (advice: string) => void;
 }
 
-/** A process's place in the manager's list, kept until closed. */
+/** A process's entry in the manager's list, renewed until it is closed. */
 export class Registration {
   readonly #manager: Address;
   readonly #registrant: Registrant;
-  /** The same as others can reach it now. */
-  #found: Registrant;
+  /** The registrant with the addresses at which others can currently reach it. */
+  #advertised: Registrant;
   readonly #options: RegistrationOptions;
   readonly #abort = new AbortController();
   #state: RegistrationState = { type: "registered" };
-  /** The lease and its length, once there is one; renewal starts from it. */
+  /** The current lease, once one has been granted. */
   #lease: { readonly id: string; readonly leaseMs: number } | undefined;
   #failures = 0;
-  /** Whether it reaches the manager through loopback. */
+  /** Whether the manager is reached through loopback. */
   readonly #isBeside: boolean;
-  #isHiddenTold = false;
+  #hasWarnedHidden = false;
   #hasExisted: boolean | undefined;
-  /** The view to report. One that the process has left is kept until it has been reported once. */
+  /**
+   * The view to report. After the process leaves a view, that view is kept until it has been
+   * reported once.
+   */
   #view: ReportedView | null = null;
   #isInView = false;
   /** Whether to take the name back from a process that replaced this one. */
   #isReclaiming = false;
   #isClosing = false;
-  /** Ends the pause before the next request. */
+  /** Cuts short the wait before the next request. */
   #wake = new AbortController();
-  #keeping: Promise<void> = Promise.resolve();
+  #renewing: Promise<void> = Promise.resolve();
   #closed: Promise<void> | undefined;
 
   /**
-   * Registers a process, and keeps it registered: renews after a third of the lease, registers
-   * again if the manager was restarted, and keeps trying while the manager is away.
+   * Registers a process and keeps it registered: renews after a third of the lease, registers again
+   * if the manager was restarted, and retries while the manager is down.
    *
-   * @throws {Error} in one line that names the manager, if the first registration fails.
+   * @throws {Error} with a one-line message that names the manager, if the first registration
+   * fails.
    */
   static async open(
     manager: Address,
     registrant: Registrant,
     options: RegistrationOptions = {},
   ): Promise<Registration> {
-    const isNear = await isBeside(manager, options.timeoutMs);
-    const registration = new Registration(manager, registrant, options, isNear);
+    const isManagerLocal = await isBeside(manager, options.timeoutMs);
+    const registration = new Registration(manager, registrant, options, isManagerLocal);
     await registration.#register();
-    registration.#keeping = registration.#keep();
+    registration.#renewing = registration.#renewLoop();
     return registration;
   }
 
@@ -342,25 +359,24 @@ export class Registration {
     manager: Address,
     registrant: Registrant,
     options: RegistrationOptions,
-    isNear: boolean,
+    isManagerLocal: boolean,
   ) {
-    this.#isBeside = isNear;
+    this.#isBeside = isManagerLocal;
     this.#manager = manager;
-    this.#registrant = this.#found = registrant;
+    this.#registrant = this.#advertised = registrant;
     this.#options = options;
   }
 
-  /** Whether others can find the process, as far as known. */
   get state(): RegistrationState {
     return this.#state;
   }
 
-  /** Whether its group of programs had had a view before the first registration. */
+  /** Whether the process's group of programs had installed a view before the first registration. */
   get hasExisted(): boolean {
     return this.#hasExisted ?? false;
   }
 
-  /** Sends the view now and with every renewal; null if the process is in none any more. */
+  /** Sends the view now and with every renewal; null means that the process has left its view. */
   report(view: ReportedView | null): void {
     this.#isInView = view !== null;
     if (view === null) return;
@@ -374,8 +390,10 @@ export class Registration {
     this.#wake.abort();
   }
 
-  /** Leaves the list and stops renewing. Never throws: if the manager can't be reached in time,
-   * the lease simply expires. */
+  /**
+   * Deregisters and stops renewing. Never throws: if the manager can't be reached in time, the
+   * lease expires.
+   */
   close(): Promise<void> {
     return this.#closed ??= this.#close();
   }
@@ -385,8 +403,8 @@ export class Registration {
     const timer = setTimeout(() => this.#abort.abort(new Error("closed here")), closeMs);
     this.#isClosing = true;
     this.#wake.abort();
-    // A pending request may still bring a lease, which must then be given back.
-    await this.#keeping;
+    // A pending request may still be granted a lease, which must then be released.
+    await this.#renewing;
     const { name, id } = this.#registrant;
     // A member of a group of programs is still listed after it was replaced.
     if (this.#lease !== undefined && (this.#state.type !== "replaced" || id !== undefined)) {
@@ -399,7 +417,7 @@ export class Registration {
     clearTimeout(timer);
   }
 
-  async #keep(): Promise<void> {
+  async #renewLoop(): Promise<void> {
     while (!this.#isClosing) {
       const pauseMs = this.#failures === 0 ? this.#lease!.leaseMs / 3 : backoffMs(this.#failures);
       await pause(pauseMs, this.#wake.signal);
@@ -415,8 +433,8 @@ export class Registration {
       this.#failures = 0;
     } catch (error) {
       this.#failures++;
-      if (this.#state.type === "replaced") return; // It must not register when the manager is back.
-      this.#enter({ type: "unreachable", reason: (error as Error).message });
+      if (this.#state.type === "replaced") return; // A replaced process must not register again when the manager is back.
+      this.#setState({ type: "unreachable", reason: (error as Error).message });
     }
   }
 
@@ -430,46 +448,46 @@ export class Registration {
   }
 
   async #renew(lease: string): Promise<void> {
-    // This machine may be in another network since.
-    const hasMoved = this.#found !== this.#registrant && !isOwnHost(this.#found.udp.host);
+    // This machine may have moved to another network.
+    const hasMoved = this.#advertised !== this.#registrant && !isOwnHost(this.#advertised.udp.host);
     if (hasMoved) return await this.#register();
     const reply = await this.#ask({ type: "renew", name: this.#registrant.name, lease });
     if (reply.type === "unknown") return await this.#register();
-    if (reply.type === "replaced") return this.#enter(reply);
+    if (reply.type === "replaced") return this.#setState(reply);
     if (reply.type !== "renewed") throw unexpected(this.#manager, reply);
     this.#lease = { id: lease, leaseMs: reply.leaseMs };
-    this.#enter({ type: "registered" });
-    this.#tellIfHidden(reply);
+    this.#setState({ type: "registered" });
+    this.#warnIfHidden(reply);
   }
 
   async #register(): Promise<void> {
-    if (this.#isBeside) this.#found = await findable(this.#registrant, this.#manager);
-    const reply = await this.#ask({ type: "register", ...this.#found });
+    if (this.#isBeside) this.#advertised = await findable(this.#registrant, this.#manager);
+    const reply = await this.#ask({ type: "register", ...this.#advertised });
     if (reply.type !== "registered") throw unexpected(this.#manager, reply);
     this.#lease = { id: reply.lease, leaseMs: reply.leaseMs };
     this.#hasExisted ??= reply.hasExisted ?? false;
     this.#isReclaiming = false;
     this.#state = { type: "registered" };
     this.#options.onState?.(this.#state);
-    this.#tellIfHidden(reply);
+    this.#warnIfHidden(reply);
   }
 
-  #tellIfHidden(reply: ManagerReply & { type: "registered" | "renewed" }): void {
+  #warnIfHidden(reply: ManagerReply & { type: "registered" | "renewed" }): void {
     // If the manager is on another machine, the user has been warned already.
-    if (this.#isHiddenTold || isLoopback(this.#found.udp.host) && !this.#isBeside) return;
-    const advice = hiddenAdvice(this.#found.udp, this.#manager, reply);
+    if (this.#hasWarnedHidden || isLoopback(this.#advertised.udp.host) && !this.#isBeside) return;
+    const advice = hiddenAdvice(this.#advertised.udp, this.#manager, reply);
     if (advice === null) return;
-    this.#isHiddenTold = true;
+    this.#hasWarnedHidden = true;
     this.#options.onHidden?.(advice);
   }
 
-  #enter(state: RegistrationState): void {
+  #setState(state: RegistrationState): void {
     if (state.type === this.#state.type) return;
     this.#state = state;
     this.#options.onState?.(state);
   }
 
-  /** Asks, and adds the report. */
+  /** Sends a request, with this process's ID and view attached. */
   async #ask(request: Exclude<ManagerRequest, { type: "list" | "forget" }>) {
     const { timeoutMs = 5000, door } = this.#options;
     const { id } = this.#registrant;
@@ -482,7 +500,7 @@ export class Registration {
   }
 }
 
-function typed(answer: unknown, manager: Address): ManagerReply {
+function decodeReply(answer: unknown, manager: Address): ManagerReply {
   try {
     return decodeManagerReply(answer);
   } catch (error) {

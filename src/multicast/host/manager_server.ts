@@ -23,68 +23,75 @@ import {
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { type ServerCounters, TcpServer } from "../../core/host/tcp_server.ts";
 
-/** A member that came or went: `left` deregistered, `expired` was silent for a lease or
- * was declared dead, `replaced` lost its name or an address to a later one. */
+/**
+ * A change to the list: `left` deregistered, `expired` missed its lease or was declared dead, and
+ * `replaced` lost its name or an address to a later process.
+ */
 export interface MembershipChange {
   readonly type: "joined" | "left" | "expired" | "replaced";
   readonly member: Registrant;
 }
 
-/** What a manager has seen so far. */
 export interface ManagerFigures extends ServerCounters {
-  /** How many members there are. */
   readonly members: number;
-  /** How often members have come and gone, by how. */
+  /** The number of changes of each type. */
   readonly changes: Readonly<Record<MembershipChange["type"], number>>;
-  /** How many members of groups of programs aren't heard, but may be alive. */
+  /** The number of members of groups of programs that are silent, but may be alive. */
   readonly lost: number;
   /** Whether the latest attempt to store the groups has failed. */
   readonly isUnsaved: boolean;
 }
 
-/** Where a manager keeps what it knows of groups of programs. */
+/** Durable storage for the manager's groups of programs. */
 export interface GroupStore {
-  /** Called once, when the manager has its port.
+  /**
+   * Called once, after the manager has bound its port.
    *
-   * @throws {Error} in one line, if the manager must not start. */
+   * @throws {Error} with a one-line message, if the manager must not start.
+   */
   load(): readonly StoredGroup[];
-  /** Makes the groups durable before it returns true. It reports a failure itself. */
+  /** Returns true once the groups are durable. The store reports failures itself. */
   save(groups: readonly StoredGroup[]): boolean;
 }
 
-/** Further connections are closed at once. A member connects briefly every third of a lease. */
+/**
+ * Further connections are closed immediately. Each member connects briefly every third of a lease.
+ */
 const MAX_CONNECTIONS = 256;
 
-/** A connection without a whole request for this long is closed. */
+/** A connection without a complete request for this long is closed. */
 const REQUEST_DEADLINE_MS = 10_000;
 
-/** How a manager runs. */
 export interface ManagerOptions {
-  /** A member that hasn't renewed for this long is removed. Members renew after a third of it, so
-   * two renewals may be lost. A shorter lease shows crashes earlier and costs more messages.
+  /**
+   * A member that hasn't renewed for this long is removed. Members renew after a third of it, so
+   * two renewals may be lost. A shorter lease detects crashes sooner and costs more messages.
    *
-   * @default {10000} */
+   * @default {10000}
+   */
   readonly leaseMs?: number;
   /** Further processes get an error until one leaves. At most 1000, so that the list fits a frame.
    *
    * @default {1000} */
   readonly maxMembers?: number;
-  /** A clock that never goes backwards, in milliseconds.
+  /**
+   * A monotonic clock, in milliseconds.
    *
-   * @default {performance.now} */
+   * @default {performance.now}
+   */
   readonly now?: () => number;
-  /** Lets in who may take part; everybody by default. */
+  /** Authenticates clients. By default all are accepted. */
   readonly door?: Door | undefined;
-  /** Without one, a restarted manager knows nothing. */
+  /** Without a store, a restarted manager starts empty. */
   readonly store?: GroupStore | undefined;
-  /** Called on every change once it is noticed. */
+  /** Called for each change to the list. */
   readonly onChange?: (change: MembershipChange) => void;
 }
 
-/** Where a request came from. */
+/** The source of a request. */
 interface Source {
   readonly host: string;
-  /** Whether that is another machine. */
+  /** Whether the request came from another machine. */
   readonly isRemote: boolean;
 }
 
@@ -105,9 +112,10 @@ export class ManagerServer {
   #expiryTimer: ReturnType<typeof setTimeout> | undefined;
 
   /**
-   * Listens on `address`, port 0 for any.
+   * Listens on `address`; port 0 means any port.
    *
-   * @throws {Error} in one line that names the address, if that fails; or what the store throws.
+   * @throws {Error} with a one-line message that names the address, if that fails; or the store's
+   * error.
    */
   static async listen(address: Address, options: ManagerOptions = {}): Promise<ManagerServer> {
     const manager = new ManagerServer(options);
@@ -141,17 +149,15 @@ export class ManagerServer {
     this.#store = options.store;
   }
 
-  /** Where it listens, with the actual port. */
+  /** The listen address, with the actual port. */
   get address(): Address {
     return this.#server.address;
   }
 
-  /** What its connections brought. */
   get counters(): Readonly<ServerCounters> {
     return this.#server.counters;
   }
 
-  /** What it has seen so far. */
   get figures(): ManagerFigures {
     return {
       ...this.counters,
@@ -162,7 +168,7 @@ export class ManagerServer {
     };
   }
 
-  /** The current group, in order of registration. */
+  /** Returns the current members, in order of registration. */
   members(): Member[] {
     const now = this.#now();
     this.#expire(now);
@@ -173,7 +179,7 @@ export class ManagerServer {
     }));
   }
 
-  /** Stops listening and closes all connections. The members find out when they renew. */
+  /** Stops listening and closes all connections. Members notice at their next renewal. */
   async close(): Promise<void> {
     await this.#server.close();
     clearTimeout(this.#expiryTimer);
@@ -193,11 +199,11 @@ export class ManagerServer {
       const isRemote = remote.host !== local.host && !isLoopback(remote.host);
       if (isRemote) this.#visited = { reachedAt: local.host };
       await connection.send(this.#answerDurably(request, { host: remote.host, isRemote }));
-      this.#awaitExpiry();
+      this.#scheduleExpiry();
     }
   }
 
-  /** Stores what the request has changed before the answer leaves. */
+  /** Handles a request, and persists its changes before the reply is sent. */
   #answerDurably(request: ManagerRequest, source: Source): ManagerReply {
     if (this.#store === undefined || request.type === "list") return this.#answer(request, source);
     // Renewals are frequent, and rarely change anything: compare only the member's own group.
@@ -239,7 +245,7 @@ export class ManagerServer {
 
   #list(now: number): ManagerReply {
     const members = this.members().map(withoutDetails);
-    // Both together fit a frame.
+    // Members and lost processes together must fit in one frame.
     const lost = this.#registry.lost.slice(0, MAX_MEMBERS - members.length)
       .map(({ name, udp }) => ({ name, udp }));
     const upMs = Math.round(now - this.#since);
@@ -262,7 +268,7 @@ export class ManagerServer {
   }
 
   #register(request: Request<"register">, source: Source, now: number): ManagerReply {
-    const registrant = registrantOf(request, source);
+    const registrant = toRegistrant(request, source);
     const lease = crypto.randomUUID();
     const group = groupNameOf(registrant.name);
     const history = group === null ? {} : { hasExisted: this.#registry.hasExisted(group) };
@@ -305,24 +311,24 @@ export class ManagerServer {
     for (const member of this.#registry.expire(now)) this.#onChange({ type: "expired", member });
   }
 
-  /** Ensures that a lease's end is noticed even without requests. */
-  #awaitExpiry(): void {
+  /** Sets a timer so that leases expire even if no request arrives. */
+  #scheduleExpiry(): void {
     clearTimeout(this.#expiryTimer);
     const waitMs = this.#registry.deadline - this.#now();
     if (waitMs === Infinity) return;
     this.#expiryTimer = setTimeout(() => {
       this.#expire(this.#now());
-      this.#awaitExpiry();
+      this.#scheduleExpiry();
     }, Math.max(1, waitMs));
   }
 }
 
-/** What to tell the owner of a lost lease. */
+/** Returns the reply for a lease that is no longer valid. */
 function lost(state: Exclude<LeaseState<Registrant>, { type: "valid" }>): ManagerReply {
   return state.type === "replaced" ? { type: "replaced", by: state.by } : { type: "unknown" };
 }
 
-function registrantOf(request: Request<"register">, source: Source): Registrant {
+function toRegistrant(request: Request<"register">, source: Source): Registrant {
   const { type: _type, view: _view, udp, control, lasting = false, ...rest } = request;
   // Another machine's loopback address isn't the one that this machine's processes bind.
   const isElsewhere = source.isRemote && isLoopback(udp.host);
@@ -340,7 +346,7 @@ function withoutDetails(member: Member): Member {
   return rest;
 }
 
-/** The address, with the request's source host if it names none. */
+/** Replaces a wildcard host with the request's source host. */
 function reachable(address: Address, observedHost: string): Address {
   return isUnspecified(address.host) ? { host: observedHost, port: address.port } : address;
 }

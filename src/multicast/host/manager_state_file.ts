@@ -1,8 +1,6 @@
 /**
- * The file in which a manager keeps its groups of programs, so that it doesn't let a second group
- * start after its own restart. It is replaced as a whole, and only when its contents change.
- *
- * @module
+ * The file in which a manager stores its groups of programs, so that a restarted manager doesn't
+ * let a second group start. It is replaced atomically, and only when its contents change.
  */
 
 import { dirname, join } from "node:path";
@@ -23,21 +21,21 @@ import {
 import { lostMember, MAX_MEMBERS, processName, reportedView } from "../wire/manager_messages.ts";
 import type { GroupStore } from "./manager_server.ts";
 
-/** The first thing in the file. */
 const FORMAT = "mpcomm manager 1";
 
-/** The longest file that is read, in bytes. */
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
 
-/** More than a group's record holds: its members, those of its views, and some lost ones. */
+/**
+ * An upper bound on the processes in a group's record: its members, those of its views, and lost
+ * ones.
+ */
 const MAX_PROCESSES = 10 * MAX_MEMBERS;
 
-/** What is wrong with a manager's file, in one line that names it. */
+/** A problem with the state file. The one-line message names the file. */
 export class StateFileError extends Error {
   override name = "StateFileError";
 }
 
-/** The contents of the file. */
 export interface Contents {
   readonly format: typeof FORMAT;
   /** The machine's boot ID when the file was written; null if unknown. */
@@ -59,20 +57,20 @@ const CONTENTS: Check<Contents> = record<Contents>({
   ),
 });
 
-/** Which file, and how to use it. */
 export interface StateFileOptions {
   /** Null if there is no folder for the default file. */
   readonly path: string | null;
-  /** Whether the user chose the file. Then it is written at the start, and a failure is an error. The
-   * default file is only written once there is a group of programs. */
+  /**
+   * Whether the user chose the file. If so, it is written at start-up, and a failure is fatal. The
+   * default file is only written once there is a group of programs.
+   */
   readonly isChosen: boolean;
-  /** Whether to discard what is in the file. */
+  /** Whether to discard the file's contents. */
   readonly isFresh: boolean;
-  /** Called with a line when writing begins to fail, and when it works again. */
+  /** Called when writes start to fail, and when they succeed again. */
   readonly onWarning: (reason: string) => void;
 }
 
-/** A manager's file, while its process runs. */
 export class ManagerStateFile implements GroupStore {
   readonly #options: StateFileOptions;
   #path: string | null;
@@ -85,14 +83,17 @@ export class ManagerStateFile implements GroupStore {
     this.#path = options.path;
   }
 
-  /** @throws {StateFileError} The file is damaged, or can't be read, discarded or, if chosen, written. */
+  /**
+   * @throws {StateFileError} if the file is damaged, or can't be read, discarded or, if chosen,
+   * written.
+   */
   load(): readonly StoredGroup[] {
     const { isChosen, isFresh } = this.#options;
     if (this.#path === null) return [];
     const exists = isFile(this.#path);
     // Renaming would replace a symbolic link.
     if (exists) this.#path = Deno.realPathSync(this.#path);
-    const groups = exists && !isFresh ? groupsOfThisBoot(read(this.#path)) : [];
+    const groups = exists && !isFresh ? dropRebooted(read(this.#path)) : [];
     if (isChosen || (exists && isFresh)) this.#write(groups);
     this.#saved = JSON.stringify(groups);
     return groups;
@@ -132,9 +133,9 @@ export class ManagerStateFile implements GroupStore {
 }
 
 /**
- * Reads the bytes of a file.
+ * Parses and validates a state file.
  *
- * @throws {SyntaxError | TypeError} if they are damaged, or something else.
+ * @throws {SyntaxError | TypeError} if it is damaged or has another format.
  */
 export function parseStateFile(bytes: Uint8Array): Contents {
   const json = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
@@ -142,26 +143,26 @@ export function parseStateFile(bytes: Uint8Array): Contents {
 }
 
 /**
- * The default file of a manager that listens at this IP address; null if there is no folder for it.
+ * Returns the default file for a manager at this IP address, or null if there is no state folder.
  *
- * Managers in different network namespaces may have the same address and the same home, so the name
- * also has the interface's hardware address, or the namespace's number if there is none.
+ * Managers in different network namespaces may share an address and a home folder, so the name also
+ * includes the interface's MAC address, or else the namespace's number.
  */
 export function defaultStatePath({ host, port }: Address): string | null {
   const folder = stateFolder();
   if (folder === null) return null;
-  const network = hardwareAddressOf(host) ?? networkNamespace();
+  const network = findMacAddress(host) ?? networkNamespace();
   const name = `${host}-${port}-${network}`.replaceAll(/[^\w.-]/g, "_");
   return join(folder, "manager", `${name}.json`);
 }
 
-function hardwareAddressOf(host: string): string | null {
+function findMacAddress(host: string): string | null {
   const own = isUnspecified(host) ? outwardHosts()[0] : host;
   try {
     const mac = Deno.networkInterfaces().find(({ address }) => address === own)?.mac ?? "";
     return /[1-9a-f]/i.test(mac) ? mac.replaceAll(":", "") : null;
   } catch {
-    return null; // On some phones.
+    return null; // Some phones can't list their interfaces.
   }
 }
 
@@ -169,11 +170,11 @@ function networkNamespace(): string {
   try {
     return Deno.readLinkSync("/proc/self/ns/net").replaceAll(/\W/g, "");
   } catch {
-    return "net"; // Only Linux has them.
+    return "net"; // Only Linux has network namespaces.
   }
 }
 
-/** False if nothing can be found there; writing then says why. */
+/** Returns false if the path can't be accessed; a later write reports the reason. */
 function isFile(path: string): boolean {
   let info: Deno.FileInfo;
   try {
@@ -203,8 +204,10 @@ function read(path: string): Contents {
   }
 }
 
-/** After a reboot, no process that had bound a loopback address is alive. */
-function groupsOfThisBoot({ boot, groups }: Contents): readonly StoredGroup[] {
+/**
+ * After a reboot, drops the processes that had bound a loopback address, since they can't be alive.
+ */
+function dropRebooted({ boot, groups }: Contents): readonly StoredGroup[] {
   const own = ownBoot();
   if (boot === null || own === null || boot === own) return groups;
   return groups.map((group) => {

@@ -1,8 +1,4 @@
-/**
- * Where a member of a named group listens, and where others reach it.
- *
- * @module
- */
+/** Determines the listen address and the advertised address of a member of a named group. */
 
 import type { Door } from "../../core/host/door.ts";
 import { isOwnHost } from "../../core/host/own_addresses.ts";
@@ -16,37 +12,42 @@ export interface ListedMember {
   readonly address: Address;
 }
 
-/** Who may be in the group: a fixed list, or whoever is registered. */
+/** The source of a group's possible members: a fixed list, or a manager. */
 export type GroupSource =
   | {
     readonly kind: "static";
     readonly members: readonly ListedMember[];
-    /** Where members that don't list this one should send, if not to its listed address. Port 0
-     * means the socket's. */
+    /**
+     * The address for members that don't list this one, if it differs from the listed address. Port
+     * 0 means the socket's port.
+     */
     readonly advertise?: Address;
   }
   | {
     readonly kind: "manager";
     readonly manager: Address;
-    /** Where others should send, if not to the socket's address. Port 0 means the socket's. */
+    /** The advertised address, if it differs from the socket's. Port 0 means the socket's port. */
     readonly advertise?: Address;
   };
 
-/** What decides a member's addresses. */
 export interface AddressOptions {
   /** 1 to 64 characters, none of them a control character. */
   readonly name: string;
   readonly group: GroupSource;
-  /** Where to receive (UDP). Defaults to its address in a static group's list, or any port of the
-   * address from which the manager is reached. */
+  /**
+   * The UDP listen address. Defaults to the member's address in a static list, or to any port of
+   * the address from which the manager is reached.
+   */
   readonly listen?: Address | undefined;
-  /** Lets in who may take part; everybody by default. */
+  /** Authenticates other processes. By default all are accepted. */
   readonly door?: Door | undefined;
 }
 
-/** Where to receive.
+/**
+ * Returns the address to bind.
  *
- * @throws {RangeError} The name isn't in the static group. */
+ * @throws {RangeError} if the name isn't in the static group.
+ */
 export async function listenAddress(
   { name, group, listen, door }: AddressOptions,
   retry: Retry | undefined,
@@ -56,7 +57,7 @@ export async function listenAddress(
   return listen ?? listed;
 }
 
-/** The address that a member gives to others, if its socket is bound to `bound`. */
+/** Returns the address that a member advertises, given that its socket is bound to `bound`. */
 export function advertisedAddress(
   { name, group, listen }: AddressOptions,
   bound: Address,
@@ -64,13 +65,15 @@ export function advertisedAddress(
   const { advertise } = group;
   if (advertise !== undefined) return { host: advertise.host, port: advertise.port || bound.port };
   if (group.kind === "manager") return bound;
-  // A wildcard says only where to listen.
+  // A wildcard address can't be advertised.
   const isElsewhere = listen !== undefined && !isUnspecified(bound.host);
   return isElsewhere ? bound : listedAddress(name, group.members);
 }
 
-/** Whether others reach a member through a name, NAT or a proxy. If not, its socket proves that no
- * earlier process has its address any more. */
+/**
+ * Returns whether others reach a member through a host name, NAT or a proxy. If not, its bound
+ * socket proves that no earlier process still has its address.
+ */
 export function isAddressForwarded(options: AddressOptions, bound: Address): boolean {
   const { name, group } = options;
   const addresses = [advertisedAddress(options, bound)];
@@ -78,7 +81,7 @@ export function isAddressForwarded(options: AddressOptions, bound: Address): boo
   return !addresses.every((address) => isBound(address, bound));
 }
 
-/** Whether `address` is an IP literal and port that a socket at `bound` occupies. */
+/** Returns whether the address is an IP literal and port that a socket at `bound` occupies. */
 export function isBound({ host, port }: Address, bound: Address): boolean {
   if (port !== bound.port || isIP(host) === 0) return false;
   if (host === bound.host) return true;

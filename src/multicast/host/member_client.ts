@@ -18,21 +18,23 @@ import {
 
 export type { MemberRequest };
 
-/** How to ask. */
 export interface MemberRequestOptions {
   readonly door: Door | undefined;
-  /** For connecting, and again for the reply. */
+  /** The timeout for connecting, and again for the reply. */
   readonly timeoutMs: Millis;
   readonly signal?: AbortSignal;
 }
 
-/** A reply, or why there is none. After an `error`, a process is known to run at the address. */
+/**
+ * A reply, or the reason for its absence. An `error` proves that a process is running at the
+ * address.
+ */
 export type MemberAnswer = MemberReply | { readonly type: "unreachable"; readonly reason: string };
 
-/** How a release that knows only `watch` refuses these requests. */
+/** The error with which a release that only supports `watch` refuses these requests. */
 const OLD_RELEASE_REFUSAL = "Field type must be one of watch";
 
-/** Asks one member. Never throws. */
+/** Sends one request to a member. Never throws. */
 export async function askMember(
   address: Address,
   request: MemberRequest,

@@ -1,9 +1,4 @@
-/**
- * The ways from one process of a run to the others: their addresses, the emulated links to them, and
- * cuts.
- *
- * @module
- */
+/** The links from one process of a run to the others: addresses, link emulation, and partitions. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { DatagramSocket } from "../../core/host/datagram_socket.ts";
@@ -13,34 +8,34 @@ import type { Member } from "../protocol/views/view.ts";
 import { PROBE_BEGINS } from "../wire/probe_datagram.ts";
 import { SidePorts } from "./side_ports.ts";
 
-/** What a process knows of the others when a run begins. */
 export interface MemberLinksOptions {
   readonly run: number;
   readonly seed: number;
   readonly self: ProcessId;
-  /** By number. Their hosts are IP literals. */
+  /** Indexed by process number. The hosts are IP literals. */
   readonly members: readonly Member[];
-  /** The emulated link to each of them; null for no emulation. */
+  /** The emulated link to each member; null for no emulation. */
   readonly links: ((to: ProcessId) => LinkSpec) | null;
-  /** The shortest round trip to a member; null if it isn't known. */
+  /** Returns the minimum round-trip time to a member, or null if it is unknown. */
   readonly roundTripMs: (id: number) => Millis | null;
 }
 
-/** The socket that they use. */
 type Socket = Pick<DatagramSocket, "send" | "sendFromAll" | "openSidePorts">;
 
-/** The links of one process. */
 export class MemberLinks {
   readonly #options: MemberLinksOptions;
   readonly #socket: Socket;
   readonly #sidePorts: SidePorts;
   readonly #emulator: LinkEmulator | null;
   readonly #addresses = new Map<number, Deno.NetAddr>();
-  /** For those who came later: whose links they have. */
-  readonly #places = new Map<number, ProcessId>();
-  /** What may go to side ports. The rest, repairs among it, must arrive even if those are closed. */
+  /** Maps each member to the original process whose emulated links it uses. */
+  readonly #slots = new Map<number, ProcessId>();
+  /**
+   * The datagrams that may use side ports. The rest, including repairs, must arrive even if those
+   * ports are blocked.
+   */
   readonly #forAll = new WeakSet<Uint8Array>();
-  /** Until when nothing passes. */
+  /** The end time of the cut to each member. */
   readonly #cuts = new Map<number, Millis>();
 
   constructor(options: MemberLinksOptions, socket: Socket) {
@@ -57,7 +52,7 @@ export class MemberLinks {
       process: self,
       transmit: this.#transmit,
       areConstant: true,
-      links: (to) => links(this.#places.get(to)!),
+      links: (to) => links(this.#slots.get(to)!),
     });
   }
 
@@ -72,31 +67,31 @@ export class MemberLinks {
     else this.#emulator.send(to.id, datagram);
   }
 
-  /** Takes in a datagram; returns whether it was about the links. */
+  /** Handles a side-port datagram and returns true; returns false for any other datagram. */
   receive(datagram: Uint8Array): boolean {
     return datagram[0] === PROBE_BEGINS && this.#sidePorts.receive(datagram, performance.now());
   }
 
-  /** Loses everything from and to these processes for this long. */
+  /** Drops all traffic from and to these processes for `ms`. */
   cut(from: readonly ProcessId[], ms: Millis): void {
     for (const process of from) this.#cuts.set(process, performance.now() + ms);
   }
 
-  /** Whether nothing passes between this process and that one. */
   isCut({ id }: Member): boolean {
     return this.#cuts.size > 0 && this.#cutMs(id) > 0;
   }
 
-  /** How long it takes until this process can know that another one has ended: a connection is closed,
-   * and a new one refused. */
+  /**
+   * Returns how long it would take to detect a member's exit: one delay for the closed connection,
+   * and a round trip for the refused one.
+   */
   newsDelayMs(member: Member): Millis {
     const { links } = this.#options;
-    const place = this.#places.get(member.id);
-    const delayMs = links === null || place === undefined ? 0 : 3 * leastDelayMs(links(place));
+    const slot = this.#slots.get(member.id);
+    const delayMs = links === null || slot === undefined ? 0 : 3 * leastDelayMs(links(slot));
     return this.#cutMs(member.id) + delayMs;
   }
 
-  /** Sends nothing more. */
   close(): void {
     this.#emulator?.close();
   }
@@ -105,11 +100,11 @@ export class MemberLinks {
     return Math.max(0, (this.#cuts.get(id) ?? 0) - performance.now());
   }
 
-  /** Somebody who is started again has the name, and so the place, that it had. */
+  /** A restarted process has the same name, and so takes over its predecessor's links. */
   #add({ id, name, host: hostname, port }: Member): void {
     const { members } = this.#options;
     const former = id < members.length ? id : members.findIndex((member) => member.name === name);
-    this.#places.set(id, former === -1 ? id % members.length : former);
+    this.#slots.set(id, former === -1 ? id % members.length : former);
     this.#addresses.set(id, { transport: "udp", hostname, port });
   }
 

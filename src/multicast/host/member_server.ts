@@ -14,19 +14,21 @@ import type {
   StatusReply,
 } from "../wire/member_requests.ts";
 
-/** What a host knows about its member beyond the protocol's state. */
+/** The fields of a status reply that come from the host rather than the protocol. */
 export type MemberFacts = Pick<StatusReply, "name" | "id" | "title" | "terms" | "position">;
 
-/** Carries out a request.
+/**
+ * Executes a request, and returns the reply.
  *
- * @param group Null while the process waits for its manager. */
+ * @param group Null while the process waits for its manager.
+ */
 export function answerRequest(
   request: MemberRequest,
   facts: MemberFacts,
   group: StandingGroup | null,
   now: Millis,
 ): MemberReply {
-  if (request.type === "status") return statusOf(facts, group, now);
+  if (request.type === "status") return buildStatus(facts, group, now);
   if (request.terms !== facts.terms) {
     return { type: "error", reason: "This process is in another group" };
   }
@@ -39,20 +41,20 @@ export function answerRequest(
   return { type: "ok" };
 }
 
-function statusOf(facts: MemberFacts, group: StandingGroup | null, now: Millis): StatusReply {
+function buildStatus(facts: MemberFacts, group: StandingGroup | null, now: Millis): StatusReply {
   const status = group?.status(now);
   return {
     type: "status",
     ...facts,
     state: status?.state ?? "joining",
-    view: group?.view ? reported(group.view) : null,
+    view: group?.view ? toReportedView(group.view) : null,
     waitingFor: status?.waitingFor ?? [],
     reason: status?.reason ?? null,
     joiners: status?.joiners ?? [],
   };
 }
 
-function reported({ group, number, members }: View): ReportedView {
+function toReportedView({ group, number, members }: View): ReportedView {
   const entries = members.map(({ name, id, host, port }) => ({
     name,
     id,

@@ -1,8 +1,4 @@
-/**
- * Reads files in which the clients of a store noted what they asked, and what was answered.
- *
- * @module
- */
+/** Reads the operation logs of a store's clients. */
 
 import { fileReason, openToRead } from "../../core/host/files.ts";
 import { asUtf8 } from "../../core/host/text_source.ts";
@@ -12,10 +8,10 @@ import { OperationReader } from "../history/parse_operations.ts";
 export type { Operation, OperationReader };
 
 /**
- * Reads several files as one history. Each counts once.
+ * Reads several files as one history. A file that is listed twice is read once.
  *
  * @param onFile Called with the name of each file before it is read.
- * @throws {Error} One of them can't be read; the message names it in one line.
+ * @throws {Error} with a one-line message that names the file, if one can't be read.
  */
 export async function readOperations(
   files: readonly string[],

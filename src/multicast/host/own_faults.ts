@@ -1,24 +1,19 @@
-/**
- * What a process does to itself if an experiment wants it: ends like one that crashes, or stands still.
- *
- * @module
- */
+/** Faults that a peer injects into itself on request: a crash or a pause. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { startProgram } from "../../core/host/subprocess.ts";
 
-/** Ends this process at once, as `kill -9` does: nothing is sent or closed, except by the system. */
+/** Kills this process immediately, like `kill -9`. Only the kernel closes its connections. */
 export function crash(): void {
   Deno.kill(Deno.pid, "SIGKILL");
 }
 
 /**
- * Stands still for this long, from a moment later: nothing is read, answered or sent, while the system
- * goes on taking in datagrams and connections.
+ * Pauses this process for `ms`, starting a moment later. The kernel keeps queueing datagrams and
+ * connections meanwhile.
  *
- * A shell stops this process and wakes it again. Where there are no signals, or where the shell of the
- * user would take the terminal from a stopped process, its thread is blocked instead. Others see no
- * difference.
+ * A helper shell stops and continues the process. On Windows, or if the user's shell would take the
+ * terminal from a stopped process, the thread is blocked instead, which looks the same to others.
  */
 export function standStill(ms: Millis): void {
   if (Deno.build.os === "windows" || Deno.stdin.isTerminal()) return block(ms);

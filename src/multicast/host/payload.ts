@@ -1,8 +1,6 @@
 /**
- * The payloads of an experiment's messages: sender, sequence number and text, so that a payload can
- * be checked on delivery, and read in a packet dump.
- *
- * @module
+ * The payloads of an experiment's messages. Each has the sender, the sequence number and some text,
+ * so that it can be verified on delivery and read in a packet dump.
  */
 
 import { Buffer } from "node:buffer";
@@ -13,15 +11,15 @@ const TEXT = "the quick brown fox jumps over the lazy dog and the lamp goes on a
 
 const encoder = new TextEncoder();
 
-/** Makes and checks the payloads of one run, all of the same size. */
+/** Creates and verifies the payloads of one run, which all have the same size. */
 export class Payloads {
   readonly #sizeBytes: number;
-  /** The text, long enough to be cut from any of its offsets. */
+  /** The filler text, repeated so that a payload can start at any offset. */
   readonly #text: Uint8Array;
 
   /**
-   * @param sizeBytes The exact size of payloads; below some 20 bytes they are truncated.
-   * @throws {RangeError} The size is negative or above 1 MiB.
+   * @param sizeBytes The exact size of payloads; below about 20 bytes the header is truncated.
+   * @throws {RangeError} if the size is negative or above 1 MiB.
    */
   constructor(sizeBytes: number) {
     if (!(sizeBytes >= 0 && sizeBytes <= MAX_MESSAGE_BYTES)) {
@@ -31,7 +29,7 @@ export class Payloads {
     this.#text = encoder.encode(TEXT.repeat(Math.ceil(sizeBytes / TEXT.length) + 2));
   }
 
-  /** The payload of message `seq` of `sender`: `3:17 fox jumps over...`. */
+  /** Returns the payload of message `seq` of `sender`: `3:17 fox jumps over...`. */
   make(sender: ProcessId, seq: number): Uint8Array {
     const payload = new Uint8Array(this.#sizeBytes);
     const at = writeHead(payload, sender, seq);
@@ -40,7 +38,7 @@ export class Payloads {
     return payload;
   }
 
-  /** Is this the payload of message `seq` of `sender`, to the last byte? */
+  /** Returns whether this is exactly the payload of message `seq` of `sender`. */
   check(sender: ProcessId, seq: number, payload: Uint8Array): boolean {
     if (payload.length !== this.#sizeBytes) return false;
     const at = writeHead(this.#head.subarray(0, payload.length), sender, seq);
@@ -56,12 +54,14 @@ export class Payloads {
   readonly #head = new Uint8Array(32);
 }
 
-/** The text starts elsewhere in each message, so that no two can be confused. */
+/**
+ * The text starts at a different offset in each message, so that mixed-up payloads are detected.
+ */
 function textOffset(sender: ProcessId, seq: number): number {
   return (sender * 7 + seq) % TEXT.length;
 }
 
-/** Writes `SENDER:SEQ `, as far as there is room. Returns where it ends. */
+/** Writes as much of `SENDER:SEQ ` as fits, and returns the end offset. */
 function writeHead(into: Uint8Array, sender: ProcessId, seq: number): number {
   let at = writeDecimal(into, 0, sender);
   if (at < into.length) into[at++] = 0x3a;

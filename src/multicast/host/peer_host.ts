@@ -1,8 +1,6 @@
 /**
- * A process of the group between and during runs: a UDP socket for multicasts, and a TCP server on
- * which comparison servers start runs and fetch journals.
- *
- * @module
+ * A peer: a UDP socket for multicasts, and a TCP control port on which comparison servers start
+ * runs and fetch journals.
  */
 
 import type { Journal } from "../../core/history/journal.ts";
@@ -36,17 +34,18 @@ import { type GroupFigures, NO_FIGURES } from "../protocol/views/group_figures.t
 import type { GroupNews } from "../protocol/views/lasting_group.ts";
 import type { Member } from "../protocol/views/view.ts";
 
-/** How often a comparison server is sent the progress. */
+/** The interval of progress reports to the comparison server. */
 const PROGRESS_INTERVAL_MS: Millis = 250;
 
-/** Only each so many of these tell of the paths, which change slowly. */
+/** Only every Nth progress report includes the paths, which change slowly. */
 const PATHS_EVERY = 4;
 
-/** A control connection without a request for this long after opening is closed: idle ones must
- * not use up the places that comparison servers need. */
-const FIRST_REQUEST_MS: Millis = 10_000;
+/**
+ * A control connection that sends no request within this time is closed, so that idle connections
+ * don't use up the connection limit.
+ */
+const REQUEST_TIMEOUT_MS: Millis = 10_000;
 
-/** What a peer tells its user. */
 export type PeerEvent =
   | {
     readonly type: "started";
@@ -54,10 +53,10 @@ export type PeerEvent =
     readonly run: number;
     readonly order: Order;
     readonly process: ProcessId;
-    /** How the group calls this process. */
+    /** This process's name in the group. */
     readonly name: string;
     readonly size: number;
-    /** Whether the group runs already, and this process has to be let in. */
+    /** Whether the group is already running, so that this process has to be admitted. */
     readonly joins: boolean;
     /** Grows until the run has ended; null if the run keeps no log. */
     readonly journal: Journal | null;
@@ -70,59 +69,57 @@ export type PeerEvent =
     readonly journal: Journal | null;
   }
   | {
-    /** Comes a few times a second while a run is on. */
+    /** Emitted a few times per second during a run. */
     readonly type: "progress";
     readonly order: Order;
     /** Messages multicast and delivered so far. */
     readonly multicast: number;
     readonly delivered: number;
-    /** Who keeps this process from multicasting faster, or whose network does. */
+    /** The members that limit this process's sending rate, themselves or through their network. */
     readonly slow: readonly string[];
   }
   | { readonly type: "refused"; readonly reason: string }
   | GroupEvent;
 
-/** What changes in a group while a run is on. Processes are called by their names. */
+/** A membership event during a run. Processes are identified by name. */
 export type GroupEvent =
-  /** It goes on with these, and without those who have left. */
+  /** A new view. */
   | {
     readonly type: "view";
     readonly number: number;
     readonly members: readonly string[];
     readonly left: readonly { readonly name: string; readonly why: "left" | "ended" | "silent" }[];
   }
-  /** It stands still, because too few are left without these; nobody if it goes on. */
+  /** The group has no quorum without these members; an empty list means that it has resumed. */
   | { readonly type: "halted"; readonly without: readonly string[] }
-  /** It has gone on without this process, which asks to be let in again. */
+  /** The group has excluded this process, which is trying to rejoin. */
   | { readonly type: "outside" };
 
-/** How a peer's present group is, and what it has done in all runs. */
+/** The state of a peer's current group, and its totals over all runs. */
 export interface PeerFigures extends GroupFigures, GroupTraffic {
-  /** How many runs have ended because everything was delivered, and how many before that. */
+  /** The numbers of runs that finished, and that were cut short. */
   readonly completeRuns: number;
   readonly incompleteRuns: number;
 }
 
-/** How a peer runs. */
 export interface PeerHostOptions extends LinkSource {
-  /** Where to receive multicasts (UDP), port 0 for any. */
+  /** The UDP address for multicasts; port 0 means any port. */
   readonly listen: Address;
   /** The TCP port for control; 0 for any. */
   readonly controlPort: number;
-  /** Lets in who may take part; everybody by default. */
+  /** Authenticates other processes. By default all are accepted. */
   readonly door?: Door | undefined;
-  /** Called per event. */
   readonly onEvent?: (event: PeerEvent) => void;
 }
 
-/** A run that this process takes part in, and who started it. */
+/** The run in progress. */
 interface CurrentRun {
   readonly host: GroupHost;
   /** The journal's transfer; null if the run keeps no log. */
   readonly transfer: JournalTransfer | null;
   readonly order: Order;
   readonly owner: RunOwner;
-  /** Whether this process keeps up with it. */
+  /** Measures whether this process keeps up with the run. */
   readonly load: LoadMeter;
   /** Resolves when the comparison server cuts the run short. */
   readonly cut: PromiseWithResolvers<void>;
@@ -130,46 +127,45 @@ interface CurrentRun {
   readonly released: PromiseWithResolvers<void>;
 }
 
-/** A process of the group, waiting for runs. */
 export class PeerHost implements DatagramHandler {
   readonly #options: PeerHostOptions;
   readonly #quit = Promise.withResolvers<void>();
   #socket!: DatagramSocket;
   #server!: TcpServer;
-  readonly #lifelines: Lifelines;
+  readonly #liveness: Lifelines;
   #machine = "";
   #run: CurrentRun | null = null;
 
-  /** What was done in runs that are over. */
-  #before = NO_FIGURES;
+  /** The totals of finished runs. */
+  #totals = NO_FIGURES;
   #malformed = 0;
   #completeRuns = 0;
   #incompleteRuns = 0;
 
-  /** Datagrams that came between runs. */
+  /** The number of datagrams that arrived between runs. */
   strays = 0;
 
   /**
    * Opens both ports.
    *
-   * @throws {Error} in one line that names the address, if that fails.
+   * @throws {Error} with a one-line message that names the address, if that fails.
    */
   static async open(options: PeerHostOptions): Promise<PeerHost> {
     const peer = new PeerHost(options);
     const { listen, controlPort, door } = options;
     peer.#machine = await machineId();
-    // If both ports have the same number, those who watch this process ask at the control port.
+    // If both ports have the same number, liveness connections share the control port.
     const isShared = controlPort !== 0 && controlPort === listen.port;
     peer.#socket = isShared
       ? await DatagramSocket.open(listen, peer, door)
-      : await peer.#lifelines.open(listen, peer);
+      : await peer.#liveness.open(listen, peer);
     try {
       const control = { host: listen.host, port: controlPort };
       peer.#server = await TcpServer.listen(control, (connection) => peer.#serve(connection), {
         door,
       });
     } catch (error) {
-      await peer.#lifelines.close();
+      await peer.#liveness.close();
       await peer.#socket.close();
       throw error;
     }
@@ -178,33 +174,32 @@ export class PeerHost implements DatagramHandler {
 
   private constructor(options: PeerHostOptions) {
     this.#options = options;
-    this.#lifelines = new Lifelines({
+    this.#liveness = new Lifelines({
       onSuspect: (member) => void this.#run?.host.suspect(member),
       onExit: (member) => void this.#run?.host.end(member),
       door: options.door,
     });
   }
 
-  /** Where multicasts are received. */
+  /** The UDP address for multicasts. */
   get udp(): Address {
     return this.#socket.address;
   }
 
-  /** Where runs are started. */
+  /** The TCP control address. */
   get control(): Address {
     return this.#server.address;
   }
 
-  /** Control connections that sent something invalid. */
+  /** The number of control connections that sent invalid data. */
   get malformedConnections(): number {
     return this.#server.counters.malformed;
   }
 
-  /** What it has done, and how its group is. */
   get figures(): PeerFigures {
     const host = this.#run?.host;
     return {
-      ...host?.figures(this.#before) ?? this.#before,
+      ...host?.figures(this.#totals) ?? this.#totals,
       ...this.#socket.counts,
       malformed: this.#malformed + (host?.malformed ?? 0),
       completeRuns: this.#completeRuns,
@@ -212,12 +207,12 @@ export class PeerHost implements DatagramHandler {
     };
   }
 
-  /** Resolves when a comparison server ends this process. */
+  /** Resolves when a comparison server asks this process to exit. */
   get quit(): Promise<void> {
     return this.#quit.promise;
   }
 
-  /** Resolves when no run is on. */
+  /** Resolves when no run is in progress. */
   async untilIdle(): Promise<void> {
     while (this.#run !== null) await this.#run.released.promise;
   }
@@ -226,7 +221,7 @@ export class PeerHost implements DatagramHandler {
   async close(): Promise<void> {
     this.#release();
     await this.#server.close();
-    await this.#lifelines.close();
+    await this.#liveness.close();
     await this.#socket.close();
   }
 
@@ -234,7 +229,7 @@ export class PeerHost implements DatagramHandler {
 
   /** @ignore */
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
-    if (bytes[0] === PROBE_BEGINS && this.#answer(bytes, from)) return;
+    if (bytes[0] === PROBE_BEGINS && this.#reply(bytes, from)) return;
     if (this.#run === null) this.strays++;
     else this.#run.host.receive(bytes);
   }
@@ -244,17 +239,17 @@ export class PeerHost implements DatagramHandler {
     this.#run?.host.endTurn();
   }
 
-  /** Answers a probe of the path to this process; returns whether it was one. */
-  #answer(bytes: Uint8Array, from: Deno.NetAddr): boolean {
-    const answer = answerProbe(bytes);
-    if (answer !== null) this.#socket.send(answer, from);
-    return answer !== null;
+  /** Answers a path probe and returns true; returns false for any other datagram. */
+  #reply(bytes: Uint8Array, from: Deno.NetAddr): boolean {
+    const reply = answerProbe(bytes);
+    if (reply !== null) this.#socket.send(reply, from);
+    return reply !== null;
   }
 
   // --- control
 
   async #serve(connection: TcpConnection): Promise<void> {
-    const timer = setTimeout(() => connection.close(), FIRST_REQUEST_MS);
+    const timer = setTimeout(() => connection.close(), REQUEST_TIMEOUT_MS);
     try {
       for await (const message of connection) {
         clearTimeout(timer);
@@ -296,12 +291,12 @@ export class PeerHost implements DatagramHandler {
             this.#quit.resolve();
             return;
           case "watch":
-            return await this.#lifelines.hold(connection, request);
+            return await this.#liveness.hold(connection, request);
         }
       }
     } finally {
       clearTimeout(timer);
-      // A comparison server that is gone fetches no journal.
+      // The comparison server has disconnected, so its run is over.
       if (this.#run?.owner.connection === connection) this.#release();
     }
   }
@@ -317,15 +312,25 @@ export class PeerHost implements DatagramHandler {
       );
       const members = await this.#resolveMembers(start);
       load = await LoadMeter.begin();
-      // Another one may start a run during each wait.
+      // Another comparison server may start a run during any of these waits.
       while (this.#run !== null) await this.#leaveAbandoned(this.#run);
       const regions = start.members.map(({ region }) => region);
       links = linksOf(this.#options, start.process, regions);
       const { process: self } = start;
-      const lifelines = this.#lifelines;
-      const onNews = (news: GroupNews) => this.#options.onEvent?.(eventOf(news));
+      const liveness = this.#liveness;
+      const onGroupEvent = (event: GroupNews) => this.#options.onEvent?.(toPeerEvent(event));
       host = new GroupHost(
-        { ...start, self, members, links, loopbackBytes, lifelines, onNews },
+        {
+          ...start,
+          // The wire field keeps its released name.
+          patienceMs: start.patienceMs,
+          self,
+          members,
+          links,
+          loopbackBytes,
+          lifelines: liveness,
+          onNews: onGroupEvent,
+        },
         this.#socket,
       );
     } catch (error) {
@@ -368,8 +373,10 @@ export class PeerHost implements DatagramHandler {
     void this.#report(run, start.liveEvents ?? 0);
   }
 
-  /** Reports progress until the run has ended, then hands the journal over; its first `liveEvents`
-   * earlier. */
+  /**
+   * Reports progress until the run ends, and then sends the journal. The first `liveEvents` events
+   * are streamed during the run.
+   */
   async #report(run: CurrentRun, liveEvents: number): Promise<void> {
     const { host, transfer, owner: { connection: owner } } = run;
     const live = transfer?.sendAlong(liveEvents);
@@ -385,7 +392,7 @@ export class PeerHost implements DatagramHandler {
         delivered,
         waitingFor,
         ...(haltedBy.length === 0 ? {} : { haltedBy }),
-        ...(++reports % PATHS_EVERY === 0 ? pathsOf(run) : {}),
+        ...(++reports % PATHS_EVERY === 0 ? reportPaths(run) : {}),
       });
       const slow = host.paths.filter(({ path }) => isHeldUp(path))
         .map(({ to }) => to.name);
@@ -403,12 +410,12 @@ export class PeerHost implements DatagramHandler {
     else this.#incompleteRuns++;
     const waitingFor = complete ? [] : host.group.waitingFor;
     const ports = [this.udp.port, ...this.#socket.sidePorts];
-    const paths = pathsOf(run);
+    const paths = reportPaths(run);
     const load = run.load.read(ports);
-    // If cut short, it leaves the group at once: the journal must not grow in transfer.
+    // If the run was cut short, leave the group now: the journal must not grow during the transfer.
     if (!complete) host.close();
     this.#options.onEvent?.({ type: "ended", order: run.order, complete, journal: host.journal });
-    if (this.#run !== run) return; // The connection is gone, so no one wants the journal.
+    if (this.#run !== run) return; // The connection is gone, so the journal is no longer needed.
     if (transfer !== null && !await transfer.sendRest()) return;
     await owner.send(
       {
@@ -428,16 +435,18 @@ export class PeerHost implements DatagramHandler {
     );
   }
 
-  /** Ends this process like one that crashes. Only the comparison server still hears what it did. */
+  /** Simulates a crash, after sending the journal so far to the comparison server. */
   async #crash({ host, transfer }: CurrentRun): Promise<void> {
     host.close();
     await transfer?.sendRest();
     crash();
   }
 
-  /** Leaves a run if its comparison server is gone.
+  /**
+   * Releases a run whose comparison server is gone.
    *
-   * @throws {Error} if it isn't. */
+   * @throws {Error} if that server is still alive.
+   */
   async #leaveAbandoned(run: CurrentRun): Promise<void> {
     if (!await run.owner.isGone()) throw new Error("It takes part in another run");
     run.owner.connection.close();
@@ -446,7 +455,7 @@ export class PeerHost implements DatagramHandler {
 
   #release(): void {
     const { multicast, delivered, resent, malformed } = this.figures;
-    this.#before = { ...NO_FIGURES, multicast, delivered, resent };
+    this.#totals = { ...NO_FIGURES, multicast, delivered, resent };
     this.#malformed = malformed;
     this.#run?.owner.release();
     this.#run?.host.close();
@@ -455,7 +464,7 @@ export class PeerHost implements DatagramHandler {
     this.#run = null;
   }
 
-  /** All members, with addresses as this socket needs them. */
+  /** Resolves the members' addresses for this socket's IP version. */
   async #resolveMembers(start: Start): Promise<Member[]> {
     const family = isIPv6(this.udp.host) ? 6 : 4;
     return await Promise.all(start.members.map(async ({ name, udp }, process) => {
@@ -467,7 +476,7 @@ export class PeerHost implements DatagramHandler {
       try {
         return { ...member, host: await resolveReachable(udp, family) };
       } catch (error) {
-        // It never sends to itself. Others hear of this address only if they join.
+        // A process never sends to itself, and only joiners learn this address.
         if (isSelf) return { ...member, host: this.udp.host };
         throw error;
       }
@@ -475,26 +484,29 @@ export class PeerHost implements DatagramHandler {
   }
 }
 
-/** The paths to the others. Without an order nothing is acknowledged, so nothing is known of them. */
-function pathsOf({ host, order }: CurrentRun): { paths?: readonly ToldPath[] } {
+/**
+ * Returns the paths to the others. With the order `none` there are no acknowledgements to measure
+ * them by.
+ */
+function reportPaths({ host, order }: CurrentRun): { paths?: readonly ToldPath[] } {
   if (order === "none") return {};
   return {
     paths: host.paths.map(({ to: { id: to }, path }) => {
-      // What is lost twice counts twice.
+      // Lost retransmissions count too, so the rate can exceed 1.
       return { to, ...path, lostRate: Math.min(1, path.lostRate) };
     }),
   };
 }
 
-function eventOf(news: GroupNews): GroupEvent {
-  const namesOf = (members: readonly Member[]) => members.map(({ name }) => name);
-  if (news.type === "outside") return news;
-  if (news.type === "halted") return { type: "halted", without: namesOf(news.from) };
-  const { type, number, members, left } = news;
+function toPeerEvent(event: GroupNews): GroupEvent {
+  const toNames = (members: readonly Member[]) => members.map(({ name }) => name);
+  if (event.type === "outside") return event;
+  if (event.type === "halted") return { type: "halted", without: toNames(event.from) };
+  const { type, number, members, left } = event;
   return {
     type,
     number,
-    members: namesOf(members),
+    members: toNames(members),
     left: left.map(({ member: { name }, why }) => ({ name, why })),
   };
 }

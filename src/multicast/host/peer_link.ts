@@ -1,8 +1,6 @@
 /**
- * The comparison server's end of the connection to one process: starts it, follows it, and receives
- * its results.
- *
- * @module
+ * The comparison server's end of the connection to one process: starts it, tracks its progress, and
+ * receives its results.
  */
 
 import { Journal, type JournalColumns } from "../../core/history/journal.ts";
@@ -20,58 +18,58 @@ import type { ViewRecord } from "../../core/protocol/view_record.ts";
 import type { Contact } from "./contact.ts";
 import { appendChunk, appendView, type JournalLimits } from "./journal_transfer.ts";
 
-/** A process asked for its journal is given up after this much silence. */
-const SILENCE_MS: Millis = 5000;
+/** A process that was asked for its journal is abandoned after this much silence. */
+const FINISH_TIMEOUT_MS: Millis = 5000;
 
-/** What went wrong at a process. */
+/** A problem at one process. */
 export interface Problem {
   readonly process: ProcessId;
   readonly name: string;
   /** The problem, without the process's name: "is gone (connection reset)". */
   readonly reason: string;
-  /** Whether the process is at fault, or only waits for others. */
+  /** Whether the process caused the problem, rather than only waiting for others. */
   readonly culprit: boolean;
 }
 
-/** How to follow a process's part of a run. */
+/** The options of {@linkcode PeerLink.run}. */
 export interface LinkRun {
   /** Cuts the run short. */
   readonly cut: AbortSignal;
-  /** What its journal may hold. That grows when others join. */
+  /** The limits for the process's journal, which grow when others join. */
   readonly limits: JournalLimits;
-  /** Whether it must be able to play faults. */
+  /** Whether the process must support fault injection. */
   readonly plays: boolean;
-  /** Called when there is news. */
+  /** Called after each message from the process. */
   readonly onChange: () => void;
-  /** Called when it says that it has begun a view. */
+  /** Called when the process reports a new view. */
   readonly onView: (view: ViewRecord) => void;
   readonly viewer: RunViewer | null;
-  /** How many of its events the viewer is told. */
+  /** The number of this process's events that the viewer gets. */
   readonly shownEvents: number;
 }
 
-/** The comparison server's end of the connection to one process, in one run. */
+/** One process in one run, as seen by the comparison server. */
 export class PeerLink {
   readonly process: ProcessId;
   readonly contact: Contact;
 
-  /** Equal for two processes exactly if they share a clock; empty until this one takes part. */
+  /** Equal for processes that share a clock; empty until the process accepts the run. */
   machine = "";
-  /** The region it reports. */
+  /** The region that the process reports. */
   region: string | null = null;
-  /** The least delays of the links it emulates; null if there are none. */
+  /** The minimum delays of the process's emulated links; null without emulation. */
   delaysMs: readonly (Millis | null)[] | null = null;
-  /** The latest progress it reported. */
+  /** The latest progress report. */
   progress: Progress | null = null;
-  /** What it said at its end; null before. */
+  /** The process's final report; null until it arrives. */
   end: End | null = null;
-  /** What it has sent of its journal. */
+  /** The part of the journal received so far. */
   journal: Journal;
-  /** Whether it was told to crash. */
+  /** Whether the process was asked to crash. */
   hasToCrash = false;
-  /** Whether there is nobody there any more. */
+  /** Whether the connection failed or was lost. */
   hasVanished = false;
-  #trouble: string | null = null;
+  #failure: string | null = null;
   #started = false;
   #hearsAlive = false;
 
@@ -81,75 +79,75 @@ export class PeerLink {
     this.journal = new Journal(process);
   }
 
-  /** Has it ever taken part? */
+  /** Whether the process has accepted the run. */
   get hasBegun(): boolean {
     return this.#started;
   }
 
-  /** Has the process left before the end? */
+  /** Whether the process dropped out before the end. */
   get isGone(): boolean {
-    return this.#trouble !== null;
+    return this.#failure !== null;
   }
 
-  /** Why it has; null if it hasn't. */
+  /** Why the process dropped out, or null. */
   get trouble(): string | null {
-    return this.#trouble;
+    return this.#failure;
   }
 
-  /** Has its group formed, and let it in? */
+  /** Whether the process is in a formed group. */
   get isReady(): boolean {
     return this.end !== null || (this.progress !== null && this.progress.state !== "handshake");
   }
 
-  /** Without whom it can't go on; nobody if it can. */
+  /** The unreachable members, while the process has no quorum; otherwise empty. */
   get haltedBy(): readonly ProcessId[] {
     return this.progress?.haltedBy ?? [];
   }
 
-  /** Its paths, as it last told them: not each progress has them. */
-  get #toldPaths(): Pick<Progress, "paths"> {
+  /** The most recently reported paths. Not every progress report has them. */
+  get #lastPaths(): Pick<Progress, "paths"> {
     const { paths } = this.progress ?? {};
     return paths === undefined ? {} : { paths };
   }
 
-  /** Is it still taking part? */
+  /** Whether the process is still taking part. */
   get isOn(): boolean {
-    return this.end === null && this.#trouble === null;
+    return this.end === null && this.#failure === null;
   }
 
-  /** How many messages it has multicast, as far as it has said. */
+  /** The reported number of multicasts. */
   get multicastCount(): number {
     return this.progress?.multicast ?? 0;
   }
 
-  /** When the last event happened that it has handed over, by its clock; 0 if that is unknown. */
+  /** The time of the last received event, on the process's clock; 0 if unknown. */
   get lastEventAt(): Millis {
     const length = this.journal.length;
     return length === 0 ? 0 : this.journal.atAt(length - 1) || 0;
   }
 
-  /** Has it handed anything over? */
+  /** Whether the process has sent any results. */
   get hasJournal(): boolean {
     return this.end !== null || this.journal.length > 0;
   }
 
-  /** Tells it something, if there is a connection. */
+  /** Sends a request, if there is a connection. */
   send(request: ControlRequest): void {
     void this.contact.connection?.send(request);
   }
 
-  /** Lets it know that this comparison server is still there, if it wants to know. */
+  /** Sends a heartbeat, if the process expects them. */
   sayAlive(): void {
     if (this.#hearsAlive) this.send({ type: "alive" });
   }
 
-  /** Starts the run and takes in the process's answers, up to its end. */
-  async run(start: Start, follow: LinkRun): Promise<void> {
-    const { cut, limits, onChange } = follow;
+  /** Starts the run, and handles the process's replies until it ends. */
+  async run(start: Start, options: LinkRun): Promise<void> {
+    const { cut, limits, onChange } = options;
     this.journal = Journal.withRoom(this.process, start.log ? limits.maxEvents : 0);
     const { connection, failure } = this.contact;
     if (connection === null) {
-      this.#trouble = `can't be reached: ${failure}`;
+      this.#failure = `can't be reached: ${failure}`;
       this.hasVanished = true;
       onChange();
       return;
@@ -159,17 +157,17 @@ export class PeerLink {
     const finish = () => {
       this.send({ type: "finish" });
       silence = setTimeout(() => {
-        this.#trouble ??= "does not answer";
+        this.#failure ??= "does not answer";
         connection.close();
-      }, SILENCE_MS);
+      }, FINISH_TIMEOUT_MS);
     };
     cut.addEventListener("abort", finish);
     if (cut.aborted) finish();
     try {
-      while (this.end === null && this.#trouble === null) {
+      while (this.end === null && this.#failure === null) {
         const message = await connection.receive();
         silence?.refresh();
-        this.#take(message, start, follow);
+        this.#handleReply(message, start, options);
         onChange();
       }
     } finally {
@@ -178,10 +176,10 @@ export class PeerLink {
     }
   }
 
-  #take(message: unknown, start: Start, follow: LinkRun): void {
-    const { limits, viewer } = follow;
+  #handleReply(message: unknown, start: Start, options: LinkRun): void {
+    const { limits, viewer } = options;
     if (message === undefined) {
-      this.#trouble ??= `is gone (${this.contact.connection!.ending})`;
+      this.#failure ??= `is gone (${this.contact.connection!.ending})`;
       this.hasVanished = true;
       return;
     }
@@ -195,55 +193,59 @@ export class PeerLink {
           this.region = reply.region;
           this.delaysMs = reply.delaysMs;
           viewer?.onJoined(this.process, reply.region, reply.machine);
-          if (!follow.plays || reply.plays === true) return;
-          this.#trouble = "can't play the planned faults";
+          if (!options.plays || reply.plays === true) return;
+          this.#failure = "can't play the planned faults";
           this.contact.connection!.close();
           return;
         case "progress":
-          this.progress = { ...this.#toldPaths, ...reply };
+          this.progress = { ...this.#lastPaths, ...reply };
           return;
         case "log": {
-          // From an earlier run, as below.
+          // Ignore leftovers from an earlier run.
           if (!this.#started || !start.log) return;
           const from = this.journal.length;
           appendChunk(this.journal, reply, limits);
-          const to = Math.min(this.journal.length, follow.shownEvents);
-          if (from < to) viewer?.onEvents(this.process, partOf(this.journal.columns(), from, to));
+          const to = Math.min(this.journal.length, options.shownEvents);
+          if (from < to) {
+            viewer?.onEvents(this.process, sliceColumns(this.journal.columns(), from, to));
+          }
           return;
         }
         case "view":
           if (!this.#started || !start.log) return;
           appendView(this.journal, reply, limits);
-          follow.onView(reply);
-          if (reply.after <= follow.shownEvents) viewer?.onView(this.process, reply);
+          options.onView(reply);
+          if (reply.after <= options.shownEvents) viewer?.onView(this.process, reply);
           return;
         case "end":
-          // From an earlier run, which was cut short and given up.
+          // Ignore the end of an earlier run that was cut short and abandoned.
           if (!this.#started) return;
           if (!start.log) checkDigest(reply, limits.processes);
           this.end = reply;
           return;
         case "refused":
-          this.#trouble = `refused to take part: ${reply.reason}`;
+          this.#failure = `refused to take part: ${reply.reason}`;
           return;
         case "error":
-          this.#trouble = `failed: ${reply.reason}`;
+          this.#failure = `failed: ${reply.reason}`;
           return;
       }
     } catch (error) {
-      this.#trouble = `sent malformed data (${(error as Error).message})`;
+      this.#failure = `sent malformed data (${(error as Error).message})`;
     }
   }
 
-  /** What is wrong with this process, or null. To crash as planned is not.
+  /**
+   * Returns this process's problem, or null. A planned crash isn't a problem.
    *
-   * @param isLeftOut Whether the group went on without it. */
-  problem(members: readonly Member[], isLeftOut: boolean): Problem | null {
+   * @param isExcluded Whether the group continued without the process.
+   */
+  problem(members: readonly Member[], isExcluded: boolean): Problem | null {
     const { process, contact: { member: { name } } } = this;
     if (this.hasToCrash && this.isGone) return null;
-    if (this.#trouble !== null) return { process, name, reason: this.#trouble, culprit: true };
+    if (this.#failure !== null) return { process, name, reason: this.#failure, culprit: true };
     if (this.end === null || this.end.complete) return null;
-    if (isLeftOut) {
+    if (isExcluded) {
       return { process, name, reason: "was outside the group when the run ended", culprit: false };
     }
     const awaited = [...new Set([...this.end.waitingFor, ...this.haltedBy])].map((p) =>
@@ -263,7 +265,7 @@ function checkDigest({ digest }: End, processes: number): void {
   if (!isOfGroup) throw new TypeError("In message end: the digest is of another group");
 }
 
-function partOf(
+function sliceColumns(
   { kind, sender, seq, time, at }: JournalColumns,
   from: number,
   to: number,
@@ -277,20 +279,22 @@ function partOf(
   };
 }
 
-/** Someone watching a run. */
+/** Receives a run's events as they happen. */
 export interface RunViewer {
-  /** The most events reported as they happen, for all processes together; at least one for each. */
+  /** The maximum total number of streamed events; each process gets at least one. */
   readonly maxEvents: number;
   /** Called when a process joins, with the region and machine it reports. */
   readonly onJoined: (process: ProcessId, region: string | null, machine: string) => void;
-  /** Called when a process that had ended was started again, before it joins. */
+  /** Called when a process has been restarted, before it joins. */
   readonly onReturned: (process: ProcessId, formerly: ProcessId, member: Member) => void;
   /** Called with a process's events since the last call. */
   readonly onEvents: (process: ProcessId, events: SeenEvents) => void;
-  /** Called when a process has begun a view, after its events before that. */
+  /** Called when a process installs a view, after its preceding events. */
   readonly onView: (process: ProcessId, view: ViewRecord) => void;
 }
 
-/** Some of a process's events, in order, as columns; `history/journal.ts` explains them. They are
- * views, and must not be kept. */
+/**
+ * A slice of a process's journal columns; see `history/journal.ts`. The arrays are views, and must
+ * not be retained.
+ */
 export type SeenEvents = Readonly<Pick<JournalColumns, "kind" | "sender" | "seq" | "time" | "at">>;

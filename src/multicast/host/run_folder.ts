@@ -1,16 +1,13 @@
 /**
- * Writes runs to folders of logs, as `log_directory.ts` reads them.
+ * Writes runs to the log folders that `log_directory.ts` reads.
  *
- * The folder is the user's, who may keep other things in it. So a run is only replaced if its
- * `run.json` names its files and they still have the size that it says: whatever else is there is
- * never removed or overwritten.
+ * The user may keep other files in the folder. So a run is only replaced if its `run.json` lists
+ * its files and they still have the recorded sizes; no other file is ever removed or overwritten.
  *
- * A run is written to a folder of its own inside its place, `run.json` last, and takes the place of
- * an older run when it is complete. If the process is killed while that happens, the next command
- * that writes a run there finishes it. At each moment, `run.json` names all logs beside it. A run that left no events (say,
- * because its processes were busy) replaces nothing.
- *
- * @module
+ * A run is first written to a draft subfolder, `run.json` last, and replaces the older run only
+ * once it is complete. If the process is killed during the replacement, the next command that
+ * writes there finishes it. At every moment, `run.json` lists all logs next to it. A run without
+ * events (for example, because its processes were busy) replaces nothing.
  */
 
 import type { Journal } from "../../core/history/journal.ts";
@@ -35,42 +32,42 @@ import {
   TRACE_FILE,
 } from "./log_directory.ts";
 
-/** Where a run is written before it takes its place. No reader looks there. */
+/** The subfolder for drafts, which readers ignore. */
 const DRAFT = ".unfinished";
 
-/** How long to wait while another command writes to the same folder. */
-const PATIENCE_MS: Millis = 20_000;
+/** How long to wait for another command's lock on the folder. */
+const LOCK_TIMEOUT_MS: Millis = 20_000;
 const POLL_MS: Millis = 50;
 
-/** The folder for the runs of a command's first, second or later round. */
+/** Returns the folder for the runs of a round, counted from 1. */
 export function roundFolder(dir: string, round: number): string {
   return round === 1 ? dir : `${dir}/round-${round}`;
 }
 
 /**
- * Makes sure that runs of these orders can be written to a folder, in its first and later rounds. Changes
- * nothing.
+ * Checks, without changing anything, that runs of these orders can be written to a folder in any
+ * round.
  *
- * @throws {Error} There is a file that isn't ours and would be taken for a part of the run, or the
- * folder can't be used; the message names it in one line.
+ * @throws {Error} with a one-line message that names the path, if the folder is unusable or has a
+ * foreign file that would be read as part of the run.
  */
 export async function checkRoom(dir: string, orders: readonly string[]): Promise<void> {
   for (const round of await roundsIn(dir)) {
     const present = await list(round, ({ isDirectory }) => isDirectory);
     for (const order of orders.filter((order) => present.includes(order))) {
       const directory = `${round}/${order}`;
-      await alone(directory, () => refuseForeign(directory));
+      await withFolderLock(directory, () => refuseForeign(directory));
     }
   }
 }
 
 /**
- * Writes a run to `DIR/<order>`, and returns that folder. It replaces the run there, and those of
- * the same order in later rounds.
+ * Writes a run to `DIR/<order>`, and returns that folder. Replaces the run there, and those of the
+ * same order in later rounds.
  *
- * @param trace What the network did; null if it wasn't observed.
- * @throws {Error} A file can't be written, or the run left no events and there is an earlier one; the
- * message names it.
+ * @param trace The network trace, if there is one.
+ * @throws {Error} naming the path, if a file can't be written, or if the run has no events and
+ * would replace an earlier one.
  */
 export async function writeRun(
   dir: string,
@@ -80,8 +77,8 @@ export async function writeRun(
   trace: NetworkTrace | null = null,
 ): Promise<string> {
   const directory = `${dir}/${order}`;
-  await Deno.mkdir(directory, { recursive: true }).catch(() => {}); // Writing there says why.
-  return await alone(directory, async () => {
+  await Deno.mkdir(directory, { recursive: true }).catch(() => {}); // The later write reports any error.
+  return await withFolderLock(directory, async () => {
     const draft = await beginRun(dir, order);
     try {
       await writeFiles(draft, journals, facts, trace);
@@ -93,12 +90,14 @@ export async function writeRun(
   });
 }
 
-/** Works on a run's folder while no other command does.
+/**
+ * Runs `work` while holding an exclusive lock on a run's folder.
  *
- * @throws {Error} naming the folder, if another one takes too long. */
-async function alone<T>(directory: string, work: () => Promise<T>): Promise<T> {
+ * @throws {Error} naming the folder, if another command holds the lock for too long.
+ */
+async function withFolderLock<T>(directory: string, work: () => Promise<T>): Promise<T> {
   using folder = await Deno.open(directory).catch(() => null); // Windows can't open folders.
-  const end = performance.now() + PATIENCE_MS;
+  const end = performance.now() + LOCK_TIMEOUT_MS;
   while (folder !== null && !await folder.tryLock(true)) {
     if (performance.now() > end) {
       throw new TransientError(`Another command is writing to ${directory}`);
@@ -133,14 +132,15 @@ async function writeFiles(
   await write(FACTS_FILE, [formatRunFacts({ ...facts, events, metadata })]);
 }
 
-/** Begins to write a run to `DIR/<order>`. Returns the folder for its files, of which `run.json` has
- * to be the last.
+/**
+ * Creates and returns the draft folder for a run in `DIR/<order>`. `run.json` must be written last.
  *
- * @throws {Error} It fails; the message names the file. */
+ * @throws {Error} naming the path, if that fails.
+ */
 export async function beginRun(dir: string, order: string): Promise<string> {
   const draft = `${dir}/${order}/${DRAFT}`;
   // If that fails, the new run replaces both, or `finishRun` reports the same obstacle.
-  await takePlace(`${dir}/${order}`).catch(() => {});
+  await commitDraft(`${dir}/${order}`).catch(() => {});
   await naming(draft, async () => {
     await removeDraft(draft);
     await Deno.mkdir(draft, { recursive: true });
@@ -148,13 +148,15 @@ export async function beginRun(dir: string, order: string): Promise<string> {
   return draft;
 }
 
-/** Has the run that was written take its place. Returns its folder.
+/**
+ * Commits the draft of a run, and returns the run's folder.
  *
- * @throws {Error} It fails, or the run left no events and there is an earlier one; the message names the
- * file or folder. */
+ * @throws {Error} naming the path, if that fails, or if the run has no events and would replace an
+ * earlier one.
+ */
 export async function finishRun(dir: string, order: string): Promise<string> {
   const directory = `${dir}/${order}`;
-  if (!await takePlace(directory)) {
+  if (!await commitDraft(directory)) {
     throw new Error(`The run left no events, so ${directory} keeps the earlier one`);
   }
   for (const round of (await roundsIn(dir)).slice(1)) {
@@ -162,33 +164,35 @@ export async function finishRun(dir: string, order: string): Promise<string> {
     await removeRun(`${round}/${order}`);
     await removeDraft(`${round}/${order}/${DRAFT}`);
     for (const folder of [`${round}/${order}`, round]) {
-      await Deno.remove(folder).catch(() => {}); // Unless there is something else in it.
+      await Deno.remove(folder).catch(() => {}); // Fails, as intended, if the folder isn't empty.
     }
   }
   return directory;
 }
 
-/** Whether a file of this name may be part of a run that mpcomm writes. */
+/** Returns whether a file of this name may be part of a run that mpcomm writes. */
 export function isOfRun(name: string): boolean {
   return name === FACTS_FILE || name === TRACE_FILE || processInName(name) !== undefined;
 }
 
-/** The folder itself, and those in it for later rounds. */
+/** Returns the folders of all rounds, starting with `dir` itself. */
 async function roundsIn(dir: string): Promise<string[]> {
   const names = await list(dir, ({ isDirectory }) => isDirectory);
   return [dir, ...names.filter((name) => /^round-\d+$/.test(name)).map((name) => `${dir}/${name}`)];
 }
 
-/** Moves a draft's files to its run's folder, in place of an older run's. Does nothing if there is
- * no complete draft, and goes on where a killed process left off. Returns false if the older run
- * stays, because the new one has no events. */
-async function takePlace(directory: string): Promise<boolean> {
+/**
+ * Moves a draft's files into the run's folder, replacing the older run. Does nothing without a
+ * complete draft, and resumes an interrupted replacement. Returns false if the older run is kept
+ * because the new one has no events.
+ */
+async function commitDraft(directory: string): Promise<boolean> {
   const draft = `${directory}/${DRAFT}`;
   const facts = await readFacts(draft);
   const older = await readFacts(directory);
-  const staysOut = facts !== null && !isWorthKeeping(facts) &&
+  const keepsOlder = facts !== null && !isWorthKeeping(facts) &&
     older !== null && isWorthKeeping(older);
-  if (facts !== null && !staysOut) {
+  if (facts !== null && !keepsOlder) {
     await refuseForeign(directory, `; the new logs are in ${draft}`);
     if (facts !== older) await removeRun(directory);
     await naming(directory, async () => {
@@ -200,10 +204,10 @@ async function takePlace(directory: string): Promise<boolean> {
     });
   }
   await removeDraft(draft);
-  return !staysOut;
+  return !keepsOlder;
 }
 
-/** Whether a run has events, or all its processes finished without any. */
+/** Returns whether a run has events, or all its processes finished without any. */
 function isWorthKeeping(facts: string): boolean {
   const { events, incomplete } = parseObject(facts);
   const hasIncomplete = Array.isArray(incomplete) && incomplete.length > 0;
@@ -218,7 +222,7 @@ async function removeDraft(draft: string): Promise<void> {
   }
 }
 
-/** @throws {Error} if there is a file that would be read with the run, and isn't ours. */
+/** @throws {Error} if a file that mpcomm didn't write would be read as part of the run. */
 async function refuseForeign(directory: string, more = ""): Promise<void> {
   const own = await ownFiles(directory);
   const names = (await listFiles(directory)).filter(isRunFile);
@@ -230,18 +234,21 @@ async function refuseForeign(directory: string, more = ""): Promise<void> {
   );
 }
 
-/** Removes a run's own files. */
+/** Removes the files of a run that mpcomm wrote. */
 async function removeRun(directory: string): Promise<void> {
   for (const name of await ownFiles(directory)) {
     await naming(`${directory}/${name}`, () => Deno.remove(`${directory}/${name}`));
   }
 }
 
-/** The files in a run's folder that are as mpcomm wrote them; `run.json`, which proves it, last. */
+/**
+ * Lists the unmodified files that mpcomm wrote in a run's folder. `run.json` proves their origin,
+ * so it comes last.
+ */
 async function ownFiles(directory: string): Promise<string[]> {
   const facts = parseObject(await readFacts(directory) ?? "{}");
   const { files, events, version } = facts;
-  // People may write a run.json too, but without these.
+  // A hand-written run.json doesn't have these fields.
   if (!isObject(files) && !(Array.isArray(events) && typeof version === "string")) return [];
   const own: string[] = [];
   for (const name of await listFiles(directory)) {
@@ -253,7 +260,7 @@ async function ownFiles(directory: string): Promise<string[]> {
 async function isOwn(directory: string, name: string, facts: JsonObject): Promise<boolean> {
   const file = `${directory}/${name}`;
   if (isObject(facts.files)) return facts.files[name] === (await Deno.stat(file)).size;
-  // As of b6ae84b, there are only the numbers of events.
+  // Release b6ae84b records event counts instead of file sizes.
   if (name === TRACE_FILE) return facts.traceHash !== undefined;
   const process = processInName(name);
   return process !== undefined &&
@@ -268,7 +275,7 @@ async function countLines(file: string): Promise<number> {
   return count;
 }
 
-/** The text of a folder's `run.json`; null if there is none, or only a part of one. */
+/** Returns the text of a folder's `run.json`, or null if it is missing or incomplete. */
 async function readFacts(directory: string): Promise<string | null> {
   const file = `${directory}/${FACTS_FILE}`;
   const bytes = await naming(

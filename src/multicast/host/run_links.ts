@@ -1,8 +1,4 @@
-/**
- * One process's emulated links in one run: from a topology, regions and user settings.
- *
- * @module
- */
+/** Builds one process's emulated links for a run from the topology, the regions and `--link`. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import {
@@ -14,7 +10,7 @@ import {
 } from "../../core/host/links/link_spec.ts";
 import { knownRegion, regionOf, type Topology } from "../../core/host/links/topology.ts";
 
-/** What a process knows about its links. */
+/** A process's link emulation settings. */
 export interface LinkSource {
   /** Delays between regions; null for none. */
   readonly topology: Topology | null;
@@ -24,13 +20,15 @@ export interface LinkSource {
   readonly link: Partial<LinkSpec> | null;
 }
 
-/** The region of process `self`; null if it has none. */
+/** Returns the region of process `self`, or null if it has none. */
 export function placeOf({ topology, region }: LinkSource, self: ProcessId): string | null {
   return region ?? (topology === null ? null : regionOf(topology, self));
 }
 
-/** The least one-way delays of a process's emulated links to all members, by number; null for
- * itself. Null as a whole if no link needs any time. */
+/**
+ * Returns the minimum one-way delay to each member, with null for the process itself. Returns null
+ * if no link has a delay.
+ */
 export function delaysOf(
   links: ((to: ProcessId) => LinkSpec) | null,
   self: ProcessId,
@@ -45,10 +43,10 @@ export function delaysOf(
 }
 
 /**
- * The links from process `self` to the others, or null if there is nothing to emulate.
+ * Returns the links from process `self` to the others, or null if there is nothing to emulate.
  *
  * @param regions The members' own regions, by number; null for those without one.
- * @throws {RangeError} If a member's region is not in the topology.
+ * @throws {RangeError} if a member's region is not in the topology.
  */
 export function linksOf(
   source: LinkSource,

@@ -1,61 +1,57 @@
-/**
- * What befalls the group in a run, as the comparison server learns of it.
- *
- * @module
- */
+/** The faults and view changes of a run, as the comparison server observes them. */
 
 import type { Departure, ViewRecord } from "../../core/protocol/view_record.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 
-/** A change of the group's members. */
 export interface ViewChange {
   readonly type: "view";
-  /** Counts the views of the group from 1. */
+  /** The view number, starting at 1. */
   readonly number: number;
   readonly members: readonly ProcessId[];
-  /** Who has come, or come back. */
+  /** The processes that joined or rejoined. */
   readonly joined: readonly ProcessId[];
   readonly left: readonly { readonly process: ProcessId; readonly why: Departure }[];
-  /** How long the others stood still for it; null if unknown. */
+  /** How long the change blocked the other members; null if unknown. */
   readonly pauseMs: Millis | null;
 }
 
-/** Something that happened to the group. */
 export type RunNews =
-  /** It was killed, as planned. */
+  /** The process was killed as planned. */
   | { readonly type: "crash"; readonly process: ProcessId }
-  /** Its process ended without a plan. */
+  /** The process exited unexpectedly. */
   | { readonly type: "gone"; readonly process: ProcessId; readonly reason: string }
-  /** Somebody takes the place of a process that is gone, and asks to be let in. */
+  /** A restarted process takes over a dead one's slot, and requests admission. */
   | { readonly type: "restart"; readonly process: ProcessId; readonly formerly: ProcessId }
-  /** It is time to start it again, and nobody has. */
+  /** A planned restart is overdue. */
   | { readonly type: "awaited"; readonly process: ProcessId }
-  /** It was started again, but by an older version, which can't join. */
+  /** The process was restarted with an older version, which can't join. */
   | { readonly type: "outdated"; readonly process: ProcessId }
-  /** It stands still for this long. */
+  /** The process is paused for `ms`. */
   | { readonly type: "stop"; readonly process: ProcessId; readonly ms: Millis }
-  /** These can't reach each other for this long. */
+  /** The network is partitioned for `ms`. */
   | {
     readonly type: "cut";
     readonly parts: readonly (readonly ProcessId[])[];
     readonly ms: Millis;
   }
   | ViewChange
-  /** These can't go on, because too few of them are left without the others; nobody: all can. */
+  /**
+   * These processes have no quorum without the others. An empty list means that all have resumed.
+   */
   | {
     readonly type: "halted";
     readonly processes: readonly ProcessId[];
     readonly without: readonly ProcessId[];
   }
-  /** The run ends early, because too few of the group are left to go on: at most these. */
+  /** The run ends early for lack of a quorum. At most these processes remain. */
   | { readonly type: "lost"; readonly processes: readonly ProcessId[] };
 
-/** Puts together what the members say about their views. */
+/** Merges the members' view reports into one sequence of view changes. */
 export class ViewNews {
   #number = 1;
   #members: readonly ProcessId[];
 
-  /** Everybody is in the first view. */
+  /** @param members The members of the first view. */
   constructor(members: readonly ProcessId[]) {
     this.#members = members;
   }
@@ -65,24 +61,24 @@ export class ViewNews {
     return this.#members;
   }
 
-  /** A process has begun a view; null if that is no news. */
+  /** Handles a process's view report. Returns the change, or null if the view is already known. */
   take(view: ViewRecord): ViewChange | null {
     const { number, members, restored, since, at } = view;
     if (number <= this.#number) return null;
     const before = this.#members;
     this.#number = number;
     this.#members = members;
-    const told = new Map(view.left.map(({ process, why }) => [process, why]));
-    // Whoever comes doesn't know who went, or why.
+    const departures = new Map(view.left.map(({ process, why }) => [process, why]));
+    // A joiner's report doesn't say which processes left, or why.
     for (const process of before) {
-      if (!members.includes(process) && !told.has(process)) told.set(process, "silent");
+      if (!members.includes(process) && !departures.has(process)) departures.set(process, "silent");
     }
     return {
       type: "view",
       number,
       members,
-      joined: members.filter((process) => !before.includes(process) || told.has(process)),
-      left: [...told].map(([process, why]) => ({ process, why })),
+      joined: members.filter((process) => !before.includes(process) || departures.has(process)),
+      left: [...departures].map(([process, why]) => ({ process, why })),
       pauseMs: restored > 0 ? null : Math.max(0, at - since),
     };
   }

@@ -1,55 +1,54 @@
 /**
- * The comparison server that a run belongs to, as its peers see it.
+ * A peer's view of the comparison server that owns its run.
  *
- * When a machine vanishes (its cable is pulled, its network is down), TCP notices nothing for
- * minutes. So a comparison server gives signs of life, and a silent one loses the run to the next
- * one that wants it. If nobody does, it may be silent for longer: it could be suspended.
- *
- * @module
+ * When a machine vanishes, TCP notices nothing for minutes. So a comparison server sends
+ * heartbeats, and a silent one loses the run to the next server that asks. Until one asks, it may
+ * stay silent for longer, since it may only be suspended.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { waitAtMost } from "../../core/host/pause.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 
-/** After this much silence a run ends even if nobody else wants the peer. */
-const ABANDONED_MS: Millis = 60_000;
+/** After this much silence, the run ends even if no other server wants the peer. */
+const ABANDON_TIMEOUT_MS: Millis = 60_000;
 
-/** Something may have arrived that hasn't been read yet, if this process was suspended. */
+/** If this process was suspended, a heartbeat may have arrived that hasn't been read yet. */
 const MIN_WAIT_MS: Millis = 200;
 
-/** The owner of one run. */
 export class RunOwner {
   readonly connection: TcpConnection;
   readonly #silenceMs: Millis | undefined;
   #heardAt = performance.now();
-  #word = Promise.withResolvers<void>();
+  #nextMessage = Promise.withResolvers<void>();
 
-  /** An owner that is gone after `silenceMs` without a word; undefined if it says only what it must,
-   * as a released version of the comparison server. */
+  /**
+   * @param silenceMs The heartbeat timeout; undefined for a released comparison server, which sends
+   * no heartbeats.
+   */
   constructor(connection: TcpConnection, silenceMs: Millis | undefined) {
     this.connection = connection;
     this.#silenceMs = silenceMs;
-    if (silenceMs !== undefined) connection.allowSilence(ABANDONED_MS);
+    if (silenceMs !== undefined) connection.allowSilence(ABANDON_TIMEOUT_MS);
   }
 
-  /** Notes a message from it. */
+  /** Records a message from the owner. */
   heard(): void {
     this.#heardAt = performance.now();
-    this.#word.resolve();
-    this.#word = Promise.withResolvers();
+    this.#nextMessage.resolve();
+    this.#nextMessage = Promise.withResolvers();
   }
 
-  /** Waits for its next word. Returns whether it has been silent for too long. */
+  /** Waits for the owner's next message, and returns true if it times out. */
   async isGone(): Promise<boolean> {
     if (this.#silenceMs === undefined) return false;
     const heardAt = this.#heardAt;
     const restMs = heardAt + this.#silenceMs - performance.now();
-    await waitAtMost(Math.max(restMs, MIN_WAIT_MS), this.#word.promise);
+    await waitAtMost(Math.max(restMs, MIN_WAIT_MS), this.#nextMessage.promise);
     return this.#heardAt === heardAt;
   }
 
-  /** The run is over: from now on it may be silent. */
+  /** Ends the run; the owner no longer has to send heartbeats. */
   release(): void {
     this.connection.allowSilence(Infinity);
   }

@@ -1,66 +1,64 @@
 /**
- * More room for what comes from far away.
+ * Side ports: extra UDP sockets that add receive buffer space for long paths.
  *
- * What arrives while a process waits for a processor or collects its garbage has to fit into the receive
- * buffer of a socket, or is lost. The runtime can't enlarge that, and the usual 212,992 bytes of Linux
- * are soon full: they hold 92 datagrams of 1452 bytes, since the system counts what it allocates. So a
- * process has more sockets, each with a buffer of its own, at its side ports. It opens them when somebody
- * asks for them, and answers from all, so that firewalls expect something there. Others use those that they
- * can reach.
+ * Datagrams that arrive while a process is descheduled or collecting garbage are lost unless they
+ * fit in the socket's receive buffer. The runtime can't enlarge that buffer, and Linux's default of
+ * 212,992 bytes holds only 92 datagrams of 1452 bytes, because the kernel counts its own overhead.
+ * So a process opens more sockets on request, each with its own buffer. It replies from all of them
+ * to open firewalls, and senders use the ports that they can reach.
  *
- * Near members don't need that: what is under way between them is never more than one buffer holds, and
- * what takes different ports overtakes.
- *
- * @module
+ * Nearby members don't use side ports: their data in flight fits in one buffer, and spreading
+ * datagrams over ports reorders them.
  */
 
 import type { DatagramSocket } from "../../core/host/datagram_socket.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { decodePorts, encodePorts } from "../wire/port_datagram.ts";
 
-/** Members with shorter round trips are near. Busy ones may seem to be farther away at first. */
+/** Members with a shorter round trip are nearby. A busy member may seem farther away at first. */
 const FAR_MS: Millis = 20;
 
-/** Acknowledgements and the like need no room. */
+/** Smaller datagrams, such as acknowledgements, always use the main port. */
 const SMALL_BYTES = 300;
 
-/** So many bytes go to a port before it is another one's turn: less would be overtaken more. */
+/**
+ * The bytes sent to one port before moving to the next. A smaller value would cause more
+ * reordering.
+ */
 const TURN_BYTES = 20_000;
 
-/** While much is sent, ports are asked again after this time, and count for that long after an answer. */
-const ASK_EVERY_MS: Millis = 1000;
+/** Under load, ports are probed at the first interval, and a reply is trusted for the second. */
+const PROBE_INTERVAL_MS: Millis = 1000;
 const TRUSTED_MS: Millis = 2500;
 
-/** What it takes to reach the others. */
 export interface SidePortsOptions {
   readonly run: number;
-  /** The number of this member. */
+  /** This member's ID. */
   readonly self: number;
   readonly socket: Pick<DatagramSocket, "send" | "sendFromAll" | "openSidePorts">;
-  /** Where a member receives what everybody sends; undefined if there is none with this number. */
+  /** Returns a member's main address, or undefined for an unknown ID. */
   readonly addressOf: (id: number) => Deno.NetAddr | undefined;
-  /** The shortest round trip to a member; null if it isn't known. */
+  /** Returns the minimum round-trip time to a member, or null if it is unknown. */
   readonly roundTripMs: (id: number) => Millis | null;
 }
 
-/** A port of a member. */
 interface Port {
   readonly address: Deno.NetAddr;
   askedAt: Millis;
   answeredAt: Millis;
 }
 
-/** What is known of a member's ports. */
+/** The known side ports of a member. */
 interface Ports {
   side: readonly Port[];
-  /** Whose turn it is, and for how many more bytes; null for the one where all is received. */
+  /** The round-robin position, its port (null for the main port), and the bytes left for it. */
   turn: number;
   port: Port | null;
   leftBytes: number;
   askAt: Millis;
 }
 
-/** The side ports of one process and of those it sends to. */
+/** Manages this process's side ports, and tracks those of the members that it sends to. */
 export class SidePorts {
   readonly #options: SidePortsOptions;
   readonly #members = new Map<number, Ports>();
@@ -69,7 +67,7 @@ export class SidePorts {
     this.#options = options;
   }
 
-  /** Where to send the next datagram for a member, which receives everything at this address. */
+  /** Chooses the destination of the next datagram for a member, whose main port is at `address`. */
   choose(to: number, address: Deno.NetAddr, bytes: number, now: Millis): Deno.NetAddr {
     if (bytes < SMALL_BYTES) return address;
     let ports = this.#members.get(to);
@@ -82,7 +80,7 @@ export class SidePorts {
     return ports.port !== null && isOpen(ports.port, now) ? ports.port.address : address;
   }
 
-  /** Takes in a datagram; returns whether it was about ports. */
+  /** Handles a side-port message and returns true; returns false for any other datagram. */
   receive(datagram: Uint8Array, now: Millis): boolean {
     const message = decodePorts(datagram);
     if (message === null) return false;
@@ -94,13 +92,13 @@ export class SidePorts {
       const answer = encodePorts({ run, from: self, port, ports: socket.openSidePorts() });
       if (port === addressOf(self)?.port) socket.sendFromAll(answer, address);
       else socket.send(answer, address);
-    } else this.#hear(from, address, port, ports, now);
+    } else this.#handleReply(from, address, port, ports, now);
     return true;
   }
 
   #turn(to: number, address: Deno.NetAddr, ports: Ports, now: Millis): void {
     if (now >= ports.askAt) {
-      ports.askAt = now + ASK_EVERY_MS;
+      ports.askAt = now + PROBE_INTERVAL_MS;
       if ((this.#options.roundTripMs(to) ?? 0) >= FAR_MS) this.#ask(address);
       else ports.side = [];
     }
@@ -110,7 +108,7 @@ export class SidePorts {
     ports.leftBytes = TURN_BYTES;
   }
 
-  #hear(
+  #handleReply(
     from: number,
     address: Deno.NetAddr,
     port: number,
@@ -119,18 +117,18 @@ export class SidePorts {
   ): void {
     const ports = this.#members.get(from);
     if (ports === undefined) return;
-    const known = ports.side.find((some) => some.address.port === port);
+    const known = ports.side.find((sidePort) => sidePort.address.port === port);
     if (known !== undefined) known.answeredAt = now;
     if (port !== address.port) return;
     ports.side = side.map((number) =>
-      ports.side.find((some) => some.address.port === number) ??
+      ports.side.find((sidePort) => sidePort.address.port === number) ??
         { address: { ...address, port: number }, askedAt: -Infinity, answeredAt: -Infinity }
     );
-    for (const some of ports.side) {
-      // The same answer comes from all ports.
-      if (now < some.askedAt + ASK_EVERY_MS / 2) continue;
-      some.askedAt = now;
-      this.#ask(some.address);
+    for (const sidePort of ports.side) {
+      // The same reply arrives from every port, so don't probe again for each copy.
+      if (now < sidePort.askedAt + PROBE_INTERVAL_MS / 2) continue;
+      sidePort.askedAt = now;
+      this.#ask(sidePort.address);
     }
   }
 

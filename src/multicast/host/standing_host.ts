@@ -1,8 +1,4 @@
-/**
- * A member of a standing group on a real socket and a real clock.
- *
- * @module
- */
+/** Runs a member of a named group on a real socket and a real clock. */
 
 import { type Address, formatAddress, isLoopback, unmapHost } from "../../core/protocol/address.ts";
 import { fnv1a } from "../../core/protocol/fnv.ts";
@@ -53,42 +49,50 @@ import { type GroupList, StandingRegistration } from "./standing_registration.ts
 
 export type { GroupSource, Leaver, ListedMember, Presence };
 
-/** A leaving member gives up after this time, not counting a state transfer that it must finish. */
-const LEAVE_WITHIN_MS: Millis = 60_000;
+/** The timeout for a graceful leave, not counting a state transfer that the member must finish. */
+const LEAVE_TIMEOUT_MS: Millis = 60_000;
 
-/** How often a leaving member checks for such a transfer. */
+/** How often a leaving member checks whether a state transfer is in progress. */
 const LEAVE_CHECK_MS: Millis = 1000;
 
-/** How often a joiner with `replace` checks whether it waits for its predecessor. */
+/** How often a joiner with `replace` checks whether it is waiting for its predecessor. */
 const REPLACE_EVERY_MS: Millis = 250;
 
-/** How many others a careful member watches. The last survivor on a machine goes on only with proof
- * about all the others. */
-const CAREFULLY_WATCHED = 15;
+/**
+ * The number of members watched with `requiresLiveness`. The last survivor on a machine can only
+ * continue with proof about all the others.
+ */
+const STRICT_WATCH_COUNT = 15;
 
-/** What the host finds out for its group. */
+/** The group options that the host supplies. */
 export type Place = Pick<
   StandingGroupOptions,
   "self" | "kind" | "list" | "fragmentBytes" | "random" | "paths" | "terms" | "isAddressForwarded"
 >;
 
-/** How a process takes part. */
 export interface StandingHostOptions<Group extends StandingGroup> extends AddressOptions {
-  /** Distinguishes this group from others at the same manager, or with the same members. */
+  /**
+   * The group's name, which distinguishes it from other groups at the same manager or with the same
+   * members.
+   */
   readonly title?: string | undefined;
   readonly order: Order;
-  /** What must be the same for all members, as words; whoever has others can't share a group with them. */
+  /** Settings that all members must share. Processes with different terms can't form a group. */
   readonly terms?: readonly string[];
   /** The emulated link to each other member. */
   readonly link?: Partial<LinkSpec> | undefined;
-  /** Whether all members know datagrams beyond the usual size.
+  /**
+   * Whether all members support datagrams above the default size.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly largerDatagrams?: boolean;
-  readonly makeGroup: (place: Place, outbox: StandingOutbox, now: Millis) => Group;
-  /** Whether others must be able to see that this process is still there.
+  readonly makeGroup: (context: Place, outbox: StandingOutbox, now: Millis) => Group;
+  /**
+   * Whether the member must accept liveness connections, and watches more members itself.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly isCareful?: boolean;
   /** Whether to declare an unreachable process of the same name dead, instead of waiting for it.
    *
@@ -96,23 +100,23 @@ export interface StandingHostOptions<Group extends StandingGroup> extends Addres
   readonly replace?: boolean | undefined;
   /** Aborts {@linkcode StandingHost.open} while it waits for the manager. */
   readonly signal?: AbortSignal | undefined;
-  /** How many messages of the group's sequence this member has, for `member status`. */
+  /** Returns the member's position in the group's message sequence, for `member status`. */
   readonly positionOf?: (group: Group) => number;
-  /** Called once it can receive. */
+  /** Called once the socket is bound. */
   readonly onListening?: (address: Address) => void;
-  /** Called with a line about each problem. */
   readonly onTrouble: (reason: string) => void;
-  /** Called once this process asks to be let in. */
+  /** Called once this process starts to request admission. */
   readonly onBegin?: (contacts: readonly Contact[], host: StandingHost<Group>) => void;
-  /** Called when a process that was waiting together with this one starts the group, with an empty state. */
+  /** Called when another process that was waiting to join starts the group with an empty state. */
   readonly onFellowBootstrap?: () => void;
   /** Called at the end of each turn. */
   readonly onTurn?: (group: Group) => void;
-  /** Takes in what may not be for today's groups; returns whether it wasn't. */
+  /**
+   * Offered each datagram first, for legacy protocols. Returns true if it consumed the datagram.
+   */
   readonly receiveOther?: (bytes: Uint8Array) => boolean;
 }
 
-/** A member of a group. */
 export class StandingHost<Group extends StandingGroup> implements DatagramHandler {
   readonly #options: StandingHostOptions<Group>;
   readonly #left = Promise.withResolvers<void>();
@@ -122,47 +126,47 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   #group: Group | null = null;
   /** The latest view. */
   #view: View | null = null;
-  readonly #lifelines: Lifelines;
+  readonly #liveness: Lifelines;
   #registration: StandingRegistration | null = null;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
-  readonly #id = drawNumber();
+  readonly #id = randomId();
   /** The hash of the title and the terms. */
   readonly #terms: number;
-  /** The others who may be in the group. */
+  /** The other possible members of the group. */
   #contacts: readonly Contact[] = [];
   readonly #notices: DeathNotices;
   #routes!: MemberRoutes;
-  /** The source of the datagram that is being received. */
+  /** The source of the datagram that is being handled. */
   #source!: Deno.NetAddr;
   #replacing: Promise<void> | undefined;
   readonly #closing = new AbortController();
   #closed: Promise<void> | undefined;
   #hasGroupExisted = false;
-  /** The `id` of each process that has asked to join while this one was in no group yet. */
+  /** The IDs of the processes that asked to join while this one wasn't in a group yet. */
   readonly #fellowJoiners = new Set<number>();
-  /** The one of them that has started the group; 0 for none. */
+  /** The ID of the fellow joiner that started the group; 0 if none did. */
   #founder = 0;
 
   /**
-   * Opens the socket, registers if a manager keeps the group, and starts.
+   * Opens the socket, registers with the manager if there is one, and starts the member.
    *
-   * @throws {Error} in one line that names the address, if that fails.
-   * @throws {RangeError} The name isn't in the static group.
+   * @throws {Error} with a one-line message that names the address, if that fails.
+   * @throws {RangeError} if the name isn't in the static group.
    */
   static async open<Group extends StandingGroup>(
     options: StandingHostOptions<Group>,
   ): Promise<StandingHost<Group>> {
     const host = new StandingHost(options);
     const address = await listenAddress(options, host.#retry);
-    host.#socket = await host.#lifelines.open(address, host);
+    host.#socket = await host.#liveness.open(address, host);
     try {
-      if (options.isCareful && !host.#lifelines.isListening) {
+      if (options.isCareful && !host.#liveness.isListening) {
         const where = formatAddress(host.address);
         throw new Error(
           `Another program listens at ${where} on TCP, where members look for this one`,
         );
       }
-      await host.#begin();
+      await host.#start();
     } catch (error) {
       await host.close();
       throw error;
@@ -172,29 +176,29 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
 
   private constructor(options: StandingHostOptions<Group>) {
     this.#options = options;
-    const { door, isCareful } = options;
-    this.#terms = hashOf(termWords(options));
+    const { door, isCareful: requiresLiveness } = options;
+    this.#terms = hashOf(prefixedTerms(options));
     this.#notices = new DeathNotices({ terms: this.#terms, door, signal: this.#closing.signal });
-    this.#lifelines = new Lifelines({
+    this.#liveness = new Lifelines({
       onSuspect: (member) => this.act((group) => group.suspect(member)),
       onExit: (member) => this.act((group) => group.end(member)),
       answer: (request) => this.#answer(request),
       door,
-      ...(isCareful && { watchedCount: CAREFULLY_WATCHED }),
+      ...(requiresLiveness && { watchedCount: STRICT_WATCH_COUNT }),
     });
   }
 
-  /** Where it receives. */
+  /** The bound UDP address. */
   get address(): Address {
     return this.#socket.address;
   }
 
-  /** The protocol. Whoever changes something calls {@linkcode act} instead. */
+  /** The protocol state. Use {@linkcode act} to change it. */
   get group(): Readonly<Group> {
     return this.#group!;
   }
 
-  /** Malformed datagrams received. */
+  /** The number of malformed datagrams received. */
   get malformed(): number {
     return this.#network.malformed;
   }
@@ -204,60 +208,61 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     return this.#hasGroupExisted;
   }
 
-  /** Whether this process takes no more part. */
   get isClosed(): boolean {
     return this.#closed !== undefined;
   }
 
-  /** Everybody in the group, in the order they came; then those known but not in it. */
+  /** The current members in join order, followed by known non-members. */
   get who(): readonly Presence[] {
-    const everybody = this.#group?.who(performance.now()) ?? [];
-    return everybody.map(({ path, ...presence }) =>
+    const presences = this.#group?.who(performance.now()) ?? [];
+    return presences.map(({ path, ...presence }) =>
       path === undefined ? presence : { ...presence, path: this.#network.sized(path) }
     );
   }
 
-  /** How the group and this member's part in it are, in numbers. */
   get figures(): GroupFigures & GroupTraffic {
     return { ...this.#group!.figures, ...this.#socket.counts, malformed: this.malformed };
   }
 
-  /** Does something with the group, which then goes on. */
+  /** Applies an action to the group, and schedules a turn to process its effects. */
   act<Result>(action: (group: Group) => Result): Result {
     const result = action(this.#group!);
     this.#socket.scheduleTurn();
     return result;
   }
 
-  /** Sends a datagram that isn't the group's. */
+  /** Sends a datagram outside the group protocol. */
   send(to: Address, datagram: Uint8Array): void {
     this.#sender.send(to, datagram);
   }
 
-  /** Counts a datagram that made no sense. */
+  /** Counts a malformed datagram. */
   refuse(): void {
     this.#network.malformed++;
   }
 
-  /** Says goodbye. Resolves when the others can go on without it, or after a bounded time; then the
-   * group's `leaveFailure` says what was lost. A joiner's state transfer may take as long as it needs.
-   * The sockets stay open until {@linkcode close}. */
+  /**
+   * Leaves gracefully. Resolves when the others can continue without this member, or after a
+   * timeout; the group's `leaveFailure` then describes any loss. A joiner's state transfer may take
+   * as long as it needs. The sockets stay open until {@linkcode close}.
+   */
   async leave(): Promise<void> {
     const group = this.#group;
     if (this.#closed !== undefined || group === null) return;
     this.act(() => group.leave());
     let isGone = false;
-    // The last words may still be on an emulated network: without them others would wait long.
+    // The final messages may still be queued in the link emulator; without them the others would
+    // wait for a timeout.
     const gone = this.#left.promise.then(() => this.#sender.drained()).then(() => isGone = true);
-    let giveUpAt = performance.now() + LEAVE_WITHIN_MS;
-    while (!isGone && performance.now() < giveUpAt) {
+    let deadline = performance.now() + LEAVE_TIMEOUT_MS;
+    while (!isGone && performance.now() < deadline) {
       await waitAtMost(LEAVE_CHECK_MS, gone);
-      if (group.isHandingOver) giveUpAt = performance.now() + LEAVE_WITHIN_MS;
+      if (group.isHandingOver) deadline = performance.now() + LEAVE_TIMEOUT_MS;
     }
     if (!group.left) group.abandon();
   }
 
-  /** Closes now. */
+  /** Closes the member without a graceful leave. */
   close(): Promise<void> {
     return this.#closed ??= this.#close();
   }
@@ -265,8 +270,9 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   // --- DatagramHandler
 
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
-    // The others send larger datagrams only after an answer to a probe of that size. The small probes
-    // that this process sends to itself get none: their pacing slows members on a busy machine.
+    // The others send larger datagrams only after a probe of that size is answered. Don't answer
+    // the small probes that this process sends to itself: the resulting pacing slows members on a
+    // busy machine.
     const isLarge = bytes.length > this.#socket.roomIn(PATH_DATAGRAM_BYTES);
     const answer = isLarge && bytes[0] === PROBE_BEGINS ? answerProbe(bytes) : null;
     if (answer !== null) return this.#socket.send(answer, from);
@@ -286,13 +292,16 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     this.#schedule(group.deadline);
   }
 
-  /** How to wait for a manager that is down. A chat doesn't: its user would rather hear at once. */
+  /**
+   * The retry options for a manager that is down. A chat doesn't retry, because its user prefers an
+   * immediate error.
+   */
   get #retry(): Retry | undefined {
-    const { title, signal, onTrouble } = this.#options;
-    return title === undefined ? undefined : signal && { signal, onTrouble };
+    const { title, signal, onTrouble: onWarning } = this.#options;
+    return title === undefined ? undefined : signal && { signal, onTrouble: onWarning };
   }
 
-  async #begin(): Promise<void> {
+  async #start(): Promise<void> {
     const { group: source, name, link, onListening, replace } = this.#options;
     this.#sender = new EmulatedSender(this.#socket, link ?? {}, this.#id);
     onListening?.(this.address);
@@ -313,7 +322,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
 
   /** Registers, and takes this member's public address from the list. */
   async #register(manager: Address): Promise<void> {
-    const { name, title, door, signal, onTrouble } = this.#options;
+    const { name, title, door, signal, onTrouble: onWarning } = this.#options;
     const id = this.#id;
     const isForwarded = isAddressForwarded(this.#options, this.address);
     const registration = await StandingRegistration.open({
@@ -326,7 +335,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
       isAddressForwarded: isForwarded,
       controlHost: this.address.host,
       signal,
-      onTrouble,
+      onTrouble: onWarning,
     });
     this.#registration = registration;
     const list = await retryWhileUnavailable(() => registration.read(), this.#retry);
@@ -339,7 +348,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     const group = this.#group!;
     registration.watch(
       () => group.isSeeking,
-      (list) => this.#meet(list),
+      (list) => this.#applyList(list),
       () => group.members[0]?.id === id,
     );
   }
@@ -361,7 +370,10 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
       isLocal ? await loopbackDatagramBytes((door?.seal ?? null) !== null) : PATH_DATAGRAM_BYTES,
     );
     const larger = largerDatagrams && !isLocal ? largerDatagramBytes(self.host).map(roomIn) : [];
-    const listHash = listNumber([...listed.map(({ name }) => name), ...termWords(this.#options)]);
+    const listHash = hashMemberList([
+      ...listed.map(({ name }) => name),
+      ...prefixedTerms(this.#options),
+    ]);
     const network = new GroupNetwork({
       order,
       maxDatagramBytes: datagramBytes,
@@ -375,31 +387,34 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     });
     this.#network = network;
     this.#routes = routes;
-    const place: Place = {
+    const context: Place = {
       self,
       kind,
       list: listHash,
       terms: this.#terms,
       isAddressForwarded,
       fragmentBytes: network.fragmentBytes,
-      random: new Random([self.id, drawNumber()]),
+      random: new Random([self.id, randomId()]),
       paths: {
         datagramBytes,
         largerDatagrams: larger,
         ...(isLocal ? { isLocal, limits: LOCAL_LIMITS } : {}),
       },
     };
-    this.#group = makeGroup(place, {
+    this.#group = makeGroup(context, {
       open: (...channel) => network.open(...channel),
       close: (run) => network.close(run),
-      tell: (to, message) => this.#tell(to, message),
+      tell: (to, message) => this.#sendViewMessage(to, message),
     }, performance.now());
-    this.#meet(list);
+    this.#applyList(list);
     this.#options.onBegin?.(contacts, this);
   }
 
-  /** Takes in who may be in the group, and passes on the proofs of death that came with it. */
-  #meet({ contacts, isComplete, hasExisted, dead }: GroupList): void {
+  /**
+   * Passes the list of possible members to the group, and forwards the proofs of death that came
+   * with it.
+   */
+  #applyList({ contacts, isComplete, hasExisted, dead }: GroupList): void {
     const { name } = this.#options;
     this.#hasGroupExisted ||= hasExisted;
     this.#contacts = contacts.filter((contact) => contact.name !== name);
@@ -418,19 +433,19 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     const { signal } = this.#closing;
     while (!signal.aborted) {
       const { state, reason, waitingFor } = this.#group!.status(performance.now());
-      const isHeldUp = reason === "name-conflict" || reason === "outdated" ||
+      const isBlocked = reason === "name-conflict" || reason === "outdated" ||
         waitingFor.includes(name);
-      if (state === "joining" && isHeldUp) {
+      if (state === "joining" && isBlocked) {
         this.act((group) => group.remove(name, performance.now()));
         this.#notices.sendRemoval(name, this.#contacts);
-        // The registration reports a manager that is down, and the next round tries again.
+        // The registration reports a manager that is down, and the next iteration retries.
         await this.#registration?.forget(name).catch(() => {});
       }
       await pause(REPLACE_EVERY_MS, signal);
     }
   }
 
-  /** Answers a request at the TCP port. */
+  /** Handles a request at the TCP port. */
   #answer(request: unknown): MemberReply {
     const { name, title = null, positionOf } = this.#options;
     const group = this.#group;
@@ -441,7 +456,10 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     return reply;
   }
 
-  /** Looks at a message about views before the group does. */
+  /**
+   * Inspects a view message before the group handles it, to learn routes and whether the group
+   * existed before.
+   */
   #observe(message: ViewMessage, list: number): void {
     const { group, news } = message;
     const { hostname, port } = this.#source;
@@ -457,28 +475,28 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
       this.#options.onFellowBootstrap?.();
       this.#founder = message.from.id;
     }
-    if (message.from.id === this.#founder && message.view <= 1) return; // It may still refuse to start.
+    if (message.from.id === this.#founder && message.view <= 1) return; // The founder may still refuse to start.
     this.#hasGroupExisted ||= news.members.every(({ id }) => id !== this.#id);
   }
 
-  #tell(to: Member, message: ViewMessage): void {
+  #sendViewMessage(to: Member, message: ViewMessage): void {
     this.#network.tell(to, message);
     const copy = this.#routes.copyOf(message, to, this.#view);
     if (copy !== null) this.#sender.send(copy.address, encodeViewMessage(copy.message));
   }
 
-  /** Reports a new view to the manager, and connects to its members, so that a crash shows at once. */
+  /** Reports a new view to the manager, and opens liveness connections to its members. */
   #watch({ view, self }: StandingGroup): void {
     if (view === this.#view) return;
     this.#hasGroupExisted ||= view === null;
     this.#view = view;
     this.#registration?.report(view);
-    if (view === null) return this.#lifelines.rest();
+    if (view === null) return this.#liveness.rest();
     const members = view.members.map((member) => {
       const { host, port } = this.#routes.addressOf(member);
       return { ...member, host, port };
     });
-    this.#lifelines.watch(view.group, self, members);
+    this.#liveness.watch(view.group, self, members);
   }
 
   #schedule(at: Millis): void {
@@ -495,7 +513,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     this.#sender?.close();
     await Promise.all([
       this.#registration?.close(),
-      this.#lifelines.close(),
+      this.#liveness.close(),
       this.#notices.settled(),
       this.#replacing,
     ]);
@@ -503,25 +521,30 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   }
 }
 
-/** The title and the terms, as words that no member's name equals: names contain no slash. */
-function termWords(
+/**
+ * Returns the title and the terms with a slash prefix, so that they can't collide with a member's
+ * name.
+ */
+function prefixedTerms(
   { title, terms = [] }: Pick<StandingHostOptions<StandingGroup>, "title" | "terms">,
 ): string[] {
   return [title ?? [], ...terms].flat().map((word) => `/${word}`);
 }
 
-/** The number of a list: 24 bits, and the same for the same names in any order. Addresses are left out:
- * each place may write them differently. */
-function listNumber(names: readonly string[]): number {
+/**
+ * Hashes a member list to 24 bits, regardless of order. Addresses are excluded, because each
+ * member's file may write them differently.
+ */
+function hashMemberList(names: readonly string[]): number {
   return (hashOf(names) >>> 8) || 1;
 }
 
-/** FNV-1a. */
+/** Returns a nonzero FNV-1a hash of the sorted names. */
 export function hashOf(names: readonly string[]): number {
   return fnv1a(new TextEncoder().encode(names.toSorted().join("\0"))) || 1;
 }
 
-/** 1 to 2^32 - 1. */
-function drawNumber(): number {
+/** Returns a random ID from 1 to 2^32 - 1. */
+function randomId(): number {
   return crypto.getRandomValues(new Uint32Array(1))[0]! || 1;
 }

@@ -1,13 +1,9 @@
 /**
- * A member of a standing group at the group manager: registered while it takes part, and reading who else
- * is.
+ * Keeps a member of a named group registered with the manager, and reads the list of other members.
  *
- * Members of a group with a title are registered as `TITLE/NAME`, those of a chat by their names alone.
- * Experiment peers may be registered with the same manager. A comparison server that finds a member
- * among them is told, on its control address, that it takes part in no run. The peers then go on without
- * it.
- *
- * @module
+ * Members of a group with a title are registered as `TITLE/NAME`, and members of a chat by their
+ * names alone. Experiment peers may use the same manager. A member refuses any run that a
+ * comparison server starts on its control address, and the peers then continue without it.
  */
 
 import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
@@ -37,38 +33,46 @@ import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
 import type { Contact } from "../protocol/standing/standing_news.ts";
 
-/** How often to read the list while it matters. */
+/** The polling interval while the member is looking for its group. */
 const READ_EVERY_MS = 500;
 
-/** How often the first member of a view reads the list, to find another group of the same name. */
-const LOOK_AROUND_MS = 2000;
+/** How often the first member of a view polls the list, to find another group of the same name. */
+const SPLIT_CHECK_MS = 2000;
 
-/** A death is repeated in each list while reads are at most this far apart. After a longer gap, a new
- * process may have used the name and address unnoticed. */
+/**
+ * Known deaths are repeated in each list while reads are at most this far apart. After a longer
+ * gap, a new process may have used the name and address unnoticed.
+ */
 const DEATHS_KEPT_MS = 5000;
 
-/** How many deaths are repeated: the latest. */
+/** The maximum number of recent deaths to repeat. */
 const MAX_DEATHS = 200;
 
-/** Whoever is registered under the same name has answered by then, unless it has ended or is stopped. */
-const ANSWERED_WITHIN_MS = 1000;
+/**
+ * The timeout for a process registered under the same name to respond. Otherwise it has exited or
+ * is paused.
+ */
+const CONFLICT_CHECK_TIMEOUT_MS = 1000;
 
-/** What separates a group's title from a member's name. Neither can contain it. */
+/** Separates a group's title from a member's name. Neither can contain it. */
 const SEPARATOR = "/";
 
-/** Who may be in the group. */
+/** The possible members of a group. */
 export interface GroupList {
   readonly contacts: readonly Contact[];
-  /** Whether nobody else can be: a manager that was restarted doesn't know all members yet. */
+  /** Whether the list is complete. A restarted manager doesn't know all members yet. */
   readonly isComplete: boolean;
-  /** Whether a group of programs with this name had had a view before this process registered. */
+  /**
+   * Whether a group of programs with this name had installed a view before this process registered.
+   */
   readonly hasExisted: boolean;
-  /** The processes that this machine proves dead. They aren't among the contacts. Later lists repeat
-   * them, because the manager forgets them at once. */
+  /**
+   * The processes that this machine proves dead. They aren't among the contacts. Later lists repeat
+   * them, because the manager forgets them immediately.
+   */
   readonly dead: readonly Contact[];
 }
 
-/** A member's registration. */
 export interface StandingRegistrationOptions {
   readonly manager: Address;
   readonly door: Door | undefined;
@@ -76,18 +80,21 @@ export interface StandingRegistrationOptions {
   readonly title: string | undefined;
   /** This process's ID in views. */
   readonly id: number;
-  /** Where others send to. */
+  /** The advertised UDP address. */
   readonly udp: Address;
-  /** Whether that isn't an address that this process has bound itself: NAT, a proxy.
+  /**
+   * Whether `udp` belongs to a NAT router or proxy rather than to this process's socket.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly isAddressForwarded?: boolean | undefined;
-  /** With a signal, a member of a group of programs waits for a manager that is unavailable, until the
-   * signal aborts. */
+  /**
+   * If given, a member of a group of programs waits for an unavailable manager until the signal
+   * aborts.
+   */
   readonly signal?: AbortSignal | undefined;
   /** The host to listen on for comparison servers. */
   readonly controlHost: string;
-  /** Called with a line about each problem. */
   readonly onTrouble: (reason: string) => void;
 }
 
@@ -99,26 +106,26 @@ export class StandingRegistration {
   #registration!: Registration;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #reading: Promise<void> = Promise.resolve();
-  #isNamesakeTold = false;
+  #hasWarnedOfConflict = false;
   #reportedView: Pick<View, "group" | "number"> | null = null;
   #dead: readonly Contact[] = [];
   #readAt = -Infinity;
 
   /**
-   * Registers.
+   * Registers the member.
    *
-   * @throws {Error} in one line that names the address, if that fails; or that says that somebody else
-   *   in the group has this name; or the signal's reason.
+   * @throws {Error} with a one-line message, if that fails or another member has this name; or the
+   * signal's reason.
    */
   static async open(options: StandingRegistrationOptions): Promise<StandingRegistration> {
-    const { title, signal, onTrouble } = options;
+    const { title, signal, onTrouble: onWarning } = options;
     const registration = new StandingRegistration(options);
     registration.#server = await TcpServer.listen(
       { host: options.controlHost, port: 0 },
       (connection) => registration.#refuse(connection),
       { deadlineMs: 10_000, door: options.door },
     );
-    const retry = title === undefined ? undefined : signal && { signal, onTrouble };
+    const retry = title === undefined ? undefined : signal && { signal, onTrouble: onWarning };
     try {
       await retryWhileUnavailable(() => registration.#register(), retry);
     } catch (error) {
@@ -132,9 +139,11 @@ export class StandingRegistration {
     this.#options = options;
   }
 
-  /** Who may be in the group: the registered members in order of registration, then the lost ones.
+  /**
+   * Returns the possible members: the registered ones in order of registration, then the lost ones.
    *
-   * @throws {Error} in one line that names the manager, if it doesn't answer. */
+   * @throws {Error} with a one-line message that names the manager, if it doesn't reply.
+   */
   async read(): Promise<GroupList> {
     const list = await this.#list(this.#abort.signal);
     if (performance.now() - this.#readAt > DEATHS_KEPT_MS) this.#dead = [];
@@ -142,22 +151,24 @@ export class StandingRegistration {
     const { hasExisted } = this.#registration;
     const isComplete = list.knowsAll;
     if (this.#options.title === undefined) {
-      // A chat may begin without its lost members.
-      const contacts = list.members.map((member) => this.#contactOf(member));
+      // A chat may start without its lost members.
+      const contacts = list.members.map((member) => this.#toContact(member));
       return { contacts, isComplete, hasExisted, dead: [] };
     }
     const entries = [...list.members, ...list.lost];
     const dead = await this.#findDead(entries);
     if (list.isForGroup) await this.#forgetDead(dead);
     const contacts = entries.filter((entry) => !dead.includes(entry))
-      .map((entry) => this.#contactOf(entry));
-    return { contacts, isComplete, hasExisted, dead: this.#noteDeaths(dead, contacts) };
+      .map((entry) => this.#toContact(entry));
+    return { contacts, isComplete, hasExisted, dead: this.#recordDeaths(dead, contacts) };
   }
 
-  /** Tells the manager which view this member is in; null if it is in none. Repeating a view costs
-   * nothing. */
+  /**
+   * Reports this member's view to the manager; null means no view. Repeated calls with the same
+   * view are free.
+   */
   report(view: Pick<View, "group" | "number" | "members"> | null): void {
-    if (this.#options.title === undefined) return; // Chats merge, so the manager needn't know.
+    if (this.#options.title === undefined) return; // Split chats merge again, so the manager doesn't need their views.
     const last = this.#reportedView;
     if (view?.group === last?.group && view?.number === last?.number) return;
     this.#reportedView = view;
@@ -170,9 +181,11 @@ export class StandingRegistration {
     this.#registration.report({ group: view.group, number: view.number, members });
   }
 
-  /** Makes the manager forget the superseded processes of this name. Returns whether it listed any.
+  /**
+   * Makes the manager forget the superseded processes of this name. Returns whether it listed any.
    *
-   * @throws {Error} as `read` does. */
+   * @throws {Error} like `read`.
+   */
   async forget(name: string): Promise<boolean> {
     const { manager, door } = this.#options;
     const { signal } = this.#abort;
@@ -182,15 +195,17 @@ export class StandingRegistration {
     return await askToForget(manager, request, { signal, door }) === "forgotten";
   }
 
-  /** Rereads the list often while `isWanted` says so, and otherwise less often while `isFirst` says that
-   * this is the first member of its view. */
+  /**
+   * Polls the list: often while `isWanted` is true, and otherwise less often while `isFirst` is
+   * true, meaning that this is the first member of its view.
+   */
   watch(
     isWanted: () => boolean,
     onList: (list: GroupList) => void,
     isFirst: () => boolean = () => false,
   ): void {
     const isDue = () =>
-      isWanted() || (isFirst() && performance.now() - this.#readAt >= LOOK_AROUND_MS);
+      isWanted() || (isFirst() && performance.now() - this.#readAt >= SPLIT_CHECK_MS);
     this.#timer = setTimeout(() => {
       this.#reading = this.#poll(isDue, onList).then(() => {
         if (!this.#abort.signal.aborted) this.watch(isWanted, onList, isFirst);
@@ -198,7 +213,7 @@ export class StandingRegistration {
     }, READ_EVERY_MS);
   }
 
-  /** Leaves the list. */
+  /** Deregisters. */
   async close(): Promise<void> {
     this.#abort.abort(new Error("closed here"));
     clearTimeout(this.#timer);
@@ -207,7 +222,7 @@ export class StandingRegistration {
     await this.#server.close();
   }
 
-  /** This group's part of the manager's list. */
+  /** Reads this group's part of the manager's list. */
   async #list(signal: AbortSignal | undefined): Promise<MemberList> {
     const { manager, door, title } = this.#options;
     const list = await readList(manager, { signal, door, group: title });
@@ -216,7 +231,7 @@ export class StandingRegistration {
     return { ...list, members: list.members.filter(isOurs), lost: list.lost.filter(isOurs) };
   }
 
-  #contactOf(entry: LostMember): Contact {
+  #toContact(entry: LostMember): Contact {
     const { udp: { host, port }, id } = entry;
     const contact = {
       name: entry.name.slice(this.#listed("").length),
@@ -249,10 +264,12 @@ export class StandingRegistration {
     }
   }
 
-  /** Adds to the known deaths, and returns them. Without IDs, a contact with the same name and address
-   * is a later process, which must not be mistaken for the dead one. */
-  #noteDeaths(dead: readonly LostMember[], contacts: readonly Contact[]): readonly Contact[] {
-    const added = dead.map(({ name, udp, id }) => this.#contactOf({ name, udp, id }));
+  /**
+   * Adds to the known deaths, and returns them. Without IDs, a contact with the same name and
+   * address is a later process, which must not be confused with the dead one.
+   */
+  #recordDeaths(dead: readonly LostMember[], contacts: readonly Contact[]): readonly Contact[] {
+    const added = dead.map(({ name, udp, id }) => this.#toContact({ name, udp, id }));
     const all = [...this.#dead, ...added];
     const isSame = (a: Contact, b: Contact) =>
       isSameProcess({ name: a.name, udp: a, id: a.id }, { name: b.name, udp: b, id: b.id });
@@ -263,8 +280,10 @@ export class StandingRegistration {
     return this.#dead;
   }
 
-  /** Throws if somebody else in the group has this name: to register would put it off the list. */
-  async #findNamesake({ members }: MemberList): Promise<void> {
+  /**
+   * Throws if a live member already has this name, since registering would replace it in the list.
+   */
+  async #checkNameConflict({ members }: MemberList): Promise<void> {
     const { name, udp, door } = this.#options;
     const other = members.find((member) => member.name === this.#listed(name));
     if (other === undefined || formatAddress(other.udp) === formatAddress(udp)) return;
@@ -273,7 +292,7 @@ export class StandingRegistration {
     }
   }
 
-  /** A member's name in the manager's list. */
+  /** Returns a member's name in the manager's list. */
   #listed(name: string): string {
     const { title } = this.#options;
     return title === undefined ? name : `${title}${SEPARATOR}${name}`;
@@ -283,24 +302,24 @@ export class StandingRegistration {
     return this.#options.title === undefined ? "chat" : "group";
   }
 
-  /** Refuses one request, whatever it is. */
+  /** Refuses any request on the control port. */
   async #refuse(connection: TcpConnection): Promise<void> {
-    const { name, onTrouble } = this.#options;
+    const { name, onTrouble: onWarning } = this.#options;
     for await (const request of connection) {
       const reason = `${name} is in a ${this.#noun}, and can't take part in a run`;
       await connection.send({ type: "refused", reason } satisfies ControlReply);
-      // Only a namesake begins with this.
-      const isNamesake = (request as { readonly type?: unknown } | null)?.type === "alive";
-      if (!isNamesake || this.#isNamesakeTold) return;
-      this.#isNamesakeTold = true;
-      return onTrouble(`somebody else called ${name} tried to join, and was refused`);
+      // Only a process that is checking for a name conflict opens with this request.
+      const isConflictCheck = (request as { readonly type?: unknown } | null)?.type === "alive";
+      if (!isConflictCheck || this.#hasWarnedOfConflict) return;
+      this.#hasWarnedOfConflict = true;
+      return onWarning(`somebody else called ${name} tried to join, and was refused`);
     }
   }
 
   async #register(): Promise<void> {
-    const { manager, door, name, title, udp, signal, onTrouble } = this.#options;
+    const { manager, door, name, title, udp, signal, onTrouble: onWarning } = this.#options;
     const list = await this.#list(signal);
-    await this.#findNamesake(list);
+    await this.#checkNameConflict(list);
     const registrant = {
       name: this.#listed(name),
       udp,
@@ -312,7 +331,7 @@ export class StandingRegistration {
     this.#registration = await Registration.open(manager, registrant, {
       door,
       onState: (state) => this.#warn(state),
-      onHidden: onTrouble,
+      onHidden: onWarning,
     });
   }
 
@@ -329,11 +348,11 @@ export class StandingRegistration {
       await this.#reclaimName();
       if (isDue()) onList(await this.read());
     } catch {
-      // The registration notices too, and reports it.
+      // The registration notices the failure too, and reports it.
     }
   }
 
-  /** Registers again if the process that took this one's name has gone. */
+  /** Registers again if the process that took over this name is gone. */
   async #reclaimName(): Promise<void> {
     const listed = this.#listed(this.#options.name);
     const { state } = this.#registration;
@@ -343,18 +362,18 @@ export class StandingRegistration {
   }
 
   #warn(state: RegistrationState): void {
-    const { name, onTrouble } = this.#options;
-    if (state.type === "unreachable") onTrouble(`${state.reason}; trying again`);
+    const { name, onTrouble: onWarning } = this.#options;
+    if (state.type === "unreachable") onWarning(`${state.reason}; trying again`);
     if (state.type === "replaced") {
       const who = state.by === this.#listed(name) ? `another ${name}` : state.by;
-      onTrouble(`${who} has registered in place of this process`);
+      onWarning(`${who} has registered in place of this process`);
     }
   }
 }
 
-/** Whether a member of a group has this control address. */
+/** Returns whether a live group member has this control address. */
 async function isInGroup(control: Address, door: Door | undefined): Promise<boolean> {
-  const timeoutMs = ANSWERED_WITHIN_MS;
+  const timeoutMs = CONFLICT_CHECK_TIMEOUT_MS;
   try {
     const connection = await connectTcp("process", control, {
       timeoutMs,

@@ -1,8 +1,6 @@
 /**
- * Where a process registers that others can reach it, and whether they can: it can't see that
- * itself, but its manager tells.
- *
- * @module
+ * Chooses the address that a process registers, and uses the manager's replies to detect when other
+ * machines can't reach it.
  */
 
 import { isOwnHost, outwardHosts } from "../../core/host/own_addresses.ts";
@@ -16,18 +14,25 @@ import {
 } from "../../core/protocol/address.ts";
 import type { ManagerReply, Registrant } from "../wire/manager_messages.ts";
 
-/** What a manager says about itself and where it sees the process. */
-type Sight = Partial<Pick<ManagerReply & { type: "registered" }, "reachedAt" | "seenAt">>;
+/** The addresses at which the manager is reached, and at which it sees the process. */
+type ObservedAddresses = Partial<
+  Pick<ManagerReply & { type: "registered" }, "reachedAt" | "seenAt">
+>;
 
-/** Whether the manager is reached through loopback. A machine's own name often leads there. */
+/**
+ * Returns whether the manager is reached through loopback. A machine's own name often resolves to
+ * it.
+ */
 export async function isBeside(manager: Address, timeoutMs?: number): Promise<boolean> {
   const options = timeoutMs === undefined ? {} : { timeoutMs };
   return isLoopback(await resolveHost(manager.host, options).catch(() => manager.host));
 }
 
-/** The process as others can reach it. To a manager beside it, one that listens on all addresses would
- * seem to be at the loopback address. So if others can reach that manager, it registers the address
- * where they do. */
+/**
+ * Returns the registrant with addresses that other machines can reach. A local manager would list a
+ * wildcard address as loopback, so if other machines can reach that manager, this substitutes the
+ * host that they use.
+ */
 export async function findable(registrant: Registrant, manager: Address): Promise<Registrant> {
   const { udp, control } = registrant;
   if (!isUnspecified(udp.host)) return registrant;
@@ -37,7 +42,7 @@ export async function findable(registrant: Registrant, manager: Address): Promis
   return { ...registrant, udp: at(udp), control: at(control) };
 }
 
-/** Where other machines reach a manager on this one; null if they can't. */
+/** Returns the address at which other machines can reach a local manager, or null if they can't. */
 export async function outwardHostOf(manager: Address, family: 4 | 6): Promise<string | null> {
   for (const host of outwardHosts(family)) {
     const isOpen = await openTcp("manager", { host, port: manager.port }, { timeoutMs: 1000 })
@@ -47,12 +52,14 @@ export async function outwardHostOf(manager: Address, family: 4 | 6): Promise<st
   return null;
 }
 
-/** What to tell the user of a process that others can't reach where it registered; null if they can, as
- * far as the manager's reply shows. */
+/**
+ * Returns advice for the user if the manager's reply shows that others can't reach the registered
+ * address; otherwise null.
+ */
 export function hiddenAdvice(
   { host, port }: Address,
   manager: Address,
-  { reachedAt, seenAt }: Sight,
+  { reachedAt, seenAt }: ObservedAddresses,
 ): string | null {
   if (isLoopback(host)) {
     if (reachedAt === undefined) return null;
