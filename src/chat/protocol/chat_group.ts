@@ -1,8 +1,4 @@
-/**
- * A chat: a standing group, and what its members say.
- *
- * @module
- */
+/** A chat: a named group whose messages are lines of text, in Lamport's total order. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Application, Restored } from "../../multicast/protocol/standing/application.ts";
@@ -16,26 +12,22 @@ import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { ChatCodec, ChatNews } from "./chat_messages.ts";
 import { newsOf, Transcript } from "./transcript.ts";
 
-/** The latest lines, or some of them, take less than this time to reach a newcomer. */
-const TOLD_WITHIN_MS: Millis = 5000;
+/** A joiner receives at least a part of the transcript within this time. */
+const STATE_TIMEOUT_MS: Millis = 5000;
 
-/** How many earlier lines a newcomer sees. */
+/** The number of earlier lines that a joiner shows. */
 const MAX_EARLIER = 30;
 
-/** The most lines that may wait to be multicast. */
-const MAX_WAITING = 1000;
+const MAX_QUEUED_LINES = 1000;
 
-/** How a process takes part. */
 export interface ChatGroupOptions
   extends Pick<StandingGroupOptions, "self" | "list" | "kind" | "fragmentBytes" | "random"> {
   readonly codec: ChatCodec;
 }
 
-/** What a chat needs from outside: the network below, the user above. Nothing here calls the chat
- * back. */
+/** The network below and the user above. The methods must not call back into the chat. */
 export interface ChatOutbox extends StandingOutbox {
-  /** Tells the user. */
-  news(news: ChatNews): void;
+  news(event: ChatNews): void;
 }
 
 /** One process's part in a chat. */
@@ -48,9 +40,9 @@ export class ChatGroup extends StandingGroup {
         ...options,
         noun: "chat",
         order: "lamport",
-        isCareful: false, // Nothing is lost if two chats become one.
-        toldWithinMs: TOLD_WITHIN_MS,
-        waitingMax: MAX_WAITING,
+        isCareful: false, // Nothing is lost if two chats merge.
+        toldWithinMs: STATE_TIMEOUT_MS,
+        waitingMax: MAX_QUEUED_LINES,
       },
       new Conversation(options.self.id, codec, outbox),
       outbox,
@@ -59,26 +51,31 @@ export class ChatGroup extends StandingGroup {
     this.#codec = codec;
   }
 
-  /** Multicasts a line, now or as soon as possible.
+  /**
+   * Queues a line for multicast.
    *
-   * @throws {RangeError} The line is too long, or too many are waiting.
-   * @throws {Error} This process is leaving. */
+   * @throws {RangeError} The line is too long, or the queue is full.
+   * @throws {Error} This process is leaving.
+   */
   say(text: string): void {
     this.multicast(this.#codec.encodeLine({ seq: this.sent + 1, text }));
   }
 }
 
-/** What has been said, as one process knows it. */
+/** The chat's replicated state: its transcript. */
 class Conversation implements Application {
   readonly #self: number;
   readonly #codec: ChatCodec;
   readonly #outbox: Pick<ChatOutbox, "news">;
   readonly #transcript = new Transcript();
-  #hasBegun = false;
-  /** What is told once it is clear who is there. */
+  #hasJoined = false;
+  /** The events for missed lines, which are held back until the view has been reported. */
   #missed: readonly ChatNews[] = [];
 
-  /** Lines are repeated in whichever chat a member ends up, and nobody relies on a transcript. */
+  /**
+   * A member resends its lines in whichever chat it ends up in, and nothing depends on a
+   * transcript.
+   */
   readonly hasHistory = false;
 
   constructor(self: number, codec: ChatCodec, outbox: Pick<ChatOutbox, "news">) {
@@ -90,8 +87,8 @@ class Conversation implements Application {
   deliver({ id, name }: Member, payload: Uint8Array): number {
     const line = this.#codec.decodeLine(payload);
     if (line === null) return 0;
-    const said = { ...line, sender: id, name };
-    if (this.#transcript.note(said)) this.#outbox.news(newsOf("deliver", said));
+    const sentLine = { ...line, sender: id, name };
+    if (this.#transcript.note(sentLine)) this.#outbox.news(newsOf("deliver", sentLine));
     return line.seq;
   }
 
@@ -103,31 +100,31 @@ class Conversation implements Application {
     const state = this.#codec.decodeState(bytes);
     if (state === null) return null;
     const own = state.counts.get(this.#self) ?? 0;
-    const again = this.#transcript.linesOf(this.#self, own)
+    const toResend = this.#transcript.linesOf(this.#self, own)
       .map((line) => this.#codec.encodeLine(line));
     const { lines, lost } = this.#transcript.restore(state);
-    if (!this.#hasBegun) {
+    if (!this.#hasJoined) {
       this.#missed = lines.slice(-MAX_EARLIER).map((line) => newsOf("earlier", line));
-      return { own, again };
+      return { own, again: toResend };
     }
     const reason = `${lost} lines that you missed are no longer known`;
     this.#missed = [
       ...lost === 0 ? [] : [{ type: "warning", reason } as const],
       ...lines.map((line) => newsOf("deliver", line)),
     ];
-    return { own, again };
+    return { own, again: toResend };
   }
 
   describeUnmerged(): never {
     throw new Error("A chat has no history");
   }
 
-  news(news: StandingNews): void {
-    this.#outbox.news(news);
-    if (news.type !== "view") return;
-    this.#hasBegun = true;
+  news(event: StandingNews): void {
+    this.#outbox.news(event);
+    if (event.type !== "view") return;
+    this.#hasJoined = true;
     const missed = this.#missed;
     this.#missed = [];
-    for (const each of missed) this.#outbox.news(each);
+    for (const missedEvent of missed) this.#outbox.news(missedEvent);
   }
 }

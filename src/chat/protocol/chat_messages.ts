@@ -1,8 +1,4 @@
-/**
- * What the members of a chat tell each other, before encoding, and their users.
- *
- * @module
- */
+/** The messages of a chat, before encoding, and the events that it reports to its user. */
 
 import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
 
@@ -13,44 +9,45 @@ export interface ChatLine {
   readonly text: string;
 }
 
-/** A line, and whose it is. */
+/** A line with its sender. */
 export interface SaidLine extends ChatLine {
-  /** The `id` of its sender. */
+  /** The sender's member ID. */
   readonly sender: number;
   readonly name: string;
 }
 
-/** What a newcomer has to know. */
+/** The state that a joiner receives. */
 export interface ChatState {
   /** The latest lines. */
   readonly lines: readonly SaidLine[];
-  /** How many lines each process has said, by its `id`. */
+  /** The number of lines that each process has sent, by ID. */
   readonly counts: ReadonlyMap<number, number>;
 }
 
-/** Encodes and decodes what a group carries. The wire defines the format. */
+/** Encodes and decodes lines and states. The wire layer implements it. */
 export interface ChatCodec {
   /** @throws {RangeError} The line is too long. */
   encodeLine(line: ChatLine): Uint8Array;
-  /** Returns null for anything else. It must depend on the bytes alone: all members must ignore the
-   * same. */
+  /**
+   * Returns null for a malformed line. The result must depend on the bytes alone, so that all
+   * members ignore the same lines.
+   */
   decodeLine(bytes: Uint8Array): ChatLine | null;
   encodeState(state: ChatState): Uint8Array;
-  /** Returns null for anything else. */
+  /** Returns null for a malformed state. */
   decodeState(bytes: Uint8Array): ChatState | null;
 }
 
-/** What a member learns about its chat. */
 export type ChatNews =
   | StandingNews
-  /** A line, in the same order for all. */
+  /** A line, delivered in the same order at all members. */
   | {
     readonly type: "deliver";
     readonly sender: string;
     readonly seq: number;
     readonly text: string;
   }
-  /** A line that was said before this process came. */
+  /** A line that was sent before this process joined. */
   | {
     readonly type: "earlier";
     readonly sender: string;

@@ -1,10 +1,7 @@
 /**
- * Encodes what a chat's group carries: lines, and the state for newcomers. The format is in
- * docs/PROTOCOL.md.
+ * Encodes a chat's lines, and its state for joiners. The format is in docs/PROTOCOL.md.
  *
- * These are rare, so unlike frames they go through the library.
- *
- * @module
+ * They are rare, so unlike frames they use the msgpack library.
  */
 
 import type { ChatCodec, ChatLine, ChatState, SaidLine } from "../protocol/chat_messages.ts";
@@ -22,24 +19,24 @@ export const MAX_CHAT_NAME = 64;
 /** The first element of a line. */
 const LINE_KIND = 0;
 
-/** Far more than anybody sends. */
+/** Far more than any member sends. */
 const MAX_ROWS = 1_000_000;
 
 const positive = integer(1, MAX_SEQ);
 const encoder = new TextEncoder();
 
-const spoken: Check<string> = (value, field) => {
+const lineText: Check<string> = (value, field) => {
   if (typeof value === "string" && encoder.encode(value).length <= MAX_LINE_BYTES) return value;
   throw wrong(field, `a string of at most ${MAX_LINE_BYTES} bytes`);
 };
 
-const line = new Tuple<ChatLine>({ seq: positive, text: spoken });
-const saidLines = table(
+const line = new Tuple<ChatLine>({ seq: positive, text: lineText });
+const sentLines = table(
   new Tuple<SaidLine>({
     sender: positive,
     name: inUtf8(text(1, MAX_CHAT_NAME)),
     seq: positive,
-    text: spoken,
+    text: lineText,
   }),
   MAX_ROWS,
 );
@@ -51,7 +48,6 @@ const counts = table(
   MAX_ROWS,
 );
 
-/** Encodes and decodes what a chat's group carries. */
 export const chatCodec: ChatCodec = {
   encodeLine({ seq, text }) {
     const wellFormed = text.toWellFormed();
@@ -62,24 +58,26 @@ export const chatCodec: ChatCodec = {
     return encode([LINE_KIND, ...line.write({ seq, text: wellFormed })]);
   },
   decodeLine: (bytes) =>
-    attempt(() => {
+    tryDecode(() => {
       const [kind, ...fields] = elements(bytes, 1 + line.length);
       return kind === LINE_KIND ? line.read(fields) : null;
     }),
-  encodeState({ lines, counts: said }) {
-    const rows = [...said].map(([sender, count]) => ({ sender, count }));
-    return encode([saidLines.write(lines), counts.write(rows)]);
+  encodeState({ lines, counts: sentCounts }) {
+    const rows = [...sentCounts].map(([sender, count]) => ({ sender, count }));
+    return encode([sentLines.write(lines), counts.write(rows)]);
   },
   decodeState: (bytes) =>
-    attempt((): ChatState => {
+    tryDecode((): ChatState => {
       const [lines, rows] = elements(bytes, 2);
-      const said = counts.read(rows, "counts").map(({ sender, count }) => [sender, count] as const);
-      return { lines: saidLines.read(lines, "lines"), counts: new Map(said) };
+      const sentCounts = counts.read(rows, "counts").map(({ sender, count }) =>
+        [sender, count] as const
+      );
+      return { lines: sentLines.read(lines, "lines"), counts: new Map(sentCounts) };
     }),
 };
 
-/** Null if it throws: it isn't from our code. */
-function attempt<T>(decode: () => T): T | null {
+/** Returns null if decoding throws, because the bytes are malformed. */
+function tryDecode<T>(decode: () => T): T | null {
   try {
     return decode();
   } catch {
@@ -93,7 +91,7 @@ function elements(bytes: Uint8Array, length: number): readonly unknown[] {
   throw new TypeError(`An array of ${length} elements is expected`);
 }
 
-/** The library reuses its buffer. */
+/** Copies the result, because the library reuses its buffer. */
 function encode(value: unknown[]): Uint8Array {
   return encodeValue(value).slice();
 }

@@ -1,8 +1,6 @@
 /**
- * Greetings of chats before members could crash. Their programs can't take part in today's chats, nor
- * the other way round; greetings let both sides know. The format is in docs/PROTOCOL.md.
- *
- * @module
+ * The greeting of chat releases without view changes. Those releases and current ones can't share a
+ * chat, and the greeting lets both sides detect that. The format is in docs/PROTOCOL.md.
  */
 
 import { MAX_GROUP_SIZE, MAX_SEQ } from "../../multicast/protocol/frame.ts";
@@ -12,15 +10,17 @@ import { integer, inUtf8, text } from "../../core/wire/validation.ts";
 
 const KIND = 8;
 
-/** How such a process introduces itself. */
 export interface OldGreeting {
-  /** The same for all who may share a chat: 1 to 2^32 - 1. */
+  /** Identifies the list of members: 1 to 2^32 - 1. */
   readonly group: number;
   readonly name: string;
   readonly id: number;
   readonly host: string;
   readonly port: number;
-  /** `outside`: it looks for a chat. `gone`: it takes no part. `released` answers the latter. */
+  /**
+   * `outside`: the process is looking for a chat. `gone`: it takes no part. `released` answers
+   * `gone`.
+   */
   readonly state: "outside" | "inside" | "gone" | "barred" | "released" | "taken" | "stuck";
   readonly chat: number;
   readonly size: number;
@@ -37,15 +37,13 @@ const greetings = new Tuple<OldGreeting>({
   size: integer(0, MAX_GROUP_SIZE),
 });
 
-/** The fields follow the format's number and the kind. */
+/** The fields follow the format version and the kind. */
 const FIELDS_AT = 2;
 
-/** Whether a datagram claims to be such a greeting. */
 export function isOldGreeting(bytes: Uint8Array): boolean {
   return bytes[0] === 0x9a && bytes[1] === DATAGRAM_VERSION && bytes[2] === KIND;
 }
 
-/** Encodes a greeting. */
 export function encodeOldGreeting(greeting: OldGreeting): Uint8Array {
   return encodeValue(greetings.write(greeting, [DATAGRAM_VERSION, KIND])).slice();
 }

@@ -1,10 +1,6 @@
-/**
- * How the sequence that a member has delivered differs from that of the group it has joined.
- *
- * @module
- */
+/** Describes how a member's delivered sequence differs from that of the group it has joined. */
 
-/** The most senders that an error names. */
+/** The maximum number of senders named in an error. */
 const MAX_NAMED = 20;
 
 /** Consecutive messages of one program, by their `seq` in `deliver` events. */
@@ -14,13 +10,13 @@ export interface MessageRange {
   readonly last: number;
 }
 
-/** What a member has delivered that its group's state contradicts. */
+/** The part of a member's history that its group's state contradicts. */
 export interface Divergence {
-  /** The messages that the group lacks. If there are none, it has them in another order. */
+  /** The messages that the group is missing. If there are none, it has them in another order. */
   readonly missing: readonly MessageRange[];
 }
 
-/** Says in one line why the member stops. */
+/** Explains in one line why the member stops. */
 export function describeDivergence({ missing }: Divergence): string {
   const difference = missing.length === 0
     ? "it has delivered the same messages in another order"
@@ -29,7 +25,10 @@ export function describeDivergence({ missing }: Divergence): string {
     `history; ${difference}. Start it again to take over the group's state`;
 }
 
-/** The same for a member that the other side didn't admit, so that the two couldn't be compared. */
+/**
+ * Like `describeDivergence`, for a member that the other side didn't admit, so that the histories
+ * couldn't be compared.
+ */
 export function describeUnmerged(delivered: readonly MessageRange[]): string {
   return "the group was split, and this member stops because the other side didn't admit it; " +
     `that side may lack what was delivered here: ${listRanges(delivered)}`;

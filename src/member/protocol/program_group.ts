@@ -1,11 +1,9 @@
 /**
- * A standing group for a program: it multicasts what the program says, tells it what is delivered, and
- * keeps what newcomers need.
+ * The named group behind `mpcomm member`. It multicasts a program's messages, passes deliveries to
+ * the program, and keeps the snapshot and the log that joiners need.
  *
- * A program that reads too slowly holds all up, rather than that anything is lost: its member says so to the
- * others, who then multicast nothing until it has caught up.
- *
- * @module
+ * A program that reads too slowly applies backpressure instead of losing messages: its member
+ * notifies the others, which multicast nothing until it has caught up.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -22,29 +20,37 @@ import { describeDivergence, describeUnmerged } from "./divergence.ts";
 import { HEAD_BYTES, kindOf, MessageKind, ownOf, seqOf, writeMessage } from "./program_message.ts";
 import { ReplicaLog, type ReplicaState, type Snapshot } from "./replica_log.ts";
 
-/** A newcomer that gets nothing of the state for this long looks for another group. */
-const TOLD_WITHIN_MS: Millis = 60_000;
+/** A joiner that receives no part of the state for this long looks for another group. */
+const STATE_TIMEOUT_MS: Millis = 60_000;
 
-/** As much is handed to the group before it has taken what came earlier. */
-const UNSENT_BYTES = 2 ** 18;
+/** The maximum backlog that is handed to the `NamedGroup`. The rest stays in this queue. */
+const MAX_UNSENT_BYTES = 2 ** 18;
 
 /** See `logBytes`. */
 const LOG_BYTES = 16 * 2 ** 20;
-const LOG_TO_SNAPSHOT = 2;
+const LOG_SNAPSHOT_FACTOR = 2;
 
-/** A snapshot is overdue once the log has grown by this many times `logBytes` since it was first wanted. */
+/**
+ * A snapshot is overdue once the log has grown by this many times `logBytes` since it was first
+ * requested.
+ */
 const OVERDUE_FACTOR = 4;
 
-/** Without a snapshot, a program can't send once the log is longer than this many times `logBytes`, and
- * than this many times the last snapshot. The log is full at twice that. */
-const HELD_FACTOR = 16;
-const HELD_TO_SNAPSHOT = 8;
+/**
+ * Without a snapshot, a program is blocked from sending once the log exceeds these multiples of
+ * both `logBytes` and the last snapshot. The log is full at twice that.
+ */
+const BLOCKING_FACTOR = 16;
+const BLOCKING_SNAPSHOT_FACTOR = 8;
 
-/** What a program is told. Nothing here calls the group back. */
+/** The callbacks to a program. They must not call back into the group. */
 export interface Program {
-  /** A message. `own` counts those of its sender's program from 1. `content` is only valid now.
+  /**
+   * Delivers a message. `own` is its number among the sending program's messages, from 1. `content`
+   * is only valid during the call.
    *
-   * @param isSelf Whether this very process has sent it, and no earlier one with its name. */
+   * @param isSelf Whether this process sent it, rather than an earlier one with the same name.
+   */
   deliver(
     sender: string,
     own: number,
@@ -52,45 +58,50 @@ export interface Program {
     content: Uint8Array,
     isSelf: boolean,
   ): void;
-  /** Begin with this state, or anew if it is null. It has the first `own` of the program's messages. */
+  /**
+   * Resets the program to this snapshot, or to its initial state if null. The snapshot includes the
+   * program's first `own` messages.
+   */
   restore(snapshot: Snapshot | null, own: number): void;
-  /** Say what your state is now. */
+  /** Requests a snapshot of the program's current state. */
   wantSnapshot(): void;
-  news(news: StandingNews): void;
+  news(event: StandingNews): void;
 }
 
-/** Turns states into bytes and back. The wire defines the format. */
+/** Encodes and decodes states. The wire layer implements it. */
 export interface StateCodec {
   encode(state: ReplicaState): Uint8Array;
-  /** Returns null for anything else. */
+  /** Returns null for a malformed state. */
   decode(bytes: Uint8Array): ReplicaState | null;
 }
 
-/** How a process takes part. */
 export interface ProgramGroupOptions
   extends Omit<StandingGroupOptions, "noun" | "isCareful" | "toldWithinMs" | "waitingMax"> {
   readonly codec: StateCodec;
-  /** Whether newcomers get what was multicast before they came. */
+  /** Whether joiners receive the messages that were multicast before they joined. */
   readonly keepsLog: boolean;
-  /** A snapshot is wanted once the log is longer than this, and than so many times the last one. So the
-   * work for snapshots stays in proportion to that for messages.
+  /**
+   * A snapshot is requested once the log is longer than this, and than twice the last snapshot.
+   * That keeps the cost of snapshots proportional to that of messages.
    *
-   * Trade-off: more often, and programs are busy with snapshots; less, and newcomers take longer.
+   * Trade-off: with less, programs spend more time on snapshots; with more, joining takes longer.
    *
-   * @default {16 MiB} */
+   * @default {16 MiB}
+   */
   readonly logBytes?: number | undefined;
 }
 
-/** One process's part in a group. */
 export class ProgramGroup extends StandingGroup {
   readonly #replica: Replica;
-  /** What the program has said and the group hasn't taken, from `#next` on. */
+  /** The program's messages that haven't been handed to the group, from `#next` on. */
   #queue: { readonly own: number; readonly isText: boolean; readonly content: Uint8Array }[] = [];
   #next = 0;
   #queuedBytes = 0;
-  /** How many messages the program has said, and the latest one that the group has taken. */
-  #said = 0;
-  #own = 0;
+  /**
+   * The number of messages that the program has submitted, and the latest one handed to the group.
+   */
+  #submittedCount = 0;
+  #lastHandedOver = 0;
   #isLeaving = false;
   #hasRefusedBootstrap = false;
 
@@ -109,7 +120,7 @@ export class ProgramGroup extends StandingGroup {
         ...options,
         noun: "group",
         isCareful: true,
-        toldWithinMs: TOLD_WITHIN_MS,
+        toldWithinMs: STATE_TIMEOUT_MS,
         waitingMax: Infinity,
       },
       replica,
@@ -119,12 +130,10 @@ export class ProgramGroup extends StandingGroup {
     this.#replica = replica;
   }
 
-  /** The bytes that wait to be multicast. */
   get queuedBytes(): number {
     return this.#queuedBytes;
   }
 
-  /** How many messages wait to be multicast. */
   get queued(): number {
     return this.#queue.length - this.#next;
   }
@@ -139,12 +148,15 @@ export class ProgramGroup extends StandingGroup {
     return 2 * this.#replica.heldBytes;
   }
 
-  /** Whether the log has grown a lot since the program was asked for a snapshot. */
+  /** Whether the log has grown a lot since a snapshot was requested. */
   get isSnapshotOverdue(): boolean {
     return this.#replica.isSnapshotOverdue;
   }
 
-  /** Whether the log must not grow further. A joiner that receives a full log first gets time to answer. */
+  /**
+   * Whether the log must not grow further. A joiner that receives a full log first gets time to
+   * take a snapshot.
+   */
   get isLogFull(): boolean {
     return this.isSnapshotOverdue && this.logBytes >= this.logBytesMax;
   }
@@ -152,37 +164,37 @@ export class ProgramGroup extends StandingGroup {
   /** Whether another member is known to have the state: it isn't a joiner of this view, or it has
    * multicast something since. */
   get hasOtherCopy(): boolean {
-    const newcomers = this.view?.newcomers ?? [];
-    return this.members.some(({ id }, place) =>
-      id !== this.self.id && (!newcomers.includes(place) || this.#replica.sendersInView.has(id))
+    const joiners = this.view?.newcomers ?? [];
+    return this.members.some(({ id }, position) =>
+      id !== this.self.id && (!joiners.includes(position) || this.#replica.sendersInView.has(id))
     );
   }
 
-  /** Whose programs are behind with their reading, in the order of the view. */
+  /** The names of the members whose programs are behind with reading, in view order. */
   get behind(): readonly string[] {
     const { behind } = this.#replica;
     if (behind.size === 0) return [];
     return this.members.filter(({ id }) => behind.has(id)).map(({ name }) => name);
   }
 
-  /** How many messages the program has said, including those that weren't sent. */
+  /** The number of messages that the program has submitted, including rejected ones. */
   get said(): number {
-    return this.#said;
+    return this.#submittedCount;
   }
 
-  /** Whether the program has to give a snapshot before it can send more. */
+  /** Whether the program has to provide a snapshot before it can send more. */
   get lacksSnapshot(): boolean {
     return this.#replica.lacksSnapshot;
   }
 
-  /** How many messages the group's sequence has, as far as this member has delivered it. */
+  /** The length of the group's sequence, as far as this member has delivered it. */
   get position(): number {
     return this.#replica.position;
   }
 
   override get undelivered(): number {
-    // `underWay` includes flow control messages, and the program's numbers include refused ones.
-    const taken = Math.min(this.underWay, this.#own - this.#replica.ownDelivered);
+    // `inFlight` includes flow control messages, and the program's numbers include rejected ones.
+    const taken = Math.min(this.underWay, this.#lastHandedOver - this.#replica.ownDelivered);
     return Math.max(0, taken) + this.queued;
   }
 
@@ -191,30 +203,33 @@ export class ProgramGroup extends StandingGroup {
   }
 
   override get figures(): GroupFigures {
-    const figures = super.figures;
-    return { ...figures, waiting: figures.waiting + this.queued };
+    const stats = super.figures;
+    return { ...stats, waiting: stats.waiting + this.queued };
   }
 
   override get deadline(): Millis {
-    return this.#mayTake && this.unsentBytes === 0 ? -Infinity : super.deadline;
+    return this.#canHandOver && this.unsentBytes === 0 ? -Infinity : super.deadline;
   }
 
-  /** Multicasts a message of the program, now or as soon as possible. The content must not change
-   * afterwards.
+  /**
+   * Queues a message of the program for multicast. The content must not change afterwards.
    *
-   * @throws {Error} This process is leaving. */
+   * @throws {Error} This process is leaving.
+   */
   say(isText: boolean, content: Uint8Array): void {
     if (this.#isLeaving) throw new Error("A member that is leaving can't send anything");
-    this.#queue.push({ own: ++this.#said, isText, content });
+    this.#queue.push({ own: ++this.#submittedCount, isText, content });
     this.#queuedBytes += content.length;
   }
 
-  /** The program has said something that isn't sent. Its number is taken: programs count all the same. */
+  /**
+   * Skips the number of a rejected message, since programs count every message that they submit.
+   */
   skip(): void {
-    this.#said++;
+    this.#submittedCount++;
   }
 
-  /** Drops the messages that wait to be multicast, and returns their number. */
+  /** Drops the queued messages, and returns their number. */
   discardQueue(): number {
     const { queued } = this;
     this.#queue = [];
@@ -223,51 +238,58 @@ export class ProgramGroup extends StandingGroup {
     return queued;
   }
 
-  /** The state that the program was asked for.
+  /**
+   * Accepts the requested snapshot.
    *
-   * @throws {Error} It wasn't. */
+   * @throws {Error} No snapshot was requested.
+   */
   snapshot(snapshot: Snapshot): void {
     this.#replica.compact(snapshot);
   }
 
-  /** The program's answer can't be understood. Returns whether it was asked. */
+  /** Records that the program's snapshot was malformed. Returns whether one had been requested. */
   missSnapshot(): boolean {
     return this.#replica.missSnapshot();
   }
 
-  /** Asks the program for its state again, after an answer that couldn't be understood. */
+  /** Requests a snapshot again, after a malformed one. */
   wantSnapshot(): void {
     this.#replica.wantSnapshot();
   }
 
-  /** The program has ended. What it has said is sent all the same, however long the log gets. */
+  /**
+   * Call this when the program has exited. Its queued messages are still sent, however long the log
+   * gets.
+   */
   expectNoSnapshot(): void {
     this.#replica.mayExpectSnapshot = false;
   }
 
-  /** Tells the others that this program is behind with its reading, or isn't any more. */
+  /** Notifies the others that this program is behind with reading, or has caught up. */
   fallBehind(isBehind: boolean): void {
     this.#replica.isBehind = isBehind;
-    this.#tell(isBehind ? MessageKind.behind : MessageKind.ready);
+    this.#sendFlowControl(isBehind ? MessageKind.behind : MessageKind.ready);
   }
 
-  /** Answers the news `bootstrap`: this member stops, and never counts as having been in the view. So its
-   * manager doesn't record that the group has run. */
+  /**
+   * Responds to the `bootstrap` event by stopping. The member never counts as having been in the
+   * view, so its manager doesn't record that the group has run.
+   */
   refuseBootstrap(): void {
     this.#hasRefusedBootstrap = true;
     this.abandon();
   }
 
   override leave(): void {
-    this.#isLeaving = true; // What it has said is sent first.
+    this.#isLeaving = true; // The queued messages are sent first.
   }
 
   override tick(now: Millis): void {
-    if (this.#replica.isInNewView) this.#beginView();
-    while (this.#mayTake && this.unsentBytes < UNSENT_BYTES) {
+    if (this.#replica.isInNewView) this.#onNewView();
+    while (this.#canHandOver && this.unsentBytes < MAX_UNSENT_BYTES) {
       const { own, isText, content } = this.#queue[this.#next++]!;
       this.#queuedBytes -= content.length;
-      this.#own = own;
+      this.#lastHandedOver = own;
       this.#multicast(isText ? MessageKind.text : MessageKind.bytes, content);
     }
     if (2 * this.#next > this.#queue.length) {
@@ -278,57 +300,70 @@ export class ProgramGroup extends StandingGroup {
     super.tick(now);
   }
 
-  /** Whether the group may take something that the program has said. */
-  get #mayTake(): boolean {
+  /** Whether a queued message may be handed to the group. */
+  get #canHandOver(): boolean {
     const { behind, lacksSnapshot, hasConflict } = this.#replica;
     return this.#next < this.#queue.length && !lacksSnapshot && !hasConflict && !this.isHeld &&
       (behind.size === 0 || this.behind.length === 0);
   }
 
-  /** Newcomers may not know who is behind, and whoever has gone holds up nobody. */
-  #beginView(): void {
+  /**
+   * Joiners may not know that this program is behind, and a departed member must not block the
+   * group.
+   */
+  #onNewView(): void {
     const { behind, isBehind } = this.#replica;
     this.#replica.isInNewView = false;
     for (const id of behind) if (!this.members.some((each) => each.id === id)) behind.delete(id);
-    if (isBehind) this.#tell(MessageKind.behind);
+    if (isBehind) this.#sendFlowControl(MessageKind.behind);
   }
 
-  #tell(kind: number): void {
-    const isSayingGoodbye = this.#isLeaving && this.#queue.length === 0;
-    if (!isSayingGoodbye && !this.#replica.hasConflict) this.#multicast(kind, NOTHING);
+  #sendFlowControl(kind: number): void {
+    const isLeaveStarted = this.#isLeaving && this.#queue.length === 0;
+    if (!isLeaveStarted && !this.#replica.hasConflict) this.#multicast(kind, EMPTY);
   }
 
   #multicast(kind: number, content: Uint8Array): void {
-    this.multicast(writeMessage(kind, this.sent + 1, this.#own, content));
+    this.multicast(writeMessage(kind, this.sent + 1, this.#lastHandedOver, content));
   }
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
-/** What a program has been told, and what newcomers need of it. */
+/** The replicated state of a program: its log, its snapshots and the backpressure flags. */
 class Replica implements Application {
   readonly #self: number;
   readonly #codec: StateCodec;
   readonly #program: Program;
   readonly #log: ReplicaLog;
   readonly #logBytes: number;
-  /** Where a snapshot was asked for; null if the program has got another state since. */
-  #wanted: (ReturnType<ReplicaLog["mark"]> | null)[] = [];
-  /** Whether the next one isn't wanted yet. */
-  #isPatient = false;
-  /** The log's length at the first request for a snapshot that is still unanswered. */
-  #wantedAtBytes = Infinity;
-  /** Spreads the snapshots of a group's programs over time, lest all work on one at once. */
-  readonly #spread: number;
+  /**
+   * The log positions of the pending snapshot requests; null if the program has been reset since.
+   */
+  #snapshotRequests: (ReturnType<ReplicaLog["mark"]> | null)[] = [];
+  /** Whether snapshot requests are suspended, after a malformed snapshot. */
+  #areRequestsSuspended = false;
+  /** The log's length at the first snapshot request that is still unanswered. */
+  #requestedAtBytes = Infinity;
+  /**
+   * Staggers the thresholds of a group's members, so that their programs don't all take snapshots
+   * at the same time.
+   */
+  readonly #stagger: number;
 
-  /** The `id` of those who are behind with their reading: whoever comes back with the same name isn't. */
+  /**
+   * The IDs of the members that are behind with reading. A restart with the same name has a new ID.
+   */
   readonly behind = new Set<number>();
-  /** The `id` of those whose messages have been delivered in the present view. */
+  /** The IDs of the members whose messages have been delivered in the current view. */
   readonly sendersInView = new Set<number>();
   isBehind = false;
   isInNewView = false;
   mayExpectSnapshot = true;
-  /** Whether the program has read something that the group lacks. It is told nothing more. */
+  /**
+   * Whether the program has read messages that the group is missing. Nothing more is delivered to
+   * it.
+   */
   hasConflict = false;
 
   constructor(
@@ -340,7 +375,7 @@ class Replica implements Application {
     this.#codec = codec;
     this.#program = program;
     this.#log = new ReplicaLog(order === "lamport" || order === "sequencer", keepsLog);
-    this.#spread = 1 + self.id % 100 / 100;
+    this.#stagger = 1 + self.id % 100 / 100;
   }
 
   get hasHistory(): boolean {
@@ -351,58 +386,61 @@ class Replica implements Application {
     return this.#log.position;
   }
 
-  /** The number of the program's latest message that was delivered. */
+  /** The number of the program's latest delivered message. */
   get ownDelivered(): number {
     return this.#log.ownOf(this.#self);
   }
 
   get lacksSnapshot(): boolean {
-    return this.mayExpectSnapshot && this.#log.lengthBytes >= this.#spread * this.heldBytes;
+    return this.mayExpectSnapshot && this.#log.lengthBytes >= this.#stagger * this.heldBytes;
   }
 
   get logLengthBytes(): number {
     return this.#log.lengthBytes;
   }
 
-  /** The shortest log at which a program that gives no snapshot may be held. */
+  /** The minimum log size at which a program without a snapshot may be blocked. */
   get heldBytes(): number {
-    return Math.max(HELD_FACTOR * this.#logBytes, HELD_TO_SNAPSHOT * this.#log.snapshotBytes);
+    return Math.max(
+      BLOCKING_FACTOR * this.#logBytes,
+      BLOCKING_SNAPSHOT_FACTOR * this.#log.snapshotBytes,
+    );
   }
 
   get isSnapshotOverdue(): boolean {
-    return this.#log.lengthBytes - this.#wantedAtBytes >= OVERDUE_FACTOR * this.#logBytes;
+    return this.#log.lengthBytes - this.#requestedAtBytes >= OVERDUE_FACTOR * this.#logBytes;
   }
 
-  get #wantedBytes(): number {
-    return this.#spread * Math.max(this.#logBytes, LOG_TO_SNAPSHOT * this.#log.snapshotBytes);
+  get #snapshotThresholdBytes(): number {
+    return this.#stagger * Math.max(this.#logBytes, LOG_SNAPSHOT_FACTOR * this.#log.snapshotBytes);
   }
 
   deliver(sender: Member, message: Uint8Array): number {
     if (kindOf(message) === -1) return 0;
     this.sendersInView.add(sender.id);
-    if (this.#log.note(sender, message)) this.#hear(sender, message);
-    this.#shorten();
+    if (this.#log.note(sender, message)) this.#apply(sender, message);
+    this.#requestSnapshotIfDue();
     return seqOf(message);
   }
 
   compact(snapshot: Snapshot): void {
-    const mark = this.#wanted.shift();
+    const mark = this.#snapshotRequests.shift();
     if (mark === undefined) throw new Error("no snapshot was wanted");
     if (mark !== null) this.#log.compact(snapshot, mark);
-    this.#wantedAtBytes = Infinity;
-    this.#shorten();
+    this.#requestedAtBytes = Infinity;
+    this.#requestSnapshotIfDue();
   }
 
   missSnapshot(): boolean {
-    if (this.#wanted.length === 0) return false;
-    this.#wanted.shift();
-    this.#isPatient = true;
+    if (this.#snapshotRequests.length === 0) return false;
+    this.#snapshotRequests.shift();
+    this.#areRequestsSuspended = true;
     return true;
   }
 
   wantSnapshot(): void {
-    this.#isPatient = false;
-    this.#shorten();
+    this.#areRequestsSuspended = false;
+    this.#requestSnapshotIfDue();
   }
 
   save(): Uint8Array {
@@ -414,9 +452,9 @@ class Replica implements Application {
     if (state === null) return null;
     const divergence = this.#log.divergence(state, isMerge);
     const { isReset, snapshot, own, missed, seq, lacking } = this.#log.restore(state, this.#self);
-    this.#wanted = this.#wanted.map(() => null);
-    if (this.#wantedAtBytes < Infinity) {
-      this.#wantedAtBytes = Math.min(this.#wantedAtBytes, this.#log.lengthBytes);
+    this.#snapshotRequests = this.#snapshotRequests.map(() => null);
+    if (this.#requestedAtBytes < Infinity) {
+      this.#requestedAtBytes = Math.min(this.#requestedAtBytes, this.#log.lengthBytes);
     }
     this.hasConflict ||= divergence !== null;
     if (divergence !== null) {
@@ -427,8 +465,8 @@ class Replica implements Application {
       this.behind.clear();
       this.#program.restore(snapshot, own);
     }
-    for (const { sender, message } of missed) this.#hear(sender, message);
-    this.#shorten();
+    for (const { sender, message } of missed) this.#apply(sender, message);
+    this.#requestSnapshotIfDue();
     return { own: seq, again: lacking };
   }
 
@@ -437,24 +475,23 @@ class Replica implements Application {
     return describeUnmerged(this.#log.ranges);
   }
 
-  news(news: StandingNews): void {
-    if (news.type === "view") {
+  news(event: StandingNews): void {
+    if (event.type === "view") {
       this.isInNewView = true;
       this.sendersInView.clear();
     }
-    this.#program.news(news);
+    this.#program.news(event);
   }
 
-  /** Asks for a snapshot if the log is long. */
-  #shorten(): void {
-    if (this.#wanted.length > 0 || this.#isPatient || this.hasConflict) return;
-    if (this.#log.lengthBytes < this.#wantedBytes) return;
-    this.#wanted.push(this.#log.mark());
-    this.#wantedAtBytes = Math.min(this.#wantedAtBytes, this.#log.lengthBytes);
+  #requestSnapshotIfDue(): void {
+    if (this.#snapshotRequests.length > 0 || this.#areRequestsSuspended || this.hasConflict) return;
+    if (this.#log.lengthBytes < this.#snapshotThresholdBytes) return;
+    this.#snapshotRequests.push(this.#log.mark());
+    this.#requestedAtBytes = Math.min(this.#requestedAtBytes, this.#log.lengthBytes);
     this.#program.wantSnapshot();
   }
 
-  #hear({ id, name }: Pick<Member, "id" | "name">, message: Uint8Array): void {
+  #apply({ id, name }: Pick<Member, "id" | "name">, message: Uint8Array): void {
     const kind = kindOf(message);
     if (kind === MessageKind.behind) this.behind.add(id);
     else if (kind === MessageKind.ready) this.behind.delete(id);

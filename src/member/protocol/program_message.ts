@@ -1,32 +1,32 @@
 /**
- * What a program multicasts, as its group carries it: a kind, two numbers, then the content.
- *
- * @module
+ * The format of a program's message within its group: a kind, two sequence numbers, and the
+ * content.
  */
 
-/** What a message is. */
 export const MessageKind = {
   /** Text in UTF-8. */
   text: 0,
   /** Any bytes. */
   bytes: 1,
-  /** The sender's program is behind with its reading: all others wait. */
+  /** Backpressure: the sender's program is behind with reading, and all others wait. */
   behind: 2,
-  /** It has caught up. */
+  /** The sender's program has caught up. */
   ready: 3,
 } as const;
 
-/** Where the content begins. */
+/** The offset of the content. */
 export const HEAD_BYTES = 13;
 
 const SEQ_AT = 1;
 const OWN_AT = 7;
 const HIGH = 2 ** 32;
 
-/** Writes a message.
+/**
+ * Encodes a message.
  *
- * @param seq Counts all that its sender has multicast, from 1.
- * @param own Counts what its program has multicast, from 1. */
+ * @param seq Its number among all of its sender's messages, from 1.
+ * @param own Its number among the messages of the sender's program, from 1.
+ */
 export function writeMessage(
   kind: number,
   seq: number,
@@ -41,22 +41,22 @@ export function writeMessage(
   return message;
 }
 
-/** The kind of a message; -1 if it isn't from our code. */
+/** Returns the kind of a message, or -1 if it is malformed. */
 export function kindOf(message: Uint8Array): number {
   return message.length >= HEAD_BYTES && message[0]! <= MessageKind.ready ? message[0]! : -1;
 }
 
-/** Its number among all that its sender has multicast. */
+/** Returns the message's number among all of its sender's messages. */
 export function seqOf(message: Uint8Array): number {
   return readNumber(message, SEQ_AT);
 }
 
-/** Its number among what the sender's program has multicast. */
+/** Returns the message's number among the messages of the sender's program. */
 export function ownOf(message: Uint8Array): number {
   return readNumber(message, OWN_AT);
 }
 
-/** Numbers have six bytes, most significant first. */
+/** Numbers have six bytes, big-endian. */
 function writeNumber(bytes: Uint8Array, at: number, value: number): void {
   const high = Math.floor(value / HIGH);
   bytes[at] = high >>> 8;

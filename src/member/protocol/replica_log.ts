@@ -1,87 +1,86 @@
 /**
- * What a program needs to catch up: the latest snapshot that one has given, and all messages since.
+ * The log of a replicated program: its latest snapshot, and all messages since.
  *
- * So programs needn't know about newcomers. Whoever comes, or comes back, gets the snapshot and the
- * messages that it lacks, and thereby the same state.
- *
- * @module
+ * Programs therefore needn't handle joiners themselves. A member that joins or rejoins receives the
+ * snapshot and the messages that it is missing, and so reaches the same state.
  */
 
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { Divergence, MessageRange } from "./divergence.ts";
 import { kindOf, ownOf, seqOf } from "./program_message.ts";
 
-/** What has been delivered of one process. */
+/** The delivery counts of one sender. */
 export interface Sender {
-  /** The `id` of the process. */
+  /** The member ID. */
   readonly id: number;
   readonly name: string;
-  /** How many of its messages; and how many of those its program had multicast. */
+  /** The number of its delivered messages, and how many of those came from its program. */
   readonly seq: number;
   readonly own: number;
 }
 
-/** A place in the sequence of all messages. */
+/** A position in the sequence of all messages. */
 export interface Mark {
-  /** How many messages are before it. */
+  /** The number of messages before it. */
   readonly position: number;
-  /** Stands for what they are, and for their order. */
+  /** A hash of those messages' identities and order. */
   readonly digest: readonly [number, number];
   readonly senders: readonly Sender[];
 }
 
-/** A program's state, as it has said it. */
+/** A program's serialized state. */
 export interface Snapshot {
-  /** Whether it is JSON; otherwise it is any bytes. */
+  /** Whether the content is JSON rather than arbitrary bytes. */
   readonly isJson: boolean;
   readonly content: Uint8Array;
 }
 
-/** All that a newcomer needs. */
+/** The state that a joiner receives. */
 export interface ReplicaState {
-  /** Null if the log begins with the first message of all. */
+  /** Null if the log starts with the group's first message. */
   readonly snapshot: Snapshot | null;
-  /** Where the snapshot was taken. */
+  /** The position of the snapshot. */
   readonly from: Mark;
-  /** The messages since; null if none are kept. */
+  /** The messages since the snapshot; null if none are kept. */
   readonly log: Uint8Array | null;
-  /** The names of their senders, by `id`. */
+  /** The names of their senders, by ID. */
   readonly names: ReadonlyMap<number, string>;
 }
 
-/** A message that a program hasn't heard yet. */
+/** A message that hasn't been delivered to the program yet. */
 export interface Missed {
   readonly sender: Pick<Member, "id" | "name">;
   readonly message: Uint8Array;
 }
 
-/** What a program has to do to have a state that others gave. */
+/** The steps that bring a program up to a transferred state. */
 export interface CatchUp {
-  /** Whether it has to begin with the snapshot, or anew if that is null. */
+  /**
+   * Whether the program has to be reset to the snapshot, or to its initial state if that is null.
+   */
   readonly isReset: boolean;
   readonly snapshot: Snapshot | null;
-  /** How many of its own messages are in the snapshot. */
+  /** The number of the program's own messages that the snapshot includes. */
   readonly own: number;
-  /** What it then has to hear. */
+  /** The messages to deliver afterwards. */
   readonly missed: readonly Missed[];
-  /** How many messages of this process there are in all. */
+  /** The number of this process's messages in the state. */
   readonly seq: number;
-  /** The messages of this process that the state lacks. */
+  /** This process's messages that the state is missing. */
   readonly lacking: readonly Uint8Array[];
 }
 
-/** Before each message in a log: the `id` of its sender, and its length. */
-const RECORD_HEAD_BYTES = 8;
+/** Each log record starts with the sender's ID and the message's length. */
+const RECORD_HEADER_BYTES = 8;
 
 /** FNV-1a's prime, and another odd number, so that two digests rarely agree by chance. */
 const PRIMES = [0x01000193, 0x9e3779b1] as const;
 
-/** A log of programs that give snapshots is rarely this long. */
-const LONG_BYTES = 64 * 2 ** 20;
+/** A log rarely gets this long if programs provide snapshots. */
+const LARGE_LOG_BYTES = 64 * 2 ** 20;
 
 const START: Mark = { position: 0, digest: [0, 0], senders: [] };
 
-/** One process's log. */
 export class ReplicaLog {
   /** Whether all members deliver in the same order. */
   readonly #isTotal: boolean;
@@ -95,52 +94,52 @@ export class ReplicaLog {
   #bytes = new Uint8Array(0);
   #length = 0;
 
-  /** @param isKept Whether newcomers get what was multicast before they came. */
+  /** @param isKept Whether joiners receive the messages that were multicast before they joined. */
   constructor(isTotal: boolean, isKept: boolean) {
     this.#isTotal = isTotal;
     this.#isKept = isKept;
   }
 
-  /** The size of the log since the snapshot, in bytes. */
+  /** The size of the log since the snapshot. */
   get lengthBytes(): number {
     return this.#length;
   }
 
-  /** The size of the snapshot, in bytes. */
   get snapshotBytes(): number {
     return this.#snapshot?.content.length ?? 0;
   }
 
-  /** How many messages the sequence has. */
+  /** The number of messages in the sequence. */
   get position(): number {
     return this.#position;
   }
 
-  /** Whether it keeps messages for joiners, and a program has sent any. */
+  /** Whether the log keeps messages for joiners, and a program has sent any. */
   get hasHistory(): boolean {
     return this.#isKept && this.#senders.values().some(({ own }) => own > 0);
   }
 
-  /** All messages of programs that the sequence has. */
+  /** The range of each program's messages in the sequence. */
   get ranges(): MessageRange[] {
     return [...this.#senders.values()].filter(({ own }) => own > 0)
       .map(({ name, own }) => ({ name, first: 1, last: own }));
   }
 
-  /** The number of the latest message of this process's program. */
+  /** Returns the number of the latest message from this member's program. */
   ownOf(id: number): number {
     return this.#senders.get(id)?.own ?? 0;
   }
 
   /**
-   * What this process has delivered that a group's state contradicts; null if it is only behind.
+   * Returns the part of this process's history that a group's state contradicts, or null if the
+   * process is only behind.
    *
-   * Without a total order, a member delivers messages before the others have them, so that only counts
-   * when it comes from another group.
+   * Without a total order, a member delivers messages before the others have them, so that only
+   * counts as divergence in a merge.
    */
   divergence({ from, log }: ReplicaState, isMerge: boolean): Divergence | null {
     if (this.#position === 0 || (!this.#isTotal && !isMerge)) return null;
-    const records = recordsOf(log ?? NOTHING);
+    const records = parseRecords(log ?? EMPTY);
     const theirs = new Map(from.senders.map(({ id, own }) => [id, own]));
     for (const { id, message } of records) theirs.set(id, ownOf(message));
     const missing = [...this.#senders.values()]
@@ -150,11 +149,13 @@ export class ReplicaLog {
     // A snapshot hides the order of the messages that it covers.
     const isComparable = this.#isTotal && this.hasHistory && this.#position >= from.position &&
       this.#position <= from.position + records.length;
-    return isComparable && !this.#isBehind(from, records, new Map()) ? { missing } : null;
+    return isComparable && !this.#isPrefixOf(from, records, new Map()) ? { missing } : null;
   }
 
-  /** Takes in a message. Returns whether it is new: a group may have ended before it could tell its sender
-   * that it had delivered it. */
+  /**
+   * Appends a message. Returns false for a duplicate, which occurs if a group ended before the
+   * sender learned of the delivery.
+   */
   note({ id, name }: Pick<Member, "id" | "name">, message: Uint8Array): boolean {
     const seq = seqOf(message);
     let sender = this.#senders.get(id);
@@ -166,20 +167,20 @@ export class ReplicaLog {
     sender.seq = seq;
     sender.own = ownOf(message);
     this.#position++;
-    this.#digestA = digestOf(this.#digestA, id, seq, PRIMES[0]);
-    this.#digestB = digestOf(this.#digestB, id, seq, PRIMES[1]);
+    this.#digestA = extendDigest(this.#digestA, id, seq, PRIMES[0]);
+    this.#digestB = extendDigest(this.#digestB, id, seq, PRIMES[1]);
     if (this.#isKept) this.#append(id, message);
     return true;
   }
 
-  /** Where the sequence is now. */
+  /** Returns the current position. */
   mark(): Mark & { readonly lengthBytes: number } {
     const senders = [...this.#senders.values()].map((sender) => ({ ...sender }));
     const digest = [this.#digestA, this.#digestB] as const;
     return { position: this.#position, digest, senders, lengthBytes: this.#length };
   }
 
-  /** The program's state at a mark, so that what was before it can be forgotten. */
+  /** Stores a snapshot taken at a mark, and discards the log before the mark. */
   compact(snapshot: Snapshot, { lengthBytes, ...mark }: ReturnType<ReplicaLog["mark"]>): void {
     this.#snapshot = snapshot;
     this.#from = mark;
@@ -187,7 +188,6 @@ export class ReplicaLog {
     this.#length -= lengthBytes;
   }
 
-  /** What a newcomer needs. */
   get state(): ReplicaState {
     const names = new Map([...this.#senders.values()].map(({ id, name }) => [id, name]));
     if (!this.#isKept) return { snapshot: null, from: this.mark(), log: null, names };
@@ -195,59 +195,64 @@ export class ReplicaLog {
     return { snapshot: this.#snapshot, from: this.#from, log, names };
   }
 
-  /** Takes over the state of a group that has gone on, or begun, without this process.
+  /**
+   * Adopts the state of a group that has continued, or started, without this process.
    *
-   * @param self The `id` of this process. */
+   * @param self This process's member ID.
+   */
   restore({ snapshot, from, log, names }: ReplicaState, self: number): CatchUp {
-    const records = recordsOf(log ?? NOTHING);
-    const former = recordsOf(this.#bytes.subarray(0, this.#length));
+    const records = parseRecords(log ?? EMPTY);
+    const former = parseRecords(this.#bytes.subarray(0, this.#length));
     const known = new Map([...this.#senders.values()].map(({ id, seq }) => [id, seq]));
-    const everybody = new Map([...names, ...this.state.names]);
-    const isReset = log !== null && !this.#isBehind(from, records, known);
-    this.#begin(from);
+    const allNames = new Map([...names, ...this.state.names]);
+    const isReset = log !== null && !this.#isPrefixOf(from, records, known);
+    this.#resetTo(from);
     this.#isKept = log !== null;
     this.#snapshot = snapshot;
     const missed: Missed[] = [];
-    const hear = ({ id, message }: LogRecord) => {
-      const sender = { id, name: everybody.get(id) ?? "" };
+    const replay = ({ id, message }: LogRecord) => {
+      const sender = { id, name: allNames.get(id) ?? "" };
       const isNew = isReset || seqOf(message) > (known.get(id) ?? 0);
       if (this.note(sender, message) && isNew) missed.push({ sender, message });
     };
-    for (const record of records) hear(record);
+    for (const record of records) replay(record);
     const own = this.#senders.get(self)?.seq ?? 0;
-    const lacking = former.filter(({ id, message }) => id === self && seqOf(message) > own);
-    // Without a total order, the others will have these too, but they aren't delivered here again.
-    if (!this.#isTotal) { for (const record of former) hear(record); }
+    const toResend = former.filter(({ id, message }) => id === self && seqOf(message) > own);
+    // Without a total order, the others will deliver these later, but this process doesn't deliver
+    // them again.
+    if (!this.#isTotal) { for (const record of former) replay(record); }
     return {
       isReset,
       snapshot,
       own: from.senders.find(({ id }) => id === self)?.own ?? 0,
       missed,
       seq: own,
-      lacking: lacking.map(({ message }) => message),
+      lacking: toResend.map(({ message }) => message),
     };
   }
 
-  /** Whether this process has only delivered what is in a state, and in its order, and the snapshot has
-   * nothing that it lacks. */
-  #isBehind(
+  /**
+   * Whether this process's history is a prefix of a state's, and includes everything that the
+   * snapshot covers.
+   */
+  #isPrefixOf(
     from: Mark,
     records: readonly LogRecord[],
     known: ReadonlyMap<number, number>,
   ): boolean {
-    // Without a total order, no two have the same sequence.
+    // Without a total order, the sequences differ, so only the counts are compared.
     if (!this.#isTotal) return from.senders.every(({ id, seq }) => (known.get(id) ?? 0) >= seq);
     const missing = this.#position - from.position;
     if (missing < 0 || missing > records.length) return false;
     let [a, b] = from.digest;
     for (const { id, message } of records.slice(0, missing)) {
-      a = digestOf(a, id, seqOf(message), PRIMES[0]);
-      b = digestOf(b, id, seqOf(message), PRIMES[1]);
+      a = extendDigest(a, id, seqOf(message), PRIMES[0]);
+      b = extendDigest(b, id, seqOf(message), PRIMES[1]);
     }
     return a === this.#digestA && b === this.#digestB;
   }
 
-  #begin(from: Mark): void {
+  #resetTo(from: Mark): void {
     this.#from = from;
     this.#senders = new Map(from.senders.map((sender) => [sender.id, { ...sender }]));
     this.#position = from.position;
@@ -257,11 +262,11 @@ export class ReplicaLog {
   }
 
   #append(id: number, message: Uint8Array): void {
-    const end = this.#length + RECORD_HEAD_BYTES + message.length;
+    const end = this.#length + RECORD_HEADER_BYTES + message.length;
     if (end > this.#bytes.length) this.#grow(end);
     writeUint32(this.#bytes, this.#length, id);
     writeUint32(this.#bytes, this.#length + 4, message.length);
-    this.#bytes.set(message, this.#length + RECORD_HEAD_BYTES);
+    this.#bytes.set(message, this.#length + RECORD_HEADER_BYTES);
     this.#length = end;
   }
 
@@ -269,7 +274,7 @@ export class ReplicaLog {
   #grow(neededBytes: number): void {
     const length = this.#bytes.length;
     const larger = new Uint8Array(
-      Math.max(neededBytes, (length < LONG_BYTES ? 2 : 10) * length, 4096),
+      Math.max(neededBytes, (length < LARGE_LOG_BYTES ? 2 : 10) * length, 4096),
     );
     larger.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = larger;
@@ -277,21 +282,21 @@ export class ReplicaLog {
 }
 
 interface LogRecord {
-  /** The `id` of the sender. */
+  /** The sender's member ID. */
   readonly id: number;
   readonly message: Uint8Array;
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
-function recordsOf(log: Uint8Array): LogRecord[] {
+function parseRecords(log: Uint8Array): LogRecord[] {
   const view = new DataView(log.buffer, log.byteOffset, log.length);
   const records: LogRecord[] = [];
   let at = 0;
-  while (at + RECORD_HEAD_BYTES <= log.length) {
-    const start = at + RECORD_HEAD_BYTES;
+  while (at + RECORD_HEADER_BYTES <= log.length) {
+    const start = at + RECORD_HEADER_BYTES;
     const end = start + view.getUint32(at + 4);
-    if (end > log.length) break; // It was cut off.
+    if (end > log.length) break; // The log is truncated.
     const message = log.subarray(start, end);
     if (kindOf(message) !== -1) records.push({ id: view.getUint32(at), message });
     at = end;
@@ -299,7 +304,7 @@ function recordsOf(log: Uint8Array): LogRecord[] {
   return records;
 }
 
-/** A `DataView` for each message would cost more than all else here. */
+/** A `DataView` for each message would dominate the cost. */
 function writeUint32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 24;
   bytes[at + 1] = value >>> 16;
@@ -307,7 +312,7 @@ function writeUint32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value;
 }
 
-/** What a sequence comes to with one message more. */
-function digestOf(before: number, id: number, seq: number, prime: number): number {
+/** Extends a digest by one message. */
+function extendDigest(before: number, id: number, seq: number, prime: number): number {
   return Math.imul(Math.imul(before ^ id, prime) ^ seq, prime) ^ (before >>> 15);
 }

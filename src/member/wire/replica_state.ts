@@ -1,8 +1,4 @@
-/**
- * A replica's state as bytes: a head in msgpack after its length, then the snapshot, then the log.
- *
- * @module
- */
+/** Encodes a replica's state: a length-prefixed msgpack header, then the snapshot, then the log. */
 
 import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
 import { HEADER_BYTES, readFrameLength, writeFrameLength } from "../../core/wire/framing.ts";
@@ -26,8 +22,8 @@ const id = integer(1, 2 ** 32 - 1);
 const digest = integer(-(2 ** 31), 2 ** 31 - 1);
 const name = text(1, 64);
 
-/** Everything but the two long parts. */
-interface Head {
+/** All fields except the snapshot's content and the log. */
+interface Header {
   readonly position: number;
   readonly digest: readonly number[];
   readonly senders: readonly Sender[];
@@ -36,7 +32,7 @@ interface Head {
   readonly isKept: boolean;
 }
 
-const head: Check<Head> = record<Head>({
+const header: Check<Header> = record<Header>({
   position: count,
   digest: array(digest, 2),
   senders: array(record<Sender>({ id, name, seq: count, own: count }), SENDERS_MAX),
@@ -45,7 +41,6 @@ const head: Check<Head> = record<Head>({
   isKept: boolean,
 });
 
-/** Encodes and decodes replicas' states. */
 export const stateCodec: StateCodec = {
   encode({ snapshot, from: { position, digest, senders }, log, names }) {
     const encoded = encodeValue({
@@ -56,7 +51,7 @@ export const stateCodec: StateCodec = {
       snapshot: snapshot && { isJson: snapshot.isJson, bytes: snapshot.content.length },
       isKept: log !== null,
     });
-    const parts = [encoded, snapshot?.content ?? NOTHING, log ?? NOTHING];
+    const parts = [encoded, snapshot?.content ?? EMPTY, log ?? EMPTY];
     const bytes = new Uint8Array(
       parts.reduce((length, part) => length + part.length, HEADER_BYTES),
     );
@@ -71,7 +66,7 @@ export const stateCodec: StateCodec = {
   decode(bytes) {
     try {
       const start = HEADER_BYTES + readFrameLength(bytes);
-      const { position, digest: [a = 0, b = 0], senders, names, snapshot, isKept } = head(
+      const { position, digest: [a = 0, b = 0], senders, names, snapshot, isKept } = header(
         decodeValue(bytes.subarray(HEADER_BYTES, start)),
         "state",
       );
@@ -91,4 +86,4 @@ export const stateCodec: StateCodec = {
   },
 };
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);

@@ -1,35 +1,33 @@
 /**
- * Uniform agreement: what one process delivers, every correct process delivers.
+ * Checks uniform agreement: if any process delivers a message, every correct process delivers it.
  *
- * Uniform: even if that one has since crashed, its delivery counts. Only a process that finished
- * the run can be said never to have delivered something; one that did not, or left no log,
- * makes the verdict inconclusive if it lacks another's delivery.
+ * "Uniform" means that a delivery counts even if the process crashes afterwards. Only a process
+ * that finished the run can be shown never to have delivered a message. If a message is missing at
+ * a process that didn't finish or left no log, the verdict is inconclusive.
  *
- * If members come and go, agreement is between those who stay. Whoever the group left behind owes
- * nothing; but what it delivered still counts, unless the order isn't uniform.
+ * If the membership changes, agreement applies to the members that stay. An excluded process
+ * needn't deliver anything, but its deliveries still count if the order is uniform.
  *
- * A message that no one delivered doesn't break agreement (but its sender's validity).
+ * A message that no process delivered violates its sender's validity, not agreement.
  *
  * Hadzilacos and Toueg 1994, section 4.
- *
- * @module
  */
 
 import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 
-/** Judges uniform agreement, in time O(D) for D deliveries. */
+/** Takes O(D) time for D deliveries. */
 export function checkAgreement(index: MessageIndex): Verdict {
   if (index.logs.length === 0) return inconclusive("agreement", "there is no log");
   const complete = index.logs.filter((log) => log.complete);
-  const short = findShort(index, complete);
-  if (short !== null) {
-    const lacking = complete.find((log) => !log.firsts.includes(short.m))!;
+  const partial = findPartialDelivery(index, complete);
+  if (partial !== null) {
+    const lacking = complete.find((log) => !log.firsts.includes(partial.m))!;
     return violated(
       "agreement",
-      `process ${short.log.process} delivered ${index.nameOf(short.m)}, ` +
+      `process ${partial.log.process} delivered ${index.nameOf(partial.m)}, ` +
         `but process ${lacking.process} never did`,
-      [index.sight(short.log, short.m), index.sight(lacking, short.m)],
+      [index.sight(partial.log, partial.m), index.sight(lacking, partial.m)],
     );
   }
   return holdsUnless("agreement", findDoubt(index));
@@ -41,7 +39,10 @@ interface Delivery {
 }
 
 /** Finds a delivery of a message that not all of `expected` delivered. */
-function findShort(index: MessageIndex, expected: readonly DeliveryLog[]): Delivery | null {
+function findPartialDelivery(
+  index: MessageIndex,
+  expected: readonly DeliveryLog[],
+): Delivery | null {
   const deliveredBy = index.countDeliveries(expected);
   for (const log of index.logs) {
     for (const m of log.firsts) {
@@ -56,9 +57,9 @@ function findDoubt(index: MessageIndex): string | null {
   const missing = index.withoutJournal();
   if (delivered && missing !== undefined) return `there are no events of process ${missing}`;
   const expected = index.logs.filter((log) => !log.gone);
-  const short = findShort(index, expected);
-  if (short === null) return null;
-  const lacking = expected.find((log) => !log.firsts.includes(short.m))!;
+  const partial = findPartialDelivery(index, expected);
+  if (partial === null) return null;
+  const lacking = expected.find((log) => !log.firsts.includes(partial.m))!;
   return `process ${lacking.process} didn't finish, and hasn't delivered ` +
-    index.nameOf(short.m);
+    index.nameOf(partial.m);
 }

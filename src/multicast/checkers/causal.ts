@@ -1,38 +1,38 @@
 /**
- * Causal order: if the multicast of m happened before the multicast of m', no process delivers m'
- * unless it has delivered m before.
+ * Checks causal order: if the multicast of m happened before the multicast of m', no process
+ * delivers m' unless it has already delivered m.
  *
- * The "happened before" relation is computed from journals alone, not from the protocol's clocks,
- * which may be broken: m' depends on everything that its sender multicast or *delivered* before
- * (what was only received, and still held back, does not count). It is enough to look at these
- * direct dependencies. If a chain m → m1 → m' is delivered out of order somewhere, then so is m →
- * m1 or m1 → m'.
+ * The "happened before" relation is computed from the journals alone, because the protocol's clocks
+ * may be broken. m' depends on everything that its sender had multicast or *delivered* before it; a
+ * message that was received but held back doesn't count. Direct dependencies suffice: if a chain m
+ * → m1 → m' is delivered out of order somewhere, then so is m → m1 or m1 → m'.
  *
- * As for FIFO, a dependency that is never delivered is a violation, as is a late one. Holes in a
+ * As for FIFO, a dependency that is never delivered is a violation, like a late one. Holes in a
  * damaged journal prove nothing, and the dependencies of a message from a process without a journal
  * are unknown. Both make the verdict inconclusive.
  *
- * **Members that come back.** In a group that goes on without some, these may have delivered what it
- * hadn't. If one comes back before the origin of such a message does, nobody can have the message yet
- * on which the next ones of that process depend. So what a process delivered where it was left behind
- * binds the others only if it belongs to that view for them, too.
+ * **Rejoining members.** An excluded member may have delivered messages that the group hadn't. If
+ * it rejoins before the sender of such a message does, no other member can have the message that
+ * its next ones depend on. So a delivery in a view that excluded the process counts as a dependency
+ * only if the message belongs to that view for the others too.
  *
- * **How.** For a sender p and a process q, walk through p's journal and track the last position at
- * q of all that p has delivered and multicast so far; if p then multicasts a message that q
- * delivered before that position, q has broken the order. O(N·D) for N processes and D deliveries.
+ * **Algorithm.** For a sender p and a process q, walk through p's journal and track the last
+ * position at q of all messages that p has delivered or multicast so far. If p then multicasts a
+ * message that q delivered before that position, q has violated the order. O(N·D) for N processes
+ * and D deliveries.
  *
  * Hadzilacos and Toueg 1994, section 3.3; Lamport 1978, section 1.
- *
- * @module
  */
 
 import { judgeFifo } from "./fifo.ts";
 import { holdsUnless, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 
-/** Judges causal order, in time O(N·D) for N processes and D deliveries.
+/**
+ * Takes O(N·D) time for N processes and D deliveries.
  *
- * @param receivers Those that have to keep it; what all others delivered is still a cause. */
+ * @param receivers The processes to check. The deliveries of all others still count as causes.
+ */
 export function checkCausal(index: MessageIndex, receivers = index.logs): Verdict {
   const fifo = judgeFifo("causal", index, receivers);
   if (fifo.outcome === "violated") return fifo;
@@ -46,7 +46,7 @@ export function checkCausal(index: MessageIndex, receivers = index.logs): Verdic
     }
     for (const { log: sender, actions } of senders) {
       const count = counts[sender.process]!;
-      const fault = count === 0 ? null : findFault(actions, count, receiver, index);
+      const fault = count === 0 ? null : findViolation(actions, count, receiver, index);
       if (fault === null) continue;
       if (!fault.excused) return describe(sender, receiver, fault, index);
       doubt ??= `process ${receiver.process}'s damaged log has ` +
@@ -56,32 +56,32 @@ export function checkCausal(index: MessageIndex, receivers = index.logs): Verdic
   return holdsUnless("causal", doubt ?? findUnknown(index));
 }
 
-/** `receiver` delivered a message before, or without, what it depends on. */
-interface Fault {
+/** A message was delivered before, or without, one of its dependencies. */
+interface CausalViolation {
   delivered: number;
   dependency: number;
   /** The dependency may be in a hole of the receiver's journal. */
   excused: boolean;
 }
 
-/** What a process did, without the deliveries that bind nobody else. */
+/** Returns a process's actions, without the deliveries that don't count as dependencies. */
 function bindingActions(log: DeliveryLog, index: MessageIndex): Int32Array {
   const ahead = index.aheadOf(log);
   return ahead.size === 0 ? log.actions : log.actions.filter((action) => !ahead.has(action));
 }
 
-/** @param count How many of the multicasts among the actions the receiver delivered. */
-function findFault(
+/** @param count The number of the multicasts among `actions` that the receiver delivered. */
+function findViolation(
   actions: Int32Array,
   count: number,
   receiver: DeliveryLog,
   index: MessageIndex,
-): Fault | null {
+): CausalViolation | null {
   const positions = index.positionsIn(receiver);
-  let last = -1; // The last position, at the receiver, of all dependencies so far,
-  let lastDependency = -1; // and which one that is.
+  let last = -1; // The receiver's last position of any dependency so far.
+  let lastDependency = -1; // The dependency at that position.
   let never = -1; // A dependency that the receiver never delivered.
-  let excused: Fault | null = null;
+  let excused: CausalViolation | null = null;
   for (const action of actions) {
     const m = action < 0 ? ~action : action;
     const position = positions[m]!;
@@ -107,7 +107,7 @@ function findFault(
 function describe(
   sender: DeliveryLog,
   receiver: DeliveryLog,
-  { delivered, dependency }: Fault,
+  { delivered, dependency }: CausalViolation,
   index: MessageIndex,
 ): Verdict {
   const late = index.sight(receiver, dependency);
@@ -122,7 +122,7 @@ function describe(
   );
 }
 
-/** Finds a delivered message whose multicast no journal shows, though it may have happened. */
+/** Finds a delivered message whose multicast may have happened but is in no journal. */
 function findUnknown(index: MessageIndex): string | null {
   for (const log of index.logs) {
     for (const m of log.firsts) {

@@ -1,12 +1,11 @@
 /**
- * Uniform agreement, as far as digests prove it: what one process delivers, every correct one does.
+ * Checks uniform agreement, as far as digests can prove it: if any process delivers a message,
+ * every correct process does.
  *
- * Three things prove a breach: a process delivered a higher number from some sender than a complete
- * one did; or more different messages; or as many, but not the same. Agreement is proved if every
- * process delivered all messages of each sender up to the highest delivered anywhere, or if all
- * sets have the same fingerprint.
- *
- * @module
+ * A violation is proven if, compared with a complete process, some process delivered a higher
+ * number from a sender, or more distinct messages, or equally many but different ones. Agreement is
+ * proven if every process delivered all messages of each sender up to the highest delivered
+ * anywhere, or if all sets have the same fingerprint.
  */
 
 import { sumBy } from "../../core/protocol/sum.ts";
@@ -20,17 +19,17 @@ import {
 } from "./digest_run.ts";
 import { holds, inconclusive, type Verdict, violated, violatedBy } from "./verdict.ts";
 
-/** Judges uniform agreement by digests, in time O(N³) for N processes. */
+/** Takes O(N³) time for N processes. */
 export function judgeDigestAgreement(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   if (logs.length === 0) return inconclusive("agreement", "there is no digest");
-  const breach = findHigher(logs) ?? findMore(logs) ?? findOther(logs);
-  if (breach !== null) return breach;
+  const violation = findHigher(logs) ?? findMore(logs) ?? findDifferentSet(logs);
+  if (violation !== null) return violation;
   const missing = missingProcess(run);
   const delivered = logs.some(({ digest }) => digest.senders.some(({ highest }) => highest > 0));
   if (delivered && missing !== undefined) {
     return inconclusive("agreement", `process ${missing} left no digest`);
   }
-  if (isWhole(logs) || isSameSet(logs)) return holds("agreement");
+  if (hasNoGaps(logs) || isSameSet(logs)) return holds("agreement");
   const late = logs.find(({ complete }) => !complete);
   return inconclusive(
     "agreement",
@@ -78,14 +77,16 @@ function findMore(logs: readonly DigestLog[]): Verdict | null {
   return null;
 }
 
-/** Finds two processes with different sets, where the complete one's is not larger: it lacks
- * something. */
-function findOther(logs: readonly DigestLog[]): Verdict | null {
+/**
+ * Finds two processes with different sets, where the complete one's is not larger and so is missing
+ * a message.
+ */
+function findDifferentSet(logs: readonly DigestLog[]): Verdict | null {
   const placed = logs.filter(({ digest }) => isPlaced(digest));
   for (const other of placed.filter(({ complete }) => complete)) {
     for (const log of placed) {
       const isOther = log.digest.setHash !== other.digest.setHash;
-      if (!isOther || size(log) < size(other)) continue;
+      if (!isOther || distinctCount(log) < distinctCount(other)) continue;
       const sentence =
         `process ${log.process} delivered a message that process ${other.process} never did`;
       return violatedBy("agreement", sentence, [log.process, other.process]);
@@ -94,13 +95,13 @@ function findOther(logs: readonly DigestLog[]): Verdict | null {
   return null;
 }
 
-/** How many different messages a process delivered. */
-function size({ digest }: DigestLog): number {
+/** Returns the number of distinct messages that a process delivered. */
+function distinctCount({ digest }: DigestLog): number {
   return sumBy(digest.senders, leastDifferent);
 }
 
-/** Did each process deliver all messages up to the highest of each sender? */
-function isWhole(logs: readonly DigestLog[]): boolean {
+/** Whether each process delivered all messages up to the highest of each sender. */
+function hasNoGaps(logs: readonly DigestLog[]): boolean {
   return logs[0]!.digest.senders.every((_, sender) => {
     const highest = highestOf(sender, logs);
     return logs.every(({ digest }) => leastDifferent(digest.senders[sender]!) === highest);

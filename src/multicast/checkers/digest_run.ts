@@ -1,19 +1,17 @@
 /**
- * A run with digests instead of journals, and what follows from one digest.
+ * A run with digests instead of journals, and the facts that follow from one digest.
  *
- * As with journals, what a *complete* process doesn't say didn't happen; an *incomplete* one may
- * have continued.
- *
- * @module
+ * As with journals, an event that a *complete* process doesn't record didn't happen, while an
+ * *incomplete* process may have continued.
  */
 
 import { sumBy } from "../../core/protocol/sum.ts";
 import type { DigestSummary, SenderSummary } from "../../core/history/delivery_digest.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
 
-/** What the checkers judge if there are no journals. */
+/** The checkers' input if there are no journals. */
 export interface DigestRun {
-  /** How many processes the group had. */
+  /** The number of processes in the group. */
   readonly processes: number;
   /** The available digests, each with counts for all processes. */
   readonly digests: ReadonlyMap<ProcessId, DigestSummary>;
@@ -28,7 +26,7 @@ export interface DigestLog {
   readonly digest: DigestSummary;
 }
 
-/** The digests of a run by process number. */
+/** Returns a run's digests, sorted by process number. */
 export function digestLogs({ digests, incomplete }: DigestRun): DigestLog[] {
   return [...digests].sort(([a], [b]) => a - b).map(([process, digest]) => ({
     process,
@@ -37,37 +35,37 @@ export function digestLogs({ digests, incomplete }: DigestRun): DigestLog[] {
   }));
 }
 
-/** How many different messages of a sender were delivered at least, ... */
+/** Returns a lower bound of the distinct messages delivered from a sender. */
 export function leastDifferent({ delivered, repeated, unplaced }: SenderSummary): number {
   return delivered - repeated - unplaced;
 }
 
-/** ... and at most. */
+/** Returns an upper bound of the distinct messages delivered from a sender. */
 export function mostDifferent(counts: SenderSummary): number {
   return Math.min(counts.delivered - counts.repeated, counts.highest);
 }
 
-/** How many deliveries a process made, including repeated ones. */
+/** Returns the number of a process's deliveries, including duplicates. */
 export function deliveries({ senders }: DigestSummary): number {
   return sumBy(senders, ({ delivered }) => delivered);
 }
 
-/** Is it known for each delivery whether it was the first? */
+/** Whether it is known for each delivery if it was a duplicate. */
 export function isPlaced({ senders }: DigestSummary): boolean {
   return senders.every(({ unplaced }) => unplaced === 0);
 }
 
-/** The highest message number that any process delivered from a sender; 0 if none. */
+/** Returns the highest message number that any process delivered from a sender, or 0. */
 export function highestOf(sender: ProcessId, logs: readonly DigestLog[]): number {
   return Math.max(0, ...logs.map(({ digest }) => digest.senders[sender]!.highest));
 }
 
-/** The first process that left no digest. */
+/** Returns the first process that left no digest. */
 export function missingProcess({ processes, digests }: DigestRun): ProcessId | undefined {
   return range(processes).find((process) => !digests.has(process));
 }
 
-/** The numbers of `count` processes. */
+/** Returns the numbers from 0 to `count - 1`. */
 export function range(count: number): ProcessId[] {
   return Array.from({ length: count }, (_, p) => p);
 }

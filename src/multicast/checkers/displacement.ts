@@ -1,5 +1,6 @@
 /**
- * How far one sequence is from sorted: how many elements were moved, how many pairs are inverted.
+ * Measures how far a sequence is from sorted: the elements that were moved, and the pairs that are
+ * inverted.
  *
  * ```ts
  * import { countInversions, countMoved } from "./displacement.ts";
@@ -8,11 +9,9 @@
  * console.assert(countMoved(late) === 1); // taking one element away sorts the rest
  * console.assert(countInversions(late) === 3); // 0 was overtaken three times
  * ```
- *
- * @module
  */
 
-/** The length minus that of the longest increasing subsequence (patience sorting, O(n log n)). */
+/** Returns the length minus that of the longest increasing subsequence, in O(n log n) time. */
 export function countMoved(sequence: Int32Array): number {
   // tails[k] is the smallest element that ends an increasing subsequence of length k + 1.
   const tails = new Int32Array(sequence.length);
@@ -20,7 +19,7 @@ export function countMoved(sequence: Int32Array): number {
   for (const element of sequence) {
     let low = 0;
     let high = longest;
-    if (longest > 0 && tails[longest - 1]! < element) low = longest; // The usual case: in order.
+    if (longest > 0 && tails[longest - 1]! < element) low = longest; // The common case: in order.
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (tails[middle]! < element) low = middle + 1;
@@ -32,7 +31,7 @@ export function countMoved(sequence: Int32Array): number {
   return sequence.length - longest;
 }
 
-/** The pairs whose larger element comes first (bottom-up merge sort, O(n log n)). */
+/** Counts the pairs whose larger element comes first (bottom-up merge sort, O(n log n)). */
 export function countInversions(sequence: Int32Array): number {
   let from = sequence.slice();
   let to = new Int32Array(sequence.length);
@@ -58,7 +57,7 @@ function merge(from: Int32Array, to: Int32Array, start: number, width: number): 
       to[i] = from[left++]!;
     } else {
       to[i] = from[right++]!;
-      inversions += middle - left; // It overtakes all remaining on the left.
+      inversions += middle - left; // It overtakes all remaining elements on the left.
     }
   }
   return inversions;

@@ -1,31 +1,30 @@
 /**
- * FIFO order: if a process multicasts m before m', no process delivers m' unless it has delivered m
- * before.
+ * Checks FIFO order: if a process multicasts m before m', no process delivers m' unless it has
+ * already delivered m.
  *
- * Each process must deliver a sender's messages in sequence, without leaving one out. There are two
- * ways to break that, and the witness says which: m comes *late*, after m'; or there is a *gap*,
- * and m never comes. A gap is a violation too, even in an order that may lose messages: the
- * definition requires that m was delivered, not that it was either first or lost.
+ * Each process must deliver a sender's messages in sequence, without skipping any. The witness
+ * distinguishes two violations: m is *late* and follows m', or there is a *gap* and m is never
+ * delivered. A gap is a violation even in an order that may lose messages, because the definition
+ * requires that m was delivered.
  *
- * The same applies to a crashed process (its journal is a true beginning). In a damaged journal a
- * gap may be an unreadable line: inconclusive. So is the place of a message after a number that no
- * log mentions, unless the sender's own log shows that nothing had that number.
+ * The same applies to a crashed process, whose journal is a true prefix. In a damaged journal a gap
+ * may be an unreadable line, so the verdict is inconclusive. It is also inconclusive for a message
+ * that follows a number that no log mentions, unless the sender's own log shows that the number was
+ * unused.
  *
  * Hadzilacos and Toueg 1994, section 3.2.
- *
- * @module
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import { holdsUnless, inconclusive, type Property, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 
-/** Judges FIFO order, in time O(D) for D deliveries. */
+/** Takes O(D) time for D deliveries. */
 export function checkFifo(index: MessageIndex): Verdict {
   return judgeFifo("fifo", index);
 }
 
-/** Judges FIFO order for a property that includes it, at all processes or at some. */
+/** Checks FIFO order as part of `property`, at all processes or only at `receivers`. */
 export function judgeFifo(
   property: Property,
   index: MessageIndex,
@@ -34,28 +33,28 @@ export function judgeFifo(
   if (index.logs.length === 0) return inconclusive(property, "there is no log");
   let doubt = index.sequences.doubt;
   for (const log of receivers) {
-    const fault = log.damaged ? findLate(log, index) : findOutOfTurn(log, index);
+    const fault = log.damaged ? findLate(log, index) : findOutOfSequence(log, index);
     if (fault !== null) return describe(property, log, fault, index);
     if (log.damaged) doubt ??= describeHole(log, index);
   }
   return holdsUnless(property, doubt);
 }
 
-/** `delivered` came before `earlier`, a message that the same sender had multicast before. */
-interface OutOfTurn {
+/** `delivered` was delivered before `earlier`, which the same sender had multicast first. */
+interface FifoViolation {
   delivered: number;
   earlier: number;
 }
 
 /** Finds the first message that isn't the next expected from its sender. */
-function findOutOfTurn(log: DeliveryLog, index: MessageIndex): OutOfTurn | null {
+function findOutOfSequence(log: DeliveryLog, index: MessageIndex): FifoViolation | null {
   const { sequences } = index;
   const expected = new Map<ProcessId, number>();
   let sender = -1;
   let next = 0;
   for (const m of log.firsts) {
     const rank = sequences.rankOf(m);
-    if (rank < 0) continue; // In doubt, or nobody's message, which integrity reports.
+    if (rank < 0) continue; // The rank is unknown, or the message has no sender, which integrity reports.
     if (index.senderOf(m) !== sender) {
       expected.set(sender, next);
       sender = index.senderOf(m);
@@ -67,8 +66,8 @@ function findOutOfTurn(log: DeliveryLog, index: MessageIndex): OutOfTurn | null 
   return null;
 }
 
-/** Finds the first message that came after a later one from its sender; ignores gaps. */
-function findLate(log: DeliveryLog, index: MessageIndex): OutOfTurn | null {
+/** Finds the first message that was delivered after a later one from its sender. Ignores gaps. */
+function findLate(log: DeliveryLog, index: MessageIndex): FifoViolation | null {
   const { sequences } = index;
   const latest = new Map<ProcessId, number>();
   for (const m of log.firsts) {
@@ -85,7 +84,7 @@ function findLate(log: DeliveryLog, index: MessageIndex): OutOfTurn | null {
 
 /** Describes a gap in a damaged log without late messages. */
 function describeHole(log: DeliveryLog, index: MessageIndex): string | null {
-  const gap = findOutOfTurn(log, index);
+  const gap = findOutOfSequence(log, index);
   return gap && `process ${log.process}'s damaged log has ${index.nameOf(gap.delivered)} ` +
       `without ${index.nameOf(gap.earlier)}`;
 }
@@ -93,7 +92,7 @@ function describeHole(log: DeliveryLog, index: MessageIndex): string | null {
 function describe(
   property: Property,
   log: DeliveryLog,
-  { delivered, earlier }: OutOfTurn,
+  { delivered, earlier }: FifoViolation,
   index: MessageIndex,
 ): Verdict {
   const sighting = index.sight(log, earlier);

@@ -1,28 +1,26 @@
 /**
- * Integrity: a process delivers a message at most once, and only if it was multicast before.
+ * Checks integrity: a process delivers a message at most once, and only if it was multicast before.
  *
- * Every delivery counts, even by processes that crashed later. Whether a message was multicast is
- * known from its sender's journal alone: if it is missing, or is incomplete or damaged and doesn't
- * mention the message, nothing is proved, and the verdict is inconclusive. The same goes for logs
- * that record no multicasts at all. But a process that the group left behind may have been killed
- * before it could write its last events: its messages need no proof. The causal checker covers
- * "before" across processes; this one, at the sender itself.
+ * Every delivery counts, even by a process that crashed later. Only the sender's journal shows
+ * whether a message was multicast. If that journal is missing, or is incomplete or damaged and
+ * doesn't mention the message, the verdict is inconclusive. The same goes for logs that record no
+ * multicasts at all. But an excluded process may have been killed before it could write its last
+ * events, so its messages need no proof. The causal checker covers "before" across processes, and
+ * this one covers it at the sender.
  *
  * Hadzilacos and Toueg 1994, section 3.1.
- *
- * @module
  */
 
 import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 
-/** Judges integrity, in time O(D) for D deliveries. */
+/** Takes O(D) time for D deliveries. */
 export function checkIntegrity(index: MessageIndex): Verdict {
   if (index.logs.length === 0) return inconclusive("integrity", "there is no log");
   let doubt: string | null = null;
   for (const log of index.logs) {
-    const fault = findDuplicate(log, index) ?? findUnknown(log, index) ?? findEarly(log, index);
-    if (fault !== null) return fault;
+    const violation = findDuplicate(log, index) ?? findUnknown(log, index) ?? findEarly(log, index);
+    if (violation !== null) return violation;
     doubt ??= findUnconfirmed(log, index);
   }
   return holdsUnless("integrity", doubt);
@@ -78,7 +76,7 @@ function findEarly(log: DeliveryLog, index: MessageIndex): Verdict | null {
   return null;
 }
 
-/** Finds a message that no journal confirms or denies was multicast. */
+/** Finds a message whose multicast no journal confirms or denies. */
 function findUnconfirmed(log: DeliveryLog, index: MessageIndex): string | null {
   for (const m of log.firsts) {
     const sender = index.senderOf(m);

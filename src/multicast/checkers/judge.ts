@@ -1,20 +1,18 @@
 /**
- * Judges a run: every property, every measure, and what the order had promised.
+ * Runs all checkers and measures on a run, and lists the properties that each order promises.
  *
  * ```ts
  * import { Journal } from "../../core/history/journal.ts";
- * import { firstBroken, judge, promised } from "./judge.ts";
+ * import { checkRun, firstBroken, promised } from "./judge.ts";
  *
  * const journal = new Journal(0);
  * journal.multicast(1, 1, NaN, 100);
  * journal.deliver(0, 1, 1, NaN);
  * const run = { processes: 1, journals: new Map([[0, journal]]), incomplete: new Set<number>() };
- * const judgement = judge(run);
- * console.assert(judgement.verdicts.total.outcome === "holds");
- * console.assert(firstBroken(promised("lamport"), judgement) === null);
+ * const result = checkRun(run);
+ * console.assert(result.verdicts.total.outcome === "holds");
+ * console.assert(firstBroken(promised("lamport"), result) === null);
  * ```
- *
- * @module
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -41,35 +39,42 @@ import { MessageIndex } from "../history/message_index.ts";
 
 export type { LatencyOf, Percentiles };
 
-/** All the checkers say about a run. */
+/** The verdicts and measures of a run. */
 export interface Judgement {
   readonly verdicts: Readonly<Record<Property, Verdict>>;
   readonly measures: Measures;
   /** Latency in milliseconds; null if no message has both times. */
   readonly latencyMs: Percentiles | null;
-  /** How many messages that covers: those with known times, delivered by every process that
-   * finished the run, or by their senders. */
+  /**
+   * The number of messages that the latency covers: those with known times that were delivered by
+   * every process that finished the run, or by their senders.
+   */
   readonly latencyMessages: number;
   /** The latency to the sender's own delivery, using one clock. */
   readonly ownLatencyMs: Percentiles | null;
-  /** The slowest process's; null if it can't be measured. */
+  /** The delivery rate of the slowest process; null if it can't be measured. */
   readonly deliveredPerSecond: number | null;
-  /** How the members changed; null if they didn't, or if it isn't known. */
+  /** The view changes; null if there were none, or if they are unknown. */
   readonly views: ViewChanges | null;
 }
 
-/** What is known of a run besides its journals. */
+/** Facts about a run besides its journals. */
 export interface JudgeOptions {
-  /** The order that the group delivered in. It matters if somebody crashed or was cut off: in `fifo`
-   * and `causal` order, that process may have delivered what the others don't. */
+  /**
+   * The group's delivery order. It matters after a crash or a partition: in `fifo` and `causal`
+   * order, the affected process may have delivered messages that the others don't.
+   */
   order?: string;
   /** The delivery that latency is measured to; `last-delivery` by default. */
   latencyOf?: LatencyOf;
   /** Processes whose journals may have holes, since some lines were unreadable. */
   damaged?: ReadonlySet<ProcessId>;
-  /** Whose processes are known to have ended during the run. */
+  /** The processes that are known to have exited during the run. */
   ended?: ReadonlySet<ProcessId>;
-  /** What else of the run the journals don't show, in a sentence without a full stop. */
+  /**
+   * Describes any other part of the run that the journals don't show, in a sentence without a full
+   * stop.
+   */
   unseen?: string | null;
 }
 
@@ -85,7 +90,7 @@ const CHECKS: Readonly<Record<Property, (index: MessageIndex) => Verdict>> = {
   views: checkViews,
 };
 
-/** Judges a run by its journals alone, in about a second for a million deliveries. */
+/** Checks a run by its journals alone, in about a second for a million deliveries. */
 export function judge(run: Run, options: JudgeOptions = {}): Judgement {
   const isUniform = options.order !== "fifo" && options.order !== "causal";
   const index = new MessageIndex(run, options.damaged, isUniform);
@@ -94,12 +99,12 @@ export function judge(run: Run, options: JudgeOptions = {}): Judgement {
   ) as Record<Property, Verdict>;
   const { latencyOf = "last-delivery", unseen = null, ended = new Set() } = options;
   const own = latencies(index, "own-delivery");
-  const told = latencyOf === "own-delivery" ? own : latencies(index, latencyOf);
+  const reported = latencyOf === "own-delivery" ? own : latencies(index, latencyOf);
   return {
     verdicts: exceptUnseen(verdicts, index.unseen() ?? unseen),
     measures: measure(index),
-    latencyMs: percentiles(told),
-    latencyMessages: told.length,
+    latencyMs: percentiles(reported),
+    latencyMessages: reported.length,
     ownLatencyMs: percentiles(own),
     deliveredPerSecond: deliveredPerSecond(index),
     views: index.views?.changes(ended) ?? null,
@@ -110,7 +115,7 @@ const FIFO = ["integrity", "validity", "agreement", "fifo"] as const;
 const TOTAL = [...FIFO, "causal", "total", "views"] as const;
 
 const PROMISES: ReadonlyMap<string, readonly Property[]> = new Map<string, readonly Property[]>([
-  // Best effort, but duplicates are dropped and a process hears itself.
+  // Best effort, but duplicates are dropped and a process delivers its own messages.
   ["none", ["integrity", "validity"]],
   ["fifo", [...FIFO, "views"]],
   ["causal", [...FIFO, "causal", "views"]],
@@ -119,7 +124,7 @@ const PROMISES: ReadonlyMap<string, readonly Property[]> = new Map<string, reado
 ]);
 
 /**
- * The properties that an order promises, in reporting order.
+ * Returns the properties that an order promises, in reporting order.
  *
  * @throws {RangeError} There is no such order.
  */
@@ -133,11 +138,11 @@ export function promised(order: string): readonly Property[] {
   return properties;
 }
 
-/** The verdict on the first promised property that is violated, or null. */
+/** Returns the verdict of the first violated property among `properties`, or null. */
 export function firstBroken(
   properties: readonly Property[],
-  judgement: Pick<Judgement, "verdicts">,
+  result: Pick<Judgement, "verdicts">,
 ): Verdict | null {
-  const broken = properties.find((property) => judgement.verdicts[property].outcome === "violated");
-  return broken === undefined ? null : judgement.verdicts[broken];
+  const broken = properties.find((property) => result.verdicts[property].outcome === "violated");
+  return broken === undefined ? null : result.verdicts[broken];
 }

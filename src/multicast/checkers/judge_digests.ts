@@ -1,24 +1,22 @@
 /**
- * Judges a run without logs by its digests, as far as counts and fingerprints prove anything.
- * Whatever they don't prove is inconclusive, and whatever can't be counted is null.
+ * Checks a run without logs by its digests. A property that counts and fingerprints don't decide is
+ * inconclusive, and a measure that can't be counted is null.
  *
- * Each verdict is one that the journal checkers could have given for the same run, or else
+ * Each verdict is either one that the journal checkers could have given for the same run, or
  * `inconclusive`. (This ignores the chance that two different sets or sequences share a 64-bit
  * fingerprint.)
  *
  * ```ts
  * import { DeliveryDigest } from "../../core/history/delivery_digest.ts";
- * import { judgeDigests } from "./judge_digests.ts";
+ * import { checkDigests } from "./judge_digests.ts";
  *
  * const digest = new DeliveryDigest(0, 1);
  * digest.multicast(1);
  * digest.deliver(0, 1, NaN, 1732100000184);
  * const digests = new Map([[0, digest.summary()]]);
- * const { verdicts } = judgeDigests({ processes: 1, digests, incomplete: new Set() });
+ * const { verdicts } = checkDigests({ processes: 1, digests, incomplete: new Set() });
  * console.assert(verdicts.integrity.outcome === "holds");
  * ```
- *
- * @module
  */
 
 import { sumBy } from "../../core/protocol/sum.ts";
@@ -51,10 +49,9 @@ import {
 } from "./verdict.ts";
 import type { Sighting } from "../history/message_index.ts";
 
-/** Why so much is inconclusive. */
 const NO_LOGS = "no logs were kept";
 
-/** What is known of a run's disorder; null if digests can't tell. See `Measures`. */
+/** The `Measures` that digests provide; null where they can't. */
 export interface DigestMeasures {
   readonly compared: number;
   readonly messages: number | null;
@@ -65,27 +62,26 @@ export interface DigestMeasures {
   readonly duplicated: number | null;
 }
 
-/** All that digests say about a run. */
 export interface DigestJudgement
   extends Omit<Judgement, "measures" | "latencyMs" | "latencyMessages" | "ownLatencyMs"> {
   readonly measures: DigestMeasures;
-  /** Single messages' times aren't kept. */
+  /** Digests don't keep the times of single messages. */
   readonly latencyMs: null;
   readonly latencyMessages: 0;
   readonly ownLatencyMs: null;
 }
 
-/** Judges a run by its digests, in time O(N³) for N processes. */
+/** Takes O(N³) time for N processes. */
 export function judgeDigests(run: DigestRun): DigestJudgement {
   const logs = digestLogs(run);
   const missing = missingProcess(run);
   const verdicts = {
-    integrity: judgeIntegrity(run, logs),
-    validity: judgeValidity(run, logs),
+    integrity: checkIntegrity(run, logs),
+    validity: checkValidity(run, logs),
     agreement: judgeDigestAgreement(run, logs),
-    fifo: judgeFifo("fifo", run, logs),
-    causal: judgeCausal(run, logs),
-    total: judgeTotal(run, logs),
+    fifo: checkFifo("fifo", run, logs),
+    causal: checkCausal(run, logs),
+    total: checkTotal(run, logs),
     prefix: inconclusive("prefix", NO_LOGS),
     clock: inconclusive("clock", NO_LOGS),
     views: inconclusive("views", NO_LOGS),
@@ -106,21 +102,21 @@ export function judgeDigests(run: DigestRun): DigestJudgement {
 
 // --- integrity
 
-function judgeIntegrity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
+function checkIntegrity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   if (logs.length === 0) return inconclusive("integrity", "there is no digest");
   let doubt: string | null = null;
   for (const log of logs) {
     const { process, digest: { firstRepeat, firstEarly } } = log;
     if (firstRepeat !== null) {
-      const sentence = `process ${process} delivered ${nameOf(firstRepeat)} twice`;
-      return violated("integrity", sentence, [sight(process, firstRepeat)]);
+      const sentence = `process ${process} delivered ${formatMessage(firstRepeat)} twice`;
+      return violated("integrity", sentence, [toSighting(process, firstRepeat)]);
     }
     // A message not known to have been multicast at all is handled below.
     if (firstEarly !== null && firstEarly.seq <= log.digest.multicast) {
       const sentence = `process ${process} delivered its own ${
-        nameOf(firstEarly)
+        formatMessage(firstEarly)
       } before it multicast it`;
-      return violated("integrity", sentence, [sight(process, firstEarly)]);
+      return violated("integrity", sentence, [toSighting(process, firstEarly)]);
     }
     const unknown = findUnknown(run, log);
     if (unknown?.outcome === "violated") return unknown;
@@ -160,13 +156,13 @@ function describeUnplaced({ process, digest }: DigestLog): string {
 
 // --- validity
 
-function judgeValidity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
+function checkValidity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   if (logs.length === 0) return inconclusive("validity", "there is no digest");
   let doubt: string | null = null;
   for (const log of logs) {
     const { process, complete, digest: { multicast } } = log;
     const own = log.digest.senders[process]!;
-    // Messages it did not multicast don't count.
+    // Messages that the process didn't multicast don't count.
     const fewest = own.highest > multicast ? 0 : leastDifferent(own);
     if (fewest === multicast) continue;
     const most = mostDifferent(own);
@@ -175,7 +171,7 @@ function judgeValidity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
         "validity",
         `process ${process} multicast ${multicast} messages and delivered ${most} of them`,
         own.highest < multicast
-          ? [sight(process, { sender: process, seq: own.highest + 1, position: -1 })]
+          ? [toSighting(process, { sender: process, seq: own.highest + 1, position: -1 })]
           : [],
       );
     }
@@ -190,7 +186,7 @@ function judgeValidity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
 
 // --- FIFO and causal order
 
-function judgeFifo(
+function checkFifo(
   property: Property,
   { digests }: DigestRun,
   logs: readonly DigestLog[],
@@ -201,37 +197,41 @@ function judgeFifo(
     if (firstSkip === null) continue;
     const { sender, seq } = firstSkip;
     if (seq > (digests.get(sender)?.multicast ?? 0)) {
-      doubt ??= `no digest says that ${nameOf(firstSkip)}, delivered by process ${process}, was ` +
+      doubt ??=
+        `no digest says that ${formatMessage(firstSkip)}, delivered by process ${process}, was ` +
         "multicast";
       continue;
     }
-    const sentence = `process ${process} delivered ${nameOf(firstSkip)} before or without one of ` +
+    const sentence =
+      `process ${process} delivered ${formatMessage(firstSkip)} before or without one of ` +
       `the messages that process ${sender} multicast earlier`;
-    return violated(property, sentence, [sight(process, firstSkip)]);
+    return violated(property, sentence, [toSighting(process, firstSkip)]);
   }
-  // Where no number was skipped, all came in sequence, or again.
+  // If no number was skipped, every delivery was in sequence or a duplicate.
   return holdsUnless(property, doubt);
 }
 
-/** One sender's messages depend only on each other. */
-function judgeCausal(run: DigestRun, logs: readonly DigestLog[]): Verdict {
+/**
+ * Digests prove causal order only with a single sender, whose messages depend only on each other.
+ */
+function checkCausal(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   const { processes, digests } = run;
-  const fifo = judgeFifo("causal", run, logs);
+  const fifo = checkFifo("causal", run, logs);
   if (fifo.outcome !== "holds") return fifo;
   const multicasts = range(processes).map((p) => digests.get(p)?.multicast ?? 0);
-  const isVouched = multicasts.every((count, p) => highestOf(p, logs) <= count);
+  const areMulticastsConfirmed = multicasts.every((count, p) => highestOf(p, logs) <= count);
   const isSingle = multicasts.filter((count) => count > 0).length <= 1;
   // A message delivered before its multicast may be its own cause.
   const isEarly = logs.some(({ digest }) => digest.firstEarly !== null);
-  return isVouched && isSingle && !isEarly ? fifo : inconclusive("causal", NO_LOGS);
+  return areMulticastsConfirmed && isSingle && !isEarly ? fifo : inconclusive("causal", NO_LOGS);
 }
 
 // --- total order
 
-function judgeTotal(run: DigestRun, all: readonly DigestLog[]): Verdict {
+function checkTotal(run: DigestRun, all: readonly DigestLog[]): Verdict {
   const doubtful = tooFewLogs("total", run, all, "digest");
   if (doubtful !== null) return doubtful;
-  // One without deliveries agrees with all.
+  // A process without deliveries agrees with all others.
   const [first, ...others] = all.filter(({ digest }) => deliveries(digest) > 0);
   if (first === undefined || others.length === 0) return holds("total");
   const late = [first, ...others].find(({ digest }) => !isPlaced(digest));
@@ -279,15 +279,18 @@ function measureDigests(run: DigestRun, logs: readonly DigestLog[]): DigestMeasu
     compared: logs.length,
     messages: total,
     rounds: Math.max(0, ...logs.map(({ digest }) => deliveries(digest))),
-    roundsOutOfOrder: isKnown && areAlike(logs) ? 0 : null,
+    roundsOutOfOrder: isKnown && areIdentical(logs) ? 0 : null,
     lost: lostBy(logs),
     pending: lostBy(logs.filter(({ complete }) => !complete)),
     duplicated: isKnown ? repeated : null,
   };
 }
 
-/** How many messages each process multicast; null unless known for all. For a process without a
- * digest, it is known if some process delivered all up to the highest delivered anywhere. */
+/**
+ * Returns the number of messages that each process multicast; null unless it is known for all. For
+ * a process without a digest, it is known if some process delivered all its messages up to the
+ * highest delivered anywhere.
+ */
 function countMessages({ processes, digests }: DigestRun, logs: readonly DigestLog[]) {
   const counts: number[] = [];
   for (const sender of range(processes)) {
@@ -304,8 +307,8 @@ function countMessages({ processes, digests }: DigestRun, logs: readonly DigestL
   return counts;
 }
 
-/** Did all deliver the same sequence, without repeats? */
-function areAlike(logs: readonly DigestLog[]): boolean {
+/** Whether all processes delivered the same sequence, without duplicates. */
+function areIdentical(logs: readonly DigestLog[]): boolean {
   return logs.every(({ digest }) =>
     digest.firstRepeat === null && digest.sequenceHash === logs[0]!.digest.sequenceHash &&
     deliveries(digest) === deliveries(logs[0]!.digest)
@@ -315,11 +318,11 @@ function areAlike(logs: readonly DigestLog[]): boolean {
 /** Like `deliveredPerSecond` for journals, from the first and last delivery times. */
 function slowestRate(logs: readonly DigestLog[]): number | null {
   if (logs.every(({ digest }) => deliveries(digest) === 0)) return null;
-  const rates = logs.flatMap(({ digest }) => rateOf(digest) ?? []);
+  const rates = logs.flatMap(({ digest }) => deliveryRate(digest) ?? []);
   return rates.length === 0 ? null : Math.min(...rates);
 }
 
-function rateOf(digest: DigestSummary): number | null {
+function deliveryRate(digest: DigestSummary): number | null {
   const { firstAt, lastAt } = digest;
   if (firstAt === null || lastAt === null) return 0;
   return lastAt > firstAt ? (deliveries(digest) - 1) / (lastAt - firstAt) * 1000 : null;
@@ -327,10 +330,10 @@ function rateOf(digest: DigestSummary): number | null {
 
 // --- witnesses
 
-function nameOf({ sender, seq }: DigestSighting): string {
+function formatMessage({ sender, seq }: DigestSighting): string {
   return `${sender}:${seq}`;
 }
 
-function sight(process: ProcessId, { sender, seq, position }: DigestSighting): Sighting {
+function toSighting(process: ProcessId, { sender, seq, position }: DigestSighting): Sighting {
   return { process, position, message: `${sender}:${seq}` };
 }

@@ -1,11 +1,12 @@
 /**
- * Linearizability: each operation on a replicated store seems to happen at one moment between its question
- * and its answer. So whoever asks finds the latest write, as if there were one copy.
+ * Checks linearizability: each operation on a replicated store appears to take effect at one
+ * instant between its invocation and its response. So every read returns the latest write, as if
+ * there were a single copy.
  *
  * ```ts
- * import { judgeLinearizability } from "./linearizability.ts";
+ * import { checkLinearizability } from "./linearizability.ts";
  *
- * const { outcome, violations } = judgeLinearizability([
+ * const { outcome, violations } = checkLinearizability([
  *   { client: "c1", op: "put", key: "x", value: 1, start: 1, end: 2 },
  *   { client: "c1", op: "put", key: "x", value: 2, start: 3, end: 4 },
  *   { client: "c2", op: "get", key: "x", value: 1, start: 5, end: 6 },
@@ -17,11 +18,9 @@
  * );
  * ```
  *
- * A history is linearizable if the operations on each key are, so each key is judged by itself. That may
- * take very long in theory, and almost never does (`linear/find_order.ts`). So there is a limit, which
- * counts steps and not time: the same history always gets the same verdict.
- *
- * @module
+ * A history is linearizable if the operations on each key are, so each key is checked separately.
+ * That can take very long in theory, but almost never does (`linear/search.ts`). The search has a
+ * budget that counts steps rather than time, so the same history always gets the same verdict.
  */
 
 import type { Operation } from "../history/operation.ts";
@@ -32,67 +31,68 @@ import { findSmallestConflict } from "./linear/smallest_conflict.ts";
 import { type Steps, stepsOf } from "./linear/steps.ts";
 import type { Outcome } from "./verdict.ts";
 
-/** Why the operations on a key have no order. */
+/** Why the operations on a key aren't linearizable. */
 export interface Violation extends Conflict {
   readonly key: string;
 }
 
-/** What the checker says. */
 export interface LinearizabilityVerdict {
-  /** `inconclusive`: nothing is known to be wrong, but not all keys could be judged. */
+  /** `inconclusive`: no violation was found, but not all keys could be checked. */
   readonly outcome: Outcome;
-  /** Those that are explained, the first to happen first. */
+  /** The violations that are explained, earliest first. */
   readonly violations: readonly Violation[];
-  /** The keys whose operations have no order, and those for which the effort didn't suffice. */
+  /** The keys that aren't linearizable, and those for which the budget ran out. */
   readonly violatedKeys: readonly string[];
   readonly undecidedKeys: readonly string[];
 }
 
-/** How many steps are looked at in all, beyond those that every history needs: a second or two. */
-const EFFORT = 20_000_000;
-/** What each key gets at first, and for each of its operations. Few need more. */
-const FIRST_EFFORT = 100_000;
-const FIRST_EFFORT_EACH = 100;
-/** To explain a violation costs more than to find it, and a few are enough. */
-const EXPLAINED = 5;
+/** The total budget, beyond the steps that every history needs: a second or two. */
+const DEFAULT_BUDGET = 20_000_000;
+/** The first pass's budget per key, plus an amount per operation. Few keys need more. */
+const FIRST_PASS_BUDGET = 100_000;
+const FIRST_PASS_BUDGET_PER_OPERATION = 100;
+/** Explaining a violation costs more than finding it, and a few are enough. */
+const MAX_EXPLAINED = 5;
 
-/** Judges a history, whose operations may come in any order. */
+/** Checks a history, whose operations may be in any order. */
 export function judgeLinearizability(
   operations: Iterable<Operation>,
-  { effort = EFFORT }: { readonly effort?: number } = {},
+  { effort = DEFAULT_BUDGET }: { readonly effort?: number } = {},
 ): LinearizabilityVerdict {
   const total: Effort = { left: effort };
   const violated: { key: string; conflict: Conflict | null }[] = [];
-  let hard: string[] = [];
-  const keys = byKey(operations);
-  const judge = (key: string, limit: number): void => {
+  let undecided: string[] = [];
+  const keys = groupByKey(operations);
+  const checkKey = (key: string, limit: number): void => {
     const steps = stepsOf(keys.get(key)!);
     const own: Effort = { left: limit };
     const isOrdered = hasOrder(steps, own);
     total.left -= limit - own.left;
     if (isOrdered === true) return;
-    const conflict = findPlainConflict(steps);
+    const conflict = findSimpleConflict(steps);
     if (isOrdered === false || conflict !== null) violated.push({ key, conflict });
-    else hard.push(key);
+    else undecided.push(key);
   };
-  for (const [key, { length }] of keys) judge(key, FIRST_EFFORT + FIRST_EFFORT_EACH * length);
-  const again = hard;
-  hard = [];
-  again.forEach((key, i) => {
-    // What one doesn't use is for the others.
-    const share = total.left / (again.length - i);
-    if (share > FIRST_EFFORT) judge(key, share);
-    else hard.push(key);
+  for (const [key, { length }] of keys) {
+    checkKey(key, FIRST_PASS_BUDGET + FIRST_PASS_BUDGET_PER_OPERATION * length);
+  }
+  const secondPass = undecided;
+  undecided = [];
+  secondPass.forEach((key, i) => {
+    // A key's unused budget goes to the remaining keys.
+    const share = total.left / (secondPass.length - i);
+    if (share > FIRST_PASS_BUDGET) checkKey(key, share);
+    else undecided.push(key);
   });
   return {
-    outcome: violated.length > 0 ? "violated" : hard.length > 0 ? "inconclusive" : "holds",
+    outcome: violated.length > 0 ? "violated" : undecided.length > 0 ? "inconclusive" : "holds",
     violations: explain(violated, keys),
     violatedKeys: violated.map(({ key }) => key),
-    undecidedKeys: hard,
+    undecidedKeys: undecided,
   };
 }
 
-function byKey(operations: Iterable<Operation>): Map<string, Operation[]> {
+function groupByKey(operations: Iterable<Operation>): Map<string, Operation[]> {
   const keys = new Map<string, Operation[]>();
   for (const operation of operations) {
     const own = keys.get(operation.key);
@@ -102,7 +102,7 @@ function byKey(operations: Iterable<Operation>): Map<string, Operation[]> {
   return keys;
 }
 
-function findPlainConflict(steps: Steps): Conflict | null {
+function findSimpleConflict(steps: Steps): Conflict | null {
   return steps.hasAdds ? findCounterConflict(steps) : findRegisterConflict(steps);
 }
 
@@ -114,11 +114,15 @@ function explain(
     conflict === null ? [] : [{ key, ...conflict }]
   );
   const others = violated.filter(({ conflict }) => conflict === null)
-    .slice(0, Math.max(1, EXPLAINED - plain.length));
+    .slice(0, Math.max(1, MAX_EXPLAINED - plain.length));
   const found = others.map(({ key }) => ({
     key,
-    ...findSmallestConflict(stepsOf(keys.get(key)!), { left: EFFORT / EXPLAINED }),
+    ...findSmallestConflict(stepsOf(keys.get(key)!), { left: DEFAULT_BUDGET / MAX_EXPLAINED }),
   }));
-  const endOf = ({ operations }: Violation) => Math.max(...operations.map(({ start }) => start));
-  return [...plain, ...found].sort((one, other) => endOf(one) - endOf(other)).slice(0, EXPLAINED);
+  const latestStart = ({ operations }: Violation) =>
+    Math.max(...operations.map(({ start }) => start));
+  return [...plain, ...found].sort((one, other) => latestStart(one) - latestStart(other)).slice(
+    0,
+    MAX_EXPLAINED,
+  );
 }

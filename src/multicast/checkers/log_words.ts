@@ -1,13 +1,11 @@
 /**
- * Checkers refer to processes by number. If the logs have other names for them, this puts those
- * names into the sentences that people read.
- *
- * @module
+ * Checkers refer to processes by number. If the logs use other names, this module substitutes them
+ * in the human-readable sentences.
  */
 
 import { PROPERTIES, type Property, type Verdict } from "./verdict.ts";
 
-/** What logs call the processes, by number; null if by the same numbers. */
+/** The processes' names in the logs, by number; null if the logs use the same numbers. */
 export type LogNames = readonly string[] | null;
 
 /** Replaces process numbers in a sentence by the names in the logs. */
@@ -23,7 +21,7 @@ export function inLogWords(sentence: string, names: LogNames): string {
   );
 }
 
-/** The same verdicts, with the names in the logs instead of process numbers. */
+/** Returns the verdicts with the logs' names instead of process numbers. */
 export function explainInLogWords(
   verdicts: Readonly<Record<Property, Verdict>>,
   names: LogNames,

@@ -1,14 +1,12 @@
 /**
- * How much disorder there is, in numbers.
+ * Quantifies the disorder of a run.
  *
- * The original demo counts rounds out of order. Alone this misleads: one message lost early makes
- * all later rounds differ. So there are also counts of lost and duplicated messages, of messages
- * moved, and of pairs inverted.
+ * The original demo counts rounds out of order. That alone is misleading, because one message lost
+ * early makes all later rounds differ. So this also counts lost and duplicated messages, moved
+ * messages, and inverted pairs.
  *
- * Only processes that left a whole journal, and stayed in the group or came back, are compared, and `compared` says how many: what the
- * others delivered is unknown, or only partly known, so none of it counts as lost or out of order.
- *
- * @module
+ * Only processes that left a whole journal, and stayed in the group or rejoined it, are compared.
+ * The others' deliveries are at most partly known, so they never count as lost or out of order.
  */
 
 import { sum } from "../../core/protocol/sum.ts";
@@ -17,22 +15,26 @@ import type { Run } from "../../core/history/run.ts";
 import { countInversions, countMoved } from "./displacement.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 
-/** The measures of one run. All are counts; 0 is order. */
+/** All measures are counts, and 0 means no disorder. */
 export interface Measures {
-  /** How many processes were compared. */
+  /** The number of processes that were compared. */
   compared: number;
-  /** Different messages that were multicast. */
+  /** Distinct messages that were multicast. */
   messages: number;
   /** The length of the longest delivery log, duplicates included. */
   rounds: number;
   /** Rounds in which at least one compared process delivered something different. A log that has
    * ended delivers nothing, which counts as different. */
   roundsOutOfOrder: number;
-  /** Pairs of a multicast message and a compared process that never delivered it. What ended with a
-   * crashed process, before anybody who stays could deliver it, isn't lost. */
+  /**
+   * Pairs of a multicast message and a compared process that never delivered it. A message doesn't
+   * count if its sender crashed before any survivor could deliver it.
+   */
   lost: number;
-  /** How many of those are of processes that didn't finish the run: they may have held the messages
-   * back, and might have delivered them later. */
+  /**
+   * The part of `lost` at processes that didn't finish the run. They may have held the messages
+   * back, and might have delivered them later.
+   */
   pending: number;
   /** Deliveries of messages that the process had already delivered. */
   duplicated: number;
@@ -45,9 +47,9 @@ export interface Measures {
 }
 
 /**
- * Measures a run, in time O(D log D) for D deliveries.
+ * Measures a run, in O(D log D) time for D deliveries.
  *
- * The reference log is the longest one without its duplicates; the lowest process number breaks
+ * The reference log is the longest one, not counting duplicates. The lowest process number breaks
  * ties.
  */
 export function measure(index: MessageIndex): Measures {
@@ -96,7 +98,7 @@ function countLost(
   let lost = 0;
   let pending = 0;
   for (let m = 0; m < index.size; m++) {
-    // If its sender's journal can't tell, a delivery proves that it was multicast.
+    // If the sender's journal doesn't show it, a delivery proves that the message was multicast.
     const wasMulticast = index.multicastEvents[m]! >= 0 ||
       (deliveredBy[m]! > 0 && !index.neverMulticast(m));
     if (!wasMulticast) continue;
@@ -128,7 +130,7 @@ function countDisplaced(index: MessageIndex): Pick<Measures, "moved" | "inversio
   return { moved, inversions };
 }
 
-/** The reference positions of messages in both logs, in the order of this one. */
+/** Returns the reference positions of the messages in both logs, in this log's order. */
 function commonPositions({ firsts }: DeliveryLog, positions: Int32Array): Int32Array {
   const common = new Int32Array(firsts.length);
   let count = 0;
@@ -138,7 +140,7 @@ function commonPositions({ firsts }: DeliveryLog, positions: Int32Array): Int32A
   return common.subarray(0, count);
 }
 
-/** How many messages the busiest process multicast. */
+/** Returns the highest number of messages that any process multicast. */
 export function mostMulticast({ journals }: Run): number {
   const counts = journals.values().map((journal) =>
     journal.columns().kind.filter((kind) => kind === MULTICAST).length

@@ -1,11 +1,9 @@
 /**
- * Pace: messages are delivered as soon as their network allows.
+ * Checks pace, a bounded liveness property: messages are delivered as soon as the network allows.
  *
- * While something goes wrong, luck decides how long a delivery takes. But once nothing does, all
- * repairs have to succeed within a bound, which depends on the network alone. Whoever made the run
- * knows both: when it was calm, and the bound.
- *
- * @module
+ * While faults are active, a delivery may take any time. Once they stop, all repairs must succeed
+ * within a bound that depends only on the network. The simulator supplies both the fault-free
+ * periods and the bound.
  */
 
 import type { Run } from "../../core/history/run.ts";
@@ -36,9 +34,10 @@ export function checkPace(run: Run, bounds: PaceBounds, isReliable: boolean): Pa
     columns: journal.columns(),
   }));
   const multicasts = new Map(columns.map((each) => [each.process, multicastTimes(each.columns)]));
-  // Whoever comes later begins later.
-  const isFirst = (process: ProcessId) => (run.journals.get(process)!.views[0]?.number ?? 1) === 1;
-  const first = new Map([...multicasts].filter(([process]) => isFirst(process)));
+  // Joiners start later, so only the first view's members are checked.
+  const isFounder = (process: ProcessId) =>
+    (run.journals.get(process)!.views[0]?.number ?? 1) === 1;
+  const first = new Map([...multicasts].filter(([process]) => isFounder(process)));
   const lateStart = findLateStart(first, bounds);
   if (lateStart !== null) return { sentence: lateStart, sightings: [] };
   if (isReliable) {
@@ -49,8 +48,8 @@ export function checkPace(run: Run, bounds: PaceBounds, isReliable: boolean): Pa
         position++;
         const multicastAt = multicasts.get(sender[i]!)?.[seq[i]!];
         if (multicastAt === undefined) continue;
-        const dueAt = findDue(multicastAt, bounds.calms, bounds.longestMs);
-        // What came with the state has no time.
+        const dueAt = findDeadline(multicastAt, bounds.calms, bounds.longestMs);
+        // Messages received through a state transfer have no time.
         if (!(at[i]! > dueAt)) continue;
         const message = `${sender[i]}:${seq[i]}`;
         const sentence = describe(process, message, at[i]! - multicastAt, bounds);
@@ -62,16 +61,18 @@ export function checkPace(run: Run, bounds: PaceBounds, isReliable: boolean): Pa
   return lateEnd === null ? null : { sentence: lateEnd, sightings: [] };
 }
 
-/** When a process multicast its messages, by their numbers. */
+/** Returns the times of a process's multicasts, indexed by message number. */
 function multicastTimes({ kind, seq, at }: JournalColumns): Millis[] {
   const times: Millis[] = [];
   for (let i = 0; i < kind.length; i++) if (kind[i] === MULTICAST) times[seq[i]!] = at[i]!;
   return times;
 }
 
-/** When something that began at `since` must have happened; Infinity if it was never calm for long
- * enough. */
-function findDue(since: Millis, calms: readonly Calm[], longestMs: Millis): Millis {
+/**
+ * Returns the deadline for something that started at `since`, or Infinity if no fault-free period
+ * was long enough.
+ */
+function findDeadline(since: Millis, calms: readonly Calm[], longestMs: Millis): Millis {
   for (const { from, to } of calms) {
     const dueAt = Math.max(since, from) + longestMs;
     if (dueAt < to) return dueAt;
@@ -93,12 +94,12 @@ function describe(
     }, and that is enough in this network`;
 }
 
-/** Processes multicast as soon as all have found each other. */
+/** Processes must start multicasting as soon as the handshake is done. */
 function findLateStart(
   multicasts: ReadonlyMap<ProcessId, readonly Millis[]>,
   { calms, startMs }: PaceBounds,
 ): string | null {
-  const dueAt = findDue(0, calms, startMs);
+  const dueAt = findDeadline(0, calms, startMs);
   for (const [process, times] of multicasts) {
     const first = times[1];
     if (first === undefined || first <= dueAt) continue;
@@ -114,7 +115,7 @@ function findLateEnd(
   { calms, endMs }: PaceBounds,
 ): string | null {
   const { from, to } = calms.at(-1)!;
-  // If some never finish, liveness is violated.
+  // A process that never finishes is a liveness violation, which is reported separately.
   if (incomplete.size > 0) return null;
   const since = Math.max(from, ...multicasts.map((times) => times.at(-1) ?? 0));
   if (to - since <= endMs) return null;

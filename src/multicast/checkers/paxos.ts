@@ -1,19 +1,17 @@
 /**
- * The invariants of Paxos (Lamport, "Paxos Made Simple", 2001, section 2), checked on the messages of
- * view changes. A broken invariant only splits a group after several more faults, so this finds bugs
- * far earlier than the checker of views.
+ * Checks the invariants of Paxos (Lamport 2001, "Paxos Made Simple", section 2) on the messages of
+ * view changes. A broken invariant splits a group only after several more faults, so this finds
+ * bugs far earlier than the checker of views.
  *
  * - A process neither promises nor accepts below a ballot that it has promised (P1a).
  * - A promise reports the latest proposal that its sender has accepted.
- * - A ballot has one value, and only that is accepted.
+ * - A ballot has one value, and only that value is accepted.
  * - A proposal has a quorum of promises for its own ballot, and repeats the highest proposal that
- *   this quorum has accepted (P2c). A coordinator may withdraw a value that it chose freely itself,
- *   because nobody else can decide its ballot.
+ *   this quorum has accepted (P2c). A coordinator may withdraw a value that it chose freely,
+ *   because no other process can decide its ballot.
  * - A decision has a quorum of accepts for one ballot, and a view has one decision.
  *
- * A quorum is a majority of the view, or includes every member that hasn't really ended.
- *
- * @module
+ * A quorum is a majority of the view, or includes every member that is really alive.
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -25,46 +23,46 @@ import type {
   Successor,
 } from "../history/ballot_log.ts";
 
-/** Describes the first broken invariant; null if there is none. */
+/** Describes the first broken invariant, or returns null. */
 export function findPaxosViolation(log: readonly BallotEvent[]): string | null {
-  const views = new Map<number, ViewChange>();
+  const views = new Map<number, PaxosInstance>();
   const ended = new Set<string>();
-  const begin = (number: number, members: readonly Member[]) =>
-    views.getOrInsertComputed(number, () => new ViewChange(members, ended));
+  const startView = (number: number, members: readonly Member[]) =>
+    views.getOrInsertComputed(number, () => new PaxosInstance(members, ended));
   for (const event of log) {
-    if (event.kind === "founded") begin(1, event.members);
-    else if (event.kind === "ended") ended.add(incarnationOf(event.member));
+    if (event.kind === "founded") startView(1, event.members);
+    else if (event.kind === "ended") ended.add(incarnationKey(event.member));
     else {
-      const { view, from, news } = event.message;
+      const { view, from, news: body } = event.message;
       // A view has ballots only after the decision that names its members.
-      const change = views.get(view);
-      if (change === undefined) {
+      const instance = views.get(view);
+      if (instance === undefined) {
         return `process ${from.id} voted in view ${view}, which never began`;
       }
       if (event.kind === "received") {
-        change.receive(event.process, from.id, news);
+        instance.receive(event.process, from.id, body);
         continue;
       }
-      const violation = change.send(from.id, news);
+      const violation = instance.send(from.id, body);
       if (violation !== null) return `process ${from.id}, ending view ${view}, ${violation}`;
-      if (news.type === "decided") begin(view + 1, news.successor.members);
+      if (body.type === "decided") startView(view + 1, body.successor.members);
     }
   }
   return null;
 }
 
-/** What the messages show of one process in one view. */
+/** One process's state in one view, as its messages show it. */
 class Voter {
   promised = 0;
   accepted = 0;
   knowsDecision = false;
 }
 
-/** What the messages show of one ballot. */
+/** One ballot's state, as the messages show it. */
 class Ballot {
   coordinator: ProcessId | null = null;
   value: Successor | null = null;
-  /** Whether no earlier proposal forced its value. */
+  /** Whether its value was chosen freely, rather than forced by an earlier proposal. */
   isFree = false;
   /** The promises that reached the coordinator, each with the ballot that its sender had accepted. */
   readonly promises = new Map<ProcessId, number>();
@@ -72,8 +70,8 @@ class Ballot {
   readonly accepts = new Set<ProcessId>();
 }
 
-/** One instance of Paxos. The methods that check return what the sender did wrong, or null. */
-class ViewChange {
+/** The checking methods return a description of the sender's violation, or null. */
+class PaxosInstance {
   readonly #members: readonly Member[];
   readonly #ended: ReadonlySet<string>;
   readonly #voters = new Map<ProcessId, Voter>();
@@ -85,34 +83,34 @@ class ViewChange {
     this.#ended = ended;
   }
 
-  receive(process: ProcessId, from: ProcessId, news: BallotNews): void {
-    if (news.type === "decided") this.#voter(process).knowsDecision = true;
-    else if (news.type === "accept") this.#ballot(news.ballot).accepts.add(from);
-    else if (news.type === "frozen") {
-      this.#ballot(news.ballot).promises.set(from, news.accepted?.ballot ?? 0);
+  receive(process: ProcessId, from: ProcessId, body: BallotNews): void {
+    if (body.type === "decided") this.#voter(process).knowsDecision = true;
+    else if (body.type === "accept") this.#ballot(body.ballot).accepts.add(from);
+    else if (body.type === "frozen") {
+      this.#ballot(body.ballot).promises.set(from, body.accepted?.ballot ?? 0);
     }
   }
 
-  send(from: ProcessId, news: BallotNews): string | null {
-    if (news.type === "outbid") return null; // It is only a hint.
-    if (news.type === "decided") return this.#decide(from, news.successor);
+  send(from: ProcessId, body: BallotNews): string | null {
+    if (body.type === "outbid") return null; // A rejection is only a hint.
+    if (body.type === "decided") return this.#decide(from, body.successor);
     const voter = this.#voter(from);
-    if (news.ballot < voter.promised) {
-      return `sent ${news.type} for ballot ${news.ballot} after promising ballot ${voter.promised}`;
+    if (body.ballot < voter.promised) {
+      return `sent ${body.type} for ballot ${body.ballot} after promising ballot ${voter.promised}`;
     }
-    voter.promised = news.ballot;
-    switch (news.type) {
+    voter.promised = body.ballot;
+    switch (body.type) {
       case "freeze":
-        return this.#coordinate(from, news.ballot);
+        return this.#coordinate(from, body.ballot);
       case "frozen":
-        return this.#report(voter, news.accepted);
+        return this.#report(voter, body.accepted);
       case "propose":
-        return this.#coordinate(from, news.ballot) ??
-          this.#propose(from, news.ballot, news.successor);
+        return this.#coordinate(from, body.ballot) ??
+          this.#propose(from, body.ballot, body.successor);
       case "accept":
-        voter.accepted = news.ballot;
-        if (this.#ballot(news.ballot).value !== null) return null;
-        return `accepted ballot ${news.ballot}, which has no proposal`;
+        voter.accepted = body.ballot;
+        if (this.#ballot(body.ballot).value !== null) return null;
+        return `accepted ballot ${body.ballot}, which has no proposal`;
     }
   }
 
@@ -124,8 +122,8 @@ class ViewChange {
   #report(voter: Voter, accepted: Accepted | null): string | null {
     const number = accepted?.ballot ?? 0;
     if (number !== voter.accepted) {
-      return `reported ${proposal(number)} as accepted, but had accepted ${
-        proposal(voter.accepted)
+      return `reported ${describeProposal(number)} as accepted, but had accepted ${
+        describeProposal(voter.accepted)
       }`;
     }
     if (accepted === null || this.#hasValue(number, accepted.successor)) return null;
@@ -140,21 +138,23 @@ class ViewChange {
     const voter = this.#voter(from);
     const promises = new Map(ballot.promises).set(from, voter.accepted);
     if (!this.#isQuorum(promises)) {
-      return `proposed in ballot ${number} with only the promises of ${list(promises.keys())}`;
+      return `proposed in ballot ${number} with only the promises of ${
+        formatProcesses(promises.keys())
+      }`;
     }
     // The coordinator may ignore some promises, so each quorum's highest proposal is allowed.
     const allowed = [...promises.values()].filter((highest) =>
       this.#isQuorum(new Map([...promises].filter(([, accepted]) => accepted <= highest)))
     );
     ballot.value = value;
-    ballot.isFree = allowed.some((highest) => this.#leavesFree(highest, from));
+    ballot.isFree = allowed.some((highest) => this.#allowsFreeChoice(highest, from));
     voter.accepted = number;
     if (ballot.isFree || allowed.some((highest) => this.#hasValue(highest, value))) return null;
-    return `ignored ${proposal(Math.max(...allowed))} when it proposed in ballot ${number}`;
+    return `ignored ${describeProposal(Math.max(...allowed))} when it proposed in ballot ${number}`;
   }
 
   /** Whether a coordinator may propose any value if this is the highest accepted ballot. */
-  #leavesFree(highest: number, from: ProcessId): boolean {
+  #allowsFreeChoice(highest: number, from: ProcessId): boolean {
     const { coordinator, isFree } = this.#ballot(highest);
     return highest === 0 || (coordinator === from && isFree);
   }
@@ -177,7 +177,7 @@ class ViewChange {
   #isQuorum(present: { has(process: ProcessId): boolean }): boolean {
     const absent = this.#members.filter(({ id }) => !present.has(id));
     return 2 * absent.length < this.#members.length ||
-      absent.every((member) => this.#ended.has(incarnationOf(member)));
+      absent.every((member) => this.#ended.has(incarnationKey(member)));
   }
 
   #hasValue(number: number, value: Successor): boolean {
@@ -194,22 +194,22 @@ class ViewChange {
   }
 }
 
-function incarnationOf({ id, life }: Member): string {
-  return `${id}.${life}`;
+function incarnationKey({ id, life: incarnation }: Member): string {
+  return `${id}.${incarnation}`;
 }
 
 function isSameValue(a: Successor, b: Successor): boolean {
-  return a === b || textOf(a) === textOf(b);
+  return a === b || serializeValue(a) === serializeValue(b);
 }
 
-function textOf({ members, newcomers, left, cut, time }: Successor): string {
-  return [members.map(incarnationOf), newcomers, left, cut, time].join(" ");
+function serializeValue({ members, newcomers: joiners, left, cut, time }: Successor): string {
+  return [members.map(incarnationKey), joiners, left, cut, time].join(" ");
 }
 
-function proposal(ballot: number): string {
+function describeProposal(ballot: number): string {
   return ballot === 0 ? "no proposal" : `the proposal of ballot ${ballot}`;
 }
 
-function list(processes: Iterable<ProcessId>): string {
+function formatProcesses(processes: Iterable<ProcessId>): string {
   return `process ${[...processes].sort((a, b) => a - b).join(", ")}`;
 }

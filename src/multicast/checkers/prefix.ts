@@ -1,17 +1,15 @@
 /**
- * Prefix: every delivery log is a prefix of the longest one.
+ * Checks the prefix property: every delivery log is a prefix of the longest one.
  *
- * This is what total order and agreement look like during a run, and the strictest property:
- * position by position, duplicates included. A shorter log is fine. A damaged journal may have lost
- * a line in the middle, so its disagreement proves nothing: inconclusive.
- *
- * @module
+ * This is what total order and agreement look like during a run. It is the strictest property,
+ * since it compares position by position, including duplicates. A shorter log is fine. A damaged
+ * journal may have lost a line in the middle, so a difference there makes the verdict inconclusive.
  */
 
 import { holdsUnless, tooFewLogs, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex, Sighting } from "../history/message_index.ts";
 
-/** Judges the prefix property, in time O(D) for D deliveries. */
+/** Takes O(D) time for D deliveries. */
 export function checkPrefix(index: MessageIndex): Verdict {
   const doubtful = tooFewLogs("prefix", index.run, index.logs, "log");
   if (doubtful !== null) return doubtful;
@@ -36,7 +34,7 @@ export function checkPrefix(index: MessageIndex): Verdict {
   return holdsUnless("prefix", doubt);
 }
 
-/** The longest undamaged log, if there is one; the first of equals. */
+/** Returns the longest log, preferring undamaged ones, and the first among equals. */
 function findLongest(logs: readonly DeliveryLog[]): DeliveryLog {
   return logs.reduce((best, log) => {
     if (log.damaged !== best.damaged) return best.damaged ? log : best;
@@ -44,7 +42,7 @@ function findLongest(logs: readonly DeliveryLog[]): DeliveryLog {
   });
 }
 
-/** The first position at which two logs deliver different messages; -1 if one is a prefix. */
+/** Returns the first position at which two logs differ, or -1 if one is a prefix of the other. */
 function findDifference({ messages: a }: DeliveryLog, { messages: b }: DeliveryLog): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {

@@ -1,20 +1,18 @@
 /**
- * Total order: all processes deliver their messages in one order.
+ * Checks total order: all processes deliver their messages in one order.
  *
- * Two checks: no two processes deliver two messages in opposite orders (pairwise), and the logs
- * together contain no cycle. The second implies the first and is cheaper, so it decides; the first
- * gives a simpler witness. A process that misses a message breaks agreement, not total order;
- * crashed processes' deliveries count (uniform).
+ * There are two checks: no two processes deliver two messages in opposite orders, and the union of
+ * the logs contains no cycle. The second implies the first and is cheaper, so it decides; the first
+ * gives a simpler witness. A process that misses a message violates agreement, not total order. The
+ * deliveries of crashed processes count, so the property is uniform.
  *
  * Hadzilacos and Toueg 1994, section 3.4.
- *
- * @module
  */
 
 import { holds, tooFewLogs, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 
-/** Judges total order in time O(D), or O(N·D) if broken, for N processes and D deliveries. */
+/** Takes O(D) time, or O(N·D) after a violation, for N processes and D deliveries. */
 export function checkTotal(index: MessageIndex): Verdict {
   const doubtful = tooFewLogs("total", index.run, index.logs, "log");
   if (doubtful !== null) return doubtful;
@@ -24,15 +22,15 @@ export function checkTotal(index: MessageIndex): Verdict {
 }
 
 /**
- * Finds messages that were delivered in a cycle, in time O(D) for D deliveries.
+ * Finds messages that were delivered in a cycle, in O(D) time for D deliveries.
  *
- * Pairs alone do not show it. With p: 1 2, q: 2 3 and r: 3 1 no pair has two messages in common,
- * yet 1 before 2 before 3 before 1.
+ * Comparing pairs of processes isn't enough. With p: 1 2, q: 2 3 and r: 3 1, no pair has two
+ * messages in common, yet 1 precedes 2 precedes 3 precedes 1.
  *
- * **How.** Merge the logs: a message is taken when it heads every log that still contains it. If
- * all logs are used up, that order agrees with them all. If the merge is stuck, every head is
- * further back in some other log, behind that log's head: following this from log to log must
- * return, which gives the cycle, with each process in it at most once.
+ * The logs are merged: a message is taken when it heads every log that still contains it. If all
+ * logs are consumed, the merged order agrees with them all. If the merge gets stuck, every head is
+ * behind the head of some other log. Following these edges from log to log yields the cycle, with
+ * each process in it at most once.
  */
 function findCycle(index: MessageIndex): Verdict | null {
   const heads = merge(index);
@@ -45,35 +43,35 @@ function findCycle(index: MessageIndex): Verdict | null {
 function merge(index: MessageIndex): Uint32Array {
   const { logs, size } = index;
   const heads = new Uint32Array(logs.length);
-  const containing = index.countDeliveries(logs); // How many logs contain the message ...
-  const heading = new Uint32Array(size); // ... and how many it heads.
+  const containing = index.countDeliveries(logs); // The number of logs that contain each message.
+  const heading = new Uint32Array(size); // The number of logs that each message heads.
   const firstHeaded = new Int32Array(size).fill(-1); // A linked list of the logs that it heads.
   const nextHeaded = new Int32Array(logs.length).fill(-1);
   const ready: number[] = [];
-  const show = (log: number) => {
+  const exposeHead = (log: number) => {
     const { firsts } = logs[log]!;
     const head = heads[log]!;
-    if (head === firsts.length) return; // Used up.
+    if (head === firsts.length) return; // The log is consumed.
     const m = firsts[head]!;
     nextHeaded[log] = firstHeaded[m]!;
     firstHeaded[m] = log;
     heading[m]!++;
     if (heading[m] === containing[m]) ready.push(m);
   };
-  logs.forEach((_, log) => show(log));
+  logs.forEach((_, log) => exposeHead(log));
   for (let m = ready.pop(); m !== undefined; m = ready.pop()) {
     let log = firstHeaded[m]!;
     while (log >= 0) {
       const next = nextHeaded[log]!;
       heads[log]!++;
-      show(log);
+      exposeHead(log);
       log = next;
     }
   }
   return heads;
 }
 
-/** In `log`, message `before` came before message `after`. */
+/** In `log`, message `before` precedes message `after`. */
 interface Step {
   log: DeliveryLog;
   before: number;
@@ -96,7 +94,7 @@ function followCycle({ logs, size }: MessageIndex, heads: Uint32Array, start: nu
     steps.push({ log, before, after });
     after = before;
   }
-  // The steps lead back in time: reverse them, so that each begins where the last one ended.
+  // The steps lead back in time. Reverse them, so that each starts where the previous one ends.
   return steps.slice(stepTo.get(after)!).reverse();
 }
 
@@ -120,8 +118,8 @@ function findOppositePair(index: MessageIndex): Verdict | null {
     if (reference.firsts.length < 2) continue;
     const positions = index.positionsIn(reference);
     for (let first = 0; first < second; first++) {
-      const fault = comparePair(index.logs[first]!, reference, positions, index);
-      if (fault !== null) return fault;
+      const violation = comparePair(index.logs[first]!, reference, positions, index);
+      if (violation !== null) return violation;
     }
   }
   return null;

@@ -1,20 +1,17 @@
 /**
- * Validity: a correct process delivers its own multicasts.
+ * Checks validity: a correct process delivers its own multicasts.
  *
- * Judged by the multicast events of each journal. A process that did not finish the run may have
- * crashed (then it owes nothing) or may deliver later: its missing deliveries, or its missing
- * journal, make the verdict inconclusive, never violated. Whoever the group left behind for good owes
- * nothing.
+ * The check uses each journal's multicast events. A process that didn't finish the run may have
+ * crashed, or may deliver later. So its missing deliveries, or its missing journal, make the
+ * verdict inconclusive, never violated. A process that was excluded and never rejoined is exempt.
  *
  * Hadzilacos and Toueg 1994, section 3.1.
- *
- * @module
  */
 
 import { holdsUnless, inconclusive, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 
-/** Judges validity, in time O(D) for D deliveries. */
+/** Takes O(D) time for D deliveries. */
 export function checkValidity(index: MessageIndex): Verdict {
   if (index.logs.length === 0) return inconclusive("validity", "there is no log");
   let doubt: string | null = null;
@@ -34,10 +31,10 @@ export function checkValidity(index: MessageIndex): Verdict {
     }
     doubt ??= `process ${log.process} didn't finish, and hasn't delivered its ${message}`;
   }
-  return holdsUnless("validity", doubt ?? findUnknowable(index));
+  return holdsUnless("validity", doubt ?? findDoubt(index));
 }
 
-/** The first message that a process multicast and did not deliver; -1 if there is none. */
+/** Returns the first message that a process multicast and didn't deliver, or -1. */
 function findUndelivered(log: DeliveryLog, index: MessageIndex): number {
   const positions = index.positionsIn(log);
   for (const action of log.actions) {
@@ -46,7 +43,7 @@ function findUndelivered(log: DeliveryLog, index: MessageIndex): number {
   return -1;
 }
 
-function findUnknowable(index: MessageIndex): string | null {
+function findDoubt(index: MessageIndex): string | null {
   const isOpen = (m: number) => !index.isGone(index.senderOf(m));
   if (!index.multicastsNoted && index.logs.some(({ firsts }) => firsts.some(isOpen))) {
     return "no log records a multicast";

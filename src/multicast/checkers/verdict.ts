@@ -1,5 +1,5 @@
 /**
- * What a checker says about a run: a property holds, or is violated, and then by whom.
+ * A checker's verdict on a run: a property holds, is violated with a witness, or can't be decided.
  *
  * ```ts
  * import { violated } from "./verdict.ts";
@@ -9,8 +9,6 @@
  * ]);
  * console.assert(verdict.witness?.messages[0] === "0:3");
  * ```
- *
- * @module
  */
 
 import type { Sighting } from "../history/message_index.ts";
@@ -36,12 +34,14 @@ export type Property = (typeof PROPERTIES)[number];
 export type Outcome = "holds" | "violated" | "inconclusive";
 
 /**
- * The events that break a property. The three arrays are parallel: `processes[i]` delivered
+ * The events that violate a property. The three arrays are parallel: `processes[i]` delivered
  * `messages[i]` at `positions[i]` of its delivery log.
  */
 export interface Witness {
   readonly property: Property;
-  /** One sentence for people, without a full stop: "process 2 delivered 0:17 before 1:9, ...". */
+  /**
+   * One human-readable sentence, without a full stop: "process 2 delivered 0:17 before 1:9, ...".
+   */
   readonly sentence: string;
   readonly processes: number[];
   /** Counted from 0 in the process's delivery log, including duplicates; -1: never delivered. For
@@ -51,7 +51,6 @@ export interface Witness {
   readonly messages: string[];
 }
 
-/** What one checker says. */
 export interface Verdict {
   readonly property: Property;
   readonly outcome: Outcome;
@@ -61,17 +60,15 @@ export interface Verdict {
   readonly reason: string | null;
 }
 
-/** The property holds as far as the journals say. */
 export function holds(property: Property): Verdict {
   return { property, outcome: "holds", witness: null, reason: null };
 }
 
-/** The journals can't tell, for this reason. */
 export function inconclusive(property: Property, reason: string): Verdict {
   return { property, outcome: "inconclusive", witness: null, reason };
 }
 
-/** The property is broken by these sightings. */
+/** Returns a violation with these events as its witness. */
 export function violated(
   property: Property,
   sentence: string,
@@ -87,7 +84,7 @@ export function violated(
   return { property, outcome: "violated", witness, reason: null };
 }
 
-/** These processes break the property; their log positions aren't known. */
+/** Returns a violation by these processes, whose log positions aren't known. */
 export function violatedBy(
   property: Property,
   sentence: string,
@@ -97,7 +94,10 @@ export function violatedBy(
   return { ...verdict, witness: { ...verdict.witness!, processes: [...processes] } };
 }
 
-/** Inconclusive if there is nothing to compare, unless the group had one process; else null. */
+/**
+ * Returns an inconclusive verdict if there are too few logs to compare, unless the group had one
+ * process; otherwise null.
+ */
 export function tooFewLogs(
   property: Property,
   { processes }: { readonly processes: number },
@@ -108,22 +108,24 @@ export function tooFewLogs(
   return inconclusive(property, `there ${length === 0 ? "is no" : "is only one"} ${noun}`);
 }
 
-/** Holds unless there is a reason for doubt. */
+/** Returns `holds`, or `inconclusive` if there is a reason for doubt. */
 export function holdsUnless(property: Property, doubt: string | null): Verdict {
   return doubt === null ? holds(property) : inconclusive(property, doubt);
 }
 
-/** The verdicts on a run of which nothing is known, for this reason. */
+/** Returns an inconclusive verdict for every property. */
 export function allInconclusive(reason: string): Readonly<Record<Property, Verdict>> {
   return Object.fromEntries(
     PROPERTIES.map((property) => [property, inconclusive(property, reason)]),
   ) as Record<Property, Verdict>;
 }
 
-/** The same verdicts, but none says that a property holds if part of the run is unseen, since that
- * part could violate any property.
+/**
+ * Turns `holds` into `inconclusive` if part of the run is unseen, since that part could violate any
+ * property.
  *
- * @param unseen Why, in a sentence without a full stop; null if everything was seen. */
+ * @param unseen The reason, in a sentence without a full stop; null if everything was seen.
+ */
 export function exceptUnseen(
   verdicts: Readonly<Record<Property, Verdict>>,
   unseen: string | null,

@@ -1,17 +1,17 @@
 /**
- * Views: a group's members agree on who they are, and on what was delivered before each change.
+ * Checks views: a group's members agree on the membership, and on the messages delivered before
+ * each change.
  *
- * - **Self-inclusion**: who begins a view is in it. **Monotony**: its number is higher than that of
- *   the last one.
- * - **One chain**: two views with the same number have the same members. Most members of a view go on
- *   to the next one together; of two, one may go on alone if the other has ended.
- * - **Virtual synchrony**: whoever follows from one view to the next has delivered the same in the
- *   first as all others who do, and whoever comes is given the same as they have. In a total order,
- *   those who are left behind have delivered a beginning of it.
+ * - **Self-inclusion**: a process that installs a view is a member of it.
+ * - **Monotonicity**: a process installs views in increasing order.
+ * - **Primary component**: two views with the same number have the same members. A majority of each
+ *   view continues to the next one; of two members, one may continue alone if the other has
+ *   crashed.
+ * - **Virtual synchrony**: all processes that continue from one view to the next have delivered the
+ *   same messages in the first, and a joiner receives exactly those. In a total order, an excluded
+ *   process has delivered a prefix of them.
  *
  * Birman and Joseph 1987; Chockler, Keidar and Vitenberg 2001, section 3.
- *
- * @module
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -20,17 +20,18 @@ import type { MessageIndex } from "../history/message_index.ts";
 import { holds, inconclusive, type Verdict, violatedBy } from "./verdict.ts";
 import { findUnsynchronized } from "./virtual_synchrony.ts";
 
-/** Judges views, in time O(D) for D deliveries. They hold if the members never changed. */
+/** Takes O(D) time for D deliveries. The property holds if the membership never changed. */
 export function checkViews(index: MessageIndex): Verdict {
   if (index.logs.length === 0) return inconclusive("views", "there is no log");
   const { views } = index;
   if (views === null) return holds("views");
-  return findStranger(views) ?? findBackwards(index) ?? findSplit(views) ?? findMinority(views) ??
+  return findNonMember(views) ?? findNonMonotonic(index) ?? findSplit(views) ??
+    findMinority(views) ??
     findUnsynchronized(index, views) ?? holds("views");
 }
 
-/** Finds a process that began a view without being in it. */
-function findStranger({ all }: GroupViews): Verdict | null {
+/** Finds a process that installed a view without being a member of it. */
+function findNonMember({ all }: GroupViews): Verdict | null {
   for (const { number, records } of all) {
     for (const [process, { members }] of records) {
       if (members.includes(process)) continue;
@@ -42,8 +43,8 @@ function findStranger({ all }: GroupViews): Verdict | null {
   return null;
 }
 
-/** Finds a process that began views in another order than that of their numbers. */
-function findBackwards({ run }: MessageIndex): Verdict | null {
+/** Finds a process that installed views out of order. */
+function findNonMonotonic({ run }: MessageIndex): Verdict | null {
   for (const [process, { views }] of run.journals) {
     for (let i = 1; i < views.length; i++) {
       const last = views[i - 1]!.number;
@@ -56,7 +57,7 @@ function findBackwards({ run }: MessageIndex): Verdict | null {
   return null;
 }
 
-/** Finds two views with the same number. */
+/** Finds two different views with the same number. */
 function findSplit({ all }: GroupViews): Verdict | null {
   for (const { number, members, records } of all) {
     const [first] = records.keys();
@@ -72,7 +73,7 @@ function findSplit({ all }: GroupViews): Verdict | null {
   return null;
 }
 
-/** Finds a view that too few members of the one before had to agree on. */
+/** Finds a view that only a minority of the previous view continued to. */
 function findMinority(views: GroupViews): Verdict | null {
   for (const view of views.all) {
     const before = views.find(view.number - 1);
@@ -80,7 +81,7 @@ function findMinority(views: GroupViews): Verdict | null {
     const size = before.members.length;
     const members = new Set(view.members);
     const staying = before.members.filter((p) => members.has(p) && !view.left.has(p));
-    if (2 * staying.length > size || !isTold(view, staying)) continue;
+    if (2 * staying.length > size || !areDeparturesKnown(view, staying)) continue;
     const silent = before.members.filter((p) => view.left.get(p) === "silent");
     if (size === 2 && staying.length === 1 && silent.length === 0) continue;
     const sentence = `only ${staying.length} of the ${size} members of view ${before.number} ` +
@@ -90,9 +91,11 @@ function findMinority(views: GroupViews): Verdict | null {
   return null;
 }
 
-/** Whether it is known for certain how the others went: whoever ended the last view told it, and
- * nobody said goodbye, since those who do have a say in what follows. */
-function isTold({ records, left }: GroupView, staying: readonly ProcessId[]): boolean {
+/**
+ * Whether the departures are known for certain: all staying members recorded the view, and no
+ * member left gracefully, since a leaving member also votes.
+ */
+function areDeparturesKnown({ records, left }: GroupView, staying: readonly ProcessId[]): boolean {
   return staying.length > 0 && staying.every((p) => records.has(p)) &&
     left.values().every((why) => why !== "left");
 }

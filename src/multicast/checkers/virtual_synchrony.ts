@@ -1,63 +1,64 @@
 /**
- * Virtual synchrony: a change of view is the same point in everybody's deliveries.
+ * Checks virtual synchrony: a view change occurs at the same point in every member's deliveries.
  *
- * **How.** For each view, the first process that followed from it to the next one tells what belongs
- * to it. All others who followed must have delivered the same there; and whoever came later must have
- * been given all that belongs to earlier views, and nothing else.
+ * The reference for a view is the first process that survived from it into the next view. Every
+ * other survivor must have delivered the same messages in that view. A process that joined later
+ * must have received, as its state, exactly the messages of the earlier views.
  *
- * In an order that isn't uniform, a process may have delivered messages where it was left behind that
- * the others got later, or never. If it comes back, these are not compared.
- *
- * @module
+ * In a non-uniform order, an excluded process may have delivered messages that the others delivered
+ * later, or never. If it rejoins, those messages are not compared.
  */
 
 import type { GroupViews, Stay } from "../history/group_views.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 import { type Verdict, violated } from "./verdict.ts";
 
-/** Finds a process that delivered something else than the others before a change of view. */
+/** Returns a violation if processes delivered different messages before a view change, or null. */
 export function findUnsynchronized(index: MessageIndex, views: GroupViews): Verdict | null {
-  return new Synchrony(index, views).find();
+  return new SynchronyChecker(index, views).find();
 }
 
-/** What a process delivered in one view. */
-interface Part {
+/** The deliveries of one process in one view. */
+interface ViewDeliveries {
   readonly log: DeliveryLog;
   readonly stay: Stay;
   readonly messages: Int32Array;
-  /** What it had delivered where it was left behind, and may not deliver again. */
+  /**
+   * The messages that the process delivered in views that excluded it. It doesn't deliver them
+   * again.
+   */
   readonly own: ReadonlySet<number>;
 }
 
-class Synchrony {
+class SynchronyChecker {
   readonly #index: MessageIndex;
-  readonly #parts: readonly Part[];
-  /** Who tells what belongs to a view, by its number. */
-  readonly #tellers = new Map<number, Part>();
-  /** The number of the view that a message belongs to; 0 if no teller delivered it. */
+  readonly #parts: readonly ViewDeliveries[];
+  /** The reference deliveries of each view, by view number. */
+  readonly #references = new Map<number, ViewDeliveries>();
+  /** The number of each message's view; 0 if no reference process delivered the message. */
   readonly #viewOf: Uint32Array;
 
   constructor(index: MessageIndex, views: GroupViews) {
     this.#index = index;
     this.#viewOf = new Uint32Array(index.size);
     const logs = index.logs.filter((log) => !log.damaged);
-    this.#parts = logs.flatMap((log) => partsOf(index, log, views.staysOf(log.process)));
+    this.#parts = logs.flatMap((log) => splitByView(index, log, views.staysOf(log.process)));
     for (const part of this.#parts) {
       const { number, isFollowed } = part.stay;
-      const other = this.#tellers.get(number);
-      // Whoever was never left behind knows best.
+      const other = this.#references.get(number);
+      // Prefer a process that was never excluded.
       const isBetter = other === undefined || (other.own.size > 0 && part.own.size === 0);
-      if (isFollowed && isBetter) this.#tellers.set(number, part);
+      if (isFollowed && isBetter) this.#references.set(number, part);
     }
   }
 
   find(): Verdict | null {
     return this.#findRepeated() ?? this.#findFirst((part) => this.#findDifferent(part)) ??
-      this.#findFirst((part) => this.#findMisinformed(part)) ??
-      this.#findFirst((part) => this.#findAstray(part));
+      this.#findFirst((part) => this.#findWrongState(part)) ??
+      this.#findFirst((part) => this.#findDivergedPrefix(part));
   }
 
-  #findFirst(check: (part: Part) => Verdict | null): Verdict | null {
+  #findFirst(check: (part: ViewDeliveries) => Verdict | null): Verdict | null {
     for (const part of this.#parts) {
       const verdict = check(part);
       if (verdict !== null) return verdict;
@@ -65,101 +66,104 @@ class Synchrony {
     return null;
   }
 
-  /** Notes which view each message belongs to, and finds one that belongs to two. */
+  /** Fills in `#viewOf`, and finds a message that belongs to two views. */
   #findRepeated(): Verdict | null {
-    const tellers = [...this.#tellers].sort(([a], [b]) => a - b);
-    for (const [number, teller] of tellers) {
-      for (const m of teller.messages) {
+    const references = [...this.#references].sort(([a], [b]) => a - b);
+    for (const [number, reference] of references) {
+      for (const m of reference.messages) {
         const other = this.#viewOf[m]!;
-        if (other !== 0) return this.#describeRepeated(this.#tellers.get(other)!, teller, m);
+        if (other !== 0) return this.#describeRepeated(this.#references.get(other)!, reference, m);
         this.#viewOf[m] = number;
       }
     }
     return null;
   }
 
-  #describeRepeated(one: Part, other: Part, m: number): Verdict {
+  #describeRepeated(one: ViewDeliveries, other: ViewDeliveries, m: number): Verdict {
     const sentence = `process ${one.log.process} delivered ${this.#index.nameOf(m)} in view ` +
       `${one.stay.number}, but process ${other.log.process} only in view ${other.stay.number}`;
     return this.#violated(one, other, m, sentence);
   }
 
-  /** Compares those who followed to the next view. */
-  #findDifferent(part: Part): Verdict | null {
+  /** Compares a survivor of a view with the reference. */
+  #findDifferent(part: ViewDeliveries): Verdict | null {
     const { messages, stay: { number, isFollowed } } = part;
-    const teller = this.#tellers.get(number);
-    if (!isFollowed || teller === undefined || teller === part) return null;
-    const more = messages.find((m) => this.#viewOf[m] !== number && !teller.own.has(m));
-    if (more !== undefined) return this.#describe(part, teller, more);
-    if (teller.messages.length === messages.length) return null;
+    const reference = this.#references.get(number);
+    if (!isFollowed || reference === undefined || reference === part) return null;
+    const extra = messages.find((m) => this.#viewOf[m] !== number && !reference.own.has(m));
+    if (extra !== undefined) return this.#describe(part, reference, extra);
+    if (reference.messages.length === messages.length) return null;
     const delivered = new Set(messages);
-    const less = teller.messages.find((m) => !delivered.has(m) && !part.own.has(m));
-    return less === undefined ? null : this.#describe(teller, part, less);
+    const missing = reference.messages.find((m) => !delivered.has(m) && !part.own.has(m));
+    return missing === undefined ? null : this.#describe(reference, part, missing);
   }
 
-  /** `one` delivered a message in its view, and `other` didn't. */
-  #describe(one: Part, other: Part, m: number): Verdict {
+  /** Describes a message that `one` delivered in its view and `other` didn't. */
+  #describe(one: ViewDeliveries, other: ViewDeliveries, m: number): Verdict {
     const { number } = one.stay;
     return this.#violated(
       one,
       other,
       m,
       `process ${one.log.process} delivered ${this.#index.nameOf(m)} in view ${number}, but ` +
-        `process ${other.log.process} didn't, and both followed to view ${number + 1}`,
+        `process ${other.log.process} didn't, and both continued to view ${number + 1}`,
     );
   }
 
-  /** Checks what a process was given when it came, or came back. */
-  #findMisinformed(part: Part): Verdict | null {
-    const { log, stay: { number, from, isFollowing }, own } = part;
+  /** Checks the state that a process received when it joined or rejoined. */
+  #findWrongState(part: ViewDeliveries): Verdict | null {
+    const { log, stay: { number, from, isFollowing }, own: nonUniform } = part;
     if (isFollowing) return null;
-    const earlier: Part[] = [];
+    const earlier: ViewDeliveries[] = [];
     for (let n = 1; n < number; n++) {
-      const teller = this.#tellers.get(n);
-      if (teller === undefined) return null; // Nobody can tell.
-      earlier.push(teller);
+      const reference = this.#references.get(n);
+      if (reference === undefined) return null; // No reference to compare with.
+      earlier.push(reference);
     }
-    const given = this.#index.firstsBetween(log, 0, from);
+    const restored = this.#index.firstsBetween(log, 0, from);
     const positions = this.#index.positionsIn(log);
-    const isGiven = (m: number) => positions[m]! >= 0 && positions[m]! < given.length;
+    const isRestored = (m: number) => positions[m]! >= 0 && positions[m]! < restored.length;
     const last = earlier.at(-1);
-    for (const m of given) {
+    for (const m of restored) {
       const view = this.#viewOf[m]!;
-      if ((view > 0 && view < number) || own.has(m) || last === undefined) continue;
-      if (earlier.some((teller) => teller.own.has(m))) continue;
+      if ((view > 0 && view < number) || nonUniform.has(m) || last === undefined) continue;
+      if (earlier.some((reference) => reference.own.has(m))) continue;
       const sentence = `process ${log.process} had ${this.#index.nameOf(m)} when it began view ` +
         `${number}, but process ${last.log.process} hadn't delivered it by then`;
       return this.#violated(part, last, m, sentence);
     }
-    for (const teller of earlier) {
-      const m = teller.messages.find((m) => !isGiven(m));
+    for (const reference of earlier) {
+      const m = reference.messages.find((m) => !isRestored(m));
       if (m === undefined) continue;
       const sentence = `process ${log.process} began view ${number} without ` +
-        `${this.#index.nameOf(m)}, which process ${teller.log.process} had delivered in view ` +
-        `${teller.stay.number}`;
-      return this.#violated(part, teller, m, sentence);
+        `${this.#index.nameOf(m)}, which process ${reference.log.process} had delivered in view ` +
+        `${reference.stay.number}`;
+      return this.#violated(part, reference, m, sentence);
     }
     return null;
   }
 
-  /** In a uniform order, finds somebody who was left behind and hadn't delivered a beginning of what
-   * belongs to the view. */
-  #findAstray({ log, stay, messages }: Part): Verdict | null {
-    const teller = this.#tellers.get(stay.number);
-    if (!stay.isLeftBehind || teller === undefined || !this.#index.isUniform) return null;
-    const place = messages.findIndex((m, i) => m !== teller.messages[i]);
-    if (place === -1) return null;
-    const m = messages[place]!;
-    const expected = teller.messages[place];
+  /**
+   * In a uniform order, checks that an excluded process delivered a prefix of the view's messages.
+   */
+  #findDivergedPrefix({ log, stay, messages }: ViewDeliveries): Verdict | null {
+    const reference = this.#references.get(stay.number);
+    if (!stay.isLeftBehind || reference === undefined || !this.#index.isUniform) return null;
+    const position = messages.findIndex((m, i) => m !== reference.messages[i]);
+    if (position === -1) return null;
+    const m = messages[position]!;
+    const expected = reference.messages[position];
     const instead = expected === undefined ? "nothing more" : this.#index.nameOf(expected);
     const sentence = `process ${log.process}, which was left behind in view ${stay.number}, ` +
-      `delivered ${this.#index.nameOf(m)} where process ${teller.log.process} delivered ${instead}`;
-    return this.#violated({ log }, teller, m, sentence);
+      `delivered ${
+        this.#index.nameOf(m)
+      } where process ${reference.log.process} delivered ${instead}`;
+    return this.#violated({ log }, reference, m, sentence);
   }
 
   #violated(
-    { log: one }: Pick<Part, "log">,
-    { log: other }: Pick<Part, "log">,
+    { log: one }: Pick<ViewDeliveries, "log">,
+    { log: other }: Pick<ViewDeliveries, "log">,
     m: number,
     sentence: string,
   ): Verdict {
@@ -167,11 +171,15 @@ class Synchrony {
   }
 }
 
-function partsOf(index: MessageIndex, log: DeliveryLog, stays: readonly Stay[]): Part[] {
-  const own = new Set<number>();
+function splitByView(
+  index: MessageIndex,
+  log: DeliveryLog,
+  stays: readonly Stay[],
+): ViewDeliveries[] {
+  const nonUniform = new Set<number>();
   return stays.map((stay) => {
     const messages = index.firstsBetween(log, stay.from, stay.to);
-    if (stay.isLeftBehind && !index.isUniform) { for (const m of messages) own.add(m); }
-    return { log, stay, messages, own };
+    if (stay.isLeftBehind && !index.isUniform) { for (const m of messages) nonUniform.add(m); }
+    return { log, stay, messages, own: nonUniform };
   });
 }

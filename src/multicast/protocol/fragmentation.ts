@@ -1,13 +1,11 @@
-/**
- * Messages larger than a datagram travel as fragments, consecutive segments of their sender.
- *
- * @module
- */
+/** Fragmentation: a message that is larger than a datagram is sent as consecutive segments. */
 
 import { MAX_MESSAGE_BYTES, SegmentKind } from "./frame.ts";
 
-/** Cuts a message into pieces of at most `fragmentBytes`, without copying; an empty message is one
- * empty piece. */
+/**
+ * Splits a message into fragments of at most `fragmentBytes`, without copying. An empty message is
+ * one empty fragment.
+ */
 export function* fragmentsOf(
   payload: Uint8Array,
   fragmentBytes: number,
@@ -24,8 +22,10 @@ export class Reassembler {
   #parts: Uint8Array[] = [];
   #sizeBytes = 0;
 
-  /** Takes the next segment; returns the message it completes, or null. Anything beyond the
-   * largest message is cut off, on every process alike. */
+  /**
+   * Adds the next segment, and returns the message that it completes, or null. An oversized message
+   * is truncated, identically at every process.
+   */
   add(kind: number, payload: Uint8Array): Uint8Array | null {
     if (kind === SegmentKind.last && this.#parts.length === 0) return payload;
     if (payload.length > 0 && this.#sizeBytes + payload.length <= MAX_MESSAGE_BYTES) {
@@ -40,7 +40,6 @@ export class Reassembler {
   }
 }
 
-/** Concatenates arrays. */
 export function join(parts: readonly Uint8Array[], sizeBytes: number): Uint8Array {
   const whole = new Uint8Array(sizeBytes);
   let offset = 0;

@@ -1,44 +1,43 @@
 /**
- * What processes of a group send each other, before it is encoded, and the interfaces they use.
+ * The frames that the processes of a group exchange, before encoding, and the outbox interfaces.
  *
- * One class serves all kinds and is reused for every datagram, in both directions: a recipient
- * reads the frame before returning and keeps only the payloads.
- *
- * @module
+ * One class serves all frame kinds and is reused for every datagram, in both directions. A
+ * recipient must read the frame before returning, and may keep only the payloads.
  */
 
 import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
 
-/** What a frame is for. */
 export const FrameKind = {
-  /** The handshake: "I am here; have you heard from me?" */
+  /** The handshake, and round-trip measurements. */
   hello: 0,
-  /** Knowledge (acknowledgements, clock) and segments of the reliable stream. */
+  /** Acknowledgements, the logical clock, and segments of the reliable stream. */
   data: 1,
   /** One fragment of a best-effort message. */
   loose: 2,
-  /** Tries a size of datagrams, or answers that. */
+  /** A path MTU probe, or its reply. */
   size: 3,
-  /** How fast the others may send to this process. */
+  /** Flow control: the rate at which the others may send to this process. */
   pace: 4,
-  /** Makes up for datagrams that are lost. */
+  /** Forward error correction. */
   parity: 5,
-  /** How many of the receiver's datagrams are lost. */
+  /** The fraction of the addressee's datagrams that are lost. */
   lost: 6,
 } as const;
 
-/** What frames say that are about paths, not about messages. */
+/** The kinds of frames that describe a network path and carry no messages. */
 export const PATH_KINDS: readonly number[] = [FrameKind.size, FrameKind.pace, FrameKind.lost];
 
 /** Bits of {@linkcode Frame.flags}. */
 export const FrameFlag = {
-  /** The receiver must answer at once with a frame of the same kind. */
+  /** The receiver must reply immediately with a frame of the same kind. */
   replyWanted: 1,
   /** hello: the sender has heard from every member. data: it has delivered every stop marker. */
   done: 2,
 } as const;
 
-/** What a segment of the reliable stream is. */
+/**
+ * A segment is the unit of the reliable stream: it has a sequence number, and fits into a datagram.
+ */
 export const SegmentKind = {
   /** A message, or its last fragment. */
   last: 0,
@@ -46,8 +45,10 @@ export const SegmentKind = {
   more: 1,
   /** The sender's stop marker; its payload is its number of messages, 4 bytes, big-endian. */
   stop: 2,
-  /** Not a message: what the sender says about the order, as positions. Only in `causal` and
-   * `sequencer` order. */
+  /**
+   * Ordering metadata as a list of stream positions, not a message. Only in `causal` and
+   * `sequencer` order.
+   */
   order: 3,
 } as const;
 
@@ -56,10 +57,10 @@ export function highestSegmentKind(order: Order): number {
   return order === "causal" || order === "sequencer" ? SegmentKind.order : SegmentKind.stop;
 }
 
-/** A position's size, in bytes. */
+/** The size of an encoded stream position; see `positions.ts`. */
 export const POSITION_BYTES = 8;
 
-/** The most positions in one `order` segment. */
+/** The maximum number of positions in one `order` segment. */
 export const MAX_POSITIONS = 32;
 
 /** Whether a segment of this kind may have this payload in a group of `size` processes. */
@@ -70,7 +71,7 @@ export function fitsKind(kind: number, payload: Uint8Array, size: number): boole
   if (length === 0 || length > MAX_POSITIONS * POSITION_BYTES) return false;
   if (length % POSITION_BYTES !== 0) return false;
   for (let at = 0; at < length; at += POSITION_BYTES) {
-    // The process. By hand, since a DataView would cost more than all else here.
+    // The process number, decoded by hand because a DataView would dominate the cost.
     const word = (payload[at]! << 24) | (payload[at + 1]! << 16) | (payload[at + 2]! << 8) |
       payload[at + 3]!;
     if (word >>> 0 >= size) return false;
@@ -82,40 +83,44 @@ export function fitsKind(kind: number, payload: Uint8Array, size: number): boole
  * below it; a forged stamp near 2^53 is rejected. */
 export const MAX_TIME = 2 ** 48 - 1;
 
-/** A clock this far above one's own is refused: no process gets four thousand million ahead of
- * idle ones, and a forged clock can't use up all numbers at once. */
+/**
+ * A clock this far ahead of the local one is rejected. No process gets four billion ticks ahead of
+ * idle ones, and the limit stops a forged clock from using up all timestamps in one step.
+ */
 export const MAX_TIME_JUMP = 2 ** 32;
 
-/** The highest segment sequence number: they travel as 32 bits. */
+/** Sequence numbers are 32 bits on the wire. */
 export const MAX_SEQ = 2 ** 32 - 1;
 
-/** The largest message, in bytes. */
 export const MAX_MESSAGE_BYTES = 2 ** 20;
 
-/** The most processes in a group: in each datagram, the acknowledgement vector must leave room for
- * a fragment. */
+/**
+ * The maximum group size. The acknowledgement vector in each datagram must leave room for a
+ * fragment.
+ */
 export const MAX_GROUP_SIZE = 200;
 
-/** How far a process has got in a run. */
 export const GROUP_STATES = ["handshake", "running", "waiting", "finished"] as const;
 
-/** `handshake`: not all are known to be ready; `running`: still multicasting; `waiting`: for
- * others' messages or acknowledgements; `finished`: everything is delivered everywhere. */
+/**
+ * A process's progress in a run. `handshake`: not all members are known to be ready; `running`:
+ * still multicasting; `waiting`: for the others' messages or acknowledgements; `finished`:
+ * everything is delivered everywhere.
+ */
 export type GroupState = (typeof GROUP_STATES)[number];
 
-/** The most fragments of a best-effort message. */
+/** The maximum number of fragments in a best-effort message. */
 export const MAX_FRAGMENTS = 16_384;
 
-/** The most datagrams in a row that shares its parities, and the most parities of a row. */
+/** The maximum number of data datagrams, and of parity datagrams, in one FEC stripe. */
 export const MAX_ROW = 32;
 
-/** The most gaps reported in one frame; the others wait for the next. */
+/** The maximum number of gaps in one frame. The rest go into the next frame. */
 export const MAX_GAPS = 64;
 
-/** A reusable frame. */
+/** A reusable frame. The comment on each field starts with the frame kind that uses it. */
 export class Frame {
   kind: number = FrameKind.data;
-  /** Who sent it. */
   from: ProcessId = 0;
   flags = 0;
 
@@ -124,13 +129,15 @@ export class Frame {
   /** hello: the `at` being answered, or -1. */
   echo: Millis = -1;
 
-  /** data: the logical clock when the frame left; the sender's later stamps are higher. */
+  /** data: the logical clock when the frame was sent. The sender's later timestamps are higher. */
   clock = 0;
-  /** data: the sender's last segment so far. It reveals a lost tail. */
+  /** data: the sender's latest segment, which reveals tail loss. */
   sent = 0;
-  /** data: for each process p, everything of p up to this segment has been received. */
+  /**
+   * data: cumulative acknowledgements. The sender has all segments of process p up to `acks[p]`.
+   */
   readonly acks: Uint32Array;
-  /** data: segments missing from the addressee's stream, as pairs first, last. */
+  /** data: the segments missing from the addressee's stream, as pairs of first and last. */
   readonly gaps: number[] = [];
   /** data: number of the first segment; the others follow consecutively. */
   firstSeq = 0;
@@ -138,40 +145,42 @@ export class Frame {
   readonly times: number[] = [];
   /** data: the segments' kinds. */
   readonly kinds: number[] = [];
-  /** data: the segments' payloads. loose: the only one. */
+  /** data: the segments' payloads. best-effort: the single payload. */
   readonly payloads: Uint8Array[] = [];
-  /** data: the row of datagrams to which its datagrams belong, if parities are to follow; otherwise 0.
-   * parity, to be sent: whose it is. */
+  /**
+   * data: the FEC stripe of the frame's datagrams, or 0 if no parities follow. Outgoing parity: the
+   * stripe that it protects.
+   */
   row = 0;
 
-  /** loose: the sender's message number, from 1. */
+  /** best-effort: the sender's message number, from 1. */
   looseSeq = 0;
-  /** loose: which fragment of it, from 0. */
+  /** best-effort: the index of this fragment, from 0. */
   fragment = 0;
-  /** loose: how many fragments it has. */
+  /** best-effort: the number of fragments in the message. */
   fragments = 1;
 
-  /** size: who is to answer, and how many bytes the datagram has. */
+  /** size: the process that has to reply, and the size of the probe. */
   probed: ProcessId = 0;
   probedBytes = 0;
 
-  /** pace: bytes a second. */
+  /** pace: the rate limit. */
   bytesPerSecond = 0;
 
-  /** lost: the share of the datagrams. */
+  /** lost: the fraction of datagrams lost. */
   lostRate = 0;
 
-  /** parity: which of its row's. */
+  /** parity: its index within the stripe. */
   parity = 0;
-  /** parity, when it has come: how many segments each datagram of its row has, from `firstSeq` on. */
+  /** Incoming parity: the number of segments in each datagram of the stripe, from `firstSeq` on. */
   readonly counts: number[] = [];
-  /** parity, when it has come: how many datagrams had the segments that it brings, from `firstSeq` on. */
+  /** Incoming parity: the number of datagrams that the recovered segments came from. */
   datagrams = 0;
 
-  /** The largest datagram that it may take; 0 for the size that passes everywhere. */
+  /** The maximum datagram size for this frame; 0 for the base size, which every path carries. */
   datagramBytes = 0;
 
-  /** A frame for a group of `size` processes. */
+  /** @param size The number of processes in the group. */
   constructor(size: number) {
     this.acks = new Uint32Array(size);
   }
@@ -179,7 +188,7 @@ export class Frame {
   /** Removes all segments and gaps. */
   clear(): void {
     this.firstSeq = 0;
-    // Most frames carry neither, and setting an empty array's length costs as much as a full one's.
+    // Most frames carry neither, and setting `length` is no cheaper for an empty array.
     if (this.gaps.length > 0) this.gaps.length = 0;
     if (this.payloads.length === 0) return;
     this.times.length = 0;
@@ -195,14 +204,13 @@ export class Frame {
   }
 }
 
-// --- what a protocol needs from outside: an outbox enqueues and returns, and never calls it back
+// --- Outboxes. An outbox enqueues and returns; it never calls back into the protocol.
 
 /** The network, as a protocol sees it. Frames may be lost, duplicated and reordered. The caller
  * may reuse a frame after the call. */
 export interface FrameOutbox {
-  /** Sends to one process. */
   send(to: ProcessId, frame: Frame): void;
-  /** Sends the same to every other member. */
+  /** Sends the frame to every other member. */
   multicast(frame: Frame): void;
 }
 
@@ -211,7 +219,7 @@ export interface FrameOutbox {
 export interface GroupOutbox extends FrameOutbox {
   /** This process has multicast its message `seq`, counted from 1. */
   multicasted(seq: number, time: number, sizeBytes: number): void;
-  /** A message has arrived from the wire. */
+  /** A message has been received from the network. It may not be deliverable yet. */
   received(sender: ProcessId, seq: number, time: number): void;
   /** Hands a message to the application, which may read `payload` but not keep it. */
   deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void;

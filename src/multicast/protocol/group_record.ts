@@ -1,18 +1,16 @@
 /**
- * What a manager knows about the groups of programs of one name: which processes may be alive.
+ * The manager's record of the program groups with one name: the processes that may still be alive.
  *
- * A process bootstraps a group only if the manager lists nobody else who may be in one. So silence
- * never removes a process from this record. Only these do:
+ * A process bootstraps a group only if the manager lists no other process that may be in one. So
+ * silence alone never removes a process from this record. It is removed only if:
  *
- * - It deregisters, or an operator or a process with proof declares it dead.
- * - A new process has itself bound its IP address and port.
- * - The manager doesn't hear it, and a running group reports a view without it.
+ * - it deregisters, or an operator or a process with proof declares it dead;
+ * - a new process has bound its IP address and port;
+ * - it has no lease, and a running group reports a view without it.
  *
- * Members of a reported view are recorded even if they never registered with this manager. Two groups
- * of one name have different group numbers, and each has its own latest view, so neither's report
+ * Members of a reported view are recorded even if they never registered with this manager. Two
+ * groups with one name have different group numbers and separate latest views, so neither's report
  * removes the other's members.
- *
- * @module
  */
 
 import { type Address, isLoopback } from "../../core/protocol/address.ts";
@@ -22,10 +20,15 @@ export interface GroupProcess {
   /** `GROUP/NAME`. */
   readonly name: string;
   readonly udp: Address;
-  /** Its ID in views, which tells it from other processes with its name and address. Older members
-   * don't register one. */
+  /**
+   * The member ID, which distinguishes processes with the same name and address. Older releases
+   * don't register one.
+   */
   readonly id?: number | undefined;
-  /** Whether `udp` isn't an address that it has bound itself: NAT, a proxy. Older members don't say. */
+  /**
+   * Whether `udp` is forwarded by NAT or a proxy, rather than bound by the process. Older releases
+   * omit it.
+   */
   readonly isAddressForwarded?: boolean | undefined;
   /** Whether another process has registered its name since. */
   readonly isSuperseded?: boolean | undefined;
@@ -38,34 +41,37 @@ export interface ReportedView {
   readonly members: readonly Pick<GroupProcess, "name" | "udp" | "id">[];
 }
 
-/** The part of a record that outlasts a restart of the manager. */
+/** The part of a record that survives a restart of the manager. */
 export interface StoredGroup {
   readonly name: string;
-  /** With all the fields that they registered. */
+  /** Includes all the fields that each process registered. */
   readonly processes: readonly GroupProcess[];
   readonly views: readonly ReportedView[];
   readonly departed: readonly GroupProcess[];
 }
 
-/** How many group numbers of one name have their latest view kept. */
+/** The latest view is kept for at most this many group numbers per name. */
 export const MAX_VIEWS = 4;
 
-/** How many lost processes, and how many departed ones, are kept besides the members of those views.
- * The oldest are dropped first: the others still prevent a bootstrap. */
+/**
+ * The maximum number of lost processes, and of departed ones, kept besides the members of those
+ * views. The oldest are dropped first; the rest still prevent a bootstrap.
+ */
 export const MAX_OUTSIDE_VIEWS = 64;
 
 interface Entry {
   process: GroupProcess;
-  /** Whether it holds a lease. */
   isHeard: boolean;
-  /** Whether its group has excluded it since it was last heard. Only true while `isHeard`. */
+  /**
+   * Whether its group has excluded the process since its last renewal. Only true while `hasLease`.
+   */
   isExcluded: boolean;
 }
 
 /** The processes and views of one group name. */
 export class GroupRecord {
   readonly #name: string;
-  /** Oldest first. At most one entry of a name is heard. */
+  /** Oldest first. At most one entry per name has a lease. */
   #entries: Entry[];
   /** The latest view of each group number, oldest first. */
   #views: ReportedView[];
@@ -82,7 +88,7 @@ export class GroupRecord {
 
   /** The processes that hold no lease, but may be alive. */
   get lost(): readonly GroupProcess[] {
-    return this.#entries.filter(({ isHeard }) => !isHeard).map(({ process }) => process);
+    return this.#entries.filter(({ isHeard: hasLease }) => !hasLease).map(({ process }) => process);
   }
 
   /** Whether a group of this name has ever reported a view. */
@@ -104,7 +110,10 @@ export class GroupRecord {
     };
   }
 
-  /** The process has got a lease. Call `lose` first for those whose leases it takes. */
+  /**
+   * Records that the process has acquired a lease. Call `expireLease` first for the processes that
+   * it replaces.
+   */
   register(process: GroupProcess): void {
     this.#entries = this.#entries.filter((entry) => !isReplacedBy(entry.process, process));
     this.#departed = this.#departed.filter((other) => !isSameProcess(other, process));
@@ -118,13 +127,13 @@ export class GroupRecord {
 
   /** The process of this name has renewed its lease, so it may join a group again. */
   renew(name: string): void {
-    const entry = this.#heard(name);
+    const entry = this.#leaseHolder(name);
     if (entry !== undefined) entry.isExcluded = false;
   }
 
   /** The lease of this name has expired, or another process has taken it. */
   lose(name: string): void {
-    const entry = this.#heard(name);
+    const entry = this.#leaseHolder(name);
     if (entry === undefined) return;
     entry.isHeard = false;
     if (entry.isExcluded) this.#entries = this.#entries.filter((other) => other !== entry);
@@ -132,29 +141,33 @@ export class GroupRecord {
 
   /** The process has exited. */
   remove(process: GroupProcess): void {
-    const isIt = (other: GroupProcess) => isSameProcess(other, process);
-    const isExactly = (other: GroupProcess) => other.id === process.id && isIt(other);
-    this.#entries = this.#entries.filter((entry) => !isExactly(entry.process));
-    // The views know the IDs of older members, which outlast a restart at the same address.
-    const inViews = this.#views.flatMap(({ members }) => members).find(isIt);
+    const matches = (other: GroupProcess) => isSameProcess(other, process);
+    const matchesId = (other: GroupProcess) => other.id === process.id && matches(other);
+    this.#entries = this.#entries.filter((entry) => !matchesId(entry.process));
+    // Views contain the member IDs that older releases don't register. An ID distinguishes the
+    // process from a restart at the same address.
+    const inViews = this.#views.flatMap(({ members }) => members).find(matches);
     const { name, udp, id } = inViews ?? process;
-    this.#departed = this.#departed.filter((other) => other.id !== id || !isIt(other));
+    this.#departed = this.#departed.filter((other) => other.id !== id || !matches(other));
     this.#departed.push(id === undefined ? { name, udp } : { name, udp, id });
     this.#trim();
   }
 
-  /** A member says which view it is in. Members repeat this, and reports may arrive late. */
+  /**
+   * Records the view that a member reports. Members repeat their reports, which may arrive late.
+   */
   report(reporter: Pick<GroupProcess, "name" | "id">, view: ReportedView): void {
     const latest = this.#views.find(({ group }) => group === view.group);
     if (latest !== undefined && view.number < latest.number) return;
-    // A process is in one group at a time, and nobody may be left to report that it left the other.
+    // A process is in one group at a time, and its former group may have no member left to report
+    // that it has gone.
     const isOther = ({ name, id }: GroupProcess) => name !== reporter.name || id !== reporter.id;
     this.#views = this.#views.map((other) =>
       other.group === view.group ? other : { ...other, members: other.members.filter(isOther) }
     );
     if (latest === undefined || view.number > latest.number) this.#install(view, latest);
     this.#entries = this.#entries.filter((entry) => entry.isHeard || this.#isInView(entry.process));
-    this.#addUnheard();
+    this.#addUnregistered();
     this.#trim();
   }
 
@@ -173,12 +186,12 @@ export class GroupRecord {
     }
   }
 
-  /** Records the members of views that haven't registered with this manager. */
-  #addUnheard(): void {
+  /** Records the view members that haven't registered with this manager. */
+  #addUnregistered(): void {
     for (const member of this.#views.flatMap(({ members }) => members)) {
       const isKnown = this.#entries.some(({ process }) => isSameProcess(process, member));
       if (isKnown || includes(this.#departed, member)) continue;
-      const isSuperseded = this.#heard(member.name) !== undefined;
+      const isSuperseded = this.#leaseHolder(member.name) !== undefined;
       const process = isSuperseded ? { ...member, isSuperseded } : member;
       this.#entries.push({ process, isHeard: false, isExcluded: false });
     }
@@ -192,8 +205,10 @@ export class GroupRecord {
     this.#departed = this.#departed.filter((process) => !departed.includes(process));
   }
 
-  #heard(name: string): Entry | undefined {
-    return this.#entries.find(({ process, isHeard }) => isHeard && process.name === name);
+  #leaseHolder(name: string): Entry | undefined {
+    return this.#entries.find(({ process, isHeard: hasLease }) =>
+      hasLease && process.name === name
+    );
   }
 
   #isInView(process: GroupProcess): boolean {
@@ -201,7 +216,7 @@ export class GroupRecord {
   }
 }
 
-/** The `GROUP` of `GROUP/NAME`; null for the names of peers and of members of chats. */
+/** Returns the `GROUP` of `GROUP/NAME`, or null for the name of a peer or a chat member. */
 export function groupNameOf(name: string): string | null {
   const end = name.indexOf("/");
   return end <= 0 ? null : name.slice(0, end);
@@ -218,8 +233,10 @@ export function isSameAddress(a: Address, b: Address): boolean {
   return a.port === b.port && a.host.toLowerCase() === b.host.toLowerCase();
 }
 
-/** Whether `later` proves that `earlier` has exited: two processes can't bind one address. A host name
- * proves nothing, because it may lead to another machine by now. */
+/**
+ * Whether `later` proves that `earlier` has exited: two processes can't bind one address. A host
+ * name proves nothing, because it may resolve to another machine by now.
+ */
 export function hasTakenAddress(later: GroupProcess, earlier: GroupProcess): boolean {
   if (!isSameAddress(later.udp, earlier.udp) || isReplacedBy(earlier, later)) return false;
   const { host } = later.udp;
@@ -228,8 +245,10 @@ export function hasTakenAddress(later: GroupProcess, earlier: GroupProcess): boo
   return isLiteral && !isForwarded && earlier.isAddressForwarded !== true;
 }
 
-/** Whether a registration simply updates this entry: the same process registers again. Older members
- * have no ID, and also replace older members of their name, as they do in their groups. */
+/**
+ * Whether a registration updates this entry because the same process registers again. Older
+ * releases have no ID, and replace an ID-less entry with their name, as they do in their groups.
+ */
 function isReplacedBy(entry: GroupProcess, registrant: GroupProcess): boolean {
   if (entry.name !== registrant.name) return false;
   return entry.id === registrant.id ||

@@ -1,12 +1,10 @@
 /**
- * The handshake: once done, every process is known to have heard from every other.
+ * The start-up handshake. When it is done, every process is known to have heard from every other.
  *
- * Each process repeats its hello to each other one until it has heard from all; then it says so. A
- * process that knows this of all may multicast: every link has carried something both ways.
- * Duplicate or late hellos change nothing, and data from a process that began earlier counts as its
- * hello.
- *
- * @module
+ * Each process repeats a hello to each other process until it has heard from all of them, and then
+ * sets the `done` flag in its hellos. A process that has seen this flag from all may multicast,
+ * because every link has worked in both directions. Duplicate or late hellos are harmless, and a
+ * data frame from a process that finished earlier counts as its hello.
  */
 
 import { Backoff } from "../../core/protocol/backoff.ts";
@@ -14,26 +12,24 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { LINK_LANDMARKS } from "./landmarks.ts";
 import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "./frame.ts";
 
-/** The first hello is repeated after this time, then less and less often. */
 const FIRST_RETRY_MS = 20;
 
-/** The longest pause between hellos, so that a late process waits no longer. */
+/** Bounds how long a process that starts late has to wait. */
 const MAX_RETRY_MS = 250;
 
-/** One process's part in the handshake. */
 export class Handshake {
   readonly #self: ProcessId;
   readonly #outbox: FrameOutbox;
   readonly #frame: Frame;
   readonly #heard: boolean[];
-  /** Who has said that it has heard from all. */
+  /** Whether each process has reported that it has heard from all. */
   readonly #ready: boolean[];
   #heardAll = false;
   #done = false;
   readonly #backoff = new Backoff(FIRST_RETRY_MS, MAX_RETRY_MS);
   #retryAt = -Infinity;
 
-  /** @param isDone Whether all are known to be there. */
+  /** @param isDone Skips the handshake, because all processes are known to be running. */
   constructor(self: ProcessId, size: number, outbox: FrameOutbox, isDone = false) {
     this.#self = self;
     this.#outbox = outbox;
@@ -46,7 +42,7 @@ export class Handshake {
     this.#update();
   }
 
-  /** Has every process heard from every other? */
+  /** Whether every process has heard from every other. */
   get done(): boolean {
     return this.#done;
   }
@@ -56,25 +52,25 @@ export class Handshake {
     return this.#done ? Infinity : this.#retryAt;
   }
 
-  /** Whom the handshake waits for: those not heard from, else those that haven't heard from all. */
+  /** The processes not yet heard from or, if there are none, those that haven't heard from all. */
   get awaited(): ProcessId[] {
     const unheard = this.#heard.flatMap((heard, p) => heard ? [] : [p]);
     return unheard.length > 0 ? unheard : this.#unready();
   }
 
-  /** Takes in a hello. Returns the round trip it measured, in milliseconds, or -1. */
+  /** Handles a hello. Returns the round-trip time that it measures, or -1. */
   receive(frame: Frame, now: Millis): Millis {
     const { from, flags, at, echo } = frame;
     this.#heard[from] = true;
     if (flags & FrameFlag.done) this.#ready[from] = true;
     const heardAllBefore = this.#heardAll;
     this.#update();
-    if (flags & FrameFlag.replyWanted) this.#hello(from, false, now, at);
+    if (flags & FrameFlag.replyWanted) this.#sendHello(from, false, now, at);
     if (this.#heardAll && !heardAllBefore) this.#helloToAll(now);
     return echo >= 0 && echo <= now ? now - echo : -1;
   }
 
-  /** Data came from `from`, which must have finished the handshake to send it. */
+  /** Records a data frame, which shows that its sender has finished the handshake. */
   heardData(from: ProcessId): void {
     if (this.#done) return;
     if (!this.#ready[from]) LINK_LANDMARKS.dataAsHello.pass();
@@ -82,32 +78,33 @@ export class Handshake {
     this.#update();
   }
 
-  /** Says hello to those that still owe an answer. */
+  /** Repeats the hello to the processes that haven't answered. */
   tick(now: Millis): void {
     if (this.#done || now < this.#retryAt) return;
     if (this.#backoff.delayMs > FIRST_RETRY_MS) LINK_LANDMARKS.helloRepeated.pass();
     this.#helloToAwaited(now);
   }
 
-  /** Says hello to q, for the round trip that the answer shows. */
+  /** Sends q a hello to measure the round-trip time. */
   ask(q: ProcessId, now: Millis): void {
-    this.#hello(q, true, now, -1);
+    this.#sendHello(q, true, now, -1);
   }
 
-  /** Says hello to everyone, for their round trips. */
   askAll(now: Millis): void {
     for (let q = 0; q < this.#ready.length; q++) this.ask(q, now);
   }
 
-  /** Those who are ready wait for this news too. */
+  /** Processes that are already ready also wait for this one's `done` flag. */
   #helloToAll(now: Millis): void {
-    for (let q = 0; q < this.#ready.length; q++) this.#hello(q, !this.#ready[q], now, -1);
+    for (let q = 0; q < this.#ready.length; q++) this.#sendHello(q, !this.#ready[q], now, -1);
   }
 
-  /** A process not yet heard from says hello itself, and gets an answer: so while one is missing,
-   * the others are left in peace. */
+  /**
+   * Only the awaited processes get retries. A late process sends its own hellos and is answered, so
+   * the others needn't exchange any while they wait for it.
+   */
   #helloToAwaited(now: Millis): void {
-    for (const q of this.awaited) this.#hello(q, true, now, -1);
+    for (const q of this.awaited) this.#sendHello(q, true, now, -1);
     this.#retryAt = now + this.#backoff.next();
   }
 
@@ -115,10 +112,10 @@ export class Handshake {
     return this.#ready.flatMap((ready, p) => ready ? [] : [p]);
   }
 
-  #hello(to: ProcessId, replyWanted: boolean, now: Millis, echo: Millis): void {
+  #sendHello(to: ProcessId, replyRequested: boolean, now: Millis, echo: Millis): void {
     if (to === this.#self) return;
     this.#frame.flags = (this.#heardAll ? FrameFlag.done : 0) |
-      (replyWanted ? FrameFlag.replyWanted : 0);
+      (replyRequested ? FrameFlag.replyWanted : 0);
     this.#frame.at = now;
     this.#frame.echo = echo;
     this.#outbox.send(to, this.#frame);

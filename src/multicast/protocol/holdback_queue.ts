@@ -1,12 +1,9 @@
 /**
- * Segments received but not yet delivered: those of one process, first in, first out, and those of
- * all, lowest Lamport timestamp first.
+ * Hold-back queues for segments that are received but not yet delivered: a FIFO queue per sender,
+ * and their merge by Lamport timestamp.
  *
- * Each origin's segments come in FIFO order with rising stamps. So the queue merges one sorted
- * stream per process, and needs no heap: the head is the lowest of the streams' heads, and an
- * insertion costs one step.
- *
- * @module
+ * Each sender's segments arrive in FIFO order with increasing timestamps. So the merged queue needs
+ * no heap: its head is the lowest of the senders' heads, and an insertion takes constant time.
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -15,10 +12,10 @@ import { SegmentBuffer } from "./links/segment_buffer.ts";
 /** Segments in the order ⟨time, process⟩. */
 export class HoldbackQueue {
   readonly #queues: SegmentQueue[];
-  /** The stamp of each process's first segment; Infinity if there is none. */
+  /** The timestamp of each process's first segment; Infinity if its queue is empty. */
   readonly #headTime: Float64Array;
 
-  /** Holds at most `limit` segments, a power of two, of each of `size` processes. */
+  /** @param limit The capacity for each of the `size` processes, in segments. A power of two. */
   constructor(size: number, limit: number) {
     this.#queues = Array.from({ length: size }, () => new SegmentQueue(limit));
     this.#headTime = new Float64Array(size).fill(Infinity);
@@ -36,7 +33,10 @@ export class HoldbackQueue {
     queue.push(seq, time, kind, payload);
   }
 
-  /** Whose segment is the head, -1 if the queue is empty. Process numbers break ties. */
+  /**
+   * Returns the sender of the first segment, or -1 if the queue is empty. Process numbers break
+   * ties.
+   */
   head(): ProcessId {
     let head = -1;
     let lowest = Infinity;
@@ -49,7 +49,7 @@ export class HoldbackQueue {
     return head;
   }
 
-  /** The stamp of `sender`'s first segment; Infinity if there is none. */
+  /** Returns the timestamp of `sender`'s first segment, or Infinity if its queue is empty. */
   timeOf(sender: ProcessId): number {
     return this.#headTime[sender]!;
   }
@@ -62,11 +62,15 @@ export class HoldbackQueue {
   }
 }
 
-/** More than ever waits, even where a view ends and its last segments come all at once. */
+/**
+ * The hard capacity. It is never reached, even when a flush adds a view's last segments in one
+ * batch.
+ */
 const MAX_HELD = 2 ** 20;
 
-/** A queue that allocates no object per segment, and says how much room it has. Its head may only be read while there is
- * one. */
+/**
+ * A FIFO queue that allocates no object per segment. The head's getters require a non-empty queue.
+ */
 export class SegmentQueue {
   readonly #limit: number;
   readonly #ring: SegmentBuffer;
@@ -74,28 +78,26 @@ export class SegmentQueue {
   #first = 1;
   #count = 0;
 
-  /** Has room for `limit` segments. */
+  /** @param limit The capacity, in segments. */
   constructor(limit: number) {
     this.#limit = limit;
     this.#ring = new SegmentBuffer(MAX_HELD);
   }
 
-  /** How many segments it holds. */
   get count(): number {
     return this.#count;
   }
 
-  /** How many more it has room for. */
+  /** The number of free slots. */
   get room(): number {
     return this.#limit - this.#count;
   }
 
-  /** The number of the head. */
+  /** The head's sequence number. */
   get seq(): number {
     return this.#first;
   }
 
-  /** The number of the last segment. */
   get lastSeq(): number {
     return this.#first + this.#count - 1;
   }
@@ -105,12 +107,10 @@ export class SegmentQueue {
     return this.#ring.timeAt(this.#first);
   }
 
-  /** The head's kind. */
   get kind(): number {
     return this.#ring.kindAt(this.#first);
   }
 
-  /** The head's payload. */
   get payload(): Uint8Array {
     return this.#ring.payloadAt(this.#first);
   }
@@ -122,7 +122,6 @@ export class SegmentQueue {
     this.#count++;
   }
 
-  /** Removes the head. */
   pop(): void {
     this.#ring.drop(this.#first);
     this.#first++;

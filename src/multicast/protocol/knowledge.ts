@@ -1,25 +1,27 @@
 /**
- * What one process knows about what the others have.
+ * The acknowledgement matrix: the segments that each member is known to have, and how far each
+ * member's logical clock is known to have advanced.
  *
- * Every frame brings its sender's whole row, so the next frame makes up for a lost one: no single
- * acknowledgement has to arrive.
- *
- * @module
+ * Every frame carries its sender's whole row of cumulative acknowledgements, so the next frame
+ * makes up for a lost one.
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 
-/** A group's acknowledgement vectors and clocks, as far as this process knows. */
 export class Knowledge {
   readonly #self: ProcessId;
   readonly #size: number;
-  /** `#rows[q][p]`: q is known to have all of p's segments up to this one. Only ever grows. */
+  /** `#rows[q][p]`: q is known to have all of p's segments up to this one. Never decreases. */
   readonly #rows: Uint32Array[];
-  /** Everything that q multicast with a stamp up to `#past[q]` has been received here, and its
-   * later multicasts will have higher ones. Only ever grows. */
+  /**
+   * All of q's multicasts with a timestamp up to `#past[q]` have been received, and its later ones
+   * will have higher timestamps. Never decreases.
+   */
   readonly #past: Float64Array;
-  /** A clock that can't count yet, because some of its sender's segments up to `#pendingSent[q]`
-   * are missing: order rests on FIFO links. */
+  /**
+   * A clock that can't be applied to `#past` yet, because some of q's segments up to
+   * `#pendingSent[q]` are missing. The total order relies on FIFO channels.
+   */
   readonly #pendingSent: Float64Array;
   readonly #pendingClock: Float64Array;
 
@@ -33,32 +35,36 @@ export class Knowledge {
     this.#pendingClock = new Float64Array(size);
   }
 
-  /** What this process has: all of p's segments up to `[p]`. Every frame carries this vector. */
+  /** This process's own row, which every frame carries. */
   get own(): Readonly<Uint32Array> {
     return this.#rows[this.#self]!;
   }
 
-  /** Segment `seq` of `sender`, stamped `time`, is here, and so are all before it. */
+  /**
+   * Records that `sender`'s segments up to `seq`, which has timestamp `time`, have been received.
+   */
   accept(sender: ProcessId, seq: number, time: number): void {
     this.#rows[this.#self]![sender] = seq;
     this.#rows[sender]![sender] = seq;
     if (time > this.#past[sender]!) this.#past[sender] = time;
   }
 
-  /** This process has multicast segment `seq`. */
+  /** Records that this process has multicast segment `seq`. */
   multicasted(seq: number): void {
     this.#rows[this.#self]![this.#self] = seq;
   }
 
-  /** A frame from `from` said what it has (`acks`), its last segment (`sent`) and its `clock`.
-   * Returns whether any is news. */
+  /**
+   * Merges a frame's acknowledgements, latest segment (`sent`) and clock. Returns whether any of
+   * them is new.
+   */
   learn(from: ProcessId, acks: Uint32Array, sent: number, clock: number): boolean {
     const row = this.#rows[from]!;
-    let isNews = clock > this.#past[from]! && clock > this.#pendingClock[from]!;
+    let isNew = clock > this.#past[from]! && clock > this.#pendingClock[from]!;
     for (let p = 0; p < row.length; p++) {
       if (acks[p]! <= row[p]!) continue;
       row[p] = acks[p]!;
-      isNews = true;
+      isNew = true;
     }
     if (sent >= this.#pendingSent[from]! && clock > this.#pendingClock[from]!) {
       this.#pendingSent[from] = sent;
@@ -66,10 +72,10 @@ export class Knowledge {
     } else if (sent <= this.own[from]! && clock > this.#past[from]!) {
       this.#past[from] = clock;
     }
-    return isNews;
+    return isNew;
   }
 
-  /** Lets the latest clock of `from` count if everything before it has now been received. */
+  /** Applies the pending clock of `from` if all segments before it have now been received. */
   settle(from: ProcessId): void {
     const clock = this.#pendingClock[from]!;
     if (clock > this.#past[from]! && this.#pendingSent[from]! <= this.own[from]!) {
@@ -77,12 +83,12 @@ export class Knowledge {
     }
   }
 
-  /** Is q known to have segment `seq` of p? */
+  /** Whether q is known to have segment `seq` of p. */
   has(q: ProcessId, p: ProcessId, seq: number): boolean {
     return q === p || this.#rows[q]![p]! >= seq;
   }
 
-  /** p's segments up to here are stable: every member is known to have them. */
+  /** Returns p's last stable segment: every member is known to have it and all before it. */
   stable(p: ProcessId): number {
     let stable = Infinity;
     for (let q = 0; q < this.#size; q++) {
@@ -91,29 +97,31 @@ export class Knowledge {
     return stable === Infinity ? this.#rows[p]![p]! : stable;
   }
 
-  /** p's segments up to here are at so many members that whoever may go on without the others has
-   * them: one of any majority, and in a group of two, both. */
+  /**
+   * Returns p's last safe segment: every quorum contains a member that has it. In a group of two,
+   * either member may continue alone, so both must have it.
+   */
   safe(p: ProcessId): number {
     const held = Uint32Array.from(this.#rows, (row) => row[p]!).sort();
     return held[this.#size === 2 ? 0 : Math.floor(this.#size / 2)]!;
   }
 
-  /** How far anybody has p's segments. */
+  /** Returns the last segment of p that any member is known to have. */
   known(p: ProcessId): number {
     return this.#rows.reduce((most, row) => Math.max(most, row[p]!), 0);
   }
 
-  /** How far q has p's segments. */
+  /** Returns the last segment of p that q has acknowledged. */
   acknowledged(q: ProcessId, p: ProcessId): number {
     return this.#rows[q]![p]!;
   }
 
-  /** Is q known to be past `time`? */
+  /** Whether all of q's multicasts with a timestamp up to `time` have been received. */
   isPast(q: ProcessId, time: number): boolean {
     return this.#past[q]! >= time;
   }
 
-  /** Every member is known to be past this time; Infinity for a group of one. */
+  /** Returns the latest time that every member is past; Infinity for a group of one. */
   allPast(): number {
     let past = Infinity;
     for (let q = 0; q < this.#size; q++) {

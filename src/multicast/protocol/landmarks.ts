@@ -1,30 +1,28 @@
-/**
- * What simulated campaigns of ordered multicast must come to.
- *
- * @module
- */
+/** Coverage points that simulation campaigns of ordered multicast must reach. */
 
 import { Landmark } from "../../core/protocol/landmark.ts";
 import type { Order } from "../../core/protocol/process.ts";
 
-/** Places in the links, which all orders use. */
+/** Points in the transport, which all orders use. */
 export const LINK_LANDMARKS = {
-  // Recovery.
-  askedFirst: new Landmark("a receiver asked for what it missed"),
-  askedAgain: new Landmark("it asked again, because the repair was lost too"),
-  askedInVain: new Landmark("what it asked for had only been overtaken"),
+  // Loss recovery.
+  askedFirst: new Landmark("a receiver requested missing segments"),
+  askedAgain: new Landmark("a receiver repeated a request, because the repair was lost too"),
+  askedInVain: new Landmark("a requested segment had only been reordered"),
   repairedTwice: new Landmark("a retransmission was followed by a second copy"),
-  gapsLeftOver: new Landmark("more was missing than fits into one request"),
-  resentUnasked: new Landmark("a sender got no answer and sent again"),
-  slowestResend: new Landmark("the pauses between attempts to send were at their longest"),
-  probed: new Landmark("a process asked for news that it needed"),
-  recoveredPace: new Landmark("after many attempts an answer came, and pauses were short again"),
-  // Estimates.
-  estimateRestarted: new Landmark("an answer was so fast that the estimate began anew"),
+  gapsLeftOver: new Landmark("more gaps were open than fit into one request"),
+  resentUnasked: new Landmark("a sender retransmitted after a timeout"),
+  slowestResend: new Landmark("the retransmission timeout reached its maximum"),
+  probed: new Landmark("a process probed for an acknowledgement that it needed"),
+  recoveredPace: new Landmark(
+    "an acknowledgement arrived after many timeouts, and reset the backoff",
+  ),
+  // Round-trip estimation.
+  estimateRestarted: new Landmark("a round trip was so short that the estimate was reset"),
   estimateDoubted: new Landmark(
     "an acknowledgement was so late that the round trip was measured again",
   ),
-  // Windows.
+  // Congestion control.
   windowShrunk: new Landmark("a loss made the window smaller"),
   windowGrew: new Landmark("the window grew beyond its share"),
   // The handshake.
@@ -32,34 +30,36 @@ export const LINK_LANDMARKS = {
   dataAsHello: new Landmark("data came from a process whose hello was lost"),
 } as const satisfies Readonly<Record<string, Landmark>>;
 
-/** Limits of what a receiver keeps. */
+/** Limits of a receiver's buffers. */
 export const ROOM_LANDMARKS = {
-  beyondAhead: new Landmark("a segment came too early to be kept"),
-  noRoom: new Landmark("a receiver had no room, and the sender had to wait"),
-  resumed: new Landmark("there was room again"),
+  beyondAhead: new Landmark("a segment was too far ahead to be buffered"),
+  noRoom: new Landmark("a receiver's buffer was full, and the sender had to wait"),
+  resumed: new Landmark("a full receiver resumed"),
 } as const satisfies Readonly<Record<string, Landmark>>;
 
-/** Places in single orders. */
+/** Points in the individual orders. */
 export const ORDER_LANDMARKS = {
   causal: {
     clockSplit: new Landmark("a vector clock took several segments"),
-    waitedForCause: new Landmark("a message waited for what it depends on"),
+    waitedForCause: new Landmark("a message waited for a causal predecessor"),
   },
   sequencer: {
-    waitedForMessage: new Landmark("a place in the order came before its message"),
+    waitedForMessage: new Landmark("a position from the sequencer arrived before its message"),
   },
   lamport: {
-    waitedForStability: new Landmark("the next message waited until all had it"),
+    waitedForStability: new Landmark("the next message waited until it was stable"),
   },
   none: {
-    forgotten: new Landmark("a message came so late that it was taken for a duplicate"),
-    gaveWay: new Landmark("an unfinished message gave way to later ones"),
+    forgotten: new Landmark("a message arrived so late that it was dropped as a duplicate"),
+    gaveWay: new Landmark("an incomplete message was evicted by later ones"),
   },
   fifo: {},
 } as const satisfies Readonly<Record<string, Readonly<Record<string, Landmark>>>>;
 
-/** What campaigns of this order must come to. Without an order, only stop markers use the links, and
- * in FIFO order nothing is held back. */
+/**
+ * Returns the points that a campaign of this order must reach. With `none`, only stop markers use
+ * the reliable transport, and in FIFO order nothing is held back.
+ */
 export function landmarksOf(order: Order): Landmark[] {
   const { windowShrunk, ...always } = LINK_LANDMARKS;
   return [

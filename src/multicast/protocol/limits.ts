@@ -1,33 +1,38 @@
 /**
- * How much a process keeps, sends at once and remembers, at most; and what the paths to others take.
+ * A process's buffer limits, and the properties of its network paths.
  *
- * It takes a long run or a large group to reach these limits. Simulated runs make them smaller, so
- * that what happens there is tested as well.
- *
- * @module
+ * Only a long run or a large group reaches the default limits. Simulated runs lower them, so that
+ * the behaviour at each limit is tested.
  */
 
 import { MAX_GAPS, MAX_POSITIONS } from "./frame.ts";
 
-/** The limits of one process. Those that count segments or messages are powers of two. */
+/** Limits that count segments or messages are powers of two. */
 export interface GroupLimits {
   /** At most this many segments of one process are held back. */
   readonly holdbackLimit: number;
-  /** At most this many early segments of one origin are kept; later ones are dropped and requested
-   * again. This bounds the memory that a stream can take here. */
+  /**
+   * The maximum number of out-of-order segments buffered per sender. Later ones are dropped and
+   * requested again. This bounds a stream's memory at the receiver.
+   */
   readonly aheadLimit: number;
-  /** The receive buffer that all senders share, in bytes: their windows are shares of it. */
+  /**
+   * The size of the receive buffer that all senders share. Each sender's window starts as a share
+   * of it.
+   */
   readonly sharedBufferBytes: number;
-  /** The most gaps that one frame reports; the others wait for the next. */
+  /** The maximum number of gaps in one frame. The rest go into the next frame. */
   readonly gapLimit: number;
-  /** The most positions in one segment about the order. */
+  /** The maximum number of positions in one `order` segment. */
   readonly positionLimit: number;
-  /** Duplicates of best-effort messages are recognized among this many of a sender's latest
-   * ones; anything older is dropped as one. At least 8. */
+  /**
+   * The duplicate detection window for best-effort messages, per sender. Older messages are dropped
+   * as duplicates. At least 8.
+   */
   readonly rememberedLimit: number;
 }
 
-/** The limits of real processes. */
+/** The defaults. */
 export const GROUP_LIMITS: GroupLimits = Object.freeze({
   holdbackLimit: 32_768,
   aheadLimit: 16_384,
@@ -38,21 +43,25 @@ export const GROUP_LIMITS: GroupLimits = Object.freeze({
   rememberedLimit: 65_536,
 });
 
-/** The limits where all are on one machine, and datagrams are large: these fill a receive buffer better
- * than small ones, of which the system counts nearly twice the bytes. */
+/**
+ * Overrides for a group on one machine, where datagrams are large. Large datagrams use a receive
+ * buffer more efficiently: the kernel charges nearly twice the size for small ones.
+ */
 export const LOCAL_LIMITS: Partial<GroupLimits> = Object.freeze({
   sharedBufferBytes: 1.25 * GROUP_LIMITS.sharedBufferBytes,
 });
 
-/** What is between the processes. */
+/** The properties of the network between the processes. */
 export interface PathOptions {
   /** The largest fragment of a message, in bytes. */
   readonly fragmentBytes: number;
-  /** The size of datagrams that passes everywhere; that of a fragment by default. */
+  /** The base datagram size, which every path carries; `fragmentBytes` by default. */
   readonly datagramBytes?: number | undefined;
-  /** Sizes of datagrams to try besides the one that passes everywhere, in ascending order; none by
-   * default. */
+  /** Larger datagram sizes for path MTU discovery to try, in ascending order; none by default. */
   readonly largerDatagrams?: readonly number[] | undefined;
-  /** Whether all are on one machine: then whatever is under way is in a receive buffer. Not by default. */
+  /**
+   * Whether all processes are on one machine, so that all data in flight is in a receive buffer;
+   * false by default.
+   */
   readonly isLocal?: boolean | undefined;
 }

@@ -22,7 +22,7 @@ import type { ProcessId } from "../../core/protocol/process.ts";
 export class LamportClock {
   #time: number;
 
-  /** The first event comes after `time`. */
+  /** @param time The initial time. The first event has a higher one. */
   constructor(time = 0) {
     this.#time = time;
   }
@@ -32,21 +32,23 @@ export class LamportClock {
     return this.#time;
   }
 
-  /** A local event, such as a multicast: rule IR1. Returns its time. */
+  /** Counts a local event, such as a multicast (rule IR1), and returns its time. */
   tick(): number {
     return ++this.#time;
   }
 
-  /** The receipt of a message stamped `time`: rule IR2. Returns the time of the receipt, which is
-   * above both the stamp and all earlier events here. */
+  /**
+   * Counts the receipt of a message with timestamp `time` (rule IR2). Returns the time of the
+   * receipt, which is above both the timestamp and all earlier local events.
+   */
   merge(time: number): number {
     return this.#time = Math.max(this.#time, time) + 1;
   }
 }
 
 /**
- * For each process, how much of its activity has been seen here: its last delivered segment.
- * Entries only grow.
+ * For each process, the last of its segments that this process has delivered. Entries never
+ * decrease.
  *
  * ```ts
  * import { VectorClock } from "./logical_clocks.ts";
@@ -59,22 +61,22 @@ export class LamportClock {
 export class VectorClock {
   readonly #entries: Uint32Array;
 
-  /** For a group of `size` processes, with nothing seen yet. */
+  /** @param size The number of processes in the group. */
   constructor(size: number) {
     this.#entries = new Uint32Array(size);
   }
 
-  /** The last segment of p delivered; 0 for none. */
+  /** Returns the last delivered segment of p, or 0. */
   at(p: ProcessId): number {
     return this.#entries[p]!;
   }
 
-  /** Segment `seq` of p has been delivered, and so has all before. */
+  /** Records that p's segments up to `seq` have been delivered. */
   advance(p: ProcessId, seq: number): void {
     this.#entries[p] = seq;
   }
 
-  /** Has segment `seq` of p been delivered? */
+  /** Whether segment `seq` of p has been delivered. */
   covers(p: ProcessId, seq: number): boolean {
     return this.#entries[p]! >= seq;
   }

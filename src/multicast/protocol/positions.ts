@@ -1,6 +1,6 @@
 /**
- * Positions in streams, as the payload of a segment: pairs of a process and one of its segment
- * numbers, 4 bytes each, most significant byte first.
+ * Encodes stream positions as the payload of a segment. A position is a process number and one of
+ * its sequence numbers, 4 bytes each, big-endian.
  *
  * ```ts
  * import { positionCount, processAt, seqAt, writePositions } from "./positions.ts";
@@ -9,14 +9,11 @@
  * console.assert(positionCount(payload) === 1 && processAt(payload, 0) === 2);
  * console.assert(seqAt(payload, 0) === 17);
  * ```
- *
- * @module
  */
 
 import { POSITION_BYTES } from "./frame.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
 
-/** Writes positions as a payload. */
 export function writePositions(positions: readonly (readonly [ProcessId, number])[]): Uint8Array {
   const payload = new Uint8Array(positions.length * POSITION_BYTES);
   const view = new DataView(payload.buffer);
@@ -27,7 +24,6 @@ export function writePositions(positions: readonly (readonly [ProcessId, number]
   return payload;
 }
 
-/** How many positions a payload holds. */
 export function positionCount(payload: Uint8Array): number {
   return payload.length / POSITION_BYTES;
 }

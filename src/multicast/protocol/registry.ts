@@ -1,23 +1,21 @@
 /**
- * The group manager's list: who is in the group, while they renew their leases.
+ * The manager's registry: the processes that hold a lease.
  *
- * Three things go wrong with a plain list of registrations, and each has its rule here:
+ * A plain list of registrations has three problems, each solved by a rule:
  *
- * - The dead stay in it. So a registration is a lease: it ends unless renewed.
+ * - Dead processes stay in it. So a registration is a lease, which expires unless it is renewed.
  * - A killed process is restarted before its lease has expired, under its old name or on its old
- *   port. So the latest registration wins: a member with the same name, or the same UDP or control
- *   address, which only one living process can own, is replaced.
- * - Two living processes share a name, or a public address. If both registered again whenever
- *   replaced, they would evict each other forever. So a member remembers the leases it replaced,
- *   and their owners are told so instead of being asked to return.
+ *   port. So the latest registration wins: it replaces any member with the same name, UDP address
+ *   or control address, which only one live process can own.
+ * - Two live processes share a name or a public address. If each registered again after being
+ *   replaced, they would evict each other forever. So an entry remembers the leases that it
+ *   replaced, and their owners get the reply `replaced` instead of being asked to register again.
  *
- * A member of a group of programs, named `GROUP/NAME`, may be alive without a lease, and no second
+ * A member of a program group, named `GROUP/NAME`, may be alive without a lease, and no second
  * group may start then. A {@linkcode GroupRecord} for each group name lists such processes as lost.
  *
- * Leases, which should be hard to guess, and the time are arguments. The time must never go
- * backwards.
- *
- * @module
+ * Lease tokens, which should be hard to guess, and the time are passed in. The time must be
+ * monotonic.
  */
 
 import type { Address } from "../../core/protocol/address.ts";
@@ -33,33 +31,36 @@ import {
   type StoredGroup,
 } from "./group_record.ts";
 
-/** What the registry must know of a process. Its name and both addresses are unique among the
- * members. Without an `id`, a member of a group of programs counts as one of an older release. */
+/**
+ * The fields that the registry needs. The name and both addresses are unique among the members. A
+ * program group member without an `id` counts as one of an older release.
+ */
 export interface Registrant extends Omit<GroupProcess, "isSuperseded"> {
   readonly control: Address;
 }
 
-/** Which processes to forget, and on whose word. */
+/** The processes to forget, and on what authority. */
 export type ForgetRequest =
   /** An operator declares the lost and silent processes of this name dead. */
   | { readonly by: "operator"; readonly name: string }
-  /** The same for the superseded ones only. */
+  /** The same, but only for superseded processes. */
   | { readonly by: "replacement"; readonly name: string }
-  /** Somebody has proof that this process has exited, even if it was heard a moment ago. */
+  /** The requester has proof that this process has exited, even if it renewed a moment ago. */
   | { readonly by: "proof" } & Pick<GroupProcess, "name" | "udp" | "id">;
 
-/** `heard`: nothing was forgotten, and a process of this name renews its lease. */
+/** `heard`: nothing was forgotten, and a process of this name is renewing its lease. */
 export type ForgetOutcome = "forgotten" | "heard" | "unknown";
 
-/** A member, when it joined, and when it was heard last. */
 export interface Registration<R extends Registrant> {
   readonly registrant: R;
   readonly registeredAt: Millis;
   readonly heardAt: Millis;
 }
 
-/** What became of a lease: its owner still holds it, the member `by` has replaced the owner, or it
- * is unknown (it expired, or the registry is younger). */
+/**
+ * The state of a lease: its owner still holds it, the member `by` has replaced the owner, or it is
+ * unknown because it expired or the manager restarted.
+ */
 export type LeaseState<R extends Registrant> =
   | { readonly type: "valid"; readonly registrant: R }
   | { readonly type: "replaced"; readonly by: string }
@@ -68,38 +69,40 @@ export type LeaseState<R extends Registrant> =
 interface Entry<R extends Registrant> extends Omit<Registration<R>, "heardAt"> {
   readonly lease: string;
   expiresAt: Millis;
-  /** Leases of those it replaced, latest last; at most {@linkcode MAX_REPLACED}. */
+  /** The leases that this entry replaced, oldest first; at most {@linkcode MAX_REPLACED}. */
   readonly replaced: readonly string[];
 }
 
-/** How many replaced leases a member remembers. A forgotten owner may register again. */
+/** The owner of an older replaced lease may register again. */
 const MAX_REPLACED = 64;
 
-/** How long a renewal may take. Members renew after a third of the lease, and are silent if they are
- * later than this. */
+/**
+ * How long a renewal may take. Members renew after a third of the lease, and count as silent if
+ * they are later than that by this much.
+ */
 const RENEWAL_MS: Millis = 1000;
 
-/** How long leases last, and how many there may be. */
 export interface RegistryOptions {
   /** A member that hasn't renewed for this long is removed. Short leases reveal a crash early;
    * long ones forgive a pause, and cost fewer messages. */
   readonly leaseMs: Millis;
-  /** Further processes are turned away until one leaves; see `MAX_MEMBERS` in
-   * `manager_messages.ts`. */
+  /**
+   * Further processes are rejected until one leaves; see `MAX_MEMBERS` in `manager_messages.ts`.
+   */
   readonly maxMembers: number;
-  /** What an earlier registry knew: see {@linkcode Registry.stored}. */
+  /** The state of an earlier registry; see {@linkcode Registry.stored}. */
   readonly stored?: readonly StoredGroup[] | undefined;
 }
 
 /**
- * The members of a group.
+ * The registered processes.
  *
- * - In: {@linkcode register}, {@linkcode renew}, {@linkcode report}, {@linkcode deregister},
+ * - Commands: {@linkcode register}, {@linkcode renew}, {@linkcode report}, {@linkcode deregister},
  *   {@linkcode forget}, {@linkcode expire}.
- * - Out: {@linkcode members}, {@linkcode lost}, {@linkcode lostIn}, {@linkcode hasExisted},
+ * - Queries: {@linkcode members}, {@linkcode lost}, {@linkcode lostIn}, {@linkcode hasExisted},
  *   {@linkcode stored}, {@linkcode deadline}.
  *
- * Each method first removes members whose lease has expired; only `expire` says who they were, so
+ * Each method first removes the members whose lease has expired. Only `expire` returns them, so
  * call it before the others to find out.
  */
 export class Registry<R extends Registrant> {
@@ -108,7 +111,7 @@ export class Registry<R extends Registrant> {
   /** By name, in order of registration. No two entries share a name, a UDP address or a control
    * address. */
   readonly #entries = new Map<string, Entry<R>>();
-  /** Peers and members of chats whose lease has expired, by name, the latest last. */
+  /** Peers and chat members whose lease has expired, by name, oldest first. */
   readonly #lost = new Map<string, R>();
   /** By group name, oldest first; at most `maxMembers`. */
   readonly #groups = new Map<string, GroupRecord>();
@@ -126,20 +129,23 @@ export class Registry<R extends Registrant> {
     return earliest;
   }
 
-  /** Makes the process a member until `now + leaseMs` and returns those it replaces; or `"full"`,
-   * changing nothing, if there are too many members, or too many groups that may be alive. */
+  /**
+   * Grants a lease until `now + leaseMs`, and returns the processes that the new one replaces.
+   * Returns `"full"`, and changes nothing, if there are too many members or too many groups that
+   * may be alive.
+   */
   register(registrant: R, lease: string, now: Millis): readonly R[] | "full" {
     this.expire(now);
-    const rivals = [...this.#entries.values()].filter((entry) =>
+    const conflicting = [...this.#entries.values()].filter((entry) =>
       conflict(entry.registrant, registrant)
     );
-    if (this.#entries.size - rivals.length >= this.#maxMembers) return "full";
-    const record = this.#openRecord(registrant.name);
+    if (this.#entries.size - conflicting.length >= this.#maxMembers) return "full";
+    const record = this.#findOrCreateRecord(registrant.name);
     if (record === "full") return "full";
 
-    for (const { registrant: { name } } of rivals) {
+    for (const { registrant: { name } } of conflicting) {
       this.#entries.delete(name);
-      this.#recordOf(name)?.lose(name);
+      this.#findRecord(name)?.lose(name);
     }
     for (const lost of this.#lost.values()) {
       if (conflict(lost, registrant)) this.#lost.delete(lost.name);
@@ -148,7 +154,7 @@ export class Registry<R extends Registrant> {
       for (const lost of group.lost) if (hasTakenAddress(registrant, lost)) group.remove(lost);
     }
     record?.register(registrant);
-    const replaced = rivals.flatMap((rival) => [...rival.replaced, rival.lease]);
+    const replaced = conflicting.flatMap((other) => [...other.replaced, other.lease]);
     this.#entries.set(registrant.name, {
       registrant,
       registeredAt: now,
@@ -156,25 +162,27 @@ export class Registry<R extends Registrant> {
       expiresAt: now + this.#leaseMs,
       replaced: replaced.slice(-MAX_REPLACED),
     });
-    return rivals.map((rival) => rival.registrant);
+    return conflicting.map((other) => other.registrant);
   }
 
   /** Extends the lease to `now + leaseMs` if it is valid. */
   renew(name: string, lease: string, now: Millis): LeaseState<R> {
     this.expire(now);
     const entry = this.#entries.get(name);
-    if (entry?.lease !== lease) return this.#fateOf(lease);
+    if (entry?.lease !== lease) return this.#invalidLeaseState(lease);
     entry.expiresAt = now + this.#leaseMs;
-    this.#recordOf(name)?.renew(name);
+    this.#findRecord(name)?.renew(name);
     return { type: "valid", registrant: entry.registrant };
   }
 
-  /** Takes in the view that a member of a group of programs is in. The member needs no lease: it may
-   * have been replaced. Members report when their view changes, and with every renewal. */
+  /**
+   * Records the view of a program group member. The reporter needs no lease, since it may have been
+   * replaced. Members report when their view changes, and with every renewal.
+   */
   report(reporter: Pick<GroupProcess, "name" | "id">, view: ReportedView, now: Millis): void {
     this.expire(now);
-    const record = this.#openRecord(reporter.name);
-    // Without room for its group the reporter can't register either, and is told so then.
+    const record = this.#findOrCreateRecord(reporter.name);
+    // The reporter's registration fails for the same reason, and gets the error.
     if (record === "full") return;
     const group = groupNameOf(reporter.name);
     const members = view.members.filter(({ name }) => groupNameOf(name) === group);
@@ -185,7 +193,7 @@ export class Registry<R extends Registrant> {
   deregister(name: string, lease: string, now: Millis, id?: number): LeaseState<R> {
     this.expire(now);
     const entry = this.#entries.get(name);
-    const record = this.#recordOf(name);
+    const record = this.#findRecord(name);
     if (entry?.lease === lease) {
       this.#entries.delete(name);
       record?.remove(entry.registrant);
@@ -193,16 +201,18 @@ export class Registry<R extends Registrant> {
     }
     const lost = record?.lost.find((other) => other.name === name && other.id === id);
     if (lost?.id !== undefined) record?.remove(lost);
-    return this.#fateOf(lease);
+    return this.#invalidLeaseState(lease);
   }
 
-  /** Removes members of a group of programs that are declared dead. One that is alive after all is
-   * listed again when it registers. */
+  /**
+   * Removes program group members that are declared dead. A process that is alive after all is
+   * listed again when it registers.
+   */
   forget(request: ForgetRequest, now: Millis): ForgetOutcome {
     this.expire(now);
-    const record = this.#recordOf(request.name);
+    const record = this.#findRecord(request.name);
     if (record === undefined) return "unknown";
-    const dead = record.lost.filter((process) => isMeant(process, request));
+    const dead = record.lost.filter((process) => matchesRequest(process, request));
     const entry = this.#entries.get(request.name);
     if (entry !== undefined && this.#mayForget(entry, request, now)) {
       this.#entries.delete(request.name);
@@ -223,36 +233,42 @@ export class Registry<R extends Registrant> {
     }));
   }
 
-  /** Those whose lease has expired, and whose place nobody has taken since. They may still be there. */
+  /**
+   * The processes whose lease has expired and that haven't been replaced. They may still be alive.
+   */
   get lost(): readonly GroupProcess[] {
     const inGroups = [...this.#groups.values()].flatMap(({ lost }) => lost);
     return [...inGroups.filter(({ isSuperseded }) => !isSuperseded), ...this.#lost.values()];
   }
 
-  /** The processes of this group of programs that hold no lease but may be alive, superseded ones
-   * included. Those that once registered have all the fields that they registered. */
+  /**
+   * Returns the processes of a program group that hold no lease but may be alive, including
+   * superseded ones. Those that once registered have all the fields of their registration.
+   */
   lostIn(group: string, now: Millis): readonly GroupProcess[] {
     this.expire(now);
     return this.#groups.get(group)?.lost ?? [];
   }
 
-  /** How many processes `lostIn` lists for all groups together. */
+  /** The total number of processes that `lostIn` lists for all groups. */
   get lostInGroups(): number {
     return [...this.#groups.values()].reduce((count, { lost }) => count + lost.length, 0);
   }
 
-  /** Whether a group of programs with this name has ever reported a view. */
+  /** Whether a program group with this name has ever reported a view. */
   hasExisted(group: string): boolean {
     return this.#groups.get(group)?.hasExisted ?? false;
   }
 
-  /** What a later registry must know of the groups of programs, as plain data. The passing of time
-   * doesn't change it, and `renew` and `report` change only the part of the member's group. */
+  /**
+   * The program groups' state to persist across restarts, as plain data. The passing of time
+   * doesn't change it, and `renew` and `report` change only the entry of the member's group.
+   */
   get stored(): readonly StoredGroup[] {
     return [...this.#groups.keys()].flatMap((group) => this.storedOf(group) ?? []);
   }
 
-  /** One group's part of that; null if it has none. */
+  /** Returns one group's entry of {@linkcode stored}, or null. */
   storedOf(group: string): StoredGroup | null {
     const record = this.#groups.get(group);
     return record === undefined || (record.isEmpty && !record.hasExisted) ? null : record.stored;
@@ -264,15 +280,15 @@ export class Registry<R extends Registrant> {
     for (const [name, { registrant, expiresAt }] of this.#entries) {
       if (expiresAt > now) continue;
       this.#entries.delete(name);
-      this.#lose(registrant);
+      this.#markLost(registrant);
       expired.push(registrant);
     }
     return expired;
   }
 
-  #lose(registrant: R): void {
+  #markLost(registrant: R): void {
     const { name } = registrant;
-    const record = this.#recordOf(name);
+    const record = this.#findRecord(name);
     if (record !== undefined) return record.lose(name);
     this.#lost.delete(name);
     this.#lost.set(name, registrant);
@@ -281,21 +297,24 @@ export class Registry<R extends Registrant> {
 
   /** Whether the request applies to a process that still holds its lease. */
   #mayForget({ registrant, expiresAt }: Entry<R>, request: ForgetRequest, now: Millis): boolean {
-    if (request.by === "proof") return isMeant(registrant, request);
+    if (request.by === "proof") return matchesRequest(registrant, request);
     const silentMs = now - (expiresAt - this.#leaseMs);
     return request.by === "operator" && silentMs > this.#leaseMs / 3 + RENEWAL_MS;
   }
 
-  /** The record of this process's group, if it is a group of programs and has one. */
-  #recordOf(name: string): GroupRecord | undefined {
+  /** Returns the record of this process's program group, if there is one. */
+  #findRecord(name: string): GroupRecord | undefined {
     const group = groupNameOf(name);
     return group === null ? undefined : this.#groups.get(group);
   }
 
-  /** The same, but adds a missing record. Only a group without processes may make room for it. */
-  #openRecord(name: string): GroupRecord | undefined | "full" {
+  /**
+   * Like `#findRecord`, but creates a missing record. Only the record of an empty group may be
+   * evicted for it.
+   */
+  #findOrCreateRecord(name: string): GroupRecord | undefined | "full" {
     const group = groupNameOf(name);
-    if (group === null || this.#groups.has(group)) return this.#recordOf(name);
+    if (group === null || this.#groups.has(group)) return this.#findRecord(name);
     if (this.#groups.size >= this.#maxMembers) {
       const ended = [...this.#groups].find(([, record]) => record.isEmpty);
       if (ended === undefined) return "full";
@@ -306,8 +325,7 @@ export class Registry<R extends Registrant> {
     return record;
   }
 
-  /** What became of an invalid lease. */
-  #fateOf(lease: string): Exclude<LeaseState<R>, { type: "valid" }> {
+  #invalidLeaseState(lease: string): Exclude<LeaseState<R>, { type: "valid" }> {
     for (const { registrant, replaced } of this.#entries.values()) {
       if (replaced.includes(lease)) return { type: "replaced", by: registrant.name };
     }
@@ -319,7 +337,7 @@ function conflict(a: Registrant, b: Registrant): boolean {
   return a.name === b.name || isSameAddress(a.udp, b.udp) || isSameAddress(a.control, b.control);
 }
 
-function isMeant(process: GroupProcess, request: ForgetRequest): boolean {
+function matchesRequest(process: GroupProcess, request: ForgetRequest): boolean {
   if (request.by === "proof") return process.id === request.id && isSameProcess(process, request);
   return process.name === request.name && (request.by === "operator" || !!process.isSuperseded);
 }

@@ -1,33 +1,36 @@
 /**
- * How a run comes to its end: who has multicast everything, and who has delivered it.
- *
- * @module
+ * Termination detection for a run. Each process multicasts a stop marker after its last message, is
+ * *finished* when it has delivered all stop markers, and is *complete* when it knows that all are
+ * finished.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { UnorderedMulticast } from "./ordering/unordered.ts";
 
-/** The stop marker may overtake best-effort messages: after it, the process waits for missing ones
- * until none has come for this long, or for three retransmission timeouts. */
+/**
+ * A stop marker may overtake best-effort messages. The process waits for the missing ones until
+ * none has arrived for this long, or for three retransmission timeouts.
+ */
 const MIN_SETTLE_MS = 1000;
 
-/** It never waits longer. A process that stood still during the handshake seems slow until it is
- * measured again, which may not happen without an order. */
+/**
+ * Caps that wait. A process that was paused during the handshake looks slow until it is measured
+ * again, which may never happen in best-effort mode.
+ */
 const MAX_SETTLE_MS = 10_000;
 
-/** The end as one process sees it. */
 export class RunEnd {
   readonly #self: ProcessId;
-  /** Null if there is an order, and so no message can come after a stop marker. */
+  /** Null with a reliable order, in which no message can arrive after its sender's stop marker. */
   readonly #unordered: UnorderedMulticast | null;
   readonly #timeoutMs: (p: ProcessId) => Millis;
-  /** How many messages p multicast, by its stop marker; -1 before it is delivered. */
+  /** Each process's message count, from its stop marker; -1 until that is delivered. */
   readonly #announced: number[];
   readonly #stoppedAt: Millis[];
-  /** Who has said that it is finished. */
+  /** Whether each process has reported that it is finished. */
   readonly #done: boolean[];
 
-  /** Has this process delivered everything it can expect, up to the last stop marker? */
+  /** Whether this process has delivered everything it can expect, up to the last stop marker. */
   finished = false;
 
   constructor(
@@ -44,7 +47,7 @@ export class RunEnd {
     this.#done = new Array(size).fill(false);
   }
 
-  /** Is every process known to be finished? */
+  /** Whether every process is known to be finished. */
   get complete(): boolean {
     return this.finished && this.#done.every((done, p) => done || p === this.#self);
   }
@@ -54,37 +57,37 @@ export class RunEnd {
     return this.#others((p) => !this.#done[p]);
   }
 
-  /** The other processes that have yet to stop. */
+  /** The other processes whose stop marker hasn't been delivered. */
   get running(): ProcessId[] {
     return this.#others((p) => this.#announced[p] === -1);
   }
 
-  /** When to call `finish` although nothing comes. */
+  /** When to call `tryFinish` even if nothing arrives. */
   get deadline(): Millis {
     if (this.#unordered === null || this.finished) return Infinity;
     if (this.#announced.includes(-1)) return Infinity;
     return Math.max(...this.#announced.map((_, p) => this.#settledAt(p)));
   }
 
-  /** p's stop marker was delivered: it had multicast so many messages. */
+  /** Records the delivery of p's stop marker, with its message count. */
   stop(p: ProcessId, count: number, now: Millis): void {
     this.#announced[p] = count;
     this.#stoppedAt[p] = now;
   }
 
-  /** p has said that it is finished. */
+  /** Records that p has reported being finished. */
   hearDone(p: ProcessId): void {
     this.#done[p] = true;
   }
 
-  /** Returns whether this process has finished just now. */
+  /** Updates `finished`, and returns whether it has just become true. */
   finish(now: Millis): boolean {
     if (this.finished || this.#announced.includes(-1)) return false;
     this.finished = this.#announced.every((_, p) => now >= this.#settledAt(p));
     return this.finished;
   }
 
-  /** When to stop expecting more from p, which has stopped. */
+  /** Returns when to stop waiting for messages from p, which has stopped. */
   #settledAt(p: ProcessId): Millis {
     if (this.#unordered === null || this.#unordered.delivered(p) >= this.#announced[p]!) {
       return -Infinity;

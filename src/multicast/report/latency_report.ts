@@ -1,8 +1,6 @@
 /**
- * How long a run's messages took: to the last process, to their sender, and from place to place;
- * and the least that the links allow, as far as their delays are known.
- *
- * @module
+ * The latencies of a run's messages: to the last process, to the sender, and between locations.
+ * Also the lower bound that the link delays impose, as far as they are known.
  */
 
 import type { LatencyOf, Run } from "../../core/history/run.ts";
@@ -13,23 +11,23 @@ import { atRank, eachDelivery, latencies } from "../history/latencies.ts";
 import { MessageIndex } from "../history/message_index.ts";
 import type { LinkDelays } from "../history/run_notes.ts";
 
-/** With more places than this, place-to-place latency would fill the report. */
-const PLACES_MAX = 20;
+/** With more locations than this, the pairwise latencies would fill the report. */
+const MAX_LOCATIONS = 20;
 
-/** What a sender's own deliveries are called. */
+/** The destination label of a sender's own deliveries. */
 const ITSELF = "itself";
 
 /** Facts about a run besides its journals. */
 export interface LatencySource {
   readonly run: Run;
   readonly latencyOf: LatencyOf;
-  /** Each process's place, by number: its region, or its own name. */
+  /** Each process's location, by number: its region, or else its name. */
   readonly places: readonly string[];
   /** Null if unknown. */
   readonly delays: LinkDelays | null;
 }
 
-/** Measures a run; null if its journals have no times. */
+/** Returns a run's latencies, or null if its journals have no times. */
 export function latencyReport(source: LatencySource): LatencyReport | null {
   const { run, latencyOf, delays } = source;
   const index = new MessageIndex(run);
@@ -47,28 +45,33 @@ export function latencyReport(source: LatencySource): LatencyReport | null {
     lastCount: toLast.length,
     ownCount: toOwn.length,
     pairs,
-    floorMs: delays === null ? null : latencyFloor(delays, sendersOf(index)),
+    floorMs: delays === null ? null : latencyFloor(delays, findSenders(index)),
   };
 }
 
-/** The processes that multicast anything. */
-function sendersOf({ logs }: MessageIndex): ProcessId[] {
+/** Returns the processes that multicast any message. */
+function findSenders({ logs }: MessageIndex): ProcessId[] {
   return logs.filter(({ actions }) => actions.some((m) => m < 0)).map(({ process }) => process);
 }
 
-/** From place to place, in the order of the places' first processes; after the others, from each
- * sender to itself. */
-function pairLatencies({ places, delays }: LatencySource, index: MessageIndex): PairLatency[] {
-  const names = [...new Set(places)];
-  if (names.length > PLACES_MAX) return [];
-  const placeOf = places.map((place) => names.indexOf(place));
+/**
+ * Returns the latencies between locations, in the order of each location's first process. Each row
+ * ends with the senders' own deliveries.
+ */
+function pairLatencies(
+  { places: locations, delays }: LatencySource,
+  index: MessageIndex,
+): PairLatency[] {
+  const names = [...new Set(locations)];
+  if (names.length > MAX_LOCATIONS) return [];
+  const locationOf = locations.map((location) => names.indexOf(location));
   const pairs = names.map(() => [...names, ITSELF].map((): number[] => []));
   for (const log of index.logs) {
     eachDelivery(log, index, (m, ms) => {
       const sender = index.senderOf(m);
       if (Number.isNaN(ms)) return;
-      const to = sender === log.process ? names.length : placeOf[log.process]!;
-      pairs[placeOf[sender]!]![to]!.push(ms);
+      const to = sender === log.process ? names.length : locationOf[log.process]!;
+      pairs[locationOf[sender]!]![to]!.push(ms);
     });
   }
   return pairs.flatMap((row, from) =>
@@ -80,44 +83,47 @@ function pairLatencies({ places, delays }: LatencySource, index: MessageIndex): 
         to: names[to] ?? ITSELF,
         count: values.length,
         quantiles: steps,
-        oneWayMs: leastDelay(delays, placeOf, from, to),
+        oneWayMs: minDelay(delays, locationOf, from, to),
       }];
     })
   );
 }
 
-/** The least time a datagram takes from a process in one place to another in the other. */
-function leastDelay(
+/**
+ * Returns the minimum one-way delay from a process in one location to another process in the other.
+ */
+function minDelay(
   delays: LinkDelays | null,
-  placeOf: readonly number[],
-  fromPlace: number,
-  toPlace: number,
+  locationOf: readonly number[],
+  fromLocation: number,
+  toLocation: number,
 ): Millis | null {
-  let least: Millis | null = null;
+  let minimum: Millis | null = null;
   delays?.forEach((row, from) =>
     row.forEach((delay, to) => {
       if (from === to || delay === null) return;
-      if (placeOf[from] !== fromPlace || placeOf[to] !== toPlace) return;
-      if (least === null || delay < least) least = delay;
+      if (locationOf[from] !== fromLocation || locationOf[to] !== toLocation) return;
+      if (minimum === null || delay < minimum) minimum = delay;
     })
   );
-  return least;
+  return minimum;
 }
 
 /**
- * The least time to the last delivery of a message from the farthest of `senders`, if none delivers
- * before knowing that all have it: the message goes to some process, whose acknowledgement goes to
- * another. Acknowledgements relayed by a third process are ignored.
+ * Returns a lower bound of the time to the last delivery, for the farthest of `senders`, if no
+ * process delivers a message before it knows that all have it. The message must travel to some
+ * process, whose acknowledgement must travel to another. Acknowledgements relayed by a third
+ * process are ignored.
  *
  * @returns Milliseconds; null if no such path is known.
  */
 export function latencyFloor(delays: LinkDelays, senders: Iterable<ProcessId>): Millis | null {
   let floor: Millis | null = null;
   for (const sender of senders) {
-    delays[sender]?.forEach((there, witness) => {
-      const onward = there === null ? null : slowest(delays[witness] ?? []);
-      if (there === null || onward === null) return;
-      if (floor === null || there + onward > floor) floor = there + onward;
+    delays[sender]?.forEach((outbound, receiver) => {
+      const onward = outbound === null ? null : slowest(delays[receiver] ?? []);
+      if (outbound === null || onward === null) return;
+      if (floor === null || outbound + onward > floor) floor = outbound + onward;
     });
   }
   return floor;
@@ -131,8 +137,10 @@ function slowest(row: readonly (Millis | null)[]): Millis | null {
 const STEPS = 100;
 const MICROS_PER_MS = 1000;
 
-/** Milliseconds at 0 %, 1 %, ... 100 % of the values, by nearest rank: actual values, not
- * interpolated, in microsecond steps. Null without values. Sorts the values in place. */
+/**
+ * Returns the milliseconds at 0 %, 1 %, ... 100 % of the values, by nearest rank and rounded to
+ * microseconds, or null without values. Sorts the values in place.
+ */
 function quantiles(values: Float64Array): number[] | null {
   if (values.length === 0) return null;
   values.sort();
@@ -141,18 +149,18 @@ function quantiles(values: Float64Array): number[] | null {
   });
 }
 
-/** How delays are known if none are emulated. */
+/** The origin of the delays if none are emulated. */
 const ESTIMATED = "estimated: the shortest time from multicast to receipt";
 
-/** The least one-way delays, and how they are known. */
+/** The minimum one-way delays, and their origin. */
 export interface ReportedLinks {
   /** Null if unknown. */
   readonly delays: LinkDelays | null;
-  /** How they are known, in a few words; null if they aren't. */
+  /** A short description of where the delays come from; null if they are unknown. */
   readonly origin: string | null;
 }
 
-/** The delays of emulated links; if none are emulated, what logs show of them. */
+/** Returns the delays of the emulated links or, without emulation, an estimate from the logs. */
 export function reportedLinks(
   run: Run,
   latencyOf: LatencyOf,
@@ -171,7 +179,7 @@ export function reportedLinks(
     : { delays: estimated, origin: ESTIMATED };
 }
 
-/** Runs with the same processes and senders share one floor: if estimated, the lowest of theirs. */
+/** Gives runs with the same processes and senders one floor: the lowest of their estimates. */
 export function withCommonFloor(
   orders: readonly OrderReport[],
   origin: ReportedLinks["origin"],
@@ -188,8 +196,8 @@ export function withCommonFloor(
 const MAX_PROCESSES = 200;
 
 /**
- * The least time that each link took from a multicast to its receipt: the link's own delay, unless
- * it was always busy. All clocks must be from one machine.
+ * Estimates each link's delay as the minimum time from a multicast to its receipt, which is
+ * accurate unless the link was always busy. All clocks must be from one machine.
  *
  * @returns null if no link is known.
  */
@@ -211,9 +219,9 @@ export function estimateDelays({ processes, journals }: Run): LinkDelays | null 
     for (let i = 0; i < kind.length; i++) {
       const from = sender[i]!;
       if (kind[i] !== RECEIVE || from === process || from >= processes) continue;
-      const took = at[i]! - (multicastAt[from]!.get(seq[i]!) ?? NaN);
-      const least = delays[from]![process] ?? Infinity;
-      if (took >= 0 && took < least) delays[from]![process] = took;
+      const tookMs = at[i]! - (multicastAt[from]!.get(seq[i]!) ?? NaN);
+      const minimum = delays[from]![process] ?? Infinity;
+      if (tookMs >= 0 && tookMs < minimum) delays[from]![process] = tookMs;
     }
   }
   return delays.some((row) => row.some((delay) => delay !== null)) ? delays : null;

@@ -1,11 +1,9 @@
 /**
- * Turns a run and its verdicts into what a report says of it.
+ * Builds the report data of one run from its journals and verdicts.
  *
- * A report holds a limited number of events and rounds: a part without gaps, with the first
- * delivery that breaks a promise (or, if none does, the first that breaks anything), or else from
+ * A report holds a limited, contiguous window of events and rounds. The window contains the first
+ * delivery that violates a promised property or, failing that, any property. Otherwise it starts at
  * the beginning.
- *
- * @module
  */
 
 import type { NetworkTrace } from "../../core/history/network_trace.ts";
@@ -41,11 +39,11 @@ export interface OrderSource {
   readonly verdicts: readonly ReportedVerdict[];
   /** Has no journals if no logs were kept. */
   readonly run: Run;
-  /** The processes' problems, in sentences without a full stop. */
+  /** The processes' problems, as sentences without a full stop. */
   readonly problems?: readonly string[];
   /** By number; process 3, if unnamed, is called p3. */
   readonly names: readonly (string | null)[];
-  /** What the logs of other programs call them, instead of their numbers. */
+  /** The processes' names in the logs of other programs, which replace their numbers. */
   readonly logNames?: readonly string[] | null;
   /** Processes whose logs may have holes, since some lines were unreadable. */
   readonly damaged?: ReadonlySet<number>;
@@ -53,11 +51,10 @@ export interface OrderSource {
   readonly regions: readonly (string | null)[];
   /** Null if unknown. */
   readonly delays: LinkDelays | null;
-  /** What the network did; null if it wasn't observed. */
+  /** The network trace; null if none was recorded. */
   readonly trace: NetworkTrace | null;
 }
 
-/** Makes the report of a run. */
 export async function orderReport(source: OrderSource): Promise<OrderReport> {
   const { event, verdicts, run, trace, problems = [] } = source;
   const processes = reportedProcesses(source);
@@ -98,10 +95,10 @@ function reportedProcesses(
   }));
 }
 
-/** The most events of a run in a report. */
+/** The maximum number of a run's events in a report. */
 export const EVENTS_MAX = 30_000;
 
-/** Some of the events, packed, and the times of the first and last. */
+/** A packed window of events, and the times of its first and last. */
 export interface LogPart {
   readonly log: PackedLog;
   /** All views; null if the members never changed. */
@@ -110,8 +107,10 @@ export interface LogPart {
   readonly until: Millis;
 }
 
-/** Packs the events around the one shown first, or else around the first change of the members, or
- * else those from the beginning. */
+/**
+ * Packs the events around the highlighted one, or else around the first view change, or else from
+ * the beginning.
+ */
 export async function packLog(
   run: Run,
   sharesClock: boolean,
@@ -119,10 +118,10 @@ export async function packLog(
 ): Promise<LogPart> {
   const order = new LinearOrder(run, sharesClock);
   const views = reportedViews(run, order);
-  const place = sighting === null
+  const index = sighting === null
     ? views?.[1]?.starts[0]?.place ?? 0
-    : Math.max(0, findPlace(run, order, sighting));
-  const first = firstHeld(place, order.length, EVENTS_MAX);
+    : Math.max(0, findIndex(run, order, sighting));
+  const first = firstHeld(index, order.length, EVENTS_MAX);
   const events = order.columns(first, EVENTS_MAX);
   const startAt = order.startAt ?? 0;
   const log = {
@@ -143,8 +142,8 @@ export async function packLog(
   };
 }
 
-/** The position in the order of what is shown first; -1 if it is nowhere. */
-function findPlace(run: Run, order: LinearOrder, { property, sighting }: FirstSighting): number {
+/** Returns the highlighted event's index in the linear order, or -1. */
+function findIndex(run: Run, order: LinearOrder, { property, sighting }: FirstSighting): number {
   const { process, position, message } = sighting;
   if (position < 0) {
     const [sender, seq] = message.split(":").map(Number);
@@ -155,21 +154,22 @@ function findPlace(run: Run, order: LinearOrder, { property, sighting }: FirstSi
   return order.placeOf(process, findEvent(run, process, DELIVER, () => delivered++ === position));
 }
 
-/** The first event of a kind with the right sequence number in a process's journal; -1 if there is
- * none. */
+/**
+ * Returns the index of a process's first event of this kind whose sequence number matches, or -1.
+ */
 function findEvent(
   run: Run,
   process: number,
-  wanted: number,
-  isRight: (seq: number) => boolean,
+  wantedKind: number,
+  matches: (seq: number) => boolean,
 ): number {
   const columns = run.journals.get(process)?.columns();
   if (columns === undefined) return -1;
   const { kind, seq } = columns;
-  return seq.findIndex((value, i) => kind[i] === wanted && isRight(value));
+  return seq.findIndex((value, i) => kind[i] === wantedKind && matches(value));
 }
 
-/** How many deliveries are among each process's first events. */
+/** Counts the deliveries among each process's first `events`. */
 function countDeliveries(run: Run, events: Uint32Array): number[] {
   return Array.from(events, (count, process) => {
     const kind = run.journals.get(process)?.columns().kind ?? new Uint8Array();
@@ -181,20 +181,20 @@ function countDeliveries(run: Run, events: Uint32Array): number[] {
   });
 }
 
-/** At most this many rounds of a run fit a report ... */
+/** The maximum number of a run's rounds in a report. */
 export const ROUNDS_MAX = 5000;
-/** ... and this many deliveries. */
+/** The maximum number of a run's deliveries in a report. */
 const CELLS_MAX = 500_000;
 
-/** Packs the rounds around the one shown first, or else those from the beginning. */
+/** Packs the rounds around the highlighted one, or else from the beginning. */
 export async function packMatrix(run: Run, sighting: FirstSighting | null): Promise<PackedMatrix> {
   const all = Array.from({ length: run.processes }, (_, process) => delivered(run, process));
   const total = Math.max(0, ...all.map(({ seq }) => seq.length));
   const max = Math.max(1, Math.min(ROUNDS_MAX, Math.floor(CELLS_MAX / run.processes)));
-  const place = sighting === null || countsEvents(sighting.property)
+  const index = sighting === null || countsEvents(sighting.property)
     ? 0
     : Math.max(0, sighting.sighting.position);
-  const first = firstHeld(place, total, max);
+  const first = firstHeld(index, total, max);
   const part = (column: Uint32Array) => column.subarray(first, first + max);
   return {
     total,
@@ -207,7 +207,7 @@ export async function packMatrix(run: Run, sighting: FirstSighting | null): Prom
   };
 }
 
-/** What a process delivered, in order. */
+/** Returns a process's deliveries, in order. */
 function delivered(run: Run, process: number): DeliveredRounds {
   const columns = run.journals.get(process)?.columns();
   if (columns === undefined) return { sender: new Uint32Array(), seq: new Uint32Array() };
@@ -215,8 +215,10 @@ function delivered(run: Run, process: number): DeliveredRounds {
   return { sender: columns.sender.filter(isDelivery), seq: columns.seq.filter(isDelivery) };
 }
 
-/** The flights in progress at any time between two moments, both on the trace's clock; the others
- * are counted. All faults are kept, as they are few. */
+/**
+ * Keeps the datagrams that were in flight at any time between `from` and `until`, on the trace's
+ * clock, and counts the others. All faults are kept, as they are few.
+ */
 export function tracePart(trace: NetworkTrace, from: Millis, until: Millis): NetworkTrace {
   const flights = trace.flights.filter(({ sentAt, arrivedAt }) =>
     sentAt <= until && (arrivedAt ?? sentAt) >= from

@@ -1,5 +1,5 @@
 /**
- * Runs as a file for ShiViz, which draws them from vector clocks.
+ * Exports runs for ShiViz, which draws space-time diagrams from vector clocks.
  *
  * ```text
  * (?<host>\S*) (?<clock>{.*})\n(?<event>.*)
@@ -11,10 +11,8 @@
  * ```
  *
  * The first line is the regular expression of an event. The second is that of the separator between
- * runs, empty if there is only one. Events come in the linear order, so nothing omitted at the end
- * can have caused anything included.
- *
- * @module
+ * runs, empty if there is only one. Events are written in the linear order, so an event omitted at
+ * the end can't have caused an included one.
  */
 
 import { EVENT_KINDS } from "../../core/history/journal.ts";
@@ -25,13 +23,11 @@ import { LinearOrder } from "../../report/linear_order.ts";
 /** ShiViz takes time quadratic in the number of events. A file has at most this many. */
 export const SHIVIZ_EVENTS_MAX = 5000;
 
-/** How every such file starts: the regular expression of an event. */
+/** The first line of every export: the regular expression of an event. */
 export const SHIVIZ_BEGINNING = String.raw`(?<host>\S*) (?<clock>{.*})\n(?<event>.*)`;
 const BETWEEN_RUNS = "^=== (?<trace>.*) ===$";
 
-/** A run to export. */
 export interface ShivizRun {
-  /** What distinguishes it. */
   readonly title: string;
   readonly run: Run;
   /** Whether all clocks are from one machine. */
@@ -40,14 +36,16 @@ export interface ShivizRun {
   readonly names: readonly (string | null)[];
 }
 
-/** What was exported. */
 export interface ShivizExport {
   readonly text: string;
   /** For each run with events, how many of them are in the text. */
   readonly runs: readonly { readonly title: string; readonly events: number; total: number }[];
 }
 
-/** Writes the beginnings of runs, with equally many events of each; omits runs without events. */
+/**
+ * Exports the beginning of each run, with equally many events of each. Runs without events are
+ * omitted.
+ */
 export function exportShiviz(runs: readonly ShivizRun[]): ShivizExport {
   const parts = runs.map((run) => ({ ...run, order: new LinearOrder(run.run, run.sharesClock) }))
     .filter(({ order }) => order.length > 0);
@@ -67,11 +65,11 @@ export function exportShiviz(runs: readonly ShivizRun[]): ShivizExport {
   };
 }
 
-/** Divides `places` evenly; what one doesn't need, the others get. */
-function divide(places: number, wanted: readonly number[]): number[] {
+/** Divides `budget` evenly, and gives what one run doesn't need to the others. */
+function divide(budget: number, wanted: readonly number[]): number[] {
   const shares = wanted.map(() => 0);
   const bySize = [...wanted.keys()].sort((a, b) => wanted[a]! - wanted[b]!);
-  let left = places;
+  let left = budget;
   bySize.forEach((i, before) => {
     shares[i] = Math.min(wanted[i]!, Math.floor(left / (bySize.length - before)));
     left -= shares[i]!;
@@ -79,7 +77,7 @@ function divide(places: number, wanted: readonly number[]): number[] {
   return shares;
 }
 
-/** Unique names without blanks. */
+/** Returns unique names without whitespace. */
 function hostNames(names: readonly (string | null)[], processes: number): string[] {
   const taken = new Set<string>();
   return Array.from({ length: processes }, (_, process) => {
@@ -91,7 +89,7 @@ function hostNames(names: readonly (string | null)[], processes: number): string
   });
 }
 
-/** Two lines per event: where and when it happened, and what. */
+/** Formats two lines per event: its host and vector clock, and its description. */
 function formatEvents(events: EventColumns, hosts: readonly string[]): string[] {
   const clocks = new Map<number, Map<number, number>>();
   const multicasts = new Map<string, ReadonlyMap<number, number>>();
@@ -105,7 +103,7 @@ function formatEvents(events: EventColumns, hosts: readonly string[]): string[] 
     if (kind === MULTICAST) {
       if (!multicasts.has(message)) multicasts.set(message, new Map(clock));
     } else {
-      advance(clock, multicasts.get(message));
+      mergeClock(clock, multicasts.get(message));
     }
     const entries = [...clock].map(([p, count]) => `${JSON.stringify(hosts[p])}:${count}`);
     lines.push(`${hosts[process]} {${entries.join(",")}}`, `${EVENT_KINDS[kind]} ${message}`);
@@ -114,7 +112,10 @@ function formatEvents(events: EventColumns, hosts: readonly string[]): string[] 
 }
 
 /** Merges a message's clock; does nothing if its multicast is unknown. */
-function advance(clock: Map<number, number>, other: ReadonlyMap<number, number> = new Map()): void {
+function mergeClock(
+  clock: Map<number, number>,
+  other: ReadonlyMap<number, number> = new Map(),
+): void {
   for (const [process, count] of other) {
     if (count > (clock.get(process) ?? 0)) clock.set(process, count);
   }

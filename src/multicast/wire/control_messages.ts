@@ -1,14 +1,12 @@
 /**
  * The messages between the comparison server and a peer, on the peer's control address.
  *
- * One connection serves one run. The server sends `start`; the peer answers `accepted` or
- * `refused`, then sends `progress` as often as it likes and, once it has delivered everything (or
- * was told to `finish`), its journal in `log` messages and one `end`; in a run without logs only
- * the `end`, containing a digest. If `start` asks for it, the journal's beginning comes earlier,
- * during the run. `release` says that all journals are in, so no one needs this peer's
- * retransmissions any more. `quit` ends the process.
- *
- * @module
+ * One connection serves one run. The server sends `start`, and the peer answers `accepted` or
+ * `refused`. The peer then sends any number of `progress` messages. Once it has delivered
+ * everything, or has received `finish`, it sends its journal in `log` messages, and one `end`. In a
+ * run without logs it sends only the `end`, with a digest. If `start` requests it, the beginning of
+ * the journal is sent during the run. `release` means that the server has all journals, so that
+ * this peer's retransmissions are no longer needed. `quit` makes the process exit.
  */
 
 import { GROUP_STATES, type GroupState, MAX_GROUP_SIZE } from "../protocol/frame.ts";
@@ -37,18 +35,18 @@ import {
   text,
 } from "../../core/wire/validation.ts";
 
-/** The most messages that a process may be told to multicast in a run. */
+/** The maximum number of messages per process in a run. */
 export const MAX_MESSAGES = 10_000_000;
 /** The largest payload of a multicast message, in bytes. */
 export const MAX_PAYLOAD_BYTES = 1024 * 1024;
 /** The longest pause between two multicasts of a process. */
 export const MAX_INTERVAL_MS = 3_600_000;
-/** The most events in one `log` message; see journal_transfer.ts. */
+/** The maximum number of events in one `log` message; see journal_transfer.ts. */
 export const MAX_LOG_EVENTS = 8192;
-/** The most events that a process may be asked for during the run. */
+/** The maximum number of events that a process streams during the run. */
 export const MAX_LIVE_EVENTS = 1_000_000;
 
-/** A comparison server that says nothing for this long is taken for gone. */
+/** A comparison server that is silent for this long is considered dead. */
 export const MAX_SILENCE_MS = 5000;
 
 /** A process of the run; its position is its number. */
@@ -64,7 +62,7 @@ export interface Load extends Required<WorkloadOptions> {
   readonly payloadBytes: number;
   /** Seeds the generator of pauses and payloads, 32 bits. */
   readonly seed: number;
-  /** Whether to keep a journal of all events, or only a digest, which takes little memory. */
+  /** Whether to keep a journal of all events, or only a digest, which needs little memory. */
   readonly log: boolean;
 }
 
@@ -76,67 +74,83 @@ export interface Start extends Load {
   /** The receiver's own number: its position in `members`. */
   readonly process: ProcessId;
   readonly members: readonly RunMember[];
-  /** How many of its journal's first events to hand over during the run, for viewers; if omitted
-   * none, as by a peer that doesn't know this field. */
+  /**
+   * How many of the journal's first events to stream during the run, for live viewers. None if
+   * omitted, or if the peer doesn't know this field.
+   */
   readonly liveEvents?: number;
-  /** If nothing comes from the comparison server for this long, it is gone: it says `alive` often
-   * enough to all that understand it. Omitted by one that doesn't. */
+  /**
+   * The peer considers the server dead after this much silence. The server sends `alive` often
+   * enough to all peers that understand it. Older servers omit this field.
+   */
   readonly silenceMs?: number;
-  /** How long a member may be silent before the others go on without it. Omitted if the members
-   * never change, because one of them is too old for that. */
+  /**
+   * The failure timeout. Omitted if the membership is fixed, because some member's release is too
+   * old for view changes.
+   */
   readonly patienceMs?: number;
-  /** Whether all members know probes, side ports and notices. With `patienceMs` they do anyway. */
+  /** Whether all members support probes, side ports and notices. `patienceMs` implies it. */
   readonly probes?: boolean;
-  /** Whether the run is on already: the receiver, the last of `members`, asks the others to let it
-   * in. */
+  /**
+   * Whether the run is already in progress. The receiver, the last of `members`, then requests to
+   * join.
+   */
   readonly joins?: boolean;
-  /** Whether to go on after the last own message, until the request `stop`: something may still befall
-   * the group. Only with `patienceMs`. */
+  /**
+   * Whether to keep running after the last own message until the `stop` request, because faults may
+   * still be injected. Only with `patienceMs`.
+   */
   readonly stays?: boolean;
 }
 
-/** Everything a peer may be told. */
 export type ControlRequest =
   | Start
-  /** I'm still here. Only for peers that said they `hear` it. */
+  /** A heartbeat. Only for peers that have set `hearsAlive`. */
   | { readonly type: "alive" }
-  /** Die at once, as by `kill -9`. This and the next two are only for peers that `play` faults. */
+  /**
+   * Exit immediately, as if by `kill -9`. This and the next two are only for peers that have set
+   * `plays`.
+   */
   | { readonly type: "crash" }
-  /** Stand still for this long, as by SIGSTOP. */
+  /** Pause for this long, as if by SIGSTOP. */
   | { readonly type: "pause"; readonly ms: number }
-  /** Lose everything from and to these processes for this long. */
+  /** Drop all datagrams from and to these processes for this long. */
   | { readonly type: "cut"; readonly from: readonly ProcessId[]; readonly ms: number }
-  /** Nothing more befalls the group: a process that `stays` may come to its end. */
+  /** No more faults follow, so a process that `stays` may finish. */
   | { readonly type: "stop" }
-  /** Stop now and send what you have. */
+  /** Stop now and send the journal so far. */
   | { readonly type: "finish" }
-  /** All journals are in: forget the run. */
+  /** The server has all journals, so the run can be discarded. */
   | { readonly type: "release" }
-  /** End the process. */
+  /** Exit. */
   | { readonly type: "quit" }
-  /** From another member of the group, if this port has the number of the UDP port. */
+  /**
+   * A liveness connection from another member, if this TCP port has the same number as the UDP
+   * port.
+   */
   | Watch;
 
-/** The run begins. */
+/** The peer starts the run. */
 export interface Accepted {
   readonly type: "accepted";
   /** Equal for two processes exactly if they share a clock. */
   readonly machine: string;
-  /** The process's region, even if it was assigned in turn; null if it has none. */
+  /** The process's region, even if it was assigned round-robin; null if it has none. */
   readonly region: string | null;
-  /** The least delay to each member, in milliseconds, that link emulation adds here; null for the
-   * process itself, and for all if nothing is emulated. */
+  /**
+   * The minimum delay in milliseconds that link emulation adds towards each member. Null for the
+   * process itself, and as a whole without emulation.
+   */
   readonly delaysMs: readonly (number | null)[] | null;
-  /** Whether the peer understands `alive`; omitted by one that doesn't. */
+  /** Whether the peer understands `alive`. Older peers omit it. */
   readonly hearsAlive?: boolean;
-  /** Whether it understands `crash`, `pause` and `cut`; omitted by one that doesn't. */
+  /** Whether the peer understands `crash`, `pause` and `cut`. Older peers omit it. */
   readonly plays?: boolean;
 }
 
-/** What a process knows of its path to another one. */
+/** A process's measurements of its path to another one. */
 export type ToldPath = Omit<RunPath, "from">;
 
-/** How far the process has got. */
 export interface Progress {
   readonly type: "progress";
   readonly state: GroupState;
@@ -144,11 +158,11 @@ export interface Progress {
   readonly multicast: number;
   /** Messages delivered so far. */
   readonly delivered: number;
-  /** Whose silence holds it up. */
+  /** The processes that block this one. */
   readonly waitingFor: readonly ProcessId[];
-  /** Without whom it can't go on, because too few are left; omitted if it can. */
+  /** The unreachable members, while this process has no quorum; otherwise omitted. */
   readonly haltedBy?: readonly ProcessId[];
-  /** The paths to the others so far. A peer says so now and then, if it knows. */
+  /** The paths to the others so far. Peers that measure them send them periodically. */
   readonly paths?: readonly ToldPath[];
 }
 
@@ -170,46 +184,49 @@ export interface Log {
   readonly size: Uint8Array;
 }
 
-/** A view began, after all events of the journal that have been sent. */
+/** A view was installed, after all journal events sent so far. */
 export interface ViewBegun extends ViewRecord {
   readonly type: "view";
 }
 
-/** The journal is complete; these are the wire's totals. */
+/** The journal is complete. Carries the transport's totals. */
 export interface End {
   readonly type: "end";
-  /** Whether the process finished the run by itself. */
+  /** Whether the process finished the run without a `finish` request. */
   readonly complete: boolean;
-  /** If it didn't: whom it was waiting for. */
+  /** If it didn't, the processes that it was waiting for. */
   readonly waitingFor: readonly ProcessId[];
   /** Datagrams sent. */
   readonly datagrams: number;
   /** Bytes in them. */
   readonly bytes: number;
-  /** Datagrams received that could not be understood. */
+  /** Datagrams received that couldn't be decoded. */
   readonly malformed: number;
-  /** Deliveries whose payload differs from what was multicast: a protocol defect. */
+  /** Deliveries whose payload differs from the multicast one, which indicates a protocol bug. */
   readonly corrupted: number;
   /** Segments sent more than once. */
   readonly retransmitted: number;
   /** Replaces the journal if there is none. */
   readonly digest: DigestSummary | null;
-  /** By how many milliseconds the machine's clock jumped during the run, because it was set or the
-   * machine slept; omitted by a peer that doesn't know. */
+  /**
+   * How far the machine's clock jumped during the run, because it was set or the machine slept.
+   * Older peers omit it.
+   */
   readonly clockJumpMs?: number;
-  /** The paths to the others; omitted by a peer that doesn't know. */
+  /** The paths to the others. Older peers omit them. */
   readonly paths?: readonly ToldPath[];
-  /** Datagrams that came and found no room, because the peer was too busy to read them; omitted by one
-   * that doesn't know. */
+  /**
+   * Datagrams dropped by a full receive buffer, because the peer was too busy to read them. Older
+   * peers omit it.
+   */
   readonly dropped?: number;
-  /** The share of the run in which it had something to do; omitted by one that doesn't know. */
+  /** The fraction of the run in which the peer was busy. Older peers omit it. */
   readonly busyRate?: number;
 }
 
-/** Everything a peer may answer. */
 export type ControlReply =
   | Accepted
-  /** The run can't begin here. */
+  /** The peer can't start the run. */
   | { readonly type: "refused"; readonly reason: string }
   | Progress
   | Log
@@ -233,7 +250,7 @@ const paths: Check<readonly ToldPath[]> = array(
   }),
   MAX_GROUP_SIZE,
 );
-/** A comparison server that omits this wants the logs. */
+/** A comparison server that omits this field wants the logs. */
 const log: Check<boolean> = (value, field) => nullable(boolean)(value, field) ?? true;
 
 const decodeRequest = messages<ControlRequest>({
@@ -270,9 +287,11 @@ const decodeRequest = messages<ControlRequest>({
   watch: watchFields,
 });
 
-/** Types a decoded request.
+/**
+ * Validates a decoded request.
  *
- * @throws {TypeError} naming the invalid field. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export function decodeControlRequest(value: unknown): ControlRequest {
   const request = decodeRequest(value);
   if (request.type === "start") {
@@ -286,9 +305,11 @@ export function decodeControlRequest(value: unknown): ControlRequest {
   return request;
 }
 
-/** Types a decoded reply. A `log`'s contents are checked when appended to a journal.
+/**
+ * Validates a decoded reply. A `log`'s contents are checked when they are appended to a journal.
  *
- * @throws {TypeError} naming the invalid field. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export const decodeControlReply: (value: unknown) => ControlReply = messages<ControlReply>({
   accepted: {
     machine: text(1, 128),

@@ -1,11 +1,9 @@
 /**
- * Frames to datagrams. The format is in docs/PROTOCOL.md: each datagram is one standard msgpack
- * array, so any msgpack library can read it.
+ * Encodes frames as datagrams. The format is in docs/PROTOCOL.md: each datagram is one standard
+ * msgpack array, so any msgpack library can read it.
  *
- * It is hand-written because this is the hot path: a library would need an array and an object for
- * every segment; here a segment needs neither.
- *
- * @module
+ * The encoder is hand-written because this is the hot path. A library would allocate an array and
+ * an object for every segment.
  */
 
 import { DATAGRAM_VERSION, MAX_DATAGRAM_BYTES } from "../../core/wire/tuples.ts";
@@ -15,20 +13,25 @@ import { encodeNotice } from "./notice_datagram.ts";
 import { ParityMaker } from "./parity.ts";
 import { encodeSizeProbe } from "./probe_datagram.ts";
 
-/** The most bytes a datagram's header takes in a group of `size` processes. A fragment of
- * `maxDatagramBytes` less this always fits. */
+/**
+ * Returns the maximum size of a datagram's header in a group of `size` processes. A fragment of
+ * `maxDatagramBytes` minus this always fits.
+ */
 export function headerBytes(size: number): number {
   return 96 + 5 * size;
 }
 
-/** Where all writers write, since each datagram is handed over before the next one begins. */
+/** Shared by all writers, since each datagram is handed over before the next is written. */
 const out = new MsgpackWriter(MAX_DATAGRAM_BYTES);
 
-/** The most a segment takes besides its payload. */
+/** The maximum size of a segment without its payload. */
 const SEGMENT_HEADER_BYTES = 9 + 1 + 5;
 
-/** A parity may be longer than the datagrams that it protects by up to this share of them. */
-const PARITY_ROOM = 1 / 16;
+/**
+ * The fraction of a datagram reserved for the parity's overhead, since a parity is longer than the
+ * datagrams that it protects.
+ */
+const PARITY_OVERHEAD_FRACTION = 1 / 16;
 
 /** Writes frames as datagrams of a bounded size. */
 export class DatagramWriter {
@@ -36,17 +39,20 @@ export class DatagramWriter {
   readonly #maxDatagramBytes: number;
   readonly #parity = new ParityMaker();
 
-  /** Datagrams of `run`, of at most `maxDatagramBytes` unless a frame allows more, or a single segment
-   * is larger. */
+  /**
+   * @param maxDatagramBytes Exceeded only if a frame allows more, or a single segment is larger.
+   */
   constructor(run: number, maxDatagramBytes: number) {
     this.#run = run;
     this.#maxDatagramBytes = maxDatagramBytes;
   }
 
-  /** Writes a frame and hands over each datagram it takes. The bytes are reused once
-   * `transmit` returns, which must not write any.
+  /**
+   * Encodes a frame, and passes each resulting datagram to `transmit`. The bytes are reused once
+   * `transmit` returns, and it must not call any writer.
    *
-   * @throws {RangeError} A segment does not fit into any datagram. */
+   * @throws {RangeError} A segment does not fit into any datagram.
+   */
   write(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
     if (frame.kind === FrameKind.data) return this.#writeData(frame, transmit);
     if (frame.kind === FrameKind.size) {
@@ -56,7 +62,7 @@ export class DatagramWriter {
     if (frame.kind === FrameKind.lost) return transmit(this.#notice(frame, "lost"));
     if (frame.kind === FrameKind.parity) return this.#writeParities(frame, transmit);
     if (frame.kind === FrameKind.hello) this.#writeHello(frame);
-    else this.#writeLoose(frame);
+    else this.#writeBestEffort(frame);
     transmit(out.buffer.subarray(0, out.length));
   }
 
@@ -69,7 +75,7 @@ export class DatagramWriter {
     for (
       const { firstSeq, counts, index, bytes } of this.#parity.parities(frame.row, frame.parity)
     ) {
-      this.#start(frame, 10);
+      this.#writeHeader(frame, 10);
       out.uint(frame.clock);
       out.uint(firstSeq);
       out.array(counts.length);
@@ -81,13 +87,13 @@ export class DatagramWriter {
   }
 
   #writeHello(frame: Frame): void {
-    this.#start(frame, 7);
+    this.#writeHeader(frame, 7);
     out.float(frame.at);
     out.float(frame.echo);
   }
 
-  #writeLoose(frame: Frame): void {
-    this.#start(frame, 9);
+  #writeBestEffort(frame: Frame): void {
+    this.#writeHeader(frame, 9);
     out.uint(frame.looseSeq);
     out.uint(frame.fragment);
     out.uint(frame.fragments);
@@ -97,7 +103,7 @@ export class DatagramWriter {
   #writeData(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
     let next = 0;
     do {
-      this.#start(frame, 11);
+      this.#writeHeader(frame, 11);
       out.uint(frame.clock);
       out.uint(frame.sent);
       out.array(frame.acks.length);
@@ -112,31 +118,39 @@ export class DatagramWriter {
     } while (next < frame.times.length);
   }
 
-  /** Writes as many segments as fit, at least one if any. Returns the first not written. */
+  /**
+   * Writes as many segments as fit, but at least one if there are any. Returns the index of the
+   * first that wasn't written.
+   */
   #writeSegments(frame: Frame, first: number): number {
-    const { firstSeq, row } = frame;
-    const mostBytes = Math.max(this.#maxDatagramBytes, frame.datagramBytes);
-    const most = row === 0 ? mostBytes : (1 - PARITY_ROOM) * mostBytes;
+    const { firstSeq, row: stripe } = frame;
+    const maxBytes = Math.max(this.#maxDatagramBytes, frame.datagramBytes);
+    const limit = stripe === 0 ? maxBytes : (1 - PARITY_OVERHEAD_FRACTION) * maxBytes;
     const countAt = out.length;
     out.length += 3;
     let i = first;
     for (; i < frame.times.length; i++) {
       const payload = frame.payloads[i]!;
       const end = out.length + SEGMENT_HEADER_BYTES + payload.length;
-      if (i > first && end > most) break;
+      if (i > first && end > limit) break;
       out.uint(frame.times[i]!);
       out.uint(frame.kinds[i]!);
       this.#binary(payload);
     }
     out.buffer[countAt] = 0xdc;
     out.view.setUint16(countAt + 1, 3 * (i - first));
-    if (row > 0) {
-      this.#parity.add(row, firstSeq + first, i - first, out.buffer.subarray(countAt, out.length));
+    if (stripe > 0) {
+      this.#parity.add(
+        stripe,
+        firstSeq + first,
+        i - first,
+        out.buffer.subarray(countAt, out.length),
+      );
     }
     return i;
   }
 
-  #start(frame: Frame, elements: number): void {
+  #writeHeader(frame: Frame, elements: number): void {
     out.length = 0;
     out.array(elements);
     out.uint(DATAGRAM_VERSION);

@@ -1,8 +1,6 @@
 /**
- * The journal's substitute in the `end` of a run without logs: counts and fingerprints of a
- * process's deliveries.
- *
- * @module
+ * Validates the digest that replaces the journal in the `end` of a run without logs: counts and
+ * fingerprints of a process's deliveries.
  */
 
 import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
@@ -46,7 +44,7 @@ const counts = record<SenderSummary>({
   unplaced: count,
 });
 
-/** Counts that some deliveries could have: checkers calculate with them. */
+/** Rejects impossible counts, since the checkers calculate with them. */
 const senderCounts: Check<SenderSummary> = (value, field) => {
   const checked = counts(value, field);
   const { delivered, highest, skips, repeated, unplaced } = checked;
@@ -57,7 +55,6 @@ const senderCounts: Check<SenderSummary> = (value, field) => {
   return checked;
 };
 
-/** Checks a digest. */
 export const digest: Check<DigestSummary> = record<DigestSummary>({
   multicast: seq,
   senders: array(senderCounts, MAX_GROUP_SIZE),

@@ -1,8 +1,6 @@
 /**
- * The messages between peers and the group manager. One request, one reply, in the order of the
- * requests; a connection may carry any number.
- *
- * @module
+ * The messages between processes and the group manager. Each request gets one reply, in order, and
+ * a connection may carry any number of requests.
  */
 
 import type { Address } from "../../core/protocol/address.ts";
@@ -25,38 +23,47 @@ import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
 import type { ReportedView } from "../protocol/group_record.ts";
 import type { ForgetRequest } from "../protocol/registry.ts";
 
-/** The most members that a group may have: a list of this many, with all names and hosts at full
- * length, still fits into one frame. */
+/**
+ * The maximum number of registered processes. A list of this many, with all names and hosts at full
+ * length, still fits into one frame.
+ */
 export const MAX_MEMBERS = 1000;
 
-/** The most entries in the list of one group of programs. They have more fields, and must fit into one
- * frame too. */
+/**
+ * The maximum number of entries in the list of one program group. They have more fields, and must
+ * also fit into one frame.
+ */
 export const MAX_GROUP_LISTED = 700;
 
-/** What members of a group of programs add to their registration; older ones don't. The manager
- * passes it on only in the list of their group. */
+/**
+ * The fields that program group members add to their registration; older releases don't. The
+ * manager includes them only in the list of that group.
+ */
 export interface ProcessDetails {
-  /** Its ID in views. */
+  /** The member ID. */
   readonly id?: number | undefined;
-  /** Whether its UDP address isn't one that it has bound itself: NAT, a proxy. */
+  /** Whether the UDP address is forwarded by NAT or a proxy, rather than bound by the process. */
   readonly isAddressForwarded?: boolean | undefined;
-  /** Lets other processes on its machine find out whether it has exited. */
+  /** Lets other processes on the same machine find out whether this one has exited. */
   readonly identity?: ProcessIdentity | undefined;
 }
 
-/** A process that wants to be found. If a host is unspecified (`0.0.0.0`, `::`), the manager
- * substitutes the address that the request came from. */
+/**
+ * A process that registers. If a host is unspecified (`0.0.0.0`, `::`), the manager substitutes the
+ * address that the request came from.
+ */
 export interface Registrant extends ProcessDetails {
-  /** Unique in the group, 1 to 64 characters on one line. */
+  /** Unique in the group; 1 to 64 characters on one line. */
   readonly name: string;
-  /** Where it receives multicasts. */
+  /** The address at which it receives multicasts. */
   readonly udp: Address;
-  /** Where it awaits comparison servers. */
+  /** The address at which it accepts comparison servers. */
   readonly control: Address;
   /** Its region in a topology, or null. */
   readonly region: string | null;
-  /** Whether it can go on without members, and let others in. Older processes don't say so, and older
-   * managers say it of nobody. */
+  /**
+   * Whether the process supports view changes. Older processes omit it, and older managers drop it.
+   */
   readonly lasting?: boolean | undefined;
 }
 
@@ -64,12 +71,14 @@ export interface Registrant extends ProcessDetails {
 export interface Member extends Registrant {
   /** Milliseconds since it registered. */
   readonly ageMs: number;
-  /** Milliseconds since it was heard last. Older managers don't say so. */
+  /** Milliseconds since its last renewal. Older managers omit it. */
   readonly silentMs?: number | undefined;
 }
 
-/** A process that holds no lease, but may be alive. Only the list of a group has more than its name
- * and UDP address. */
+/**
+ * A process that holds no lease, but may be alive. Only a group's list has more than its name and
+ * UDP address.
+ */
 export interface LostMember extends Pick<Registrant, "name" | "udp">, ProcessDetails {
   /** Missing if the manager knows the process only from a view. */
   readonly control?: Address | undefined;
@@ -77,27 +86,33 @@ export interface LostMember extends Pick<Registrant, "name" | "udp">, ProcessDet
   readonly isSuperseded?: boolean | undefined;
 }
 
-/** What a member of a group of programs adds to its requests. It counts even if the lease is invalid. */
+/**
+ * The fields that a program group member adds to its requests. They count even if the lease is
+ * invalid.
+ */
 export interface Report {
-  /** The sender's ID in views. */
+  /** The sender's member ID. */
   readonly id?: number | undefined;
-  /** The view that it is in. */
+  /** The sender's current view. */
   readonly view?: ReportedView | undefined;
 }
 
-/** Everything a manager may be asked. */
 export type ManagerRequest =
-  /** Join the list, for as long as the lease is renewed. Replaces any member with the same name or
-   * one of the same addresses. */
+  /**
+   * Adds the process to the list, for as long as it renews the lease. Replaces any member with the
+   * same name or one of the same addresses.
+   */
   | { readonly type: "register" } & Registrant & Report
-  /** Stay in the list. */
   | { readonly type: "renew"; readonly name: string; readonly lease: string } & Report
-  /** Leave the list. */
   | { readonly type: "deregister"; readonly name: string; readonly lease: string } & Report
-  /** Who is registered; with `group`, who may be in that group of programs. */
+  /**
+   * Lists the registered processes; with `group`, the processes that may be in that program group.
+   */
   | { readonly type: "list"; readonly group?: string | undefined }
-  /** Declare members of a group of programs dead. A proof names the process by `udp` and `id`, as they
-   * are listed. Only for managers that answer a `list` with its `group`. */
+  /**
+   * Declares program group members dead. A proof identifies the process by `udp` and `id`, as they
+   * are listed. Only for managers that answer a `list` with its `group`.
+   */
   | {
     readonly type: "forget";
     readonly name: string;
@@ -106,62 +121,62 @@ export type ManagerRequest =
     readonly id?: number | undefined;
   };
 
-/** What a manager adds if others have asked it from elsewhere. */
+/** Added to a reply if the manager has had requests from other machines. */
 export interface Visited {
-  /** Its own address, as they reached it. */
+  /** The manager's address, as those machines reached it. */
   readonly reachedAt?: string | undefined;
 }
 
-/** Everything a manager may answer. */
 export type ManagerReply =
-  /** The process is in the list until `leaseMs` from now. Later requests use the lease to name
-   * this registration. */
+  /**
+   * The process is listed for `leaseMs` from now. Later requests identify the registration by
+   * `lease`.
+   */
   | {
     readonly type: "registered";
     readonly lease: string;
     readonly leaseMs: number;
     /** The host from which the request came, as the manager saw it. */
     readonly seenAt?: string | undefined;
-    /** For a member of a group of programs: whether a group of that name has had a view. */
+    /** For a program group member: whether a group of that name has ever had a view. */
     readonly hasExisted?: boolean | undefined;
   } & Visited
-  /** The process stays in the list for another `leaseMs`. */
+  /** The process stays listed for another `leaseMs`. */
   | { readonly type: "renewed"; readonly leaseMs: number } & Visited
-  /** The process is off the list. */
   | { readonly type: "deregistered" }
-  /** There is no such lease: it expired, or the manager was restarted. Register again. To
-   * `forget`: there is no such process. */
+  /**
+   * The lease has expired or the manager was restarted, and the process should register again. In
+   * reply to `forget`: there is no such process.
+   */
   | { readonly type: "unknown" }
-  /** The processes are off the list. */
   | { readonly type: "forgotten" }
-  /** The process isn't forgotten, because it renews its lease. */
+  /** The process wasn't forgotten, because it is renewing its lease. */
   | { readonly type: "heard" }
-  /** The process `by` has since taken the name or an address. Registering again would take it
-   * back, and so on forever: leave that to a person. */
+  /**
+   * The process `by` has since taken the name or an address. Registering again would take it back,
+   * and so on forever, so an operator has to resolve it.
+   */
   | { readonly type: "replaced"; readonly by: string }
-  /** The group, in order of registration. */
+  /** The members, in order of registration. */
   | {
     readonly type: "members";
     readonly members: readonly Member[];
-    /** For how long the manager has been there. Older managers don't say so. */
+    /** The manager's uptime. Older managers omit it. */
     readonly upMs?: number | undefined;
-    /** Those who stopped renewing, and whose places nobody has taken: they may still be there. */
+    /** The processes that stopped renewing and haven't been replaced. They may still be alive. */
     readonly lost?: readonly LostMember[] | undefined;
-    /** The group that was asked for. Older managers omit it, and list everybody. */
+    /** The requested group. Older managers omit it, and list all processes. */
     readonly group?: string | undefined;
     /** With `group`: the host from which the request came, as the manager saw it. */
     readonly seenAt?: string | undefined;
-    /** With `group`: whether entries were left out because they don't fit. */
+    /** With `group`: whether entries were omitted because they don't fit. */
     readonly isTruncated?: boolean | undefined;
   }
-  /** The request can't be granted. */
   | { readonly type: "error"; readonly reason: string };
 
-/** The name of a process. */
 export const processName: Check<string> = text(1, 64);
-/** The name of a region, or null. */
 export const regionName: Check<string | null> = nullable(text(1, 64));
-/** Why something failed, in one line. */
+/** A one-line error description. */
 export const reason: Check<string> = text(0, 1000);
 
 const lease = text(1, 64);
@@ -179,7 +194,6 @@ const registrant = {
   ...details,
 };
 
-/** Checks a {@linkcode LostMember}. */
 export const lostMember: Check<LostMember> = record<LostMember>({
   name: processName,
   udp: address,
@@ -188,7 +202,6 @@ export const lostMember: Check<LostMember> = record<LostMember>({
   ...details,
 });
 
-/** Checks a {@linkcode ReportedView}. */
 export const reportedView: Check<ReportedView> = record<ReportedView>({
   group: integer(1, Number.MAX_SAFE_INTEGER),
   number: integer(1, Number.MAX_SAFE_INTEGER),
@@ -200,9 +213,11 @@ export const reportedView: Check<ReportedView> = record<ReportedView>({
 
 const report = { id, view: optional(reportedView) };
 
-/** Types a decoded request.
+/**
+ * Validates a decoded request.
  *
- * @throws {TypeError} naming the invalid field. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export const decodeManagerRequest: (value: unknown) => ManagerRequest = messages<ManagerRequest>({
   register: { ...registrant, name: inUtf8(processName), ...report },
   renew: { name: processName, lease, ...report },
@@ -216,9 +231,11 @@ export const decodeManagerRequest: (value: unknown) => ManagerRequest = messages
   },
 });
 
-/** Types a decoded reply.
+/**
+ * Validates a decoded reply.
  *
- * @throws {TypeError} naming the invalid field. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export const decodeManagerReply: (value: unknown) => ManagerReply = messages<ManagerReply>({
   registered: { lease, leaseMs, reachedAt: host, seenAt: host, hasExisted: optional(boolean) },
   renewed: { leaseMs, reachedAt: host },

@@ -1,8 +1,6 @@
 /**
- * Requests to a member of a named group at its TCP port, from an operator or from a joiner. Each takes
- * one connection.
- *
- * @module
+ * Requests to a member of a named group at its TCP port, from an operator or a joiner. Each uses
+ * its own connection.
  */
 
 import type { Address } from "../../core/protocol/address.ts";
@@ -20,8 +18,10 @@ import {
 } from "../../core/wire/validation.ts";
 import type { GroupStatus, Removal } from "../protocol/standing/group_status.ts";
 
-/** A request. `terms` is the hash of the group's title and settings: an address may have passed to a
- * member of another group. */
+/**
+ * `terms` is the hash of the group's title and settings. It guards against an address that has
+ * passed to a member of another group.
+ */
 export type MemberRequest =
   | { readonly type: "status" }
   /** Declares the unreachable process of this name dead. */
@@ -33,18 +33,17 @@ export type MemberRequest =
     readonly processes: readonly ExitedProcess[];
   };
 
-/** Its `id` as a member tells it from a later process with its name and address. */
+/** The member ID distinguishes it from a later process with the same name and address. */
 export interface ExitedProcess extends NamedAddress {
   readonly id?: number | undefined;
 }
 
-/** A process, by its name and the address that it advertises. */
+/** A process, identified by its name and advertised address. */
 export interface NamedAddress {
   readonly name: string;
   readonly address: Address;
 }
 
-/** A member of a view. */
 export interface ViewEntry extends NamedAddress {
   readonly id: number;
 }
@@ -56,7 +55,7 @@ export interface ReportedView {
   readonly members: readonly ViewEntry[];
 }
 
-/** What a process says about itself and its group. */
+/** A process's report on itself and its group. */
 export interface StatusReply extends Omit<GroupStatus, "view"> {
   readonly type: "status";
   readonly name: string;
@@ -64,11 +63,10 @@ export interface StatusReply extends Omit<GroupStatus, "view"> {
   readonly title: string | null;
   readonly terms: number;
   readonly view: ReportedView | null;
-  /** How many messages of the group's sequence it has; null if it doesn't count them. */
+  /** The number of messages of the group's sequence that it has; null if it doesn't count them. */
   readonly position: number | null;
 }
 
-/** A reply. */
 export type MemberReply =
   | StatusReply
   | { readonly type: "outcome"; readonly outcome: Removal }
@@ -82,9 +80,11 @@ const name = inUtf8(text(1, 64));
 const uint32 = integer(0, 2 ** 32 - 1);
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 
-/** Types a decoded request.
+/**
+ * Validates a decoded request.
  *
- * @throws {TypeError} naming the invalid field. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export const decodeMemberRequest: (value: unknown) => MemberRequest = messages<MemberRequest>({
   status: {},
   remove: { terms: uint32, name },
@@ -94,9 +94,11 @@ export const decodeMemberRequest: (value: unknown) => MemberRequest = messages<M
   },
 });
 
-/** Types a decoded reply.
+/**
+ * Validates a decoded reply.
  *
- * @throws {TypeError} naming the invalid field. */
+ * @throws {TypeError} naming the invalid field.
+ */
 export const decodeMemberReply: (value: unknown) => MemberReply = messages<MemberReply>({
   status: {
     name,

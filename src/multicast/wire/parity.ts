@@ -1,118 +1,121 @@
 /**
- * Parity over the segments of a row of datagrams: whoever has lost some of them makes them again, and needs
- * no repair. It covers no more of a datagram than its segments, which are the same however often they are
- * sent, and in whatever datagram.
- *
- * @module
+ * Encodes and decodes FEC parities over a stripe of datagrams, from which a receiver reconstructs
+ * lost datagrams without a retransmission. A parity covers only the datagrams' segments, which are
+ * the same however often, and in whichever datagram, they are sent.
  */
 
 import { MAX_BLOCKS, parityOf, restore } from "./erasure_code.ts";
 
-/** What a parity says besides its clock. */
+/** The fields of a parity datagram, besides its clock. */
 export interface Parity {
-  /** The first segment, and how many there are in each datagram. */
+  /** The first segment, and the number of segments in each datagram. */
   readonly firstSeq: number;
   readonly counts: readonly number[];
-  /** Which of the row's parities it is. */
+  /** The parity's index within its stripe. */
   readonly index: number;
   readonly bytes: Uint8Array;
 }
 
-/** Datagrams one after the other. */
-interface Row {
+/** A run of consecutive datagrams. */
+interface Stripe {
   readonly firstSeq: number;
   readonly counts: number[];
-  /** Their segments, encoded. */
+  /** The encoded segments of each datagram. */
   readonly parts: Uint8Array[];
 }
 
-/** Makes parities of what a process multicasts. */
 export class ParityMaker {
-  /** The latest row, and the one before it. Either may be several, if it is too long. */
-  readonly #rows = new Map<number, Row[]>();
+  /**
+   * The latest two stripes, by number. A stripe is split into several if it is too long or has a
+   * gap.
+   */
+  readonly #stripes = new Map<number, Stripe[]>();
   #nextSeq = 0;
-  /** The latest parities: several processes may want them. */
-  #made: { readonly row: number; readonly index: number; readonly parities: Parity[] } | null =
+  /** Caches the latest parities, since several receivers may need them. */
+  #cache: { readonly row: number; readonly index: number; readonly parities: Parity[] } | null =
     null;
 
-  /** A datagram of this row leaves, with these segments. */
+  /** Adds an outgoing datagram's segments to the stripe with this number. */
   add(number: number, firstSeq: number, count: number, part: Uint8Array): void {
-    const rows = this.#rows.getOrInsertComputed(number, () => []);
-    if (this.#rows.size > 2) this.#rows.delete(this.#rows.keys().next().value!);
-    let row = rows.at(-1);
-    if (row === undefined || row.parts.length === MAX_BLOCKS || firstSeq !== this.#nextSeq) {
-      row = { firstSeq, counts: [], parts: [] };
-      rows.push(row);
+    const stripes = this.#stripes.getOrInsertComputed(number, () => []);
+    if (this.#stripes.size > 2) this.#stripes.delete(this.#stripes.keys().next().value!);
+    let stripe = stripes.at(-1);
+    if (stripe === undefined || stripe.parts.length === MAX_BLOCKS || firstSeq !== this.#nextSeq) {
+      stripe = { firstSeq, counts: [], parts: [] };
+      stripes.push(stripe);
     }
     this.#nextSeq = firstSeq + count;
-    row.counts.push(count);
-    row.parts.push(part.slice());
+    stripe.counts.push(count);
+    stripe.parts.push(part.slice());
   }
 
-  /** The parities of this row with this number. */
+  /** Returns the parities with this index for the stripe with this number. */
   parities(number: number, index: number): readonly Parity[] {
-    if (this.#made?.row !== number || this.#made.index !== index) {
-      const parities = (this.#rows.get(number) ?? []).map(({ firstSeq, counts, parts }) => ({
+    if (this.#cache?.row !== number || this.#cache.index !== index) {
+      const parities = (this.#stripes.get(number) ?? []).map(({ firstSeq, counts, parts }) => ({
         firstSeq,
         counts,
         index,
         bytes: parityOf(parts, index),
       }));
-      this.#made = { row: number, index, parities };
+      this.#cache = { row: number, index, parities };
     }
-    return this.#made.parities;
+    return this.#cache.parities;
   }
 }
 
-/** What a process keeps of each sender: */
+/** How much a receiver keeps per sender. */
 const KEPT_DATAGRAMS = 256;
-const KEPT_ROWS = 16;
+const KEPT_STRIPES = 16;
 
-/** as long as parities come at least once in so many datagrams. */
-const DATAGRAMS_WITHOUT = 1024;
+/** It stops keeping datagrams after this many without a parity. */
+const MAX_DATAGRAMS_WITHOUT_PARITY = 1024;
 
-/** Encoded segments that were missing, and those between them. */
+/** The reconstructed segments, and any received ones between them. */
 export interface Restored {
   readonly firstSeq: number;
   readonly parts: readonly Uint8Array[];
-  /** How many segments each part should have. */
+  /** The number of segments that each part should have. */
   readonly counts: readonly number[];
 }
 
-/** The parities of a row that have come. */
+/** The received parities of one stripe. */
 interface Parities {
   readonly counts: readonly number[];
   readonly byIndex: Map<number, Uint8Array>;
 }
 
-/** Makes up for what one sender's datagrams have lost. */
+/** Reconstructs one sender's lost datagrams. */
 export class ParityUser {
-  /** By the first segment. */
+  /** The recent datagrams, by their first segment. */
   readonly #parts = new Map<number, { readonly count: number; readonly part: Uint8Array }>();
-  readonly #rows = new Map<number, Parities>();
-  #expected = 0;
+  readonly #stripes = new Map<number, Parities>();
+  #datagramsUntilIdle = 0;
 
-  /** Have parities come of late? */
+  /** Whether parities have arrived recently. */
   get isUsed(): boolean {
-    return this.#expected > 0;
+    return this.#datagramsUntilIdle > 0;
   }
 
-  /** A datagram with these segments has come. */
+  /** Stores a received datagram's segments. */
   add(firstSeq: number, count: number, part: Uint8Array): void {
-    if (--this.#expected <= 0) {
+    if (--this.#datagramsUntilIdle <= 0) {
       this.#parts.clear();
-      this.#rows.clear();
+      this.#stripes.clear();
       return;
     }
-    // A repair may bring less.
+    // A retransmission may carry fewer segments.
     if ((this.#parts.get(firstSeq)?.count ?? 0) > count) return;
-    // What is kept must not keep others: a block of memory holds many datagrams.
-    keep(this.#parts, firstSeq, { count, part: part.slice() }, KEPT_DATAGRAMS);
+    // Copy the part, because a view would keep a block of many datagrams alive.
+    setBounded(this.#parts, firstSeq, { count, part: part.slice() }, KEPT_DATAGRAMS);
   }
 
-  /** A parity has come. Returns what can be made again with it; null if nothing can, or need. */
+  /**
+   * Handles a parity. Returns the segments that it reconstructs, or null if none are missing or
+   * more parities are needed.
+   */
   use({ firstSeq, counts, index, bytes }: Parity): Restored | null {
-    this.#expected = DATAGRAMS_WITHOUT;
+    this.#datagramsUntilIdle = MAX_DATAGRAMS_WITHOUT_PARITY;
     const firsts = counts.map((_, i) => counts.slice(0, i).reduce((sum, n) => sum + n, firstSeq));
     const parts = counts.map((count, i) => {
       const kept = this.#parts.get(firsts[i]!);
@@ -120,15 +123,15 @@ export class ParityUser {
     });
     const missing = parts.filter((part) => part === null).length;
     if (missing === 0) return null;
-    let row = this.#rows.get(firstSeq);
-    // No row has parities of different lengths.
-    const isSame = row?.counts.join() === counts.join() &&
-      row.byIndex.values().next().value!.length === bytes.length;
-    if (row === undefined || !isSame) row = { counts, byIndex: new Map() };
-    row.byIndex.set(index, bytes.slice());
-    keep(this.#rows, firstSeq, row, KEPT_ROWS);
-    if (row.byIndex.size < missing) return null;
-    const restored = restore(parts, row.byIndex);
+    let stripe = this.#stripes.get(firstSeq);
+    // All parities of a stripe have the same length.
+    const isSame = stripe?.counts.join() === counts.join() &&
+      stripe.byIndex.values().next().value!.length === bytes.length;
+    if (stripe === undefined || !isSame) stripe = { counts, byIndex: new Map() };
+    stripe.byIndex.set(index, bytes.slice());
+    setBounded(this.#stripes, firstSeq, stripe, KEPT_STRIPES);
+    if (stripe.byIndex.size < missing) return null;
+    const restored = restore(parts, stripe.byIndex);
     const from = parts.indexOf(null);
     const end = parts.lastIndexOf(null) + 1;
     for (let i = from; i < end; i++) {
@@ -143,8 +146,8 @@ export class ParityUser {
   }
 }
 
-/** Sets an entry, and drops the oldest if there are too many. */
-function keep<T>(entries: Map<number, T>, key: number, value: T, most: number): void {
+/** Sets an entry, and evicts the oldest if there are too many. */
+function setBounded<T>(entries: Map<number, T>, key: number, value: T, maxSize: number): void {
   entries.set(key, value);
-  if (entries.size > most) entries.delete(entries.keys().next().value!);
+  if (entries.size > maxSize) entries.delete(entries.keys().next().value!);
 }

@@ -1,6 +1,6 @@
 /**
- * Datagrams with which members tell each other their side ports. They are text, like probes, so that older
- * members ignore them:
+ * The datagrams in which members exchange their side ports. They are text, like probes, so that
+ * older members ignore them:
  *
  * ```ts
  * import { encodePorts } from "./port_datagram.ts";
@@ -11,42 +11,44 @@
  * console.assert(text.decode(question) === "mpcomm ports? c0ffee 1 7001");
  * console.assert(text.decode(answer) === "mpcomm ports c0ffee 2 7001 41000 41001");
  * ```
- *
- * @module
  */
 
 /** A question or its answer. */
 export interface PortMessage {
   readonly run: number;
-  /** The number of the member that sends it. */
+  /** The sender's process number. */
   readonly from: number;
   /** The port at which the question arrives. */
   readonly port: number;
-  /** The side ports of the one that answers; null in a question. */
+  /** The sender's side ports in an answer; null in a question. */
   readonly ports: readonly number[] | null;
 }
 
-/** The most side ports that a member may have. */
 export const MAX_SIDE_PORTS = 15;
 
-const FORM = /^mpcomm ports(\??) ([0-9a-f]{1,12}) (\d{1,10}) (\d{1,5})((?: \d{1,5})*)$/;
+const PATTERN = /^mpcomm ports(\??) ([0-9a-f]{1,12}) (\d{1,10}) (\d{1,5})((?: \d{1,5})*)$/;
 const MAX_BYTES = 160;
 const MAX_PORT = 65_535;
 
-/** Writes a message. */
 export function encodePorts({ run, from, port, ports }: PortMessage): Uint8Array<ArrayBuffer> {
-  const words = [ports === null ? "ports?" : "ports", run.toString(16), from, port, ...ports ?? []];
-  return new TextEncoder().encode(`mpcomm ${words.join(" ")}`);
+  const fields = [
+    ports === null ? "ports?" : "ports",
+    run.toString(16),
+    from,
+    port,
+    ...ports ?? [],
+  ];
+  return new TextEncoder().encode(`mpcomm ${fields.join(" ")}`);
 }
 
-/** Reads a message; null if it is none. */
+/** Returns null if the datagram isn't a port message. */
 export function decodePorts(datagram: Uint8Array): PortMessage | null {
   if (datagram.length > MAX_BYTES) return null;
-  const found = FORM.exec(new TextDecoder().decode(datagram));
-  if (found === null) return null;
-  const [, mark, run, from, port, list] = found;
+  const match = PATTERN.exec(new TextDecoder().decode(datagram));
+  if (match === null) return null;
+  const [, mark, run, from, port, list] = match;
   const ports = list!.split(" ").slice(1).map(Number);
-  const arePorts = [Number(port), ...ports].every((some) => some > 0 && some <= MAX_PORT);
+  const arePorts = [Number(port), ...ports].every((value) => value > 0 && value <= MAX_PORT);
   const isQuestion = mark === "?";
   if (!arePorts || ports.length > (isQuestion ? 0 : MAX_SIDE_PORTS)) return null;
   return {

@@ -1,6 +1,6 @@
 /**
- * Datagrams that try whether a path carries datagrams, and their answers. They are text, in which
- * none of the group's datagrams begins:
+ * Probes, which test whether a path carries datagrams, and their answers. They are text, and no
+ * other datagram of the group starts with the same bytes:
  *
  * ```ts
  * import { answerProbe, encodeProbe } from "./probe_datagram.ts";
@@ -8,41 +8,40 @@
  * const text = new TextDecoder().decode(answerProbe(encodeProbe("c0ffee", 7, 24))!);
  * console.assert(text === "mpcomm heard c0ffee 7   ");
  * ```
- *
- * @module
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 
-/** A datagram of a check. */
+/** A probe or its answer. */
 export interface Probe {
-  /** Whether it is the answer of a process. */
   readonly isAnswer: boolean;
-  /** Tells this check from others. */
+  /** Identifies the connectivity check that the probe belongs to. */
   readonly check: string;
   readonly path: number;
 }
 
 const PROBE = "mpcomm probe ";
-/** Its first byte. */
 export const PROBE_BEGINS = PROBE.charCodeAt(0);
-/** As long as a probe, so that forged senders gain nothing. It gets no answer. */
+/**
+ * An answer is as long as its probe, so a forged source address gains no amplification. Answers
+ * aren't answered.
+ */
 const ANSWER = "mpcomm heard ";
-const FORM = /^mpcomm (probe|heard) ([0-9a-f]{1,32}) (\d{1,9}) *$/;
+const PATTERN = /^mpcomm (probe|heard) ([0-9a-f]{1,32}) (\d{1,9}) *$/;
 
-/** Returns a probe of this many bytes, or more if it needs more. */
+/** Returns a probe, padded to at least `bytes`. */
 export function encodeProbe(check: string, path: number, bytes: number): Uint8Array<ArrayBuffer> {
   return new TextEncoder().encode(`${PROBE}${check} ${path}`.padEnd(bytes));
 }
 
-/** Reads a probe or an answer; null if it is neither. */
+/** Returns null if the datagram is neither a probe nor an answer. */
 export function decodeProbe(bytes: Uint8Array): Probe | null {
-  const [, kind, check, path] = FORM.exec(new TextDecoder().decode(bytes)) ?? [];
+  const [, kind, check, path] = PATTERN.exec(new TextDecoder().decode(bytes)) ?? [];
   if (check === undefined) return null;
   return { isAnswer: kind === "heard", check, path: Number(path) };
 }
 
-/** The answer of a process of the group; null if that isn't a probe. */
+/** Returns the answer to a probe, or null if the datagram isn't a probe. */
 export function answerProbe(bytes: Uint8Array): Uint8Array<ArrayBuffer> | null {
   const probe = decodeProbe(bytes);
   if (probe === null || probe.isAnswer) return null;
@@ -51,21 +50,24 @@ export function answerProbe(bytes: Uint8Array): Uint8Array<ArrayBuffer> | null {
   return answer;
 }
 
-/** A probe's number holds who is to answer, and how long it is. */
-const SIZES = 100_000;
+/** A size probe's number encodes both its addressee and its size. */
+const SIZE_RADIX = 100_000;
 
-/** Tries whether a datagram of this size reaches a process of a run. */
+/** Returns a path MTU probe of this size for a process of a run. */
 export function encodeSizeProbe(run: number, to: ProcessId, bytes: number): Uint8Array {
-  return encodeProbe(run.toString(16), to * SIZES + bytes, bytes);
+  return encodeProbe(run.toString(16), to * SIZE_RADIX + bytes, bytes);
 }
 
-/** Which process of this run has answered to which size; null if that isn't such an answer. */
+/**
+ * Returns the process and the size that an answer confirms, or null if the datagram isn't the
+ * answer to a size probe of this run.
+ */
 export function decodeSizeAnswer(
   datagram: Uint8Array,
   run: number,
 ): { readonly from: ProcessId; readonly bytes: number } | null {
   const probe = decodeProbe(datagram);
   if (probe === null || !probe.isAnswer || probe.check !== run.toString(16)) return null;
-  const bytes = probe.path % SIZES;
-  return bytes === datagram.length ? { from: Math.floor(probe.path / SIZES), bytes } : null;
+  const bytes = probe.path % SIZE_RADIX;
+  return bytes === datagram.length ? { from: Math.floor(probe.path / SIZE_RADIX), bytes } : null;
 }

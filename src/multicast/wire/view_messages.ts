@@ -1,9 +1,7 @@
 /**
- * Encodes messages about views. The format is in docs/PROTOCOL.md.
+ * Encodes membership messages. The format is in docs/PROTOCOL.md.
  *
- * These are rare, so unlike frames they go through the library.
- *
- * @module
+ * They are rare, so unlike frames they use the msgpack library.
  */
 
 import { MAX_GROUP_SIZE, MAX_SEQ, MAX_TIME } from "../protocol/frame.ts";
@@ -21,7 +19,7 @@ import {
   wrong,
 } from "../../core/wire/validation.ts";
 
-/** Kinds of messages about views, distinct from other protocols'. */
+/** The wire codes of membership messages, distinct from other protocols'. */
 export const ViewKind = {
   alive: 48,
   missed: 49,
@@ -41,14 +39,14 @@ export const ViewKind = {
 
 const KINDS: ReadonlySet<unknown> = new Set(Object.values(ViewKind));
 
-/** The longest host, in characters: a view of a full group still fits a datagram. */
+/** The maximum length of a host, so that a view of a full group still fits into a datagram. */
 export const MAX_MEMBER_HOST = 64;
 
 const id = integer(0, MAX_SEQ);
 const ballot = integer(1, Number.MAX_SAFE_INTEGER);
-const place = integer(0, MAX_GROUP_SIZE - 1);
-const places = array(place, MAX_GROUP_SIZE);
-const positions = array(id, MAX_GROUP_SIZE);
+const position = integer(0, MAX_GROUP_SIZE - 1);
+const positionList = array(position, MAX_GROUP_SIZE);
+const uint32List = array(id, MAX_GROUP_SIZE);
 const time = integer(0, MAX_TIME);
 
 const host: Check<string> = (value, field) => {
@@ -66,7 +64,7 @@ const member = new Tuple<Member>({
   port: integer(1, 65_535),
 });
 
-/** At least one, each process once. */
+/** A non-empty list without duplicate processes. */
 const members: Codec<readonly Member[]> = {
   write: (all) => all.map((each) => member.write(each)),
   read(value, field) {
@@ -79,13 +77,13 @@ const members: Codec<readonly Member[]> = {
 
 const successor = new Tuple<Successor>({
   members,
-  newcomers: places,
-  left: places,
-  cut: positions,
+  newcomers: positionList,
+  left: positionList,
+  cut: uint32List,
   time,
 });
 
-/** A proposal that was accepted, or an empty array. */
+/** An accepted proposal, or an empty array. */
 const accepted: Codec<Accepted | null> = {
   write: (value) => value === null ? [] : [value.ballot, ...successor.write(value.successor)],
   read(value, field) {
@@ -95,43 +93,43 @@ const accepted: Codec<Accepted | null> = {
   },
 };
 
-/** What comes before the fields of each kind. */
+/** The fields that precede those of each kind. */
 const envelope = new Tuple<Omit<ViewMessage, "news">>({
   group: integer(0, 2 ** 48 - 1),
   view: id,
   from: member,
 });
 
-const news = new MessageTuples<ViewNews>(ViewKind, {
+const body = new MessageTuples<ViewNews>(ViewKind, {
   alive: {},
-  missed: { silent: places, ended: places },
+  missed: { silent: positionList, ended: positionList },
   freeze: { ballot },
-  frozen: { ballot, held: positions, time, accepted, unheard: places, hasState: boolean },
+  frozen: { ballot, held: uint32List, time, accepted, unheard: positionList, hasState: boolean },
   propose: { ballot, successor },
   accept: { ballot },
   outbid: { ballot },
   decided: { successor },
-  join: { heard: positions },
+  join: { heard: uint32List },
   inside: { members },
   leave: {},
-  want: { run: integer(1, 2 ** 48 - 1), held: positions },
+  want: { run: integer(1, 2 ** 48 - 1), held: uint32List },
   ask: {},
   terms: { terms: integer(0, 2 ** 32 - 1), members },
 });
 
-/** The fields follow the format's number and the kind. */
+/** The fields follow the format version and the kind. */
 const FIELDS_AT = 2;
 
-/** Encodes a message as a datagram. */
 export function encodeViewMessage(message: ViewMessage): Uint8Array {
   const kind = ViewKind[message.news.type];
   const head = envelope.write(message, [DATAGRAM_VERSION, kind]);
-  return encodeValue(news.write(message.news, head)).slice(); // The library reuses its buffer.
+  return encodeValue(body.write(message.news, head)).slice(); // The library reuses its buffer.
 }
 
-/** Whether a datagram claims to be a message about views, not a frame. */
+/** Whether a datagram claims to be a membership message rather than a frame. */
 export function isViewDatagram(bytes: Uint8Array): boolean {
-  // An array of 16 or more elements begins with three bytes; none of these messages has so many.
+  // An array of 16 or more elements has a three-byte header, but none of these messages has that
+  // many.
   return bytes[1] === DATAGRAM_VERSION && KINDS.has(bytes[2]);
 }
 
@@ -147,16 +145,16 @@ export function decodeViewMessage(bytes: Uint8Array): ViewMessage {
   }
   const message = {
     ...envelope.read(value, FIELDS_AT),
-    news: news.read(value[1], value, FIELDS_AT + envelope.length),
+    news: body.read(value[1], value, FIELDS_AT + envelope.length),
   };
   check(message.news);
   return message;
 }
 
-/** Checks what single fields can't show. */
-function check(said: ViewNews): void {
-  if (said.type === "decided" || said.type === "propose") checkSuccessor(said.successor);
-  if (said.type === "frozen" && said.accepted !== null) checkSuccessor(said.accepted.successor);
+/** Checks the constraints between fields. */
+function check(body: ViewNews): void {
+  if (body.type === "decided" || body.type === "propose") checkSuccessor(body.successor);
+  if (body.type === "frozen" && body.accepted !== null) checkSuccessor(body.accepted.successor);
 }
 
 function checkSuccessor({ members: all, newcomers }: Successor): void {

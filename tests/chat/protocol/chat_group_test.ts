@@ -384,7 +384,7 @@ Deno.test("a second process of a living member's name is told that the name is t
     chat.run(6000);
     const taken = second.told.flatMap((news) => news.type === "warning" ? [news.isTaken] : []);
     assert.deepEqual(taken, [true]);
-    assert.deepEqual(all[0].warnings, ["somebody else called b tried to join, and was refused"]);
+    assert.deepEqual(all[0].warnings, ["another process called b tried to join, and was refused"]);
     all[0].say("nothing is wrong");
     assert.ok(chat.runUntil(() => all.every(({ lines }) => lines.length === 1), 5000));
     assert.deepEqual(second.members, []);

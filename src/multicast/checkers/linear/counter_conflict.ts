@@ -1,11 +1,9 @@
 /**
- * Finds the plainest violations of a counter: somebody finds less than had been added, or more than can
- * have been, or less than somebody else had found before.
+ * Finds the simplest violations of a counter: a read returns less than had been added, more than
+ * can have been added, or less than an earlier read.
  *
- * What was answered before somebody looked counts. What began before that look was answered may count.
- * So the sum lies between two bounds, whatever the order. O(n log n) for n operations.
- *
- * @module
+ * Additions that completed before a read started must count, and those that started before it ended
+ * may count. So the sum lies between two bounds, whatever the order. O(n log n) for n operations.
  */
 
 import type { Operation } from "../../history/operation.ts";
@@ -14,86 +12,93 @@ import { did, hadDone, period, show, showTime } from "./operation_words.ts";
 import type { Conflict } from "./register_conflict.ts";
 import { ADD, ANY, MISS, PUT, READ, type Step, type Steps, SWAP } from "./steps.ts";
 
-/** So many additions are named one by one; of more, there is only the sum. */
-const NAMED = 3;
-/** So many of them are given as examples. */
-const GIVEN = 10;
+/** Up to this many additions are listed individually. For more, only their sum is given. */
+const MAX_LISTED = 3;
+/** The maximum number of additions attached to a conflict as examples. */
+const MAX_EXAMPLES = 10;
 
-/** The first to be answered wrongly, and why that is wrong; null if there is none of this kind. */
+/**
+ * Returns the first operation with an impossible result, and an explanation; null if there is no
+ * violation of this kind.
+ */
 export function findCounterConflict(history: Steps): Conflict | null {
   const { steps, values } = history;
   if (steps.some(({ kind }) => kind === MISS || kind === PUT || kind === SWAP)) return null;
   const adds = steps.filter(({ kind }) => kind === ADD);
-  const begun = new Sums(adds, ({ start }) => start);
-  const ended = new Sums(adds.filter(({ end }) => end < Infinity), ({ end }) => end);
-  const looks = steps.filter((step) => step.end < Infinity && sumIn(step) !== ANY)
+  const started = new PrefixSums(adds, ({ start }) => start);
+  const ended = new PrefixSums(adds.filter(({ end }) => end < Infinity), ({ end }) => end);
+  const reads = steps.filter((step) => step.end < Infinity && observedSum(step) !== ANY)
     .sort((one, other) => one.end - other.end);
-  for (const look of looks) {
-    const sum = values.amountOf(sumIn(look));
-    // An addition that was answered with its sum counts in that.
-    const more = Math.max(look.amount, 0);
-    const less = Math.min(look.amount, 0);
-    const sure = ended.before(look.start);
-    const maybe = begun.until(look.end);
-    const least = sure.more + more + maybe.less;
-    const most = maybe.more + sure.less + less;
-    if (sum >= least && sum <= most) continue;
-    const { operation } = look;
+  for (const read of reads) {
+    const sum = values.amountOf(observedSum(read));
+    // An addition that returned the sum is included in that sum.
+    const positive = Math.max(read.amount, 0);
+    const negative = Math.min(read.amount, 0);
+    const certain = ended.before(read.start);
+    const possible = started.until(read.end);
+    const lowerBound = certain.more + positive + possible.less;
+    const upperBound = possible.more + certain.less + negative;
+    if (sum >= lowerBound && sum <= upperBound) continue;
+    const { operation } = read;
     if (Number.isNaN(sum)) {
       const sentence = `${did(operation)} ${period(operation)}, but nobody wrote anything there: ` +
         "they only added to it";
       return { sentence, operations: [operation] };
     }
-    const isLow = sum < least;
+    const isLow = sum < lowerBound;
     const known = adds.filter((step) =>
-      step !== look && (isLow ? step.end < look.start : step.start <= look.end)
+      step !== read && (isLow ? step.end < read.start : step.start <= read.end)
     ).map((step) => step.operation);
-    const others = known.length > GIVEN ? known.slice(-GIVEN) : known;
+    const others = known.length > MAX_EXAMPLES ? known.slice(-MAX_EXAMPLES) : known;
     return {
       sentence: `${did(operation)} ${period(operation)}, but ${
-        isLow ? tooLow(known, least, operation) : tooHigh(known, most, operation)
+        isLow
+          ? describeTooLow(known, lowerBound, operation)
+          : describeTooHigh(known, upperBound, operation)
       }`,
       operations: [...others, operation],
     };
   }
-  return adds.every(({ amount }) => amount >= 0) ? findFall(looks, history) : null;
+  return adds.every(({ amount }) => amount >= 0) ? findDecrease(reads, history) : null;
 }
 
-function sumIn({ kind, a, b }: Step): number {
+function observedSum({ kind, a, b }: Step): number {
   return kind === READ ? a : b;
 }
 
-function tooLow(adds: readonly Operation[], least: number, look: Operation): string {
-  if (adds.length <= NAMED && adds.length > 0) {
+function describeTooLow(adds: readonly Operation[], lowerBound: number, read: Operation): string {
+  if (adds.length <= MAX_LISTED && adds.length > 0) {
     return `${adds.map(hadDone).join(" and ")} by ${
       showTime(Math.max(...adds.map(({ end }) => end)))
     }`;
   }
-  return `what had been added by ${showTime(look.start)} came to at least ${least}`;
+  return `what had been added by ${showTime(read.start)} came to at least ${lowerBound}`;
 }
 
-function tooHigh(adds: readonly Operation[], most: number, look: Operation): string {
+function describeTooHigh(adds: readonly Operation[], upperBound: number, read: Operation): string {
   if (adds.length === 0) return "nobody else had added anything";
-  const sum = `it can't have been more than ${most} by ${showTime(look.end)}`;
-  if (adds.length > NAMED) return sum;
+  const sum = `it can't have been more than ${upperBound} by ${showTime(read.end)}`;
+  if (adds.length > MAX_LISTED) return sum;
   return `${sum}: ${
     adds.map(({ client, value }) => `${show(client)} added ${show(value)}`).join(", ")
   }`;
 }
 
-/** Finds a sum that is lower than one found before, though nothing was ever taken away; or that is the same
- * after something was added to it. */
-function findFall(looks: readonly Step[], { values }: Steps): Conflict | null {
-  const amount = (step: Step) => values.amountOf(sumIn(step));
-  const byStart = [...looks].sort((one, other) => one.start - other.start);
+/**
+ * Finds a sum that is lower than an earlier one although nothing was subtracted, or two additions
+ * that returned the same sum.
+ */
+function findDecrease(reads: readonly Step[], { values }: Steps): Conflict | null {
+  const amount = (step: Step) => values.amountOf(observedSum(step));
+  const byStart = [...reads].sort((one, other) => one.start - other.start);
   let highest: Step | null = null;
   let ended = 0;
-  for (const look of byStart) {
-    for (; ended < looks.length && looks[ended]!.end < look.start; ended++) {
-      if (highest === null || amount(looks[ended]!) > amount(highest)) highest = looks[ended]!;
+  for (const read of byStart) {
+    for (; ended < reads.length && reads[ended]!.end < read.start; ended++) {
+      if (highest === null || amount(reads[ended]!) > amount(highest)) highest = reads[ended]!;
     }
-    if (highest === null || amount(look) - look.amount >= amount(highest)) continue;
-    const { operation } = look;
+    if (highest === null || amount(read) - read.amount >= amount(highest)) continue;
+    const { operation } = read;
     const earlier = highest.operation;
     const had = earlier.op === "get"
       ? hadDone(earlier)
@@ -104,13 +109,13 @@ function findFall(looks: readonly Step[], { values }: Steps): Conflict | null {
     };
   }
   const bySum = new Map<number, Step>();
-  for (const look of looks) {
-    if (look.kind !== ADD || look.amount === 0) continue;
-    const same = bySum.get(look.b);
-    bySum.set(look.b, look);
+  for (const read of reads) {
+    if (read.kind !== ADD || read.amount === 0) continue;
+    const same = bySum.get(read.b);
+    bySum.set(read.b, read);
     if (same === undefined) continue;
     const one = same.operation;
-    const other = look.operation;
+    const other = read.operation;
     return {
       sentence: `${did(one)} ${period(one)}, and ${did(other)} ${
         period(other)
@@ -121,20 +126,20 @@ function findFall(looks: readonly Step[], { values }: Steps): Conflict | null {
   return null;
 }
 
-/** What is added up to a time, and what is taken away. */
-class Sums {
+/** Prefix sums over time, of the positive and of the negative amounts. */
+class PrefixSums {
   readonly #times: number[];
   readonly #sums: { readonly more: number; readonly less: number }[] = [{ more: 0, less: 0 }];
 
   constructor(adds: readonly Step[], timeOf: (step: Step) => number) {
     const sorted = [...adds].sort((one, other) => timeOf(one) - timeOf(other));
     this.#times = sorted.map(timeOf);
-    let more = 0;
-    let less = 0;
+    let positive = 0;
+    let negative = 0;
     for (const { amount } of sorted) {
-      if (amount > 0) more += amount;
-      else less += amount;
-      this.#sums.push({ more, less });
+      if (amount > 0) positive += amount;
+      else negative += amount;
+      this.#sums.push({ more: positive, less: negative });
     }
   }
 

@@ -1,11 +1,9 @@
-/**
- * Binary search, for what is sorted or only grows.
- *
- * @module
- */
+/** Binary search over a monotonic predicate. */
 
-/** The lowest number from 0 for which something is true, if it is so for all above that one; `limit` if
- * there is none below it. */
+/**
+ * Returns the lowest number from 0 for which the predicate holds, or `limit` if there is none below
+ * it. The predicate must also hold for all higher numbers.
+ */
 export function lowest(limit: number, isTrue: (number: number) => boolean): number {
   let low = 0;
   let high = limit;

@@ -1,28 +1,30 @@
 /**
- * Makes the steps of a key easier to put in order, without changing whether that is possible. It matters
- * most for operations without an answer, each of which may otherwise have happened at any time after its
- * start.
+ * Narrows the steps of a key so that the search is easier, without changing whether they are
+ * linearizable. It matters most for unanswered operations, each of which may otherwise have taken
+ * effect at any time after its start.
  *
- * - **A value that only one operation writes** was written before it was first found: so that operation
- *   ended when the first to find the value did, if not sooner; it certainly happened; and whoever found
- *   the value did so after the operation's start.
- * - **An unanswered write whose value nobody finds** needn't have happened. Between it and the next write
- *   there is nothing, or else something would have found its value. That isn't so where a `cas` found
- *   another value than it looked for: this write may be why.
- * - **Values that nobody finds or looks for** are all alike, so they become one value.
+ * - **A value that only one operation writes** was written before it was first read. So the write
+ *   certainly happened, it ended no later than the first such read, and each such read took effect
+ *   after the write started.
+ * - **An unanswered write whose value is never read** needn't have happened. No step lies between
+ *   it and the next write, or that step would have read its value. This doesn't hold if a `cas`
+ *   failed, since this write may be the reason.
+ * - **Values that are never read or expected** are interchangeable, so they become one value.
  *
- * None of this holds for keys whose values are added to, since these come about in many ways.
- *
- * @module
+ * None of this holds for keys with additions, whose values can arise in many ways.
  */
 
 import { ANY, MISS, type Step, type Steps } from "./steps.ts";
 
-/** Each round may show that another unanswered `cas` happened, or didn't. Any number is right. */
+/**
+ * Each round may show that another unanswered `cas` did or didn't happen. Any number of rounds is
+ * correct.
+ */
 const ROUNDS = 8;
 
-/** The steps with the times between which they can have happened, again in the order of their starts;
- * null if one of them can't have happened at all. */
+/**
+ * Returns the steps with narrowed intervals, sorted by start, or null if one of them is impossible.
+ */
 export function narrow(history: Steps): readonly Step[] | null {
   let { steps } = history;
   if (history.hasAdds) return steps;
@@ -42,23 +44,26 @@ function countOpen(steps: readonly Step[]): number {
 
 function narrowOnce(steps: readonly Step[], { values, initial }: Steps): Step[] | null {
   const { size } = values;
-  /** How many write a value, and when the last of them started. The first value was always there. */
+  /**
+   * For each value, the number of its writers, and when the last one started. The initial value
+   * counts as written.
+   */
   const writers = new Uint32Array(size);
-  const written = new Float64Array(size).fill(-Infinity);
+  const lastWriteStart = new Float64Array(size).fill(-Infinity);
   writers[initial] = 1;
-  /** Whether anybody finds a value, and by when the first had. */
-  const isFound = new Uint8Array(size);
-  const found = new Float64Array(size).fill(Infinity);
+  /** For each value, whether any step reads it, and when the first such step ended. */
+  const isRead = new Uint8Array(size);
+  const firstReadEnd = new Float64Array(size).fill(Infinity);
   let hasMisses = false;
   for (const { kind, a, b, start, end } of steps) {
     if (b !== ANY) {
       writers[b]!++;
-      written[b] = start;
+      lastWriteStart[b] = start;
     }
     if (kind === MISS) hasMisses = true;
     else if (a !== ANY) {
-      isFound[a] = 1;
-      found[a] = Math.min(found[a]!, end);
+      isRead[a] = 1;
+      firstReadEnd[a] = Math.min(firstReadEnd[a]!, end);
     }
   }
   const narrowed: Step[] = [];
@@ -66,15 +71,15 @@ function narrowOnce(steps: readonly Step[], { values, initial }: Steps): Step[] 
     const { kind, a, b } = step;
     let { start, end } = step;
     if (b !== ANY) {
-      if (end === Infinity && !isFound[b] && !hasMisses) continue;
-      if (writers[b] === 1) end = Math.min(end, found[b]!);
+      if (end === Infinity && !isRead[b] && !hasMisses) continue;
+      if (writers[b] === 1) end = Math.min(end, firstReadEnd[b]!);
     }
     if (a !== ANY && kind !== MISS) {
       if (writers[a] === 0) {
         if (end < Infinity) return null;
         continue;
       }
-      if (writers[a] === 1) start = Math.max(start, written[a]!);
+      if (writers[a] === 1) start = Math.max(start, lastWriteStart[a]!);
     }
     if (start > end) return null;
     narrowed.push(start === step.start && end === step.end ? step : { ...step, start, end });
@@ -83,9 +88,9 @@ function narrowOnce(steps: readonly Step[], { values, initial }: Steps): Step[] 
 }
 
 function unifyUnseen(steps: readonly Step[], { values }: Steps): Step[] {
-  const isNamed = new Uint8Array(values.size);
-  for (const { a } of steps) if (a !== ANY) isNamed[a] = 1;
+  const isExpected = new Uint8Array(values.size);
+  for (const { a } of steps) if (a !== ANY) isExpected[a] = 1;
   return steps.map((step) =>
-    step.b === ANY || isNamed[step.b] ? step : { ...step, b: values.size }
+    step.b === ANY || isExpected[step.b] ? step : { ...step, b: values.size }
   );
 }

@@ -1,15 +1,13 @@
 /**
- * Finds the plainest violations where values are read and written: somebody finds a value that had been
- * replaced, or that nobody had written yet.
+ * Finds the simplest violations of a register: a read returns a value that had been overwritten, or
+ * that hadn't been written yet.
  *
- * A value is out of date for whoever looks for it if all that wrote it ended before some operation began
- * that shows another value, and this one ended before the look. In the order of a correct store, they
- * would follow each other like that, with nothing to bring the value back.
+ * A read is stale if all writes of its value ended before some operation started that shows another
+ * value, and that operation ended before the read started. A correct store would order them that
+ * way, with no write that restores the value.
  *
- * Most wrong stores do this sooner or later, and it takes three operations to explain. Not all violations
- * are of this kind. O(n log n) for n operations.
- *
- * @module
+ * Most faulty stores produce a stale read sooner or later, and it takes only three operations to
+ * explain. Not all violations are of this kind. O(n log n) for n operations.
  */
 
 import type { Operation } from "../../history/operation.ts";
@@ -18,17 +16,20 @@ import { narrow } from "./narrow.ts";
 import { did, hadDone, period, show, showTime } from "./operation_words.ts";
 import { ANY, MISS, type Step, type Steps } from "./steps.ts";
 
-/** Operations that no order explains. */
+/** Operations that no linearization explains. */
 export interface Conflict {
-  /** For people, without a full stop. */
+  /** A human-readable explanation, without a full stop. */
   readonly sentence: string;
-  /** In the order of their starts. */
+  /** Sorted by start. */
   readonly operations: readonly Operation[];
 }
 
-/** The first to be answered wrongly, and why that is wrong; null if there is none of this kind. */
+/**
+ * Returns the first operation with an impossible result, and an explanation; null if there is no
+ * violation of this kind.
+ */
 export function findRegisterConflict(history: Steps): Conflict | null {
-  // Where a step can't have happened at all, the times that the clients noted show it too.
+  // If narrowing finds an impossible step, the recorded intervals show it too.
   const steps = narrow(history) ?? history.steps;
   const writes = new Map<number, Writes>();
   for (const step of steps) {
@@ -36,7 +37,7 @@ export function findRegisterConflict(history: Steps): Conflict | null {
     if (!writes.has(step.b)) writes.set(step.b, new Writes());
     writes.get(step.b)!.add(step);
   }
-  const others = new Others(steps);
+  const others = new OtherValueIndex(steps);
   let first: Step | null = null;
   for (const step of steps) {
     if (step.a === ANY || step.kind === MISS || step.end === Infinity) continue;
@@ -47,14 +48,14 @@ export function findRegisterConflict(history: Steps): Conflict | null {
   }
   if (first === null) return null;
   const written = writes.get(first.a);
-  return explain(first, steps, written, written?.lastEnd(first.end) ?? -Infinity) ??
+  return explainStale(first, steps, written, written?.lastEnd(first.end) ?? -Infinity) ??
     explainUnwritten(first, history, written);
 }
 
-/** Those who wrote one value, in the order of their starts. */
+/** The writes of one value, sorted by start. */
 class Writes {
   readonly steps: Step[] = [];
-  /** When the last of them ended, up to each one. */
+  /** The running maximum of their ends. */
   readonly #ends: number[] = [];
 
   add(step: Step): void {
@@ -62,17 +63,20 @@ class Writes {
     this.#ends.push(Math.max(step.end, this.#ends.at(-1) ?? -Infinity));
   }
 
-  /** When the last one ended of those that began by this time; -Infinity if there is none. */
+  /** Returns the latest end among the writes that started by this time, or -Infinity. */
   lastEnd(time: number): number {
     const count = countUntil(this.steps, time);
     return count === 0 ? -Infinity : this.#ends[count - 1]!;
   }
 }
 
-/** Finds out when another value than a given one was there. */
-class Others {
+/** Finds the steps that show a value other than a given one. */
+class OtherValueIndex {
   readonly #steps: readonly Step[];
-  /** From each step on: which shows its value first, and which is the first to show another one. */
+  /**
+   * For each suffix of the steps: the one that ends first, and the first to end that shows a
+   * different value.
+   */
   readonly #first: (Step | null)[];
   readonly #second: (Step | null)[];
 
@@ -84,11 +88,13 @@ class Others {
       const step = steps[i]!;
       let first = this.#first[i + 1]!;
       let second = this.#second[i + 1]!;
-      if (shownBy(step) !== ANY) {
+      if (valueAfter(step) !== ANY) {
         if (first === null || step.end < first.end) {
-          if (first !== null && shownBy(first) !== shownBy(step)) second = first;
+          if (first !== null && valueAfter(first) !== valueAfter(step)) second = first;
           first = step;
-        } else if (shownBy(first) !== shownBy(step) && (second === null || step.end < second.end)) {
+        } else if (
+          valueAfter(first) !== valueAfter(step) && (second === null || step.end < second.end)
+        ) {
           second = step;
         }
       }
@@ -97,46 +103,47 @@ class Others {
     }
   }
 
-  /** When the first step ended that began after this time and shows another value. */
+  /** Returns the earliest end of a step that started after this time and shows another value. */
   firstEnd(value: number, time: number): number {
     const from = countUntil(this.#steps, time);
     const first = this.#first[from]!;
-    const other = first !== null && shownBy(first) === value ? this.#second[from]! : first;
+    const other = first !== null && valueAfter(first) === value ? this.#second[from]! : first;
     return other?.end ?? Infinity;
   }
 }
 
-/** The value that is there when a step has happened; ANY if it doesn't tell. */
-function shownBy({ kind, a, b }: Step): number {
+/** Returns the register's value after a step, or ANY if the step doesn't determine it. */
+function valueAfter({ kind, a, b }: Step): number {
   return b !== ANY ? b : kind === MISS ? ANY : a;
 }
 
-/** How many steps started by this time. */
+/** Returns the number of steps that started by this time. */
 function countUntil(steps: readonly Step[], time: number): number {
   return lowest(steps.length, (i) => steps[i]!.start > time);
 }
 
-/** What an operation found. */
-function foundBy({ op, value = null, old = null }: Operation): unknown {
+/** Returns the value that an operation observed. */
+function observedValue({ op, value = null, old = null }: Operation): unknown {
   return op === "cas" ? old : value;
 }
 
-/** Explains why a value was no longer there; null if it never had been. */
-function explain(
-  wrong: Step,
+/** Explains a stale read. Returns null if the value had never been written. */
+function explainStale(
+  staleRead: Step,
   steps: readonly Step[],
   writes: Writes | undefined,
   lastEnd: number,
 ): Conflict | null {
-  const { operation } = wrong;
-  const found = foundBy(operation);
-  const later = writes?.steps.find(({ start }) => start > wrong.end)?.operation;
+  const { operation } = staleRead;
+  const found = observedValue(operation);
+  const later = writes?.steps.find(({ start }) => start > staleRead.end)?.operation;
   const writer = writes?.steps.findLast(({ start }) => start <= lastEnd)?.operation;
   const replaced = steps.filter((step) =>
-    step.start > lastEnd && step.end < wrong.start && ![ANY, wrong.a].includes(shownBy(step))
+    step.start > lastEnd && step.end < staleRead.start &&
+    ![ANY, staleRead.a].includes(valueAfter(step))
   );
   if (replaced.length === 0 || (writer === undefined && found !== null)) return null;
-  // The last one says most about what should have been found, and a write more than a read.
+  // The latest step says most about the expected value, and a write says more than a read.
   const written = replaced.filter(({ b }) => b !== ANY);
   const last = (written.length > 0 ? written : replaced).reduce((one, other) =>
     other.end > one.end ? other : one
@@ -153,18 +160,18 @@ function explain(
   };
 }
 
-/** Explains why a value can't have been there yet. */
+/** Explains a read of a value that hadn't been written yet. */
 function explainUnwritten(
   { operation, end }: Step,
   { steps, failed }: Steps,
   writes: Writes | undefined,
 ): Conflict {
-  const found = foundBy(operation);
+  const found = observedValue(operation);
   const value = show(found);
   const isAlike = (other: Operation) => other.op !== "get" && show(other.value) === value;
   const refused = failed.find(isAlike);
   const later = writes?.steps.find(({ start }) => start > end)?.operation;
-  // A number and the text of its digits look the same.
+  // A number and the string of its digits are formatted alike.
   const alike = steps.find((step) => isAlike(step.operation))?.operation;
   const other = refused ?? later ?? alike;
   const why = other === undefined

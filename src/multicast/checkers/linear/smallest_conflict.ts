@@ -1,13 +1,12 @@
 /**
- * Finds a few operations whose answers contradict each other, where the plain ways to say what is wrong
- * don't suffice.
+ * Finds a minimal set of operations whose results contradict each other, for violations that the
+ * register and counter checks can't explain.
  *
- * **How.** Forget the answer of an operation: if it read, it says nothing any more, and if it wrote, it may
- * have happened at any time after its start, or not at all. Whatever was in order stays so. Keep only the
- * answers up to the first that breaks the order; then look for the next that is needed, from the latest
- * to the earliest, until those that were found break the order alone. So each of them is needed.
- *
- * @module
+ * The method drops results. A read without its result constrains nothing, and a write without it
+ * may have taken effect at any time after its start, or never. So dropping results keeps a
+ * linearizable history linearizable. First keep only the results up to the first that breaks
+ * linearizability. Then find the next necessary one, from the latest to the earliest, until those
+ * found break it on their own. Each of them is then necessary.
  */
 
 import type { Operation } from "../../history/operation.ts";
@@ -17,30 +16,39 @@ import { did, period, show } from "./operation_words.ts";
 import type { Conflict } from "./register_conflict.ts";
 import { ADD, ANY, MISS, READ, type Step, type Steps, SWAP } from "./steps.ts";
 
-/** More operations than these explain nothing. */
-const MOST = 12;
+/** A longer list of operations wouldn't explain anything. */
+const MAX_OPERATIONS = 12;
 
-/** Explains why there is no order. With little effort left, more is said than need be. */
-export function findSmallestConflict(history: Steps, effort: Effort): Conflict {
+/**
+ * Explains why a history isn't linearizable. If the budget runs out, the explanation may not be
+ * minimal.
+ */
+export function findSmallestConflict(history: Steps, budget: Effort): Conflict {
   const answered = history.steps.filter(({ end }) => end < Infinity)
     .sort((one, other) => one.end - other.end);
   const isBroken = (kept: readonly Step[]) =>
-    hasOrder(keepAnswers(history, kept), effort) === false;
-  const count = lowest(answered.length, (some) => isBroken(answered.slice(0, some)));
+    hasOrder(keepAnswers(history, kept), budget) === false;
+  const count = lowest(answered.length, (length) => isBroken(answered.slice(0, length)));
   const needed = [answered[count - 1]!];
   let others = answered.slice(0, count - 1).reverse();
-  while (needed.length < MOST && effort.left > 0 && !isBroken(needed)) {
-    const some = lowest(others.length, (some) => isBroken([...needed, ...others.slice(0, some)]));
-    if (some === 0) break;
-    needed.push(others[some - 1]!);
-    others = others.slice(0, some - 1);
+  while (needed.length < MAX_OPERATIONS && budget.left > 0 && !isBroken(needed)) {
+    const length = lowest(
+      others.length,
+      (length) => isBroken([...needed, ...others.slice(0, length)]),
+    );
+    if (length === 0) break;
+    needed.push(others[length - 1]!);
+    others = others.slice(0, length - 1);
   }
   const operations = needed.map(({ operation }) => operation)
     .sort((one, other) => one.start - other.start);
   return { sentence: explain(operations) + explainSources(history, needed), operations };
 }
 
-/** Says where found values came from that only one `cas` wrote: it needn't have been answered to matter. */
+/**
+ * Names the origin of observed values that only one `cas` wrote, which matters even if that `cas`
+ * was unanswered.
+ */
 function explainSources({ steps }: Steps, needed: readonly Step[]): string {
   const isFound = (value: number) => needed.some(({ kind, a }) => kind !== MISS && a === value);
   return steps.filter((step) =>
@@ -56,7 +64,7 @@ function explain(operations: readonly Operation[]): string {
   return `in no order could all of this be answered: ${parts.join("; ")}`;
 }
 
-/** The history as if only these steps had been answered. */
+/** Returns the history as if only these steps had been answered. */
 function keepAnswers(history: Steps, kept: readonly Step[]): Steps {
   const isKept = new Set(kept);
   const steps = history.steps.flatMap((step) => {

@@ -1,58 +1,54 @@
 /**
- * What the operations on one key do to its value, in numbers: the form in which they are judged.
+ * Translates the operations on one key into numeric steps, the form in which they are checked.
  *
- * Each value has a number, and each operation is one of five steps. Operations that say nothing have
- * none: those that failed, and reads without an answer.
- *
- * @module
+ * Each value gets a number, and each operation becomes one of five kinds of step. Failed operations
+ * and unanswered reads constrain nothing, and get no step.
  */
 
 import { sortedText } from "../../../core/protocol/json_text.ts";
 import type { Operation } from "../../history/operation.ts";
 
-/** Finds the value `a`. */
+/** Observes the value `a`. */
 export const READ = 0;
-/** Finds another value than `a`: a `cas` that replaced nothing. */
+/** Observes a value other than `a`: a failed `cas`. */
 export const MISS = 1;
 /** Writes `b`. */
 export const PUT = 2;
-/** Finds `a`, and writes `b`. */
+/** Observes `a`, and writes `b`. */
 export const SWAP = 3;
-/** Adds `amount`, and finds `b` afterwards, unless that is {@linkcode ANY}. */
+/** Adds `amount`, and then observes `b`, unless that is {@linkcode ANY}. */
 export const ADD = 4;
 
-/** In place of a value: none, or whichever. */
+/** Stands for no value, or any value. */
 export const ANY = -1;
 
-/** One operation, seen from its key. */
 export interface Step {
   readonly operation: Operation;
   readonly kind: typeof READ | typeof MISS | typeof PUT | typeof SWAP | typeof ADD;
   readonly a: number;
   readonly b: number;
   readonly amount: number;
-  /** Between these times it happened. An infinite end: or never. */
+  /** The interval in which the step took effect. With an infinite end, it may never have. */
   readonly start: number;
   readonly end: number;
 }
 
 /** The operations on one key. */
 export interface Steps {
-  /** In the order of their starts. */
+  /** Sorted by start. */
   readonly steps: readonly Step[];
   readonly values: Values;
-  /** The value at the beginning. */
   readonly initial: number;
-  /** Operations that didn't happen. They only matter where one seems to have. */
+  /** Operations that failed. They matter only if one seems to have taken effect. */
   readonly failed: readonly Operation[];
-  /** Whether values are added to, so that more of them may come about than the operations name. */
+  /** Whether the history has additions, which can produce values that no operation names. */
   readonly hasAdds: boolean;
 }
 
-/** The numbers of a key's values. */
+/** Interns a key's values as numbers. */
 export class Values {
   readonly #simple = new Map<unknown, number>();
-  /** Those of objects and lists, by their text. */
+  /** The numbers of objects and arrays, by their canonical text. */
   #composed: Map<string, number> | null = null;
   readonly #values: unknown[] = [];
 
@@ -60,7 +56,7 @@ export class Values {
     return this.#values.length;
   }
 
-  /** The number of a value; equal values have the same one. */
+  /** Returns the number of a value. Equal values have the same number. */
   numberOf(value: unknown): number {
     if (typeof value !== "object" || value === null) {
       return this.#number(this.#simple, value, value);
@@ -69,7 +65,7 @@ export class Values {
     return this.#number(this.#composed, sortedText(value), value);
   }
 
-  /** The value to calculate with; NaN if nothing can be added to it. */
+  /** Returns a value's numeric amount, or NaN if nothing can be added to it. */
   amountOf(number: number): number {
     const value = this.#values[number];
     return value === null ? 0 : typeof value === "number" ? value : NaN;
@@ -86,10 +82,9 @@ export class Values {
   }
 }
 
-/** A whole number as a text, as it comes out of an HTTP response. */
-const WHOLE = /^-?(0|[1-9]\d{0,15})$/;
+/** An integer as a string, as it comes out of an HTTP response. */
+const INTEGER_PATTERN = /^-?(0|[1-9]\d{0,15})$/;
 
-/** The steps of the operations on one key. */
 export function stepsOf(operations: readonly Operation[]): Steps {
   let hasAdds = false;
   let isRegister = false;
@@ -100,9 +95,11 @@ export function stepsOf(operations: readonly Operation[]): Steps {
   const values = new Values();
   const numberOf = (value: unknown = null) => {
     if (isRegister && !hasAdds) return values.numberOf(value);
-    // What nobody has added to yet is 0 for some counters, and nothing for others.
+    // An untouched counter reads as 0 in some stores, and as absent in others.
     if (value === null && !isRegister) return values.numberOf(0);
-    return values.numberOf(typeof value === "string" && WHOLE.test(value) ? Number(value) : value);
+    return values.numberOf(
+      typeof value === "string" && INTEGER_PATTERN.test(value) ? Number(value) : value,
+    );
   };
   const initial = numberOf(null);
   const steps: Step[] = [];
@@ -110,7 +107,7 @@ export function stepsOf(operations: readonly Operation[]): Steps {
   for (const operation of operations) {
     if (operation.failed) failed.push(operation);
     else {
-      const step = stepOf(operation, numberOf);
+      const step = toStep(operation, numberOf);
       if (step !== null) steps.push(step);
     }
   }
@@ -118,8 +115,8 @@ export function stepsOf(operations: readonly Operation[]): Steps {
   return { steps, values, initial, failed, hasAdds };
 }
 
-/** The step of an operation; null if it neither does nor says anything. */
-function stepOf(operation: Operation, numberOf: (value: unknown) => number): Step | null {
+/** Returns an operation's step, or null if it neither changes nor observes anything. */
+function toStep(operation: Operation, numberOf: (value: unknown) => number): Step | null {
   const { op, start, end } = operation;
   const isAnswered = end < Infinity;
   let kind: Step["kind"] = PUT;
@@ -154,7 +151,7 @@ function stepOf(operation: Operation, numberOf: (value: unknown) => number): Ste
       kind = SWAP;
       b = numberOf(operation.value);
       if (a !== b) break;
-      // To replace a value by itself is to find it.
+      // Swapping a value for itself is a read.
       if (!isAnswered) return null;
       kind = READ;
       b = ANY;

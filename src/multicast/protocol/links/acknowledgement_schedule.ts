@@ -1,103 +1,108 @@
 /**
- * When a process tells the others what it has received, and when a sender asks them to.
+ * Delayed acknowledgements: when a receiver sends them, and when a sender requests an immediate
+ * one.
  *
- * If deliveries wait for acknowledgements, these go to everyone, and soon: they wait for others, or
- * for data to piggyback on, for a small share of the slowest round trip. If no delivery waits for
- * them, they are patient, and go only to those who need them to free their windows.
- *
- * @module
+ * If deliveries depend on acknowledgements, these go to all members, and are delayed by only a
+ * small fraction of the slowest round trip, to be batched or piggybacked on data. Otherwise they
+ * are delayed for longer, and go only to the senders that need them to open their windows.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 
-/** An acknowledgement that deliveries wait for is delayed by this share of the slowest round trip:
- * it costs them 3 % and saves most acknowledgements in a busy group. */
-const DELAY = 1 / 32;
+/**
+ * An acknowledgement that deliveries depend on is delayed by this fraction of the slowest round
+ * trip. That adds 3 % to the latency, and saves most acknowledgements in a busy group.
+ */
+const DELAY_FRACTION = 1 / 32;
 
-/** The delay never exceeds this. */
 const MAX_DELAY_MS: Millis = 10;
 
-/** A shorter delay is skipped: timers are no finer, and a short path wants prompt answers. */
+/** A shorter delay is skipped: timers are no finer, and a short path needs prompt replies. */
 const MIN_DELAY_MS: Millis = 1;
 
-/** A patient acknowledgement waits this long for data to ride on. A sender can ask for it earlier.
- * (QUIC's max_ack_delay, RFC 9000, 18.2.) */
+/**
+ * How long an acknowledgement that no delivery depends on waits for data to piggyback on. A sender
+ * can request it earlier. (QUIC's max_ack_delay, RFC 9000, 18.2.)
+ */
 export const PATIENCE_MS: Millis = 25;
 
-/** What to acknowledge, when. */
+/** The receiver's acknowledgement timer. */
 export class AcknowledgementSchedule {
-  /** How long acknowledgements may wait, here and everywhere else; 0 if deliveries need them. */
+  /** The same at all members; 0 if deliveries depend on acknowledgements. */
   readonly patienceMs: Millis;
   #deadline: Millis = Infinity;
 
-  constructor(patienceMs: Millis) {
-    this.patienceMs = patienceMs;
+  constructor(maxAckDelayMs: Millis) {
+    this.patienceMs = maxAckDelayMs;
   }
 
-  /** When to acknowledge to the others; Infinity if nothing is new. */
+  /** When to send an acknowledgement; Infinity if none is pending. */
   get deadline(): Millis {
     return this.#deadline;
   }
 
-  /** Do only the origins of new segments need telling? */
+  /** Whether the acknowledgement goes only to the senders of the new segments. */
   get isForOrigins(): boolean {
     return this.patienceMs > 0 && this.#deadline !== -Infinity;
   }
 
-  /** A segment was accepted. `slowestRoundTripMs` is called only if needed: 0 if any is unknown. */
+  /**
+   * Schedules the acknowledgement of a segment. `slowestRoundTripMs` is called only if needed, and
+   * returns 0 if any round trip is unknown.
+   */
   accepted(now: Millis, slowestRoundTripMs: () => Millis): void {
     if (this.#deadline !== Infinity) return;
     this.#deadline = now + (this.patienceMs > 0 ? this.patienceMs : delayMs(slowestRoundTripMs()));
   }
 
-  /** Acknowledge to everyone at once. */
+  /** Makes an acknowledgement to all members due immediately. */
   hurry(): void {
     this.#deadline = -Infinity;
   }
 
-  /** It has been acknowledged. */
   told(): void {
     this.#deadline = Infinity;
   }
 }
 
 function delayMs(roundTripMs: Millis): Millis {
-  const delay = roundTripMs * DELAY;
+  const delay = roundTripMs * DELAY_FRACTION;
   return delay < MIN_DELAY_MS ? 0 : Math.min(delay, MAX_DELAY_MS);
 }
 
-/** How often a sender asks per window's worth of data in flight. */
 const REQUESTS_PER_WINDOW = 4;
 
 /**
- * When a sender wants prompt acknowledgements although they may be delayed.
+ * Decides when a sender requests an immediate acknowledgement instead of a delayed one.
  *
- * It asks where it would otherwise have to wait: while its window is filling, for a segment sent
- * after a pause, whose loss no later segment would reveal, and to measure a round trip. If a
- * requested acknowledgement doesn't come within a round trip, something was lost.
+ * It does so when its window is nearly full, when it measures a round trip, and for the first
+ * segment after an idle period, whose loss no later segment would reveal. If a requested
+ * acknowledgement doesn't arrive within a round trip, a datagram was lost.
  */
 export class PromptRequests {
-  readonly #pauseMs: Millis;
+  readonly #idleMs: Millis;
   #lastSeq = 0;
-  #leftAt: Millis = -Infinity;
+  #sentAt: Millis = -Infinity;
 
-  /** A segment follows a pause if nothing was sent for `pauseMs`. */
-  constructor(pauseMs: Millis) {
-    this.#pauseMs = pauseMs;
+  /** @param idleMs The sender counts as idle after this long without sending. */
+  constructor(idleMs: Millis) {
+    this.#idleMs = idleMs;
   }
 
-  /** Should the segments up to `last`, which leave now, ask? All members have those up to
-   * `stable`. Yes counts as asked. */
-  ask(now: Millis, last: number, stable: number, isTight: boolean, isTimed: boolean): boolean {
-    const isAfterPause = now >= this.#leftAt + this.#pauseMs;
-    this.#leftAt = now;
-    const isFar = (last - this.#lastSeq) * REQUESTS_PER_WINDOW >= last - stable;
-    if (!isTimed && !isAfterPause && !(isTight && isFar)) return false;
+  /**
+   * Returns whether the segments up to `last`, which are being sent, should request an immediate
+   * acknowledgement, and if so records the request. All members have the segments up to `stable`.
+   */
+  ask(now: Millis, last: number, stable: number, isNearlyFull: boolean, isTimed: boolean): boolean {
+    const isAfterIdle = now >= this.#sentAt + this.#idleMs;
+    this.#sentAt = now;
+    const isRequestDue = (last - this.#lastSeq) * REQUESTS_PER_WINDOW >= last - stable;
+    if (!isTimed && !isAfterIdle && !(isNearlyFull && isRequestDue)) return false;
     this.#lastSeq = last;
     return true;
   }
 
-  /** Does an acknowledgement up to `acknowledged` leave a request unanswered? */
+  /** Whether an acknowledgement up to `acknowledged` leaves a request unanswered. */
   isOpen(acknowledged: number): boolean {
     return acknowledged < this.#lastSeq;
   }

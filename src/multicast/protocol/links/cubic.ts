@@ -1,51 +1,54 @@
 /**
- * How CUBIC, the TCP of most systems, sets its window after a loss (RFC 9438): so that a stream beside
- * it gets a fair share.
- *
- * @module
+ * CUBIC's window growth after a loss (RFC 9438). CUBIC is the default TCP congestion control of
+ * most systems, so a stream that follows it gets a fair share next to TCP flows.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 
-/** What a window is counted in there. */
+/** CUBIC counts its window in TCP segments of this size. */
 const SEGMENT_BYTES = 1448;
 
-/** Segments a cubic second: how fast it grows (section 5.1). */
+/** The scaling constant, in segments per second cubed (section 5.1). */
 const C = 0.4;
 
-/** What remains of the window after a loss (section 4.6). */
+/** The multiplicative decrease factor (section 4.6). */
 const BETA = 0.7;
 
-/** Segments a round trip: the increase of a flow that grows as Reno would, and gets as much with this
- * `BETA` (section 4.3). */
+/**
+ * The additive increase, in segments per round trip, that matches Reno's throughput with this
+ * `BETA` (section 4.3).
+ */
 const RENO_INCREASE = 3 * (1 - BETA) / (1 + BETA);
 
 /** One flow's window since its latest loss. */
 export class Cubic {
-  /** The window then, and right after it, in segments. */
-  readonly #most: number;
-  readonly #least: number;
-  readonly #since: Millis;
+  /** The window just before and just after the loss, in segments. */
+  readonly #maxWindow: number;
+  readonly #reducedWindow: number;
+  readonly #lossAt: Millis;
 
-  /** A loss at this window. What RFC 9438 gives up for faster convergence (section 4.7) it keeps:
-   * whoever comes late has less than the others anyway. */
+  /**
+   * Starts from a loss at this window size. Fast convergence (section 4.7) is omitted, because a
+   * flow that starts late has a smaller window than the others anyway.
+   */
   constructor(windowBytes: number, now: Millis) {
-    this.#most = windowBytes / SEGMENT_BYTES;
-    this.#least = this.#most * BETA;
-    this.#since = now;
+    this.#maxWindow = windowBytes / SEGMENT_BYTES;
+    this.#reducedWindow = this.#maxWindow * BETA;
+    this.#lossAt = now;
   }
 
-  /** The window, with round trips of this length. */
+  /** Returns the window at time `now`. */
   bytesAt(now: Millis, roundTripMs: Millis): number {
-    const seconds = (now - this.#since) / 1000;
-    const beyond = seconds - cubeRoot(Math.max(0, this.#most - this.#least) / C);
-    const cubic = this.#most + C * beyond * beyond * beyond;
-    const reno = this.#least + RENO_INCREASE * (now - this.#since) / Math.max(1, roundTripMs);
-    return Math.max(this.#least, cubic, reno) * SEGMENT_BYTES;
+    const seconds = (now - this.#lossAt) / 1000;
+    const beyond = seconds - cubeRoot(Math.max(0, this.#maxWindow - this.#reducedWindow) / C);
+    const cubic = this.#maxWindow + C * beyond * beyond * beyond;
+    const reno = this.#reducedWindow +
+      RENO_INCREASE * (now - this.#lossAt) / Math.max(1, roundTripMs);
+    return Math.max(this.#reducedWindow, cubic, reno) * SEGMENT_BYTES;
   }
 }
 
-/** By Newton's method: `Math.cbrt` may differ between engines. */
+/** Uses Newton's method, because `Math.cbrt` may differ between engines. */
 function cubeRoot(value: number): number {
   if (value === 0) return 0;
   let root = Math.max(1, value / 3);

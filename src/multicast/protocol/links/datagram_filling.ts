@@ -1,20 +1,18 @@
 /**
- * Messages that don't fit into what is left of a datagram are cut there, if that is much: with messages of
- * 1000 bytes, a third of each datagram of an Ethernet would stay empty, and each costs the same however
- * full it is.
- *
- * @module
+ * Datagram packing: a message that doesn't fit into the rest of a datagram is split there, if the
+ * rest is large. Otherwise, with messages of 1000 bytes, a third of each Ethernet datagram would
+ * stay empty, and a datagram costs the same however full it is.
  */
 
-/** The least that a segment costs under way, whatever its payload. */
+/** The minimum size of a segment on the wire, without its payload. */
 export const SEGMENT_OVERHEAD_BYTES = 16;
 
-/** What is left of a datagram is much if it is more than this share. */
-const MUCH = 1 / 8;
+/** A message is split only if more than this fraction of the datagram is free. */
+const MIN_FREE_FRACTION = 1 / 8;
 
-/** Foresees how a row of segments is spread over datagrams. */
+/** Predicts how a sequence of segments is distributed over datagrams. */
 export class DatagramFilling {
-  /** What the segments of one datagram can take. */
+  /** The bytes available for segments in one datagram. */
   capacity: number;
   #bytes = 0;
 
@@ -22,27 +20,28 @@ export class DatagramFilling {
     this.capacity = capacity;
   }
 
-  /** A new datagram begins. */
   begin(): void {
     this.#bytes = 0;
   }
 
-  /** The next segment has this payload. */
+  /** Appends a segment, in a new datagram if it doesn't fit into the current one. */
   add(payloadBytes: number): void {
     const bytes = payloadBytes + SEGMENT_OVERHEAD_BYTES;
     this.#bytes = this.#bytes + bytes > this.capacity ? bytes : this.#bytes + bytes;
   }
 
-  /** Does it fit into a datagram that has begun? */
+  /** Whether a segment fits into the current, non-empty datagram. */
   fits(payloadBytes: number): boolean {
     return this.#bytes > 0 && this.#bytes + payloadBytes + SEGMENT_OVERHEAD_BYTES <= this.capacity;
   }
 
-  /** How many of these bytes of a message to put into the next segment: all, or what is left of the
-   * datagram. */
+  /**
+   * Returns how many of a message's remaining bytes go into the next segment: all of them, or
+   * enough to fill the datagram.
+   */
   cut(payloadBytes: number): number {
-    const restBytes = this.capacity - this.#bytes - SEGMENT_OVERHEAD_BYTES;
-    const isMuch = this.#bytes > 0 && restBytes > MUCH * this.capacity;
-    return isMuch ? Math.min(payloadBytes, restBytes) : payloadBytes;
+    const freeBytes = this.capacity - this.#bytes - SEGMENT_OVERHEAD_BYTES;
+    const isWorthFilling = this.#bytes > 0 && freeBytes > MIN_FREE_FRACTION * this.capacity;
+    return isWorthFilling ? Math.min(payloadBytes, freeBytes) : payloadBytes;
   }
 }

@@ -1,38 +1,38 @@
 /**
- * How large a datagram may be on the path to a member. A size counts once a probe of that size has been
- * answered, and no longer when none is: a path may change, and swallow in silence what it carried before
- * (RFC 8899, sections 4 and 5).
- *
- * @module
+ * Packetization layer path MTU discovery (RFC 8899, sections 4 and 5). A datagram size is used once
+ * a probe of that size has been answered, and is abandoned when probes go unanswered: a path may
+ * change and silently drop datagrams that it used to carry.
  */
 
 import { Backoff } from "../../../core/protocol/backoff.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { Frame, FrameKind, type FrameOutbox } from "../frame.ts";
 
-/** So many probes without an answer are not bad luck (RFC 8899, section 5.1.2: MAX_PROBES). */
+/** This many unanswered probes rule out random loss (RFC 8899, section 5.1.2: MAX_PROBES). */
 const MAX_PROBES = 3;
 
-/** How long a size counts that was answered, although something is lost. */
+/** A confirmed size isn't probed again for this long, despite losses. */
 const TRUSTED_MS: Millis = 1000;
 
-/** When to try again what didn't pass: soon at first, since a busy receiver loses datagrams too, then
- * ever later, up to the time of RFC 8899 (section 5.1.1: PMTU_RAISE_TIMER). */
+/**
+ * The delay before a failed size is retried. It is short at first, since a busy receiver also drops
+ * datagrams, and doubles up to PMTU_RAISE_TIMER (RFC 8899, section 5.1.1).
+ */
 const FIRST_RAISE_MS: Millis = 2000;
-const RAISE_MS: Millis = 600_000;
+const MAX_RAISE_MS: Millis = 600_000;
 
 /** The search on one path. */
 export class DatagramSize {
-  /** Larger than what passes everywhere, in ascending order. */
+  /** The candidate sizes above the base size, in ascending order. */
   readonly #sizes: readonly number[];
   #probes = 0;
   #probeAt: Millis = Infinity;
-  #heardAt: Millis = -Infinity;
+  #confirmedAt: Millis = -Infinity;
   #isSearching = false;
-  #hasBegun = false;
-  readonly #raiseBackoff = new Backoff(FIRST_RAISE_MS, RAISE_MS);
+  #hasStarted = false;
+  readonly #raiseBackoff = new Backoff(FIRST_RAISE_MS, MAX_RAISE_MS);
 
-  /** The largest that passes; 0 for what passes everywhere. */
+  /** The largest confirmed size; 0 for the base size. */
   bytes = 0;
 
   constructor(sizes: readonly number[]) {
@@ -44,60 +44,60 @@ export class DatagramSize {
     return this.#probeAt;
   }
 
-  /** Larger datagrams would be of use. */
+  /** Starts the search, once larger datagrams would be useful. */
   search(now: Millis): void {
-    if (this.#hasBegun || this.#sizes.length === 0) return;
-    this.#hasBegun = true;
-    this.#begin(true, now);
+    if (this.#hasStarted || this.#sizes.length === 0) return;
+    this.#hasStarted = true;
+    this.#scheduleProbes(true, now);
   }
 
-  /** Something was lost again and again that was sent in datagrams of this size. */
+  /** Probes the current size again, because datagrams of that size were lost repeatedly. */
   doubt(now: Millis): void {
-    const isTrying = !this.#isSearching && this.#probes > 0;
-    if (this.bytes === 0 || isTrying || now < this.#heardAt + TRUSTED_MS) return;
-    this.#begin(false, now);
+    const isValidating = !this.#isSearching && this.#probes > 0;
+    if (this.bytes === 0 || isValidating || now < this.#confirmedAt + TRUSTED_MS) return;
+    this.#scheduleProbes(false, now);
   }
 
-  /** Which sizes to try now, with answers expected within `timeoutMs`. */
+  /** Returns the sizes to probe now. */
   probe(now: Millis, timeoutMs: (probes: number) => Millis): readonly number[] {
     if (now < this.#probeAt) return [];
     if (this.#probes === MAX_PROBES) {
       if (!this.#isSearching) this.bytes = 0;
-      this.#begin(true, now + this.#raiseBackoff.next());
+      this.#scheduleProbes(true, now + this.#raiseBackoff.next());
       return [];
     }
     this.#probeAt = now + timeoutMs(this.#probes++);
     return this.#isSearching ? this.#sizes.filter((size) => size > this.bytes) : [this.bytes];
   }
 
-  /** A probe of this size was answered. */
+  /** Records that a probe of this size was answered. */
   hear(bytes: number, now: Millis): void {
     if (!this.#sizes.includes(bytes) || bytes < this.bytes) return;
     this.bytes = bytes;
-    this.#heardAt = now;
+    this.#confirmedAt = now;
     if (!this.#isSearching || bytes === this.#sizes.at(-1)) {
-      this.#begin(true, now + this.#raiseBackoff.delayMs);
+      this.#scheduleProbes(true, now + this.#raiseBackoff.delayMs);
     }
   }
 
-  #begin(isSearching: boolean, at: Millis): void {
+  #scheduleProbes(isSearching: boolean, at: Millis): void {
     this.#isSearching = isSearching;
     this.#probes = 0;
     this.#probeAt = isSearching && this.bytes === this.#sizes.at(-1) ? Infinity : at;
   }
 }
 
-/** So many bytes at once take more than one datagram of the size that passes everywhere. */
+/** A batch of this size needs more than one datagram of the base size. */
 const WORTH_LARGER_BYTES = 2048;
 
-/** The searches on all paths of one process. */
+/** Runs the search on the paths to all other members. */
 export class DatagramSizes {
   readonly #outbox: FrameOutbox;
-  /** By number; null for the process itself. */
+  /** By process number; null for this process. */
   readonly #paths: readonly (DatagramSize | null)[];
   readonly #frame = new Frame(0);
 
-  /** @param sizes Those to try besides the one that passes everywhere, in ascending order. */
+  /** @param sizes The candidate sizes above the base size, in ascending order. */
   constructor(
     self: ProcessId,
     size: number,
@@ -121,12 +121,14 @@ export class DatagramSizes {
     return deadline;
   }
 
-  /** The path to q. */
   to(q: ProcessId): DatagramSize {
     return this.#paths[q]!;
   }
 
-  /** The largest datagram that all paths take, for so many bytes that leave at once. */
+  /**
+   * Returns the largest datagram size that all paths carry. A large batch of `bytes` starts the
+   * searches.
+   */
   toAll(bytes: number, now: Millis): number {
     let smallest = Infinity;
     for (const path of this.#paths) {
@@ -137,7 +139,7 @@ export class DatagramSizes {
     return smallest === Infinity ? 0 : smallest;
   }
 
-  /** Tries what is due. */
+  /** Sends the probes that are due. */
   probe(now: Millis, timeoutMs: (q: ProcessId, probes: number) => Millis): void {
     for (let q = 0; q < this.#paths.length; q++) {
       const path = this.#paths[q]!;

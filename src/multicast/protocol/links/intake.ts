@@ -1,9 +1,8 @@
 /**
- * How fast others may send to a busy process. Whoever sends most leaves it no time to take in what the rest
- * sends, or to send anything itself. So it finds out how long datagrams wait in its receive buffer, by one
- * to itself, and if that takes long, tells the others a limit, the same for all.
- *
- * @module
+ * Receiver-side flow control. A fast sender can leave a busy process no time to read the other
+ * senders' datagrams, or to send its own. So the process measures the queueing delay in its receive
+ * buffer by sending a probe to itself, and if the delay is long, it advertises one rate limit to
+ * all senders.
  */
 
 import { sum } from "../../../core/protocol/sum.ts";
@@ -11,48 +10,54 @@ import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { SEGMENT_OVERHEAD_BYTES } from "./datagram_filling.ts";
 import { Frame, FrameKind, type FrameOutbox } from "../frame.ts";
 
-/** How often to measure, if so much comes in between; and when to give up waiting for an answer. */
-const MEASURE_EVERY_MS: Millis = 25;
-const MUCH_BYTES = 20_000;
-const LOST_MS: Millis = 500;
+/**
+ * The delay is measured at this interval if enough bytes have arrived. A probe times out
+ * eventually.
+ */
+const PROBE_INTERVAL_MS: Millis = 25;
+const MIN_BYTES_PER_PROBE = 20_000;
+const PROBE_TIMEOUT_MS: Millis = 500;
 
-/** Long enough for what a probe says. */
+/** Large enough for the probe's text. */
 const PROBE_BYTES = 64;
 
-/** Processes wait for a processor now and then. As long as datagrams wait for less than this, everybody may
- * send what they can; */
-const USUAL_WAIT_MS: Millis = 4;
+/** Scheduling causes short delays. Below this delay, no limit is advertised. */
+const BUSY_DELAY_MS: Millis = 4;
 
-/** otherwise nobody may send more than so many times what a sender sends on average. */
-const MOST = 1.5;
+/** The limit, as a multiple of the average sender's rate. */
+const LIMIT_FACTOR = 1.5;
 
-/** Nobody is asked to be slower than this, in bytes a millisecond: there would be nothing to measure. */
+/**
+ * The lowest limit, in bytes per millisecond. Below it there would be too little traffic to
+ * measure.
+ */
 export const SLOWEST = 100;
 
-/** Whoever sends less than this share of what the fastest does isn't counted. */
-const SENDER = 1 / 10;
+/** Senders below this fraction of the fastest one's rate are left out of the average. */
+const ACTIVE_SENDER_FRACTION = 1 / 10;
 
-/** Measurements are averaged over about so many. */
-const AVERAGED = 8;
+/** The approximate number of samples in the moving averages. */
+const SMOOTHING_SAMPLES = 8;
 
-/** A limit is told this often, and counts for so long. */
-const TELL_EVERY_MS: Millis = 50;
+/** How often a limit is advertised, and how long it stays valid. */
+const ADVERTISE_INTERVAL_MS: Millis = 50;
 export const TOLD_MS: Millis = 400;
 
-/** What one process takes in, and from whom. */
 export class Intake {
   readonly #outbox: FrameOutbox;
   readonly #frame = new Frame(0);
-  /** For each process, the bytes since the latest measurement, and in a millisecond on average. */
+  /**
+   * For each sender, the bytes since the latest measurement, and the average bytes per millisecond.
+   */
   readonly #bytes: Float64Array;
   readonly #rates: Float64Array;
   #totalBytes = 0;
   #measuredAt: Millis = 0;
-  #askedAt: Millis | null = null;
-  #waitMs: Millis = 0;
-  #toldAt: Millis = -Infinity;
+  #probedAt: Millis | null = null;
+  #queueDelayMs: Millis = 0;
+  #advertisedAt: Millis = -Infinity;
 
-  /** How many bytes a millisecond each of the others may send; Infinity for as many as they can. */
+  /** The limit for each sender, in bytes per millisecond; Infinity for no limit. */
   #limit = Infinity;
 
   constructor(self: ProcessId, size: number, outbox: FrameOutbox) {
@@ -62,7 +67,7 @@ export class Intake {
     this.#rates = new Float64Array(size);
   }
 
-  /** These payloads have come from q. */
+  /** Counts payloads received from q. */
   add(q: ProcessId, payloads: readonly Uint8Array[]): void {
     let bytes = 0;
     for (let i = 0; i < payloads.length; i++) bytes += payloads[i]!.length + SEGMENT_OVERHEAD_BYTES;
@@ -70,47 +75,51 @@ export class Intake {
     this.#totalBytes += bytes;
   }
 
-  /** Measures, and tells the others, if it is time for that. */
+  /** Sends a probe and advertises the limit, if they are due. */
   tick(now: Millis): void {
-    const isMuch = this.#totalBytes >= MUCH_BYTES && now >= this.#measuredAt + MEASURE_EVERY_MS;
-    const isWaiting = this.#askedAt !== null && now < this.#askedAt + LOST_MS;
-    if (isMuch && !isWaiting) {
-      this.#askedAt = now;
+    const isProbeDue = this.#totalBytes >= MIN_BYTES_PER_PROBE &&
+      now >= this.#measuredAt + PROBE_INTERVAL_MS;
+    const isWaiting = this.#probedAt !== null && now < this.#probedAt + PROBE_TIMEOUT_MS;
+    if (isProbeDue && !isWaiting) {
+      this.#probedAt = now;
       this.#frame.kind = FrameKind.size;
       this.#frame.probedBytes = PROBE_BYTES;
       this.#outbox.send(this.#frame.from, this.#frame);
     }
     if (now > this.#measuredAt + TOLD_MS) this.#limit = Infinity;
-    if (this.#limit === Infinity || now < this.#toldAt + TELL_EVERY_MS) return;
-    this.#toldAt = now;
+    if (this.#limit === Infinity || now < this.#advertisedAt + ADVERTISE_INTERVAL_MS) return;
+    this.#advertisedAt = now;
     this.#frame.kind = FrameKind.pace;
     this.#frame.bytesPerSecond = Math.ceil(1000 * this.#limit);
     this.#outbox.multicast(this.#frame);
   }
 
-  /** The datagram to itself has come back: it had to wait twice for all that came before it. */
+  /** Handles the returned probe, which has passed through the receive buffer twice. */
   hear(now: Millis): void {
-    if (this.#askedAt === null) return;
-    this.#waitMs += ((now - this.#askedAt) / 2 - this.#waitMs) / AVERAGED;
-    this.#askedAt = null;
+    if (this.#probedAt === null) return;
+    this.#queueDelayMs += ((now - this.#probedAt) / 2 - this.#queueDelayMs) / SMOOTHING_SAMPLES;
+    this.#probedAt = null;
     const ms = now - this.#measuredAt;
     const average = this.#averageRate(ms);
     this.#measuredAt = now;
     this.#totalBytes = 0;
     this.#bytes.fill(0);
-    // After a pause, less has come than would have.
-    const isBusy = this.#waitMs >= USUAL_WAIT_MS && ms <= TOLD_MS;
-    this.#limit = isBusy ? Math.max(SLOWEST, MOST * average) : Infinity;
+    // After a pause, the measured rates are too low.
+    const isBusy = this.#queueDelayMs >= BUSY_DELAY_MS && ms <= TOLD_MS;
+    this.#limit = isBusy ? Math.max(SLOWEST, LIMIT_FACTOR * average) : Infinity;
   }
 
-  /** Takes in what came in so many milliseconds; returns what a sender sends on average. */
+  /**
+   * Updates the rates with the bytes of the last `ms` milliseconds, and returns the average
+   * sender's rate.
+   */
   #averageRate(ms: Millis): number {
     const rates = this.#rates;
     for (let q = 0; q < rates.length; q++) {
-      rates[q]! += (this.#bytes[q]! / Math.max(1, ms) - rates[q]!) / AVERAGED;
+      rates[q]! += (this.#bytes[q]! / Math.max(1, ms) - rates[q]!) / SMOOTHING_SAMPLES;
     }
     const fastest = Math.max(...rates);
-    const senders = rates.filter((rate) => rate >= SENDER * fastest);
+    const senders = rates.filter((rate) => rate >= ACTIVE_SENDER_FRACTION * fastest);
     return sum(senders) / senders.length;
   }
 }

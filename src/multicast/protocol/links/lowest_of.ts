@@ -1,39 +1,34 @@
-/**
- * The lowest of the latest values.
- *
- * @module
- */
+/** A windowed minimum filter. */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 
-/** Forgets a value after one to two spans of time. */
+/** The minimum of the recent samples. A sample expires after one to two windows. */
 export class LowestOf {
-  readonly #spanMs: Millis;
+  readonly #windowMs: Millis;
   #value = Infinity;
   #next = Infinity;
-  #turnAt: Millis = -Infinity;
+  #rotateAt: Millis = -Infinity;
   #nextCount = 0;
 
-  /** Of how many values. */
+  /** The number of samples that the minimum covers. */
   count = 0;
 
-  constructor(spanMs: Millis) {
-    this.#spanMs = spanMs;
+  constructor(windowMs: Millis) {
+    this.#windowMs = windowMs;
   }
 
-  /** Infinity if there was none. */
+  /** Infinity if there are no samples. */
   get value(): number {
     return this.#value;
   }
 
-  /** Takes in a value. */
   add(value: number, now: Millis): void {
-    if (now >= this.#turnAt) {
+    if (now >= this.#rotateAt) {
       this.#value = this.#next;
       this.#next = Infinity;
       this.count = this.#nextCount;
       this.#nextCount = 0;
-      this.#turnAt = now + this.#spanMs;
+      this.#rotateAt = now + this.#windowMs;
     }
     this.count++;
     this.#nextCount++;

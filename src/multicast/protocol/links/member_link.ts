@@ -1,78 +1,83 @@
-/**
- * One process's state for its link to another member.
- *
- * @module
- */
+/** The transport's state for one other member. */
 
 import type { IncomingStream } from "./incoming_stream.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { RecentRepairs } from "./recent_repairs.ts";
 import type { RoundTrip } from "./round_trip.ts";
 
-/** A first round trip above this is measured again. */
+/** A first round-trip sample above this is measured again. */
 const SLOW_MS: Millis = 1000;
 
-/** As many hellos as a handshake takes. */
+/** The number of hellos in a handshake. */
 const FIRST_SAMPLES = 4;
 
-/** The state of a link. Each fruitless attempt doubles the time to the next: a process that
- * answers but can't help is not asked as fast as it answers. */
+/**
+ * Each unsuccessful attempt doubles the delay before the next, so a member that replies but can't
+ * help isn't asked again as fast as it replies.
+ */
 export class MemberLink {
   readonly roundTrip: RoundTrip;
   /** The member's own segments. */
   readonly incoming: IncomingStream;
 
-  /** The member wants to hear what this process has. */
+  /** Whether the member has requested an acknowledgement. */
   isReplyOwed = false;
-  /** It has sent segments that have not been acknowledged to it. */
+  /** Whether the member has sent segments that haven't been acknowledged to it. */
   isUntold = false;
-  /** Segments that it has requested: pairs first, last. */
+  /** The segments that the member has requested, as pairs of first and last. */
   wanted: number[] = [];
 
-  /** The last segment that it has ever requested. */
+  /** The highest segment that the member has ever requested. */
   missed = 0;
-  /** When to send it more of that. */
+  /** When to send the next batch of requested segments. */
   repairAt: Millis = Infinity;
-  /** The last segment that it was sent again, when, and how many bytes since it got any of them. */
+  /**
+   * The last segment retransmitted to the member and when, and the bytes retransmitted since it
+   * last caught up.
+   */
   repaired = 0;
   repairedAt: Millis = -Infinity;
   repairedBytes = 0;
-  /** How many segments it was sent again. */
+  /** The number of segments retransmitted to the member. */
   repairs = 0;
-  /** What it was sent on request in the latest round trip. */
   readonly recentRepairs: RecentRepairs;
 
-  /** When to resend what it has not acknowledged. */
+  /** When the retransmission timer expires. */
   resendAt: Millis = Infinity;
-  /** Since when it has owed an acknowledgement. */
+  /** Since when the member has owed an acknowledgement. */
   owedSince: Millis = Infinity;
-  /** Resends since its acknowledgement last advanced. */
+  /** The number of timeouts since the member's acknowledgement last advanced. */
   resends = 0;
-  /** Its acknowledgement of the timed segment will be a measurement: nothing has been sent to it
-   * twice since (Karn's rule). */
+  /**
+   * Whether the acknowledgement of the timed segment will be a valid sample: nothing has been
+   * retransmitted to the member since (Karn's rule).
+   */
   isTimed = false;
-  /** It has yet to acknowledge the timed segment, but something has been sent to it twice since. */
+  /**
+   * Whether the timed segment is unacknowledged, and a retransmission has made its sample
+   * ambiguous.
+   */
   isRepaired = false;
-  /** How often in a row that was so, and the acknowledgement came late. */
+  /** The number of consecutive samples that were both ambiguous and late. */
   untimed = 0;
 
-  /** Its latest answer took so long that the round trip has to be measured again. */
+  /** Whether the latest reply was so late that the round trip has to be measured again. */
   isDoubtful = false;
 
-  /** When the latest hello that it has answered was sent. */
+  /** The send time of the latest hello that the member has answered. */
   helloAt: Millis = -Infinity;
 
-  /** When an answer to a hello was so late that only a later hello can confirm it; Infinity if none
-   * was. */
+  /**
+   * When an unusually slow hello was answered, until a later hello confirms it; otherwise Infinity.
+   */
   doubtedAt: Millis = Infinity;
 
-  #sampled = 0;
-  /** When a round trip was last taken in. */
+  #sampleCount = 0;
   #sampledAt: Millis = -Infinity;
 
-  /** When to probe it for knowledge, if it is awaited. */
+  /** When to probe the member for its acknowledgements, if a delivery waits for them. */
   probeAt: Millis = Infinity;
-  /** Probes since it last had news. */
+  /** The number of probes since the member last sent new information. */
   probes = 0;
 
   constructor(roundTrip: RoundTrip, incoming: IncomingStream) {
@@ -81,28 +86,30 @@ export class MemberLink {
     this.recentRepairs = new RecentRepairs(roundTrip);
   }
 
-  /** Takes in a round trip that a hello has measured, unless a later hello has already been answered:
-   * hellos that waited for long, and their answers, overtake each other. */
+  /**
+   * Records a round-trip time measured by a hello, unless a later hello has already been answered.
+   * Delayed hellos and their replies can be reordered.
+   */
   sample(ms: Millis, now: Millis): void {
     if (now - ms < this.helloAt) return;
     this.helloAt = now - ms;
     const { roundTrip } = this;
     const { isMeasured } = roundTrip;
     const isSlow = ms > (isMeasured ? roundTrip.timeoutMs() : SLOW_MS);
-    // A process may have stood still: the answer to another hello shows whether the path is that
-    // slow. Those already on their way don't.
-    const isDoubted = isSlow && this.helloAt < this.doubtedAt;
-    this.isDoubtful = isDoubted && this.doubtedAt === Infinity;
-    this.doubtedAt = isDoubted ? Math.min(this.doubtedAt, now) : Infinity;
-    if (isDoubted && isMeasured) return;
-    // The average is made for one measurement in a round trip; but at first, any is welcome.
-    if (this.#sampled >= FIRST_SAMPLES && this.helloAt < this.#sampledAt) return;
-    this.#sampled++;
+    // A process may have been paused. Only a new hello shows whether the path is that slow; those
+    // already in flight don't.
+    const isUnconfirmed = isSlow && this.helloAt < this.doubtedAt;
+    this.isDoubtful = isUnconfirmed && this.doubtedAt === Infinity;
+    this.doubtedAt = isUnconfirmed ? Math.min(this.doubtedAt, now) : Infinity;
+    if (isUnconfirmed && isMeasured) return;
+    // The estimator expects one sample per round trip, but the first few samples are all used.
+    if (this.#sampleCount >= FIRST_SAMPLES && this.helloAt < this.#sampledAt) return;
+    this.#sampleCount++;
     this.#sampledAt = now;
     roundTrip.sample(ms);
   }
 
-  /** It is sent segments again, the last of them with this number. */
+  /** Records the retransmission of `count` segments, up to number `last`. */
   noteRepair(last: number, count: number, bytes: number, now: Millis): void {
     this.repaired = last;
     this.repairedAt = now;
@@ -110,27 +117,29 @@ export class MemberLink {
     this.repairs += count;
   }
 
-  /** Did its latest answer take longer than expected? Then either the round trip has become longer, or
-   * an earlier answer was lost, or a process stood still; another hello can tell. */
+  /**
+   * Returns and clears `needsRemeasuring`. A late reply can mean a longer round trip, a lost
+   * earlier reply or a paused process, and another hello distinguishes them.
+   */
   takeDoubt(): boolean {
-    const { isDoubtful } = this;
+    const { isDoubtful: needsRemeasuring } = this;
     this.isDoubtful = false;
-    return isDoubtful;
+    return needsRemeasuring;
   }
 
-  /** When this link next needs attention; Infinity for never. */
+  /** The earliest of the link's timers; Infinity if none is set. */
   get deadline(): Millis {
     const { incoming, recentRepairs, repairAt, resendAt, probeAt } = this;
     return Math.min(incoming.deadline, recentRepairs.deadline, repairAt, resendAt, probeAt);
   }
 
-  /** It had news, or is no longer awaited. */
+  /** Call this when the member has sent new information, or is no longer awaited. */
   endProbing(): void {
     this.probeAt = Infinity;
     this.probes = 0;
   }
 
-  /** It has been asked for an answer some other way. */
+  /** Call this when another frame has already requested a reply. */
   postponeProbe(now: Millis): void {
     if (this.probeAt !== Infinity) this.probeAt = now + this.roundTrip.timeoutMs(this.probes);
   }

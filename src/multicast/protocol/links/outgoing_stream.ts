@@ -1,7 +1,6 @@
 /**
- * This process's own segments: from multicast, through the windows of all paths, until all have them.
- *
- * @module
+ * The sending end of this process's stream. It queues segments, releases them as the congestion
+ * windows of all paths and the pacer allow, and keeps them until they are stable.
  */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
@@ -12,23 +11,22 @@ import { Pacer } from "./pacer.ts";
 import { PathWindow } from "./path_window.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";
 
-const FIRST_CAPACITY = 64;
+const INITIAL_CAPACITY = 64;
 
-/** Running totals by segment, in a ring that grows as needed. */
+/** The cumulative bytes sent up to each segment, in a ring that grows as needed. */
 class SentBytes {
-  #totals = new Float64Array(FIRST_CAPACITY);
+  #totals = new Float64Array(INITIAL_CAPACITY);
 
-  /** How many in all. */
   total = 0;
 
-  /** Segment `seq` leaves. Totals from `first` on are still needed. */
+  /** Records that segment `seq` is sent. The totals from `first` on are still needed. */
   add(first: number, seq: number, bytes: number): void {
     if (seq - first >= this.#totals.length) this.#grow(first, seq);
     this.total += bytes;
     this.#totals[seq & (this.#totals.length - 1)] = this.total;
   }
 
-  /** The total up to and with this segment. */
+  /** Returns the total up to and including segment `seq`. */
   upTo(seq: number): number {
     return this.#totals[seq & (this.#totals.length - 1)]!;
   }
@@ -42,71 +40,77 @@ class SentBytes {
   }
 }
 
-/** The most segments waiting for room in the windows, or for acknowledgements. */
+/** The maximum number of segments that are unsent or unacknowledged. */
 const MAX_QUEUED = 2 ** 20;
 
-/** At once, a member gets so much again at most, and at least. */
+/** The bounds of one batch of retransmissions to a member. */
 const MAX_REPAIR_BYTES = 48 * 1024;
 const MIN_REPAIR_BYTES = 1024;
 
-/** Of the paths on which something is repeated, about so many share what leaves at a time. */
+/** The assumed number of lossy paths whose retransmissions compete with new data. */
 const LOSSY_PATHS = 2;
 
-/** About what passes everywhere. */
-const SMALL_DATAGRAM_BYTES = 1200;
+/** Roughly the base datagram size. */
+const BASE_DATAGRAM_BYTES = 1200;
 
-/** If so much is under way, what leaves within this share of the shortest round trip shares its
- * datagrams; but nothing waits longer than this for it. */
-const MUCH_BYTES = 16_000;
-const SHARE = 1 / 32;
-const MOST_SHARED_MS: Millis = 2;
+/**
+ * With this many bytes in flight, segments are coalesced into datagrams for a fraction of the
+ * shortest round trip, up to a maximum delay.
+ */
+const COALESCE_ABOVE_BYTES = 16_000;
+const COALESCE_RTT_FRACTION = 1 / 32;
+const MAX_COALESCE_MS: Millis = 2;
 
-/** A path holds the stream up as well if it isn't faster than the slowest by more than this. */
-const NEARLY = 1.25;
+/** A path also counts as a bottleneck if its rate is within this factor of the slowest one. */
+const BOTTLENECK_FACTOR = 1.25;
 
-/** The share of the first window that may leave at once. */
-const BURST = 1 / 4;
+/** The fraction of the initial window that may be sent in one burst. */
+const BURST_FRACTION = 1 / 4;
 
-/** Datagrams are worth filling if they are smaller than this share of the window. */
-const SMALL = 1 / 4;
+/** Datagrams are packed only if they are smaller than this fraction of the window. */
+const PACKING_FRACTION = 1 / 4;
 
-/** If nothing else paces the stream, and more is waiting than there is room for, some of it leaves only when
- * this share of the window is open, or so many bytes: else each acknowledgement would let out a single
- * message, in a datagram of its own. (RFC 9293, section 3.8.6.2.1.) */
-const LEAST_OPEN = 1 / 4;
-const OPEN_BYTES = 15_000;
+/**
+ * Avoids the silly window syndrome (RFC 9293, section 3.8.6.2.1). An unpaced stream with a backlog
+ * sends only when this fraction of the window, or this many bytes, is open. Otherwise each
+ * acknowledgement would release a single message in its own datagram.
+ */
+const MIN_OPEN_FRACTION = 1 / 4;
+const MIN_OPEN_BYTES = 15_000;
 
-/** The smallest window, however large the group: some fragments, unless the buffer is even smaller. */
+/**
+ * The smallest share of the receive buffer, however large the group, unless the buffer itself is
+ * smaller.
+ */
 const MIN_SHARE_BYTES = 4 * 1024;
 
-/** The sending end of a stream. Invariant: `stable <= transmitted <= queued`. */
+/** Invariant: `stable <= transmitted <= queued`. */
 export class OutgoingStream {
-  readonly #maxAhead: number;
+  readonly #reorderLimit: number;
   /** The segments from `stable + 1` to `queued`. */
   readonly #segments = new SegmentBuffer(MAX_QUEUED);
   readonly #sent = new SentBytes();
   readonly #fragmentBytes: number;
   readonly #isLocal: boolean;
-  /** The datagrams of the segments that wait, and of those that leave. */
-  readonly #waiting: DatagramFilling;
-  readonly #leaving: DatagramFilling;
+  /** The datagram boundaries of the queued segments, and of the segments being sent. */
+  readonly #queuedPacker: DatagramFilling;
+  readonly #sendingPacker: DatagramFilling;
   readonly #pacer: Pacer;
-  /** The paths to the others, by number. */
+  /** The congestion windows, by process number. */
   readonly #paths: readonly PathWindow[];
   readonly #others: readonly PathWindow[];
   #queued = 0;
   #queuedBytes = 0;
   #transmitted = 0;
   #stable = 0;
-  #beganAt: Millis = Infinity;
+  #startedAt: Millis = Infinity;
 
-  /** How many bytes may leave before a window is full, and which is the first. */
+  /** The bytes that may be sent before a window is full, and the window that fills first. */
   #roomBytes = Infinity;
   #tightest: PathWindow | null = null;
-  /** How fast they may leave. */
+  /** The pacing rate of the slowest path, in bytes per millisecond. */
   #rate = Infinity;
 
-  /** For process `self` of a group of `size` processes with these limits, all on one machine or not. */
   constructor(
     self: ProcessId,
     size: number,
@@ -114,22 +118,23 @@ export class OutgoingStream {
     fragmentBytes: number,
     isLocal: boolean,
   ) {
-    this.#maxAhead = aheadLimit;
+    this.#reorderLimit = aheadLimit;
     this.#fragmentBytes = fragmentBytes;
     this.#isLocal = isLocal;
-    this.#waiting = new DatagramFilling(fragmentBytes + SEGMENT_OVERHEAD_BYTES);
-    this.#leaving = new DatagramFilling(fragmentBytes + SEGMENT_OVERHEAD_BYTES);
-    // The kernel's receive buffer is small, can't be set from here, and drops what overflows. All
-    // senders share one half; the other is for the kernel's own overhead and acknowledgements.
+    this.#queuedPacker = new DatagramFilling(fragmentBytes + SEGMENT_OVERHEAD_BYTES);
+    this.#sendingPacker = new DatagramFilling(fragmentBytes + SEGMENT_OVERHEAD_BYTES);
+    // The kernel's receive buffer is small, can't be resized from here, and drops datagrams when it
+    // is full. All senders share one half; the other half is for the kernel's overhead and
+    // acknowledgements.
     const halfBytes = Math.max(1, sharedBufferBytes / 2);
     const shareBytes = Math.max(
       Math.min(MIN_SHARE_BYTES, halfBytes),
       halfBytes / Math.max(1, size - 1),
     );
-    this.#pacer = new Pacer(shareBytes * BURST);
+    this.#pacer = new Pacer(shareBytes * BURST_FRACTION);
     this.#paths = Array.from({ length: size }, () => new PathWindow(shareBytes, !isLocal));
     this.#others = this.#paths.filter((_, q) => q !== self);
-    this.#measure();
+    this.#updateLimits();
   }
 
   /** The last segment sent at least once. */
@@ -137,119 +142,125 @@ export class OutgoingStream {
     return this.#transmitted;
   }
 
-  /** The last segment that all have. */
+  /** The last segment that all members have. */
   get stable(): number {
     return this.#stable;
   }
 
-  /** Is something waiting to leave? */
   get isWaiting(): boolean {
     return this.#transmitted < this.#queued;
   }
 
-  /** When some of it may leave, unless a window has to open first. */
+  /**
+   * When the pacer allows the next segment; Infinity if nothing is queued or a window is closed.
+   */
   get deadline(): Millis {
     if (!this.isWaiting || !this.#isOpen) return Infinity;
     return this.#pacer.readyAt(this.#queuedBytes);
   }
 
-  /** May another segment leave soon? If not, it would wait here for long. */
+  /** Whether another segment would be sent soon, rather than sit in the queue. */
   get writable(): boolean {
-    const roomBytes = Math.max(this.#roomBytes, this.#leastOpenBytes);
+    const roomBytes = Math.max(this.#roomBytes, this.#minOpenBytes);
     return this.#queuedBytes < Math.min(roomBytes, 2 * this.#pacer.portionBytes) &&
-      this.#queued - this.#stable < this.#maxAhead && this.#queued < MAX_SEQ;
+      this.#queued - this.#stable < this.#reorderLimit && this.#queued < MAX_SEQ;
   }
 
-  /** Does it take acknowledgements to let more out? */
+  /** Whether sending more requires acknowledgements. */
   get isBlocked(): boolean {
-    return this.#queuedBytes >= this.#roomBytes || this.#queued - this.#stable >= this.#maxAhead;
+    return this.#queuedBytes >= this.#roomBytes ||
+      this.#queued - this.#stable >= this.#reorderLimit;
   }
 
-  /** Does it fill a path? */
   get fillsPath(): boolean {
     return this.#others.some((path) => path.isFilled);
   }
 
-  /** Will that be so soon? */
+  /** Whether more than half of a window is in use. */
   get isTight(): boolean {
     return this.#roomBytes < (this.#tightest?.bytes ?? 0) / 2 ||
-      this.#transmitted - this.#stable > this.#maxAhead / 2;
+      this.#transmitted - this.#stable > this.#reorderLimit / 2;
   }
 
-  /** How many segments can be taken, whatever the windows. */
+  /** The number of segments that can be queued, regardless of the windows. */
   get room(): number {
     return Math.min(MAX_QUEUED - (this.#queued - this.#stable), MAX_SEQ - this.#queued);
   }
 
-  /** Is it time to measure the path to q? If so, this call counts as it. */
+  /**
+   * Returns whether to measure the path to q now, and if so records the start of the measurement.
+   */
   takeSample(q: ProcessId, now: Millis): boolean {
     return this.#paths[q]!.takeSample(this.#sent.total, now);
   }
 
-  /** A round trip to q was measured. */
-  sample(q: ProcessId, ms: Millis, thereMs: Millis, now: Millis): void {
-    this.#paths[q]!.sample(ms, thereMs, this.#sent.total, now);
-    this.#measure();
+  /** Records a round-trip time to q, and its one-way part. */
+  sample(q: ProcessId, ms: Millis, oneWayMs: Millis, now: Millis): void {
+    this.#paths[q]!.sample(ms, oneWayMs, this.#sent.total, now);
+    this.#updateLimits();
   }
 
-  /** q says how many bytes a millisecond it can take. */
+  /** Applies q's advertised rate limit, in bytes per millisecond. */
   heed(q: ProcessId, rate: number, now: Millis): void {
     this.#paths[q]!.heed(rate, now);
-    this.#measure();
+    this.#updateLimits();
   }
 
-  /** How much has arrived at q, on average since the first segment left. */
+  /** Returns the average throughput to q since the first segment was sent. */
   bytesPerSecond(q: ProcessId, now: Millis): number {
-    return 1000 * this.#paths[q]!.arrivedBytes / Math.max(1, now - this.#beganAt);
+    return 1000 * this.#paths[q]!.arrivedBytes / Math.max(1, now - this.#startedAt);
   }
 
-  /** The path to q. */
   pathTo(q: ProcessId): PathWindow {
     return this.#paths[q]!;
   }
 
-  /** Datagrams may be so much larger than those with a single fragment. */
+  /** Sets how much larger than the base size a datagram may be. */
   set moreBytes(bytes: number) {
     const capacity = this.#fragmentBytes + SEGMENT_OVERHEAD_BYTES + bytes;
-    this.#waiting.capacity = this.#leaving.capacity = capacity;
+    this.#queuedPacker.capacity = this.#sendingPacker.capacity = capacity;
   }
 
-  /** How much of a message to put into the next segment, if so much of it is left. */
+  /** Returns how many of a message's remaining bytes go into the next segment. */
   cut(payloadBytes: number): number {
-    const mostBytes = Math.min(payloadBytes, this.#fragmentBytes);
-    return this.isWaiting && this.#fillsDatagrams ? this.#waiting.cut(mostBytes) : mostBytes;
+    const maxBytes = Math.min(payloadBytes, this.#fragmentBytes);
+    return this.isWaiting && this.#packsDatagrams ? this.#queuedPacker.cut(maxBytes) : maxBytes;
   }
 
-  /** Takes a segment and returns its number.
+  /**
+   * Queues a segment and returns its sequence number.
    *
-   * @throws {RangeError} There is no room. */
+   * @throws {RangeError} The queue is full.
+   */
   push(time: number, kind: number, payload: Uint8Array): number {
     const seq = this.#queued + 1;
-    if (!this.isWaiting) this.#waiting.begin();
-    this.#waiting.add(payload.length);
+    if (!this.isWaiting) this.#queuedPacker.begin();
+    this.#queuedPacker.add(payload.length);
     this.#segments.put(this.#stable + 1, seq, time, kind, payload);
     this.#queued = seq;
     this.#queuedBytes += payload.length + SEGMENT_OVERHEAD_BYTES;
     return seq;
   }
 
-  /** Takes out waiting segments, to be transmitted now. Returns how many. */
+  /**
+   * Marks as transmitted the queued segments that may be sent now, and returns how many they are.
+   */
   openWindow(now: Millis): number {
     if (!this.isWaiting) return 0;
     if (!this.#isOpen) {
-      this.#block();
+      this.#markBottlenecks();
       return 0;
     }
-    if (this.#transmitted === 0) this.#beganAt = now;
+    if (this.#transmitted === 0) this.#startedAt = now;
     const before = this.#transmitted;
     let allowed = this.#pacer.allow(this.#rate, this.#queuedBytes, now);
-    const fillsDatagrams = this.#fillsDatagrams;
-    this.#leaving.begin();
+    const packsDatagrams = this.#packsDatagrams;
+    this.#sendingPacker.begin();
     while (this.isWaiting) {
       const payloadBytes = this.#segments.payloadAt(this.#transmitted + 1).length;
       const isDue = allowed > 0 && this.#roomBytes > 0;
-      if (!isDue && !(fillsDatagrams && this.#leaving.fits(payloadBytes))) break;
-      this.#leaving.add(payloadBytes);
+      if (!isDue && !(packsDatagrams && this.#sendingPacker.fits(payloadBytes))) break;
+      this.#sendingPacker.add(payloadBytes);
       const seq = ++this.#transmitted;
       const bytes = payloadBytes + SEGMENT_OVERHEAD_BYTES;
       this.#sent.add(this.#stable, seq, bytes);
@@ -258,50 +269,60 @@ export class OutgoingStream {
       this.#roomBytes -= bytes;
       allowed -= bytes;
     }
-    const isLate = this.isWaiting && !this.#pacer.isSharing;
-    if (this.#roomBytes <= this.#queuedBytes || isLate) this.#block();
-    this.#pacer.isBusy = isLate || this.#roomBytes <= 0;
+    const hasBacklog = this.isWaiting && !this.#pacer.isSharing;
+    if (this.#roomBytes <= this.#queuedBytes || hasBacklog) this.#markBottlenecks();
+    this.#pacer.isBusy = hasBacklog || this.#roomBytes <= 0;
     return this.#transmitted - before;
   }
 
-  /** How many bytes to repeat to one member at once. They count as sent, so that new ones wait. */
+  /**
+   * The size of one batch of retransmissions to a member. Retransmissions are paced too, and delay
+   * new segments.
+   */
   get repairBytes(): number {
     return Math.min(MAX_REPAIR_BYTES, Math.max(this.#pacer.portionBytes, MIN_REPAIR_BYTES));
   }
 
-  /** So many bytes were repeated to one member. Returns how long that takes on the slowest path. */
+  /**
+   * Charges the pacer for a retransmission to one member. Returns how long it takes on the slowest
+   * path.
+   */
   repeat(bytes: number): Millis {
-    // They take one path each, and in a large group what is repeated to others takes other ones.
+    // A retransmission uses only one path, and in a large group the others mostly use different
+    // ones.
     this.#pacer.spend(bytes * Math.min(1, LOSSY_PATHS / this.#others.length));
     return bytes / this.#rate;
   }
 
-  /** These segments didn't reach q, in datagrams of this size or of the one that passes everywhere. */
+  /** Records that q has lost these segments. `datagramBytes` is 0 for the base size. */
   lose(q: ProcessId, first: number, last: number, datagramBytes: number): void {
     const bytes = this.#sent.upTo(last) - this.#sent.upTo(first - 1);
-    this.#paths[q]!.lose(bytes, Math.max(datagramBytes, SMALL_DATAGRAM_BYTES));
+    this.#paths[q]!.lose(bytes, Math.max(datagramBytes, BASE_DATAGRAM_BYTES));
   }
 
-  /** Everything up to `seq` has arrived at q, or is known to be lost. */
+  /** Records that every segment up to `seq` has either reached q or been lost. */
   pass(q: ProcessId, seq: number, now: Millis): void {
     this.#paths[q]!.pass(this.#sent.upTo(seq), this.#sent.total, now);
-    this.#measure();
+    this.#updateLimits();
   }
 
-  /** Everything up to `seq` has arrived at q. */
+  /** Records that every segment up to `seq` has reached q. */
   arrive(q: ProcessId, seq: number, now: Millis): void {
     this.#paths[q]!.arrive(this.#sent.upTo(seq), this.#sent.total, now);
-    this.#measure();
+    this.#updateLimits();
   }
 
-  /** All have everything up to `stable`: it is dropped. */
+  /** Discards the segments up to `stable`, which all members have. */
   release(stable: number): void {
-    // In a group of one, even what waits is known to all.
+    // In a group of one, even unsent segments are stable.
     const end = Math.min(stable, this.#transmitted);
     while (this.#stable < end) this.#segments.drop(++this.#stable);
   }
 
-  /** Fills in the segments from `first` to `last`, up to `maxBytes`. Returns their bytes. */
+  /**
+   * Appends the segments from `first` to `last` to the frame, stopping at `maxBytes`. Returns their
+   * size.
+   */
   fill(frame: Frame, first: number, last: number, maxBytes: number): number {
     frame.firstSeq = first;
     let bytes = 0;
@@ -313,46 +334,51 @@ export class OutgoingStream {
     return bytes;
   }
 
-  /** The clock that a frame may announce: below everything not yet sent. Segments that wait are
-   * already stamped. */
+  /**
+   * Returns the clock that a frame may announce. Queued segments already have timestamps, and the
+   * clock must be below all of them.
+   */
   announcedClock(clock: number): number {
     if (!this.isWaiting) return clock;
     return Math.max(0, this.#segments.timeAt(this.#transmitted + 1) - 1);
   }
 
-  /** May some of what waits leave, as far as the windows are concerned? */
+  /** Whether the windows allow sending. */
   get #isOpen(): boolean {
     return this.#roomBytes > 0 &&
-      this.#roomBytes >= Math.min(this.#queuedBytes, this.#leastOpenBytes);
+      this.#roomBytes >= Math.min(this.#queuedBytes, this.#minOpenBytes);
   }
 
-  get #fillsDatagrams(): boolean {
-    return !this.#isLocal && this.#leaving.capacity < SMALL * (this.#tightest?.bytes ?? 0);
+  get #packsDatagrams(): boolean {
+    return !this.#isLocal &&
+      this.#sendingPacker.capacity < PACKING_FRACTION * (this.#tightest?.bytes ?? 0);
   }
 
-  get #leastOpenBytes(): number {
+  get #minOpenBytes(): number {
     const isPaced = this.#rate < Infinity;
     return this.#isLocal || isPaced
       ? 0
-      : Math.min(OPEN_BYTES, LEAST_OPEN * (this.#tightest?.bytes ?? 0));
+      : Math.min(MIN_OPEN_BYTES, MIN_OPEN_FRACTION * (this.#tightest?.bytes ?? 0));
   }
 
-  /** Tells the paths that hold the stream up, or nearly do. */
-  #block(): void {
+  /** Notifies the paths that limit the stream, or nearly do. */
+  #markBottlenecks(): void {
     for (const path of this.#others) {
       const roomBytes = path.bytes - (this.#sent.total - path.arrivedBytes);
       if (roomBytes <= this.#queuedBytes) path.block(true);
-      else if (roomBytes < path.bytes / 4 || path.rate < NEARLY * this.#rate) path.block(false);
+      else if (roomBytes < path.bytes / 4 || path.rate < BOTTLENECK_FACTOR * this.#rate) {
+        path.block(false);
+      }
     }
   }
 
-  /** Finds the paths that hold the stream up. */
-  #measure(): void {
+  /** Recomputes the limits that the slowest paths impose. */
+  #updateLimits(): void {
     this.#roomBytes = this.#rate = Infinity;
     let shortestMs = Infinity;
-    let underWay = 0;
+    let inFlightBytes = 0;
     for (const path of this.#others) {
-      underWay = Math.max(underWay, this.#sent.total - path.arrivedBytes);
+      inFlightBytes = Math.max(inFlightBytes, this.#sent.total - path.arrivedBytes);
       const roomBytes = path.bytes - (this.#sent.total - path.arrivedBytes);
       if (roomBytes < this.#roomBytes) {
         this.#roomBytes = roomBytes;
@@ -362,6 +388,8 @@ export class OutgoingStream {
       const { rate } = path;
       if (rate < this.#rate) this.#rate = rate;
     }
-    this.#pacer.gapMs = underWay < MUCH_BYTES ? 0 : Math.min(SHARE * shortestMs, MOST_SHARED_MS);
+    this.#pacer.gapMs = inFlightBytes < COALESCE_ABOVE_BYTES
+      ? 0
+      : Math.min(COALESCE_RTT_FRACTION * shortestMs, MAX_COALESCE_MS);
   }
 }

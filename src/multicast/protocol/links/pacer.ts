@@ -1,77 +1,80 @@
 /**
- * Spreads what leaves over time, so that it doesn't fill a buffer on the way all at once.
- *
- * @module
+ * Pacing: spreads a stream's datagrams over time, so that bursts don't overflow a buffer on the
+ * path.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 
-/** Bytes leave in portions of this much time: timers are no finer, and a portion fills its datagrams. */
-const PORTION_MS: Millis = 2;
+/**
+ * Bytes are sent in quanta of this duration. Timers are no finer, and a quantum fills whole
+ * datagrams.
+ */
+const QUANTUM_MS: Millis = 2;
 
-/** So many bytes fill the largest datagram. */
-const SHARED_BYTES = 16_000;
+/** A backlog of this size fills the largest datagram, so it isn't held back for coalescing. */
+const FULL_DATAGRAM_BYTES = 16_000;
 
-/** Whoever was late may catch up this much. */
-const LATE_MS: Millis = 6;
+/** A sender whose timer fired late may catch up on this much time. */
+const MAX_CATCH_UP_MS: Millis = 6;
 
-/** A bucket of credit that fills with time. */
+/** A token bucket, with credit in bytes. */
 export class Pacer {
   readonly #burstBytes: number;
   #rate = Infinity;
   #credit = 0;
-  #at: Millis = -Infinity;
+  #refilledAt: Millis = -Infinity;
 
-  /** Was there more to send than could leave? Then there is no pause after which much may leave at
-   * once. */
+  /** Whether the sender had a backlog. Only an idle sender may send a burst. */
   isBusy = false;
 
-  /** When the latest bytes left, and how long others wait to share datagrams with those that follow. */
-  #leftAt: Millis = -Infinity;
+  /** When bytes were last sent, and how long later bytes are held back to be coalesced. */
+  #sentAt: Millis = -Infinity;
   gapMs: Millis = 0;
-  /** Is that all that holds them up? */
+  /** Whether the queued bytes are only held back to be coalesced. */
   isSharing = false;
 
-  /** @param burstBytes What may leave at once after a pause. */
+  /** @param burstBytes The size of a burst after an idle period. */
   constructor(burstBytes: number) {
     this.#burstBytes = burstBytes;
   }
 
-  /** What leaves at once, if more is waiting. */
   get portionBytes(): number {
-    return PORTION_MS * this.#rate;
+    return QUANTUM_MS * this.#rate;
   }
 
-  /** Sets how many bytes may leave in a millisecond, and returns how many may leave now, if so many
-   * are waiting: none until there is a portion of them. */
+  /**
+   * Sets the rate in bytes per millisecond, and returns how many bytes may be sent now. Returns 0
+   * until the credit covers a quantum, or all of `waitingBytes`.
+   */
   allow(rate: number, waitingBytes: number, now: Millis): number {
     this.#rate = rate;
     if (rate === Infinity) return Infinity;
-    const most = Math.max(this.isBusy ? 0 : this.#burstBytes, LATE_MS * rate);
-    this.#credit = Math.min(this.#credit + (now - this.#at) * rate, most);
-    this.#at = now;
-    this.isSharing = now < this.#leftAt + this.gapMs && waitingBytes < SHARED_BYTES;
+    const maxCredit = Math.max(this.isBusy ? 0 : this.#burstBytes, MAX_CATCH_UP_MS * rate);
+    this.#credit = Math.min(this.#credit + (now - this.#refilledAt) * rate, maxCredit);
+    this.#refilledAt = now;
+    this.isSharing = now < this.#sentAt + this.gapMs && waitingBytes < FULL_DATAGRAM_BYTES;
     if (this.isSharing) return 0;
-    // A byte more or less: the clock may be no finer.
-    return this.#credit + 1 >= this.#portion(waitingBytes) ? this.#credit + 1 : 0;
+    // One byte of slack, because the clock may be too coarse to add it.
+    return this.#credit + 1 >= this.#nextQuantum(waitingBytes) ? this.#credit + 1 : 0;
   }
 
-  /** So many bytes leave. */
   spend(bytes: number): void {
     if (this.#rate === Infinity) return;
     this.#credit -= bytes;
-    this.#leftAt = this.#at;
+    this.#sentAt = this.#refilledAt;
   }
 
-  /** When some of so many waiting bytes may leave. */
+  /** Returns when the next quantum of `waitingBytes` may be sent. */
   readyAt(waitingBytes: number): Millis {
     if (this.#rate === Infinity) return -Infinity;
-    const readyAt = this.#at +
-      Math.max(0, this.#portion(waitingBytes) - this.#credit) / this.#rate;
-    return waitingBytes < SHARED_BYTES ? Math.max(readyAt, this.#leftAt + this.gapMs) : readyAt;
+    const readyAt = this.#refilledAt +
+      Math.max(0, this.#nextQuantum(waitingBytes) - this.#credit) / this.#rate;
+    return waitingBytes < FULL_DATAGRAM_BYTES
+      ? Math.max(readyAt, this.#sentAt + this.gapMs)
+      : readyAt;
   }
 
-  #portion(waitingBytes: number): number {
+  #nextQuantum(waitingBytes: number): number {
     return Math.min(waitingBytes, this.portionBytes);
   }
 }

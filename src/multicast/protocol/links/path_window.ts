@@ -1,17 +1,15 @@
 /**
- * How much may be under way to one member, and how fast it may leave.
+ * Delay-based congestion control: the congestion window and the pacing rate of the path to one
+ * member.
  *
- * A process's stream is a flow on each path, and each path has a window. It follows what arrives, and how
- * long that takes. As long as datagrams don't have to wait on the way, the window grows. When they do, it
- * shrinks to what the path carries without a queue. If the queue stays although it does so again and
- * again, others fill it, and then the window behaves as theirs do. This is after YeAH-TCP (Baiocchi,
- * Castellani and Vacirca 2007), with the signs of a queue of HyStart++ (RFC 9406) and a pace of BBR's,
- * and CUBIC for the company of others (RFC 9438).
+ * The window grows while datagrams see no queueing delay. When they do, it shrinks to what the path
+ * carries without a queue. If the queue persists after repeated reductions, competing flows are
+ * filling it, and the window then behaves like theirs. The design follows YeAH-TCP (Baiocchi,
+ * Castellani and Vacirca 2007), with the delay signal of HyStart++ (RFC 9406), pacing as in BBR,
+ * and CUBIC (RFC 9438) against competing flows.
  *
- * A loss without a queue is none of congestion, unless much is lost: then something on the way drops
- * what is too much for it.
- *
- * @module
+ * Loss without queueing delay doesn't count as congestion unless the loss rate is high, which means
+ * that a device on the path drops the excess.
  */
 
 import type { PathLimit } from "../../../core/protocol/path_state.ts";
@@ -22,27 +20,28 @@ import { SLOWEST, TOLD_MS } from "./intake.ts";
 import { LowestOf } from "./lowest_of.ts";
 import { RoundWaits, WAIT_MIN_MS } from "./round_waits.ts";
 
-/** A stream that has to wait for a path in more rounds than this fills it. */
-const MOST_BUSY = 8;
+/** A stream saturates a path if the path limits it for more consecutive rounds than this. */
+const SATURATED_ROUNDS = 8;
 
-/** Counts the rounds of a path. */
+/** Counts the rounds by the factor that limited the stream. */
 class RoundLimits {
   readonly #counts: Record<PathLimit, number> = { sender: 0, start: 0, path: 0, receiver: 0 };
-  #busyInARow = 0;
+  #consecutiveBusy = 0;
 
-  /** How many there were. */
   rounds = 0;
 
-  /** Another round is over, in which this was the limit.
+  /**
+   * Records the limiting factor of a finished round.
    *
-   * @param isSteep Whether the window still doubled, which tells nothing about the path. */
-  add(limit: PathLimit, isSteep: boolean): void {
+   * @param isSlowStart Whether the window was still doubling, which says nothing about the path.
+   */
+  add(limit: PathLimit, isSlowStart: boolean): void {
     this.rounds++;
     this.#counts[limit]++;
-    this.#busyInARow = limit === "sender" || isSteep ? 0 : this.#busyInARow + 1;
+    this.#consecutiveBusy = limit === "sender" || isSlowStart ? 0 : this.#consecutiveBusy + 1;
   }
 
-  /** What it was for most of the time. */
+  /** The limiting factor of most rounds. */
   get usual(): PathLimit {
     const { sender, receiver, start } = this.#counts;
     const busy = this.rounds - sender;
@@ -51,358 +50,417 @@ class RoundLimits {
     return 2 * start > busy ? "start" : "path";
   }
 
-  /** Does the stream fill the path? It does if it has to wait for it again and again. */
   get areBusy(): boolean {
-    return this.#busyInARow > MOST_BUSY;
+    return this.#consecutiveBusy > SATURATED_ROUNDS;
   }
 }
 
-/** Measurements in a round trip, if the window is in use. On short paths it hardly matters. */
-const SAMPLES = 8;
-const SELDOM_MS: Millis = 500;
-const WORTH_BYTES = 4000;
+/**
+ * The number of samples per round trip while the window is in use. Short paths and slow streams are
+ * sampled rarely.
+ */
+const SAMPLES_PER_RTT = 8;
+const MAX_SAMPLE_INTERVAL_MS: Millis = 500;
+const MIN_BYTES_PER_SAMPLE = 4000;
 
-/** Differences between times are exact to this. */
-const EXACT_MS: Millis = 0.001;
+/** The precision of time differences. */
+const EPSILON_MS: Millis = 0.001;
 
-/** The first window on a path, unless a receiver can hold less; and the smallest. */
-const FIRST_BYTES = 64 * 1024;
-const LEAST_BYTES = 6 * 1024;
+/** The initial window, unless the receiver's buffer share is smaller; and the minimum window. */
+const INITIAL_WINDOW_BYTES = 64 * 1024;
+const MIN_WINDOW_BYTES = 6 * 1024;
 
-/** After congestion the window grows by some datagrams in the first round, by twice as many in the next,
- * and so on up to a share of it: a step that goes too far shows only a round later. */
+/**
+ * After congestion, the window grows by a few datagrams in the first round. The step then doubles
+ * each round, up to a fraction of the window, because an overshoot shows only a round later.
+ */
 const STEP_BYTES = 5000;
-const FIRST_STEP = 1 / 32;
-const MOST_STEP = 1 / 8;
+const INITIAL_STEP_FRACTION = 1 / 32;
+const MAX_STEP_FRACTION = 1 / 8;
 
-/** A stream leaves this much faster than it arrives, so that it can become faster. */
-const GAIN = 1.2;
+/** The pacing rate exceeds the delivery rate by this factor, so that the stream can speed up. */
+const PACING_GAIN = 1.2;
 
-/** It never leaves slower than this share of the window in a round trip, whatever arrived of late. */
-const LEAST_PACE = 1 / 4;
+/** The minimum pacing rate, as a fraction of the window per round trip. */
+const MIN_PACING_FRACTION = 1 / 4;
 
-/** A process that stood still when the first round trip was measured isn't that far away. */
-const SLOW_MS: Millis = 1000;
+/**
+ * Caps the round-trip time used for pacing. A longer one was measured while a process was paused.
+ */
+const MAX_PACING_RTT_MS: Millis = 1000;
 
-/** Networks lose up to this much without being full, and so few datagrams prove nothing. */
-const USUAL_LOSS = 0.04;
-const CHANCE = 3;
+/** Uncongested networks lose up to this fraction, and this few lost datagrams may be random. */
+const BACKGROUND_LOSS_RATE = 0.04;
+const RANDOM_LOSSES = 3;
 
-/** If so much of the window is lost while it doubles, it has doubled once too often. */
-const LOST_AT_ONCE = 1 / 8;
+/** Losing this fraction of the window in slow start means that it has overshot. */
+const OVERSHOOT_LOSS_FRACTION = 1 / 8;
 
-/** What remains of the window at least, however much is lost. */
-const LEAST_LEFT = 0.7;
+/** One reduction keeps at least this fraction of the window. */
+const MIN_DECREASE_FACTOR = 0.7;
 
-/** A window that has shrunk is judged again after this many rounds: the queue needs one to go, and the
- * first round that shows it another. */
-const ROUNDS_TO_SETTLE = 2;
+/** The rounds to wait after a reduction: one for the queue to drain, and one to observe that. */
+const RECOVERY_ROUNDS = 2;
 
-/** A queue that comes back more often than this is other people's. */
-const ROUNDS_TO_BELIEVE = 3;
+/** A queue that returns more often than this is caused by competing flows. */
+const MAX_QUEUE_SIGNALS = 3;
 
-/** Others are gone if there has been no queue for more rounds than this, */
-const CALM_ROUNDS = 1;
-/** or than this, after a loss: then they need some to come back. */
-const ROUNDS_TO_COME_BACK = 12;
+/** The competing flows are gone after more than this many rounds without a queue. */
+const QUEUE_FREE_ROUNDS = 1;
+/** The same after a loss, from which the competing flows need time to recover. */
+const QUEUE_FREE_ROUNDS_AFTER_LOSS = 12;
 
-/** A round without a queue counts so much against that: it may only have seemed to be one. */
-const CALM = 1 / 4;
+/**
+ * A round without a queue reduces `#queueSignals` by only this much, since it may be a false
+ * reading.
+ */
+const QUEUE_SIGNAL_DECAY = 1 / 4;
 
-/** Beside others, the window grows by this share in a round trip until losses have shown twice how much
- * fits: they have filled the path in the same way, and keep the most of it. */
-const CATCH_UP = 1 / 8;
-const LOSSES = 2;
+/**
+ * Against competing flows, the window grows by this fraction per round trip until two losses have
+ * shown the path's capacity. Those flows filled the path in the same way, and hold most of it.
+ */
+const CATCH_UP_FRACTION = 1 / 8;
+const LOSSES_BEFORE_CUBIC = 2;
 
-/** Whoever has no more than this under way has nothing to give way with. */
-const LITTLE_BYTES = 16 * 1024;
+/** A window this small always shrinks rather than competes. */
+const SMALL_WINDOW_BYTES = 16 * 1024;
 
-/** If no more than this remains of what fitted before, others have taken it. */
+/**
+ * If the queue-free capacity falls to this fraction of its recent maximum, competing flows have
+ * taken the rest.
+ */
 const FAIR_SHARE = 0.6;
 
-/** The shortest delays are those of the last ten to twenty seconds: paths change, and clocks drift. */
-const REMEMBERED_MS: Millis = 10_000;
+/**
+ * Minimum delays are taken over the last 10 to 20 seconds, because paths change and clocks drift.
+ */
+const FILTER_WINDOW_MS: Millis = 10_000;
 
-/** If half as much under way gets at least this share of what it did through, and waits for no more than
- * this share of the time, the queue was the stream's own. */
-const AS_MUCH = 0.9;
-const SHORTER = 0.8;
+/**
+ * The queue was the stream's own if halving the window keeps this fraction of the throughput, and
+ * cuts the queueing delay to this fraction.
+ */
+const OWN_QUEUE_RATE_FRACTION = 0.9;
+const OWN_QUEUE_DELAY_FRACTION = 0.8;
 
-/** What is under way for less than this is in the machines, and not on a path. */
-const MACHINE_MS: Millis = 1;
+/** A round trip below this is spent in the hosts, not on a network. */
+const LOCAL_RTT_MS: Millis = 1;
 
-/** Busy processes answer this late; the shortest of several round trips comes closer to the path's. */
-const BUSY_MS: Millis = 60;
+/**
+ * Busy processes reply this late. The minimum of several samples is closer to the path's round-trip
+ * time.
+ */
+const BUSY_REPLY_MS: Millis = 60;
 
-/** On a shorter path than this, the window is at most so many times what arrives in a round trip, as long
- * as nobody else is noticed: the rest would only overflow the buffer of a slow receiver. */
-const NEAR_MS: Millis = 30;
-const MOST_ARRIVING = 8;
+/**
+ * On a path shorter than this, and without competing flows, the window is at most a multiple of the
+ * bandwidth-delay product. More would only overflow a slow receiver's buffer.
+ */
+const SHORT_PATH_MS: Millis = 30;
+const MAX_BDP_MULTIPLE = 8;
 
-/** What had left, and what was under way, when the measurement of a round trip began. */
-interface Departure {
+/** The stream's state when a round-trip measurement started. */
+interface PendingSample {
   readonly at: Millis;
   readonly sentBytes: number;
   readonly underWay: number;
 }
 
-/** How a window grows. `steep`: it doubles in each round trip; `careful`: in small steps; `crowded`: as
- * TCP's does, because there is a queue anyway. */
-type Growth = "steep" | "careful" | "crowded";
+/**
+ * How the window grows. In slow start it doubles each round trip, in congestion avoidance it grows
+ * in small steps, and against competing flows it grows like TCP's.
+ */
+type Phase = "slow-start" | "avoidance" | "competing";
 
-/** The window on one path. */
 export class PathWindow {
   readonly #shareBytes: number;
-  readonly #isPath: boolean;
-  readonly #roundTrip = new LowestOf(REMEMBERED_MS);
-  readonly #wayThere = new LowestOf(REMEMBERED_MS);
-  readonly #measured: Departure[] = [];
+  readonly #isNetworkPath: boolean;
+  readonly #minRtt = new LowestOf(FILTER_WINDOW_MS);
+  readonly #minOneWay = new LowestOf(FILTER_WINDOW_MS);
+  readonly #pendingSamples: PendingSample[] = [];
   #sampleAt: Millis = -Infinity;
   #sampledBytes = -Infinity;
 
   #windowBytes: number;
-  #growth: Growth = "steep";
+  #phase: Phase = "slow-start";
   #stepBytes = 0;
-  /** Its growth where it is crowded. */
+  /** The growth function against competing flows. */
   #cubic: Cubic | null = null;
-  /** How much arrives in a millisecond, of late; and in the latest round. */
+  /** The delivery rate in bytes per millisecond: smoothed, and of the latest round. */
   #rate = 0;
   #roundRate = 0;
 
-  /** How often a queue came back. */
-  #signs = 0;
-  /** For how many rounds nothing has had to wait beside them. */
-  #calmRounds = 0;
-  /** How often something was lost since others were noticed. */
+  /** How often a queue has returned. */
+  #queueSignals = 0;
+  /** The number of consecutive rounds without a queue while competing. */
+  #queueFreeRounds = 0;
+  /** The number of losses since competing flows were detected. */
   #losses = 0;
-  /** What fitted on the path at such times, negative. */
-  readonly #leastOfMost = new LowestOf(REMEMBERED_MS);
-  /** Rounds until the window is judged again. */
-  #settling = 0;
-  /** When to look again how fast the path is without a queue; and what it was like before that. */
-  #drainAt: Millis = Infinity;
-  #drained: { windowBytes: number; waitMs: Millis; rate: number } | null = null;
-  /** What to return to if the losses of the last round prove to be none. */
+  /** The recent maximum of the queue-free capacity, as the minimum of its negation. */
+  readonly #negatedMaxCapacity = new LowestOf(FILTER_WINDOW_MS);
+  /** The number of rounds until the window is adjusted again. */
+  #recoveryRounds = 0;
+  /** When to probe the queue-free round-trip time again, and the state before that probe. */
+  #probeRttAt: Millis = Infinity;
+  #beforeProbeRtt: { windowBytes: number; waitMs: Millis; rate: number } | null = null;
+  /** The state to restore if the last round's losses turn out to be spurious. */
   #beforeLoss: { windowBytes: number; cubic: Cubic | null; lostBytes: number } | null = null;
-  #isSilent = false;
+  #hasTimedOut = false;
 
-  // A round ends when everything has arrived that had left when it began.
+  // A round ends when all bytes that were in flight at its start have arrived.
   #roundEnd = 0;
-  #roundBegan: Millis = 0;
+  #roundStartedAt: Millis = 0;
   #arrivedBefore = 0;
-  readonly #waits = new RoundWaits();
+  readonly #delays = new RoundWaits();
   #lostBytes = 0;
   #lostDatagrams = 0;
   #lossyRounds = 0;
-  /** Has the path held the stream up? And was that the window, or only the pace? */
+  /**
+   * Whether the path has limited the stream in this round, and whether the window did rather than
+   * the pacer.
+   */
   #isBusy = false;
   #isFull = false;
   #wasBusy = false;
-  /** How long datagrams waited in the round before. */
-  #waitMs: Millis = 0;
+  /** The queueing delay of the previous round. */
+  #queueDelayMs: Millis = 0;
 
   readonly #limits = new RoundLimits();
 
-  /** How many bytes a millisecond the receiver takes, and until when that counts. */
+  /** The receiver's rate limit in bytes per millisecond, and when it expires. */
   #receiverRate = Infinity;
-  #heedUntil: Millis = -Infinity;
+  #receiverRateUntil: Millis = -Infinity;
 
-  /** What has arrived there so far, of all bytes that were sent. */
+  /** The total bytes that are no longer in flight. */
   arrivedBytes = 0;
 
-  /** @param shareBytes What a receiver that stands still for a moment can hold.
-   * @param isPath Whether more may be under way. */
-  constructor(shareBytes: number, isPath: boolean) {
-    this.#isPath = isPath;
+  /**
+   * @param shareBytes This sender's share of the receiver's socket buffer.
+   * @param isNetworkPath Whether a network can hold more bytes in flight than that.
+   */
+  constructor(shareBytes: number, isNetworkPath: boolean) {
+    this.#isNetworkPath = isNetworkPath;
     this.#shareBytes = this.#windowBytes = shareBytes;
   }
 
-  /** The window. */
   get bytes(): number {
     return this.#windowBytes;
   }
 
-  /** The shortest round trip; Infinity if none is measured. */
+  /** The minimum round-trip time; Infinity if none is measured. */
   get shortestMs(): Millis {
-    return this.#roundTrip.value;
+    return this.#minRtt.value;
   }
 
-  /** How many bytes may leave in a millisecond. */
+  /** The pacing rate, in bytes per millisecond. */
   get rate(): number {
     return Math.min(this.#receiverRate, this.#pathRate);
   }
 
-  /** The receiver says how fast it can take more. */
+  /** Applies the receiver's advertised rate limit. */
   heed(rate: number, now: Millis): void {
-    // Otherwise so little might come that nothing ever changes that.
+    // With a lower limit, the receiver might get too little traffic to ever raise it.
     this.#receiverRate = Math.max(rate, SLOWEST);
-    this.#heedUntil = now + TOLD_MS;
+    this.#receiverRateUntil = now + TOLD_MS;
   }
 
-  /** What is under way within a machine needs no pace. */
+  /** Traffic within one machine isn't paced. */
   get #pathRate(): number {
-    if (this.#isShort || this.shortestMs <= 2 * MACHINE_MS) return Infinity;
-    const ms = Math.min(this.shortestMs, SLOW_MS);
-    if (this.#growth === "crowded") return GAIN * this.#windowBytes / (ms + this.#waitMs);
+    if (this.#mayBeLocal || this.shortestMs <= 2 * LOCAL_RTT_MS) return Infinity;
+    const ms = Math.min(this.shortestMs, MAX_PACING_RTT_MS);
+    if (this.#phase === "competing") {
+      return PACING_GAIN * this.#windowBytes / (ms + this.#queueDelayMs);
+    }
     const fullRate = this.#windowBytes / ms;
-    if (this.#growth === "steep") return 2 * fullRate;
-    // Whoever has had less to send than that may catch up when it was late.
-    return this.#wasBusy ? Math.max(GAIN * this.#rate, LEAST_PACE * fullRate) : fullRate;
+    if (this.#phase === "slow-start") return 2 * fullRate;
+    // An application-limited stream may use the full rate to catch up.
+    return this.#wasBusy
+      ? Math.max(PACING_GAIN * this.#rate, MIN_PACING_FRACTION * fullRate)
+      : fullRate;
   }
 
-  /** What has limited the stream for most of the time, as far as this path knows. */
+  /** The factor that has limited the stream most of the time, as far as this path can see. */
   get limitedBy(): PathLimit {
-    const { usual } = this.#limits;
-    const isReal = this.#isPath && this.shortestMs > MACHINE_MS;
-    return usual === "sender" || isReal ? usual : "receiver";
+    const { usual: dominant } = this.#limits;
+    const isRemote = this.#isNetworkPath && this.shortestMs > LOCAL_RTT_MS;
+    return dominant === "sender" || isRemote ? dominant : "receiver";
   }
 
-  /** May it be that there is no path, only a machine? Then all that is under way is in the receiver's
-   * buffer. */
-  get #isShort(): boolean {
-    const { value, count } = this.#roundTrip;
-    return !this.#isPath || count === 0 || value <= MACHINE_MS + BUSY_MS / count;
+  /**
+   * Whether the receiver may be on the same machine, so that all bytes in flight are in its buffer.
+   */
+  get #mayBeLocal(): boolean {
+    const { value, count } = this.#minRtt;
+    return !this.#isNetworkPath || count === 0 || value <= LOCAL_RTT_MS + BUSY_REPLY_MS / count;
   }
 
-  /** Has the stream had to wait for this path in this round or the last? */
+  /** Whether this path has limited the stream in this round or the last. */
   get isBusy(): boolean {
     return this.#isBusy || this.#wasBusy;
   }
 
-  /** Does the stream fill the path? */
   get isFilled(): boolean {
     return this.#limits.areBusy;
   }
 
-  /** Something has to wait for this path: for room in its window, or only for its pace. */
+  /**
+   * Records that the path limits the stream: by its window if `isFull`, otherwise by its pacing
+   * rate.
+   */
   block(isFull: boolean): void {
     this.#isBusy = true;
     if (isFull) this.#isFull = true;
   }
 
-  /** Is it time to measure a round trip? If so, this call counts as it.
+  /**
+   * Returns whether to measure a round trip now, and if so records the start of the measurement.
    *
-   * @param sentBytes How much has left before that. */
+   * @param sentBytes The total bytes sent so far.
+   */
   takeSample(sentBytes: number, now: Millis): boolean {
-    // What fits into the first windows is on its way before much is known.
-    const isInUse = this.#growth === "steep" ? this.#isFull : this.#isBusy;
+    // In slow start, a stream that fits into the window is sent before samples could help.
+    const isInUse = this.#phase === "slow-start" ? this.#isFull : this.#isBusy;
     if (!isInUse || now < this.#sampleAt) return false;
-    // A measurement takes two datagrams, and must be worth it.
-    if (sentBytes < this.#sampledBytes + WORTH_BYTES && now < this.#sampleAt + SELDOM_MS) {
+    // A measurement costs two datagrams, so slow streams are sampled rarely.
+    if (
+      sentBytes < this.#sampledBytes + MIN_BYTES_PER_SAMPLE &&
+      now < this.#sampleAt + MAX_SAMPLE_INTERVAL_MS
+    ) {
       return false;
     }
     this.#sampledBytes = sentBytes;
-    const ms = this.#roundTrip.value;
-    const pauseMs = ms <= 2 * MACHINE_MS ? SELDOM_MS : Math.min(ms, SELDOM_MS) / SAMPLES;
+    const ms = this.#minRtt.value;
+    const pauseMs = ms <= 2 * LOCAL_RTT_MS
+      ? MAX_SAMPLE_INTERVAL_MS
+      : Math.min(ms, MAX_SAMPLE_INTERVAL_MS) / SAMPLES_PER_RTT;
     this.#sampleAt = now + Math.max(pauseMs, 1);
-    this.#measured.push({ at: now, sentBytes, underWay: sentBytes - this.arrivedBytes });
+    this.#pendingSamples.push({ at: now, sentBytes, underWay: sentBytes - this.arrivedBytes });
     return true;
   }
 
-  /** A round trip was measured. What left before it has arrived too, or never will: acknowledgements
-   * can't tell that before every gap is closed.
+  /**
+   * Records a round-trip sample. All bytes sent before the probe have arrived or are lost, which
+   * cumulative acknowledgements can't show until every gap is closed.
    *
-   * @param thereMs The way there took so long, plus or minus the difference between both clocks. Only
-   * that way matters: the other one may be full of what others send.
-   * @param sentBytes How much has left by now. */
-  sample(ms: Millis, thereMs: Millis, sentBytes: number, now: Millis): void {
-    this.#roundTrip.add(ms, now);
-    this.#wayThere.add(thereMs, now);
-    if (this.#limits.rounds === 0) this.#windowBytes = Math.min(this.#shareBytes, FIRST_BYTES);
-    let departure: Departure | null = null;
-    while (this.#measured.length > 0 && this.#measured[0]!.at <= now - ms + EXACT_MS) {
-      departure = this.#measured.shift()!;
+   * @param oneWayMs The forward delay, plus the offset between the two clocks. Only this direction
+   * matters: the return path may be congested by other senders.
+   * @param sentBytes The total bytes sent so far.
+   */
+  sample(ms: Millis, oneWayMs: Millis, sentBytes: number, now: Millis): void {
+    this.#minRtt.add(ms, now);
+    this.#minOneWay.add(oneWayMs, now);
+    if (this.#limits.rounds === 0) {
+      this.#windowBytes = Math.min(this.#shareBytes, INITIAL_WINDOW_BYTES);
     }
-    if (departure === null || this.#isShort) return;
-    this.arrive(departure.sentBytes, sentBytes, now);
-    const shortestMs = this.#roundTrip.value;
-    this.#waits.note(thereMs - this.#wayThere.value, departure.underWay, shortestMs);
-    // There is no time to lose: the latest measurements count, not the shortest of the round.
-    if (this.#growth !== "steep" || !this.#waits.areEnough) return;
-    if (this.#isQueueing && this.#settling === 0) this.#makeRoom(now);
-    this.#waits.forget();
+    let pending: PendingSample | null = null;
+    while (
+      this.#pendingSamples.length > 0 && this.#pendingSamples[0]!.at <= now - ms + EPSILON_MS
+    ) {
+      pending = this.#pendingSamples.shift()!;
+    }
+    if (pending === null || this.#mayBeLocal) return;
+    this.arrive(pending.sentBytes, sentBytes, now);
+    const shortestMs = this.#minRtt.value;
+    this.#delays.note(oneWayMs - this.#minOneWay.value, pending.underWay, shortestMs);
+    // Slow start overshoots quickly, so react to the latest samples instead of waiting for the
+    // round's minimum.
+    if (this.#phase !== "slow-start" || !this.#delays.areEnough) return;
+    if (this.#isQueueing && this.#recoveryRounds === 0) this.#reactToQueue(now);
+    this.#delays.forget();
   }
 
-  /** It has been silent for so long that nothing is known of the path any more. */
+  /** Records repeated retransmission timeouts, after which the path's state is unknown. */
   silence(): void {
-    this.#isSilent = true;
+    this.#hasTimedOut = true;
   }
 
-  /** Bytes were lost on the way, in datagrams of this size. */
+  /** Records a loss of `bytes`, in datagrams of `datagramBytes`. */
   lose(bytes: number, datagramBytes: number): void {
     this.#lostBytes += bytes;
     this.#lostDatagrams += Math.ceil(bytes / datagramBytes);
-    const isTooMuch = this.#lostDatagrams > CHANCE &&
-      this.#lostBytes > LOST_AT_ONCE * this.#windowBytes;
-    if (this.#growth !== "steep" || this.#settling > 0 || !isTooMuch || !this.#isFull) return;
-    // There is no time to lose here either; but a receiver may only have stood still for a moment.
+    const isTooMuch = this.#lostDatagrams > RANDOM_LOSSES &&
+      this.#lostBytes > OVERSHOOT_LOSS_FRACTION * this.#windowBytes;
+    if (this.#phase !== "slow-start" || this.#recoveryRounds > 0 || !isTooMuch || !this.#isFull) {
+      return;
+    }
+    // React within the round, but not to the first burst of losses: the receiver may only have
+    // paused.
     if (this.#lossyRounds > 0) return this.#shrink(this.#windowBytes / 2);
     this.#lossyRounds = 1;
-    this.#settling = 1;
+    this.#recoveryRounds = 1;
   }
 
-  /** They weren't: they were only late. If the window has shrunk because of them, it recovers. */
+  /** Records that bytes counted as lost were only late. Undoes a reduction that they caused. */
   find(bytes: number): void {
     this.#lostBytes = Math.max(0, this.#lostBytes - bytes);
     const before = this.#beforeLoss;
     if (before === null || (before.lostBytes -= bytes) > 0) return;
     this.#beforeLoss = null;
     this.#cubic = before.cubic;
-    this.#set(Math.max(this.#windowBytes, before.windowBytes));
+    this.#setWindow(Math.max(this.#windowBytes, before.windowBytes));
   }
 
-  /** This much has arrived, or never will. Without a path, the receiver is what lost it, and has to
-   * get that first. */
+  /**
+   * Records that the first `bytes` have arrived or are lost. On one machine a loss means that the
+   * receiver's buffer is full, so the window stays closed until the repair arrives.
+   */
   pass(bytes: number, sentBytes: number, now: Millis): void {
-    if (!this.#isShort) this.arrive(bytes, sentBytes, now);
+    if (!this.#mayBeLocal) this.arrive(bytes, sentBytes, now);
   }
 
-  /** This much has arrived, of so much sent. */
+  /** Records that the first `bytes` of `sentBytes` have arrived. */
   arrive(bytes: number, sentBytes: number, now: Millis): void {
-    if (now > this.#heedUntil) this.#receiverRate = Infinity;
-    const more = bytes - this.arrivedBytes;
-    if (more <= 0) return;
+    if (now > this.#receiverRateUntil) this.#receiverRate = Infinity;
+    const newBytes = bytes - this.arrivedBytes;
+    if (newBytes <= 0) return;
     this.arrivedBytes = bytes;
-    if (this.#isFull) this.#grow(more, now);
-    // Whoever reports a gap says that all before it has arrived, or never will: a little early.
-    const isLong = now >= this.#roundBegan + this.#roundTrip.value || this.#limits.rounds === 0;
+    if (this.#isFull) this.#grow(newBytes, now);
+    // A gap report advances `bytes` a little early, so a round also lasts at least one round trip.
+    const isLong = now >= this.#roundStartedAt + this.#minRtt.value || this.#limits.rounds === 0;
     if (bytes >= this.#roundEnd && isLong) this.#endRound(sentBytes, now);
   }
 
-  /** Have all datagrams of this round had to wait somewhere? */
+  /** Whether all samples of this round show queueing delay. */
   get #isQueueing(): boolean {
-    const ms = this.#roundTrip.value;
-    return this.#waits.showQueue(ms, this.#shareBytes * ms / this.#windowBytes, this.#rate);
+    const ms = this.#minRtt.value;
+    return this.#delays.showQueue(ms, this.#shareBytes * ms / this.#windowBytes, this.#rate);
   }
 
   #grow(arrived: number, now: Millis): void {
-    if (this.#settling > 0) return;
-    if (this.#cubic !== null) this.#set(this.#cubic.bytesAt(now, this.#roundTrip.value));
-    else if (this.#growth === "steep") this.#set(this.#windowBytes + arrived);
-    else if (this.#growth === "crowded") this.#set(this.#windowBytes + CATCH_UP * arrived);
-    else if (!this.#isQueueing) {
+    if (this.#recoveryRounds > 0) return;
+    if (this.#cubic !== null) this.#setWindow(this.#cubic.bytesAt(now, this.#minRtt.value));
+    else if (this.#phase === "slow-start") this.#setWindow(this.#windowBytes + arrived);
+    else if (this.#phase === "competing") {
+      this.#setWindow(this.#windowBytes + CATCH_UP_FRACTION * arrived);
+    } else if (!this.#isQueueing) {
       const share = arrived / Math.max(arrived, this.#roundEnd - this.#arrivedBefore);
-      this.#set(this.#windowBytes + this.#stepBytes * share);
+      this.#setWindow(this.#windowBytes + this.#stepBytes * share);
     }
   }
 
   #endRound(sentBytes: number, now: Millis): void {
     const arrived = this.arrivedBytes - this.#arrivedBefore;
-    const rate = Math.max(0, arrived - this.#lostBytes) / Math.max(1, now - this.#roundBegan);
+    const rate = Math.max(0, arrived - this.#lostBytes) / Math.max(1, now - this.#roundStartedAt);
     this.#roundRate = rate;
-    // If the path didn't hold the stream up, it might have carried more.
-    this.#rate = Math.max(rate, this.#rate + (this.#isBusy ? (rate - this.#rate) / SAMPLES : 0));
+    // An application-limited round doesn't lower the estimate: the path might have carried more.
+    this.#rate = Math.max(
+      rate,
+      this.#rate + (this.#isBusy ? (rate - this.#rate) / SAMPLES_PER_RTT : 0),
+    );
     this.#beforeLoss = null;
-    this.#judge(this.#lostBytes / (this.#lostBytes + arrived), now);
-    if (this.#drainAt === Infinity) this.#drainAt = now + REMEMBERED_MS;
-    else if (now >= this.#drainAt && this.#isFull && this.#settling === 0) this.#drain();
+    this.#adjustWindow(this.#lostBytes / (this.#lostBytes + arrived), now);
+    if (this.#probeRttAt === Infinity) this.#probeRttAt = now + FILTER_WINDOW_MS;
+    else if (now >= this.#probeRttAt && this.#isFull && this.#recoveryRounds === 0) {
+      this.#startProbeRtt();
+    }
 
-    this.#limits.add(this.#limitOfRound, this.#growth === "steep");
-    if (this.#waits.shortestMs < Infinity) this.#waitMs = this.#waits.shortestMs;
+    this.#limits.add(this.#limitOfRound, this.#phase === "slow-start");
+    if (this.#delays.shortestMs < Infinity) this.#queueDelayMs = this.#delays.shortestMs;
     this.#roundEnd = sentBytes;
-    this.#roundBegan = now;
+    this.#roundStartedAt = now;
     this.#arrivedBefore = this.arrivedBytes;
-    this.#waits.begin();
+    this.#delays.begin();
     this.#lostBytes = this.#lostDatagrams = 0;
     this.#wasBusy = this.#isBusy;
     this.#isBusy = this.#isFull = false;
@@ -411,102 +469,118 @@ export class PathWindow {
   get #limitOfRound(): PathLimit {
     if (!this.#isBusy) return "sender";
     if (this.#receiverRate <= this.#pathRate) return "receiver";
-    return this.#growth === "steep" ? "start" : "path";
+    return this.#phase === "slow-start" ? "start" : "path";
   }
 
-  #judge(lostShare: number, now: Millis): void {
-    if (this.#isSilent) this.#restart();
-    else if (this.#isShort) return;
-    else if (this.#settling > 0) this.#settle(now);
-    else if (this.#growth === "crowded") this.#besideOthers(now);
-    else if (this.#isLossy(lostShare)) {
-      this.#noteLoss();
-      this.#shrink(this.#windowBytes * Math.max(1 - lostShare, LEAST_LEFT));
-    } else if (this.#isQueueing) this.#makeRoom(now);
-    else if (this.#isFull && this.#growth === "careful") {
-      this.#signs = Math.max(0, this.#signs - CALM);
-      this.#stepBytes = Math.min(2 * this.#stepBytes, MOST_STEP * this.#windowBytes);
+  #adjustWindow(lossRate: number, now: Millis): void {
+    if (this.#hasTimedOut) this.#restart();
+    else if (this.#mayBeLocal) return;
+    else if (this.#recoveryRounds > 0) this.#continueRecovery(now);
+    else if (this.#phase === "competing") this.#compete(now);
+    else if (this.#isLossy(lossRate)) {
+      this.#saveForUndo();
+      this.#shrink(this.#windowBytes * Math.max(1 - lossRate, MIN_DECREASE_FACTOR));
+    } else if (this.#isQueueing) this.#reactToQueue(now);
+    else if (this.#isFull && this.#phase === "avoidance") {
+      this.#queueSignals = Math.max(0, this.#queueSignals - QUEUE_SIGNAL_DECAY);
+      this.#stepBytes = Math.min(2 * this.#stepBytes, MAX_STEP_FRACTION * this.#windowBytes);
     }
   }
 
-  /** Is too much lost, and not only once? A receiver may have stood still for a moment. */
-  #isLossy(lostShare: number): boolean {
-    const isLossy = lostShare > USUAL_LOSS && this.#lostDatagrams > CHANCE;
+  /**
+   * Whether the loss rate has been high for two rounds. A single round may be a paused receiver.
+   */
+  #isLossy(lossRate: number): boolean {
+    const isLossy = lossRate > BACKGROUND_LOSS_RATE && this.#lostDatagrams > RANDOM_LOSSES;
     this.#lossyRounds = isLossy ? this.#lossyRounds + 1 : 0;
     return this.#lossyRounds > 1;
   }
 
-  /** Begins anew. */
+  /** Returns to slow start. */
   #restart(): void {
-    this.#isSilent = false;
+    this.#hasTimedOut = false;
     this.#cubic = null;
-    this.#growth = "steep";
-    this.#drained = null;
-    this.#signs = this.#settling = 0;
-    this.#set(Math.max(FIRST_BYTES, this.#windowBytes / 4));
+    this.#phase = "slow-start";
+    this.#beforeProbeRtt = null;
+    this.#queueSignals = this.#recoveryRounds = 0;
+    this.#setWindow(Math.max(INITIAL_WINDOW_BYTES, this.#windowBytes / 4));
   }
 
-  /** What always waits a little is never seen to wait: for two rounds, only half as much is under way.
-   * (BBR's state ProbeRTT, draft-ietf-ccwg-bbr.) */
-  #drain(): void {
-    const waitMs = this.#waits.shortestMs;
-    this.#drained = { windowBytes: this.#windowBytes, waitMs, rate: this.#roundRate };
-    this.#settling = ROUNDS_TO_SETTLE;
-    this.#set(this.#windowBytes / 2);
+  /**
+   * Halves the window for two rounds, since a standing queue would otherwise become part of the
+   * minimum delay. (BBR's ProbeRTT state, draft-ietf-ccwg-bbr.)
+   */
+  #startProbeRtt(): void {
+    const queueDelayMs = this.#delays.shortestMs;
+    this.#beforeProbeRtt = {
+      windowBytes: this.#windowBytes,
+      waitMs: queueDelayMs,
+      rate: this.#roundRate,
+    };
+    this.#recoveryRounds = RECOVERY_ROUNDS;
+    this.#setWindow(this.#windowBytes / 2);
   }
 
-  #settle(now: Millis): void {
-    if (--this.#settling > 0 || this.#drained === null) return;
-    const { windowBytes, waitMs, rate } = this.#drained;
-    this.#drained = null;
-    this.#drainAt = now + REMEMBERED_MS;
-    const isOurs = this.#roundRate > AS_MUCH * rate && this.#waits.shortestMs < SHORTER * waitMs;
-    const isAlone = this.#growth === "crowded" && (isOurs || !this.#isQueueing);
-    if (!isAlone) return this.#set(windowBytes);
+  #continueRecovery(now: Millis): void {
+    if (--this.#recoveryRounds > 0 || this.#beforeProbeRtt === null) return;
+    const { windowBytes, waitMs: queueDelayMs, rate } = this.#beforeProbeRtt;
+    this.#beforeProbeRtt = null;
+    this.#probeRttAt = now + FILTER_WINDOW_MS;
+    const isOwnQueue = this.#roundRate > OWN_QUEUE_RATE_FRACTION * rate &&
+      this.#delays.shortestMs < OWN_QUEUE_DELAY_FRACTION * queueDelayMs;
+    const isAlone = this.#phase === "competing" && (isOwnQueue || !this.#isQueueing);
+    if (!isAlone) return this.#setWindow(windowBytes);
     this.#cubic = null;
-    if (this.#isQueueing) this.#shrink(this.#waits.fittingBytes);
-    else this.#beCareful();
+    if (this.#isQueueing) this.#shrink(this.#delays.fittingBytes);
+    else this.#enterAvoidance();
   }
 
-  /** There is a queue: takes back what is in it. If it comes back at once, or less and less fits, others
-   * fill it, and giving way to them would never end. */
-  #makeRoom(now: Millis): void {
-    // In a round that began with less, too little arrives; and what was under way is known only
-    // roughly.
-    const shortestMs = this.#roundTrip.value;
-    const share = shortestMs / Math.max(1, shortestMs, now - this.#roundBegan);
+  /**
+   * Reacts to a queue by shrinking the window to the queue-free capacity. If the queue keeps
+   * returning, or the capacity keeps falling, competing flows are filling it, and backing off would
+   * starve this stream.
+   */
+  #reactToQueue(now: Millis): void {
+    // Both estimates are rough: a round that started with a smaller window delivers too little, and
+    // the bytes in flight are approximate.
+    const shortestMs = this.#minRtt.value;
+    const share = shortestMs / Math.max(1, shortestMs, now - this.#roundStartedAt);
     const arrived = share * (this.arrivedBytes - this.#arrivedBefore);
-    const { fittingBytes: waitedBytes } = this.#waits;
-    const fittingBytes = Math.min(this.#windowBytes, Math.max(waitedBytes, arrived));
-    this.#leastOfMost.add(-Math.min(waitedBytes, fittingBytes), now);
-    const mostBytes = -this.#leastOfMost.value;
-    const isOurs = ++this.#signs <= ROUNDS_TO_BELIEVE && fittingBytes > FAIR_SHARE * mostBytes;
-    if (isOurs || fittingBytes <= LITTLE_BYTES) return this.#shrink(fittingBytes);
-    this.#signs = this.#calmRounds = 0;
-    this.#growth = "crowded";
+    const { fittingBytes: sampledCapacityBytes } = this.#delays;
+    const capacityBytes = Math.min(this.#windowBytes, Math.max(sampledCapacityBytes, arrived));
+    this.#negatedMaxCapacity.add(-Math.min(sampledCapacityBytes, capacityBytes), now);
+    const maxCapacityBytes = -this.#negatedMaxCapacity.value;
+    const isOwnQueue = ++this.#queueSignals <= MAX_QUEUE_SIGNALS &&
+      capacityBytes > FAIR_SHARE * maxCapacityBytes;
+    if (isOwnQueue || capacityBytes <= SMALL_WINDOW_BYTES) return this.#shrink(capacityBytes);
+    this.#queueSignals = this.#queueFreeRounds = 0;
+    this.#phase = "competing";
     this.#cubic = null;
     this.#losses = 0;
-    this.#set(Math.max(fittingBytes, LEAST_LEFT * mostBytes));
+    this.#setWindow(Math.max(capacityBytes, MIN_DECREASE_FACTOR * maxCapacityBytes));
   }
 
-  #besideOthers(now: Millis): void {
-    this.#calmRounds = this.#waits.shortestMs < WAIT_MIN_MS ? this.#calmRounds + 1 : 0;
-    if (this.#calmRounds > (this.#cubic === null ? CALM_ROUNDS : ROUNDS_TO_COME_BACK)) {
+  #compete(now: Millis): void {
+    this.#queueFreeRounds = this.#delays.shortestMs < WAIT_MIN_MS ? this.#queueFreeRounds + 1 : 0;
+    if (
+      this.#queueFreeRounds >
+        (this.#cubic === null ? QUEUE_FREE_ROUNDS : QUEUE_FREE_ROUNDS_AFTER_LOSS)
+    ) {
       this.#cubic = null;
-      // If the queue comes back soon, so have they.
-      this.#signs = ROUNDS_TO_BELIEVE;
-      return this.#beCareful();
+      // If the queue returns soon, the competing flows have returned too.
+      this.#queueSignals = MAX_QUEUE_SIGNALS;
+      return this.#enterAvoidance();
     }
-    if (this.#lostDatagrams <= 1) return; // That may be chance.
-    this.#noteLoss();
-    if (this.#cubic === null && ++this.#losses < LOSSES) {
-      return this.#set(LEAST_LEFT * this.#windowBytes);
+    if (this.#lostDatagrams <= 1) return; // A single loss may be random.
+    this.#saveForUndo();
+    if (this.#cubic === null && ++this.#losses < LOSSES_BEFORE_CUBIC) {
+      return this.#setWindow(MIN_DECREASE_FACTOR * this.#windowBytes);
     }
     this.#cubic = new Cubic(this.#windowBytes, now);
-    this.#set(this.#cubic.bytesAt(now, this.#roundTrip.value));
+    this.#setWindow(this.#cubic.bytesAt(now, this.#minRtt.value));
   }
 
-  #noteLoss(): void {
+  #saveForUndo(): void {
     const windowBytes = this.#windowBytes;
     const cubic = this.#cubic;
     const lostBytes = this.#lostBytes;
@@ -515,26 +589,29 @@ export class PathWindow {
 
   #shrink(bytes: number): void {
     if (this.#windowBytes > this.#shareBytes) LINK_LANDMARKS.windowShrunk.pass();
-    this.#settling = ROUNDS_TO_SETTLE;
-    this.#beCareful();
-    this.#set(bytes);
+    this.#recoveryRounds = RECOVERY_ROUNDS;
+    this.#enterAvoidance();
+    this.#setWindow(bytes);
   }
 
-  #beCareful(): void {
-    this.#growth = "careful";
-    const firstBytes = Math.max(STEP_BYTES, FIRST_STEP * this.#windowBytes);
-    this.#stepBytes = Math.min(firstBytes, MOST_STEP * this.#windowBytes);
+  #enterAvoidance(): void {
+    this.#phase = "avoidance";
+    const firstBytes = Math.max(STEP_BYTES, INITIAL_STEP_FRACTION * this.#windowBytes);
+    this.#stepBytes = Math.min(firstBytes, MAX_STEP_FRACTION * this.#windowBytes);
   }
 
-  #set(bytes: number): void {
-    if (this.#isShort) this.#windowBytes = this.#shareBytes;
+  #setWindow(bytes: number): void {
+    if (this.#mayBeLocal) this.#windowBytes = this.#shareBytes;
     else {
-      const isNear = this.#growth !== "crowded" && this.#limits.rounds > 0 &&
-        this.shortestMs < NEAR_MS;
-      const most = isNear
-        ? Math.max(this.#shareBytes, MOST_ARRIVING * this.#rate * this.#roundTrip.value)
+      const isNear = this.#phase !== "competing" && this.#limits.rounds > 0 &&
+        this.shortestMs < SHORT_PATH_MS;
+      const maxBytes = isNear
+        ? Math.max(this.#shareBytes, MAX_BDP_MULTIPLE * this.#rate * this.#minRtt.value)
         : Infinity;
-      this.#windowBytes = Math.max(Math.min(LEAST_BYTES, this.#shareBytes), Math.min(bytes, most));
+      this.#windowBytes = Math.max(
+        Math.min(MIN_WINDOW_BYTES, this.#shareBytes),
+        Math.min(bytes, maxBytes),
+      );
     }
     if (this.#windowBytes > this.#shareBytes) LINK_LANDMARKS.windowGrew.pass();
   }

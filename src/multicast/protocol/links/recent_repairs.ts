@@ -2,10 +2,8 @@
  * The retransmissions that a member has requested within the last round trip.
  *
  * They serve two purposes. A request for segments that are already in flight is ignored. And in a
- * group without forward error correction (`protection.ts`), each request and each retransmission is
- * sent twice: if either is lost, all later messages wait for a timeout and another round trip.
- *
- * @module
+ * group without forward error correction (`fec.ts`), each request and each retransmission is sent
+ * twice: if either is lost, all later messages wait for a timeout and another round trip.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -32,11 +30,10 @@ export interface Repair {
   readonly at: Millis;
 }
 
-/** The recent retransmissions to one member. */
 export class RecentRepairs {
   readonly #roundTrip: RoundTrip;
   #inFlight: Repair[] = [];
-  /** Those that may get a second copy, oldest first. */
+  /** The retransmissions that may get a second copy, oldest first. */
   readonly #sentOnce: Repair[] = [];
 
   constructor(roundTrip: RoundTrip) {
@@ -54,7 +51,10 @@ export class RecentRepairs {
     if (sendsTwice) this.#sentOnce.push(repair);
   }
 
-  /** Were these segments retransmitted so recently that a request can't be a reaction to it? */
+  /**
+   * Whether these segments were retransmitted so recently that the request was sent before they
+   * could arrive.
+   */
   isInFlight(first: number, last: number, now: Millis): boolean {
     if (this.#inFlight.length === 0) return false;
     this.#inFlight = this.#inFlight.filter(({ at }) => this.#roundTrip.isTooEarly(now - at));

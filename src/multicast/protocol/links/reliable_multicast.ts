@@ -1,25 +1,23 @@
 /**
- * Reliable FIFO multicast within a fixed group, on a network that loses, duplicates and reorders.
+ * Reliable FIFO multicast within a fixed group, over a network that loses, duplicates and reorders
+ * datagrams.
  *
- * Each process numbers its segments 1, 2, 3... in one stream for all members. A receiver takes a
- * stream's segments in order, once each; its acknowledgement is a vector of contiguous numbers, one
- * per stream, sent to everyone with every frame. Three ways of recovery make up for the loss of any
- * frame:
+ * Each process numbers its segments 1, 2, 3... in one stream to all members. A receiver accepts
+ * each stream's segments in order, exactly once. Every frame carries a vector of cumulative
+ * acknowledgements, one per stream. Three mechanisms recover from the loss of any frame:
  *
- * - **gap**: a receiver that sees a later segment, or hears of one, asks the origin for all that
- *   are missing, at once (negative acknowledgement);
- * - **timeout**: an origin that a member doesn't acknowledge within a measured round trip resends
- *   the first segments that member lacks, and asks for an answer;
- * - **probe**: a process that needs another's knowledge asks for it. This repairs the loss of an
- *   acknowledgement between two receivers, which the origin can't notice.
+ * - **NACK**: a receiver that detects a gap requests all missing segments from their sender
+ *   (negative acknowledgement);
+ * - **timeout**: a sender that gets no acknowledgement within the retransmission timeout resends
+ *   the first unacknowledged segments, and requests a reply;
+ * - **probe**: a process that needs another's acknowledgements requests them. This repairs a lost
+ *   acknowledgement between two receivers, which the sender can't detect.
  *
- * Cf. Chang and Maxemchuk 1984 for negative acknowledgements, and Birman and Joseph 1987 for
+ * See Chang and Maxemchuk 1984 for negative acknowledgements, and Birman and Joseph 1987 for
  * stability.
  *
- * Methods by role: `receive` is input, `multicast` and `acknowledge` are commands, `tick` does what
- * is due, `deadline` says when.
- *
- * @module
+ * Methods by role: `receive` is input, `multicast` and `acknowledge` are commands, `tick` does the
+ * work that is due, and `deadline` says when to call it next.
  */
 
 import { DatagramSizes } from "./datagram_size.ts";
@@ -40,57 +38,62 @@ import { GROUP_LIMITS, type PathOptions } from "../limits.ts";
 import { AcknowledgementSchedule, PromptRequests } from "./acknowledgement_schedule.ts";
 import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "../frame.ts";
 
-/** Enough for all processes' positions: 200 of them, 32 per segment. */
-const RESERVED = 8;
+/**
+ * Queue slots reserved for `order` segments: enough for the positions of 200 processes, at 32 per
+ * segment.
+ */
+const RESERVED_SLOTS = 8;
 
-/** A member that has acknowledged nothing for so many timeouts gets something again, even if later
- * segments could show it what it lacks. */
-const MOST_TIMEOUTS = 3;
+/**
+ * A member that has acknowledged nothing for this many timeouts gets a retransmission, even if
+ * later segments could have revealed its gaps.
+ */
+const MAX_POSTPONED_TIMEOUTS = 3;
 
-/** Attempts after which the pauses are far longer than at first. */
+/** After this many timeouts, the backoff is far above its initial value. */
 const MANY_RESENDS = 4;
 
-/** One process's end of the links to all others. */
+/** One process's transport to all other members. */
 export class ReliableMulticast {
   readonly #self: ProcessId;
   readonly #size: number;
-  readonly #knowledge: Knowledge;
+  readonly #ackMatrix: Knowledge;
   readonly #outbox: FrameOutbox;
   readonly #frame: Frame;
-  readonly #sizes: DatagramSizes;
-  /** Null if the others wouldn't understand what it says. */
-  readonly #intake: Intake | null;
-  readonly #losses: LossReport | null;
-  readonly #protection: Protection | null;
+  readonly #pathMtus: DatagramSizes;
+  /** These three are null if some member doesn't understand their datagrams. */
+  readonly #rateLimiter: Intake | null;
+  readonly #lossReporter: LossReport | null;
+  readonly #fec: Protection | null;
   readonly #datagramBytes: number;
-  readonly #timer: SegmentTimer;
-  readonly #own: OutgoingStream;
-  readonly #acknowledgement: AcknowledgementSchedule;
-  readonly #prompt: PromptRequests;
+  readonly #rttSampler: SegmentTimer;
+  readonly #outgoing: OutgoingStream;
+  readonly #ackTimer: AcknowledgementSchedule;
+  readonly #immediateAcks: PromptRequests;
   readonly #links: readonly MemberLink[];
-  readonly #repairs: Repairs;
+  readonly #retransmitter: Repairs;
   readonly #retained: RetainedSegments | null;
 
   /** The arguments of the current call. */
-  #handler: SegmentHandler = NOBODY;
+  #handler: SegmentHandler = NULL_HANDLER;
   #now: Millis = 0;
   #clock = 0;
   #flags = 0;
 
-  #urgent = false;
-  /** Has this process got anything since it last told everybody what it has? */
-  #isNewToAll = false;
+  #needsTick = false;
+  /** Whether a segment has been accepted since the last acknowledgement to all members. */
+  #hasNewAcks = false;
 
-  /** @param patienceMs How long acknowledgements may wait, here and everywhere else, if no
-   * delivery needs them; 0 if one does.
-   * @param retained Keeps what others may lack; null if nobody will ask for it.
-   * @param paths What is between the processes. */
+  /**
+   * @param maxAckDelayMs The same at all members; 0 if deliveries depend on acknowledgements.
+   * @param retained Keeps unstable segments for a flush; null if no flush will need them.
+   */
   constructor(
     self: ProcessId,
     size: number,
-    knowledge: Knowledge,
+    ackMatrix: Knowledge,
     outbox: FrameOutbox,
-    patienceMs: Millis = 0,
+    maxAckDelayMs: Millis = 0,
     limits = GROUP_LIMITS,
     retained: RetainedSegments | null = null,
     { fragmentBytes, datagramBytes = fragmentBytes, largerDatagrams = [], isLocal = false }:
@@ -98,100 +101,106 @@ export class ReliableMulticast {
   ) {
     this.#self = self;
     this.#size = size;
-    this.#knowledge = knowledge;
+    this.#ackMatrix = ackMatrix;
     this.#outbox = outbox;
     this.#frame = new Frame(size);
     this.#frame.kind = FrameKind.data;
-    this.#sizes = new DatagramSizes(self, size, outbox, largerDatagrams);
+    this.#pathMtus = new DatagramSizes(self, size, outbox, largerDatagrams);
     this.#datagramBytes = datagramBytes;
-    const knowNotices = largerDatagrams.length > 0;
-    this.#intake = knowNotices ? new Intake(self, size, outbox) : null;
-    this.#losses = knowNotices ? new LossReport(self, size, outbox) : null;
-    this.#protection = knowNotices ? new Protection(self, size, outbox) : null;
+    const supportsNotices = largerDatagrams.length > 0;
+    this.#rateLimiter = supportsNotices ? new Intake(self, size, outbox) : null;
+    this.#lossReporter = supportsNotices ? new LossReport(self, size, outbox) : null;
+    this.#fec = supportsNotices ? new Protection(self, size, outbox) : null;
     this.#frame.from = self;
-    this.#acknowledgement = new AcknowledgementSchedule(patienceMs);
-    this.#prompt = new PromptRequests(patienceMs);
-    this.#timer = new SegmentTimer(patienceMs > 0);
+    this.#ackTimer = new AcknowledgementSchedule(maxAckDelayMs);
+    this.#immediateAcks = new PromptRequests(maxAckDelayMs);
+    this.#rttSampler = new SegmentTimer(maxAckDelayMs > 0);
     this.#retained = retained;
-    this.#own = new OutgoingStream(self, size, limits, fragmentBytes, isLocal);
-    // With parities, second copies would add little, and a loss report would count each one as a
+    this.#outgoing = new OutgoingStream(self, size, limits, fragmentBytes, isLocal);
+    // With FEC, second copies would add little, and a loss report would count each one as a
     // datagram that was only late.
-    const sendsTwice = this.#protection === null;
+    const sendsTwice = this.#fec === null;
     const repairOutbox: RepairOutbox = {
       header: (flags) => this.#header(flags),
       send: (q, frame) => this.#send(q, frame),
     };
-    const isPatient = patienceMs > 0;
-    this.#repairs = new Repairs(
-      this.#own,
-      this.#sizes,
+    const delaysAcks = maxAckDelayMs > 0;
+    this.#retransmitter = new Repairs(
+      this.#outgoing,
+      this.#pathMtus,
       limits,
       repairOutbox,
-      isPatient,
+      delaysAcks,
       sendsTwice,
     );
     this.#links = Array.from({ length: size }, (_, q) => {
-      const taker = {
+      const consumer = {
         hasRoom: () => this.#handler.hasRoom(q),
         take: (seq: number, time: number, kind: number, payload: Uint8Array) =>
           this.#accept(q, seq, time, kind, payload),
       };
       const roundTrip = new RoundTrip();
-      return new MemberLink(roundTrip, new IncomingStream(limits, roundTrip, taker, sendsTwice));
+      return new MemberLink(roundTrip, new IncomingStream(limits, roundTrip, consumer, sendsTwice));
     });
   }
 
-  /** Is there room in the window? If not, a multicast segment waits here. */
+  /** Whether the send window has room. If not, a multicast segment is queued. */
   get writable(): boolean {
-    return this.#own.writable;
+    return this.#outgoing.writable;
   }
 
-  /** How many segments may be multicast, whatever the window. A few places are kept for what an
-   * order must send before a message. */
+  /**
+   * The number of segments that can be queued, regardless of the window. A few slots are reserved
+   * for the `order` segments that precede a message.
+   */
   get room(): number {
-    return this.#own.room - RESERVED;
+    return this.#outgoing.room - RESERVED_SLOTS;
   }
 
   /** Adds to `to` the processes whose acknowledgements keep the window closed. */
   collectAwaited(to: ProcessId[]): void {
-    if (!this.#own.isBlocked) return;
+    if (!this.#outgoing.isBlocked) return;
     for (let q = 0; q < this.#size; q++) {
-      if (this.#knowledge.acknowledged(q, this.#self) <= this.#own.stable) to.push(q);
+      if (this.#ackMatrix.acknowledged(q, this.#self) <= this.#outgoing.stable) to.push(q);
     }
   }
 
-  /** Takes in a round trip to q that a hello has measured.
+  /**
+   * Records a round-trip time to q that a hello has measured.
    *
-   * @param thereMs How long the way there took, plus or minus the difference between both clocks. */
-  sampleRoundTrip(q: ProcessId, ms: Millis, thereMs: Millis, now: Millis): void {
+   * @param oneWayMs The forward delay, plus the offset between the two clocks.
+   */
+  sampleRoundTrip(q: ProcessId, ms: Millis, oneWayMs: Millis, now: Millis): void {
     this.#links[q]!.sample(ms, now);
-    this.#own.sample(q, ms, thereMs, now);
+    this.#outgoing.sample(q, ms, oneWayMs, now);
     // The window may be open now, or the path has to be measured again.
-    if (this.#own.isWaiting || this.#links[q]!.isDoubtful) this.#urgent = true;
+    if (this.#outgoing.isWaiting || this.#links[q]!.isDoubtful) this.#needsTick = true;
   }
 
   /** Whether another hello should measure the path to q now. */
   takeMeasurement(q: ProcessId, now: Millis): boolean {
-    return this.#links[q]!.takeDoubt() || this.#own.takeSample(q, now);
+    return this.#links[q]!.takeDoubt() || this.#outgoing.takeSample(q, now);
   }
 
-  /** Takes in what a process says about its path. Of what this one sends to itself, only sizes come
-   * back: for anything else, this returns false. */
+  /**
+   * Handles a frame of one of the `PATH_KINDS`, or a frame from this process itself. A process only
+   * sends size probes to itself, so this returns false for its other frames.
+   */
   hearOfPath(frame: Frame, now: Millis): boolean {
     const { kind, from: q } = frame;
     if (q === this.#self) {
-      if (kind === FrameKind.size) this.#intake?.hear(now);
+      if (kind === FrameKind.size) this.#rateLimiter?.hear(now);
       return kind === FrameKind.size;
     }
-    if (kind === FrameKind.size) this.#sizes.to(q).hear(frame.probedBytes, now);
-    if (kind === FrameKind.pace) this.#own.heed(q, frame.bytesPerSecond / 1000, now);
-    if (kind === FrameKind.lost) this.#protection?.hear(q, frame.lostRate, now);
+    if (kind === FrameKind.size) this.#pathMtus.to(q).hear(frame.probedBytes, now);
+    if (kind === FrameKind.pace) this.#outgoing.heed(q, frame.bytesPerSecond / 1000, now);
+    if (kind === FrameKind.lost) this.#fec?.hear(q, frame.lostRate, now);
     return true;
   }
 
-  /** Segments sent again so far. */
+  /** The number of retransmitted segments. */
   get retransmitted(): number {
-    return this.#repairs.count;
+    return this.#retransmitter.count;
   }
 
   /** The retransmission timeout towards q. */
@@ -199,7 +208,7 @@ export class ReliableMulticast {
     return this.#links[q]!.roundTrip.timeoutMs();
   }
 
-  /** The shortest round trip to the farthest process, as far as any is measured. */
+  /** The largest of the minimum round-trip times to the members; 0 if none is measured. */
   get roundTripMs(): Millis {
     let slowest = 0;
     for (const { roundTrip } of this.#links) {
@@ -212,77 +221,86 @@ export class ReliableMulticast {
   get paths(): (PathState | null)[] {
     return this.#links.map(({ roundTrip, repairs }, q) => {
       if (q === this.#self) return null;
-      const repairRate = repairs / Math.max(1, this.#own.transmitted);
+      const repairRate = repairs / Math.max(1, this.#outgoing.transmitted);
       return {
         roundTripMs: roundTrip.isMeasured ? roundTrip.shortestMs : null,
-        bytesPerSecond: this.#own.bytesPerSecond(q, this.#now),
-        lostRate: Math.max(repairRate, this.#protection?.lostRate(q) ?? 0),
-        datagramBytes: this.#sizes.to(q).bytes,
-        limitedBy: this.#own.pathTo(q).limitedBy,
+        bytesPerSecond: this.#outgoing.bytesPerSecond(q, this.#now),
+        lostRate: Math.max(repairRate, this.#fec?.lostRate(q) ?? 0),
+        datagramBytes: this.#pathMtus.to(q).bytes,
+        limitedBy: this.#outgoing.pathTo(q).limitedBy,
       };
     });
   }
 
-  /** How much of a message to put into the next segment, if so much of it is left. */
+  /** Returns how many of a message's remaining bytes go into the next segment. */
   cut(payloadBytes: number): number {
-    return this.#own.cut(payloadBytes);
+    return this.#outgoing.cut(payloadBytes);
   }
 
-  /** Multicasts a segment and returns its number. The payload must not change afterwards. It
-   * leaves at the next tick that finds room in the window, together with all else due by then.
+  /**
+   * Queues a segment and returns its sequence number. The payload must not change afterwards. The
+   * segment is sent by the next tick that finds room in the window, batched with everything else
+   * that is due.
    *
-   * @throws {RangeError} A million segments are waiting. */
+   * @throws {RangeError} A million segments are queued.
+   */
   multicast(time: number, kind: number, payload: Uint8Array): number {
-    const seq = this.#own.push(time, kind, payload);
+    const seq = this.#outgoing.push(time, kind, payload);
     this.#retained?.keep(this.#self, seq, kind, payload);
-    this.#knowledge.multicasted(seq);
-    this.#urgent = true;
+    this.#ackMatrix.multicasted(seq);
+    this.#needsTick = true;
     return seq;
   }
 
-  /** Lets everybody know what is here, if that is new, and forgets what all have. To be called every
-   * now and then. */
+  /**
+   * Acknowledges any new segments to all members, and discards the stable ones. Call it
+   * periodically.
+   */
   settle(): void {
-    if (this.#isNewToAll) this.acknowledge();
-    for (let p = 0; p < this.#size; p++) this.#retained?.forget(p, this.#knowledge.stable(p));
+    if (this.#hasNewAcks) this.acknowledge();
+    for (let p = 0; p < this.#size; p++) this.#retained?.forget(p, this.#ackMatrix.stable(p));
   }
 
-  /** The next tick sends everyone the current clock, vector and flags, without delay. */
+  /** Makes the next tick send the current clock, acknowledgements and flags to all members. */
   acknowledge(): void {
-    this.#acknowledgement.hurry();
-    this.#urgent = true;
+    this.#ackTimer.hurry();
+    this.#needsTick = true;
   }
 
-  /** Takes in a data frame. Returns false, and changes nothing, if it acknowledges what was never
-   * sent: no member of this run does. */
+  /**
+   * Handles a data frame. Returns false, and changes nothing, if the frame acknowledges a segment
+   * that was never sent, which no member of this run does.
+   */
   receive(frame: Frame, now: Millis, handler: SegmentHandler): boolean {
     const q = frame.from;
-    if (frame.acks[this.#self]! > this.#own.transmitted) return false;
+    if (frame.acks[this.#self]! > this.#outgoing.transmitted) return false;
     this.#handler = handler;
     this.#now = now;
     const link = this.#links[q]!;
-    const acknowledgedBefore = this.#knowledge.acknowledged(q, this.#self);
-    if (this.#knowledge.learn(q, frame.acks, frame.sent, frame.clock)) link.endProbing();
-    if (this.#knowledge.acknowledged(q, this.#self) > acknowledgedBefore) this.#acknowledged(q);
+    const acknowledgedBefore = this.#ackMatrix.acknowledged(q, this.#self);
+    if (this.#ackMatrix.learn(q, frame.acks, frame.sent, frame.clock)) link.endProbing();
+    if (this.#ackMatrix.acknowledged(q, this.#self) > acknowledgedBefore) this.#handleAck(q);
     this.#receiveSegments(frame, link);
-    this.#knowledge.settle(q);
-    const acknowledged = this.#knowledge.acknowledged(q, this.#self);
-    if (frame.gaps.length > 0) this.#repairs.miss(q, link, acknowledged, frame.gaps, now);
+    this.#ackMatrix.settle(q);
+    const acknowledged = this.#ackMatrix.acknowledged(q, this.#self);
+    if (frame.gaps.length > 0) this.#retransmitter.miss(q, link, acknowledged, frame.gaps, now);
     if (frame.flags & FrameFlag.replyWanted) link.isReplyOwed = true;
-    this.#urgent = true; // Any news may let a message be delivered or the window open.
+    this.#needsTick = true; // Any frame may enable a delivery or open the window.
     return true;
   }
 
-  /** Takes in a parity, and what it has restored. */
+  /** Handles a parity frame, with the segments that it has recovered. */
   receiveParity(frame: Frame, now: Millis, handler: SegmentHandler): void {
     this.#handler = handler;
     this.#now = now;
     this.#receiveSegments(frame, this.#links[frame.from]!);
-    this.#knowledge.settle(frame.from);
-    this.#urgent = true;
+    this.#ackMatrix.settle(frame.from);
+    this.#needsTick = true;
   }
 
-  /** Resumes where the handler had no room, if it has some now. Returns whether it did. */
+  /**
+   * Continues the streams for which the handler had no room. Returns whether any could continue.
+   */
   resume(now: Millis, handler: SegmentHandler): boolean {
     this.#handler = handler;
     this.#now = now;
@@ -295,33 +313,37 @@ export class ReliableMulticast {
 
   /** When to call `tick` next: -Infinity for "at the end of this turn". */
   get deadline(): Millis {
-    if (this.#urgent) return -Infinity;
+    if (this.#needsTick) return -Infinity;
     let deadline = Math.min(
-      this.#acknowledgement.deadline,
-      this.#own.deadline,
-      this.#sizes.deadline,
-      this.#protection?.deadline ?? Infinity,
+      this.#ackTimer.deadline,
+      this.#outgoing.deadline,
+      this.#pathMtus.deadline,
+      this.#fec?.deadline ?? Infinity,
     );
     for (let q = 0; q < this.#size; q++) deadline = Math.min(deadline, this.#links[q]!.deadline);
     return deadline;
   }
 
-  /** Sends what is due. `clock` is what frames announce; `awaited` are the processes whose
-   * knowledge this one needs to proceed. */
+  /**
+   * Sends the frames that are due.
+   *
+   * @param clock The logical time that frames announce.
+   * @param awaited The processes whose acknowledgements this one needs to proceed.
+   */
   tick(now: Millis, clock: number, done: boolean, awaited: readonly ProcessId[]): void {
-    this.#urgent = false;
+    this.#needsTick = false;
     this.#now = now;
     this.#clock = clock;
     this.#flags = done ? FrameFlag.done : 0;
     this.#transmit();
-    if (this.#protection !== null && now >= this.#protection.deadline) {
-      this.#protection.tick(this.#own.announcedClock(clock), now);
+    if (this.#fec !== null && now >= this.#fec.deadline) {
+      this.#fec.tick(this.#outgoing.announcedClock(clock), now);
     }
     for (let q = 0; q < this.#size; q++) {
-      if (q !== this.#self) this.#serve(q, this.#links[q]!);
+      if (q !== this.#self) this.#tickLink(q, this.#links[q]!);
     }
-    this.#intake?.tick(now);
-    this.#sizes.probe(now, (q, probes) => this.#links[q]!.roundTrip.timeoutMs(probes));
+    this.#rateLimiter?.tick(now);
+    this.#pathMtus.probe(now, (q, probes) => this.#links[q]!.roundTrip.timeoutMs(probes));
     for (const q of awaited) this.#probe(q);
     for (const link of this.#links) {
       if (link.probeAt <= now) link.endProbing(); // No longer awaited.
@@ -333,8 +355,8 @@ export class ReliableMulticast {
   #receiveSegments(frame: Frame, link: MemberLink): void {
     const { from, firstSeq, times, kinds, payloads } = frame;
     const { incoming } = link;
-    this.#intake?.add(from, payloads);
-    if (times.length > 0) this.#losses?.add(frame, incoming);
+    this.#rateLimiter?.add(from, payloads);
+    if (times.length > 0) this.#lossReporter?.add(frame, incoming);
     for (let i = 0; i < times.length; i++) {
       const seq = firstSeq + i;
       const isNew = incoming.receive(seq, times[i]!, kinds[i]!, payloads[i]!, this.#now);
@@ -344,12 +366,12 @@ export class ReliableMulticast {
   }
 
   #accept(q: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
-    this.#knowledge.accept(q, seq, time);
+    this.#ackMatrix.accept(q, seq, time);
     this.#retained?.keep(q, seq, kind, payload);
-    this.#isNewToAll = true;
+    this.#hasNewAcks = true;
     this.#handler.accept(q, seq, time, kind, payload);
     this.#links[q]!.isUntold = true;
-    this.#acknowledgement.accepted(this.#now, this.#slowestRoundTripMs);
+    this.#ackTimer.accepted(this.#now, this.#slowestRoundTripMs);
   }
 
   /** The slowest round trip; 0 until all are measured. */
@@ -359,108 +381,115 @@ export class ReliableMulticast {
       if (q === this.#self) continue;
       const { isMeasured, smoothedMs, shortestMs } = this.#links[q]!.roundTrip;
       if (!isMeasured) return 0;
-      // Where no data flows, the handshake's may be the only ones, and those of a process that has just
-      // started are long.
+      // On an idle link the only samples may be the handshake's, which a starting process inflates.
       slowest = Math.max(slowest, Math.min(smoothedMs, 2 * shortestMs));
     }
     return slowest;
   };
 
-  get #isPatient(): boolean {
-    return this.#acknowledgement.patienceMs > 0;
+  get #delaysAcks(): boolean {
+    return this.#ackTimer.patienceMs > 0;
   }
 
-  /** q has acknowledged more than before. */
-  #acknowledged(q: ProcessId): void {
-    const acknowledged = this.#knowledge.acknowledged(q, this.#self);
+  /** Handles an acknowledgement from q that has advanced. */
+  #handleAck(q: ProcessId): void {
+    const acknowledged = this.#ackMatrix.acknowledged(q, this.#self);
     const link = this.#links[q]!;
-    this.#timer.stop(link, acknowledged, this.#now);
+    this.#rttSampler.stop(link, acknowledged, this.#now);
     if (acknowledged >= link.repaired) {
-      // Had it been lost, the answer would have taken longer.
-      const isInVain = link.roundTrip.isTooEarly(this.#now - link.repairedAt);
-      if (isInVain) this.#own.pathTo(q).find(link.repairedBytes);
+      // An acknowledgement this early is for the original transmission, which wasn't lost after
+      // all.
+      const isSpurious = link.roundTrip.isTooEarly(this.#now - link.repairedAt);
+      if (isSpurious) this.#outgoing.pathTo(q).find(link.repairedBytes);
       link.repairedBytes = 0;
     }
     if (link.resends >= MANY_RESENDS) LINK_LANDMARKS.recoveredPace.pass();
     link.resends = 0;
-    const isOwed = acknowledged < this.#own.transmitted;
+    const isOwed = acknowledged < this.#outgoing.transmitted;
     link.owedSince = isOwed ? this.#now : Infinity;
     link.resendAt = isOwed ? this.#firstResendAt(q) : Infinity;
-    this.#own.arrive(q, acknowledged, this.#now);
+    this.#outgoing.arrive(q, acknowledged, this.#now);
     this.#release();
   }
 
   #release(): void {
-    this.#own.release(this.#knowledge.stable(this.#self));
+    this.#outgoing.release(this.#ackMatrix.stable(this.#self));
   }
 
   // --- sending
 
-  /** Sends everyone what the window allows, or else an acknowledgement. */
+  /** Multicasts the segments that the window allows, or else an acknowledgement if one is due. */
   #transmit(): void {
-    const count = this.#own.openWindow(this.#now);
+    const count = this.#outgoing.openWindow(this.#now);
     if (count === 0) {
-      if (this.#now < this.#acknowledgement.deadline) return;
-      if (this.#acknowledgement.isForOrigins) return this.#tellOrigins();
+      if (this.#now < this.#ackTimer.deadline) return;
+      if (this.#ackTimer.isForOrigins) return this.#ackToSenders();
     }
-    const { transmitted: last, stable } = this.#own;
+    const { transmitted: last, stable } = this.#outgoing;
     const first = last - count + 1;
-    const isTimed = count > 0 && this.#timer.start(first, stable, this.#links, this.#now);
-    const isPrompt = count > 0 && this.#isPatient &&
-      this.#prompt.ask(this.#now, last, stable, this.#own.isTight, isTimed);
-    const frame = this.#header(isPrompt ? FrameFlag.replyWanted : 0);
-    const bytes = this.#own.fill(frame, first, last, Infinity);
-    frame.datagramBytes = this.#sizes.toAll(bytes, this.#now);
+    const isTimed = count > 0 && this.#rttSampler.start(first, stable, this.#links, this.#now);
+    const requestsAck = count > 0 && this.#delaysAcks &&
+      this.#immediateAcks.ask(this.#now, last, stable, this.#outgoing.isTight, isTimed);
+    const frame = this.#header(requestsAck ? FrameFlag.replyWanted : 0);
+    const bytes = this.#outgoing.fill(frame, first, last, Infinity);
+    frame.datagramBytes = this.#pathMtus.toAll(bytes, this.#now);
     const datagramBytes = Math.max(this.#datagramBytes, frame.datagramBytes);
-    this.#own.moreBytes = datagramBytes - this.#datagramBytes;
-    if (this.#own.fillsPath) this.#protection?.leaveOff();
-    else if (count > 0 && this.#protection !== null) {
+    this.#outgoing.moreBytes = datagramBytes - this.#datagramBytes;
+    if (this.#outgoing.fillsPath) this.#fec?.leaveOff();
+    else if (count > 0 && this.#fec !== null) {
       const datagrams = bytes / datagramBytes;
-      frame.row = this.#protection.cover(datagrams, this.#slowestRoundTripMs(), this.#now);
+      frame.row = this.#fec.cover(datagrams, this.#slowestRoundTripMs(), this.#now);
     }
     this.#outbox.multicast(frame);
-    this.#isNewToAll = false;
-    this.#acknowledgement.told();
+    this.#hasNewAcks = false;
+    this.#ackTimer.told();
     for (let q = 0; q < this.#size; q++) {
       const link = this.#links[q]!;
       link.isReplyOwed = link.isUntold = false;
-      if (count > 0 && link.resends === 0) this.#expect(q, link);
+      if (count > 0 && link.resends === 0) this.#restartResendTimer(q, link);
     }
-    this.#links[this.#self]!.resendAt = Infinity; // It sends nothing to itself.
+    this.#links[this.#self]!.resendAt = Infinity; // A process sends nothing to itself.
     if (this.#size > 1) return;
     this.#release();
-    this.#urgent = this.#own.isWaiting;
+    this.#needsTick = this.#outgoing.isWaiting;
   }
 
-  /** Later segments show a member what it lacks, so the time to send again begins anew with each: but
-   * not for ever. (QUIC's probe timeout, RFC 9002, section 6.2.1.) */
-  #expect(q: ProcessId, link: MemberLink): void {
+  /**
+   * Restarts the retransmission timer with each new segment, since that reveals earlier gaps to the
+   * member, but only up to a limit. (QUIC's probe timeout, RFC 9002, section 6.2.1.)
+   */
+  #restartResendTimer(q: ProcessId, link: MemberLink): void {
     if (link.owedSince === Infinity) link.owedSince = this.#now;
     const timeoutMs = this.#firstResendAt(q) - this.#now;
-    link.resendAt = Math.min(this.#now + timeoutMs, link.owedSince + MOST_TIMEOUTS * timeoutMs);
+    link.resendAt = Math.min(
+      this.#now + timeoutMs,
+      link.owedSince + MAX_POSTPONED_TIMEOUTS * timeoutMs,
+    );
   }
 
-  /** Acknowledges only to the origins of new segments: no delivery elsewhere waits for it. */
-  #tellOrigins(): void {
-    this.#acknowledgement.told();
+  /**
+   * Acknowledges only to the senders of new segments, since no delivery elsewhere depends on it.
+   */
+  #ackToSenders(): void {
+    this.#ackTimer.told();
     for (const link of this.#links) {
       if (link.isUntold) link.isReplyOwed = true;
     }
   }
 
-  /** When to resend what has just left, unless acknowledged by then. */
+  /** Returns the retransmission deadline for a segment that is sent now. */
   #firstResendAt(q: ProcessId): Millis {
     const timeoutMs = this.#links[q]!.roundTrip.firstTimeoutMs;
-    const isAsked = this.#prompt.isOpen(this.#knowledge.acknowledged(q, this.#self));
-    return this.#now + timeoutMs + (isAsked ? 0 : this.#acknowledgement.patienceMs);
+    const isAckRequested = this.#immediateAcks.isOpen(this.#ackMatrix.acknowledged(q, this.#self));
+    return this.#now + timeoutMs + (isAckRequested ? 0 : this.#ackTimer.patienceMs);
   }
 
-  /** Sends a member what's due. */
-  #serve(q: ProcessId, link: MemberLink): void {
-    this.#repairs.serve(q, link, this.#knowledge.acknowledged(q, this.#self), this.#now);
-    if (this.#now >= link.incoming.deadline) this.#ask(q, link);
+  /** Sends a member the repairs, NACKs, acknowledgement and loss report that are due. */
+  #tickLink(q: ProcessId, link: MemberLink): void {
+    this.#retransmitter.serve(q, link, this.#ackMatrix.acknowledged(q, this.#self), this.#now);
+    if (this.#now >= link.incoming.deadline) this.#sendNack(q, link);
     if (link.isReplyOwed) this.#send(q, this.#header());
-    this.#losses?.tick(q, link.roundTrip.shortestMs, this.#now);
+    this.#lossReporter?.tick(q, link.roundTrip.shortestMs, this.#now);
   }
 
   #probe(q: ProcessId): void {
@@ -474,25 +503,25 @@ export class ReliableMulticast {
     }
   }
 
-  #ask(q: ProcessId, link: MemberLink): void {
+  #sendNack(q: ProcessId, link: MemberLink): void {
     const frame = this.#header(FrameFlag.replyWanted);
     const lost = link.incoming.ask(this.#now, frame.gaps);
     if (frame.gaps.length === 0) return;
-    this.#losses?.lose(q, lost);
+    this.#lossReporter?.lose(q, lost);
     this.#send(q, frame);
     link.postponeProbe(this.#now);
   }
 
-  /** An empty frame with everything this process knows. */
+  /** Returns a frame with this process's acknowledgements and clock, and no segments. */
   #header(flags = 0): Frame {
     const frame = this.#frame;
     frame.clear();
     frame.flags = this.#flags | flags;
     frame.datagramBytes = 0;
     frame.row = 0;
-    frame.sent = this.#own.transmitted;
-    frame.clock = this.#own.announcedClock(this.#clock);
-    frame.acks.set(this.#knowledge.own);
+    frame.sent = this.#outgoing.transmitted;
+    frame.clock = this.#outgoing.announcedClock(this.#clock);
+    frame.acks.set(this.#ackMatrix.own);
     return frame;
   }
 
@@ -503,8 +532,8 @@ export class ReliableMulticast {
   }
 }
 
-/** Used before the first call. */
-const NOBODY: SegmentHandler = {
+/** A placeholder until the first call supplies a handler. */
+const NULL_HANDLER: SegmentHandler = {
   hasRoom: () => false,
   accept: () => {},
 };

@@ -1,8 +1,6 @@
 /**
- * What a member lacks is sent again: what it has requested, and the first of what it doesn't acknowledge
- * in time.
- *
- * @module
+ * Retransmission of the segments that a member has requested (repairs), and of its first
+ * unacknowledged segments after a timeout.
  */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
@@ -14,58 +12,63 @@ import type { MemberLink } from "./member_link.ts";
 import type { OutgoingStream } from "./outgoing_stream.ts";
 import { isWorthSecondCopy } from "./recent_repairs.ts";
 
-/** The most gap ends queued for resending to one member, for each gap that a frame may report; the
- * member requests the others again. */
-const WANTED_PER_GAP = 8;
+/**
+ * Bounds a member's queue of requested ranges, in array elements for each gap that a frame may
+ * report. The member requests the dropped ranges again.
+ */
+const REQUEST_QUEUE_FACTOR = 8;
 
-/** What a timeout resends: enough to get an answer that names the other gaps. */
+/** A timeout resends only enough to get a reply that reports the remaining gaps. */
 const MAX_TIMEOUT_BYTES = 1024;
 
-/** Until more of a repair leaves. */
+/** The minimum interval between two batches of repairs. */
 const REPAIR_PAUSE_MS: Millis = 2;
 
-/** How repairs leave. */
 export interface RepairOutbox {
-  /** An empty frame with everything that this process knows. */
+  /** Returns a frame with this process's acknowledgements and clock, and no segments. */
   header(flags?: number): Frame;
   send(to: ProcessId, frame: Frame): void;
 }
 
-/** The repairs of one process's stream. */
 export class Repairs {
-  readonly #own: OutgoingStream;
-  readonly #sizes: DatagramSizes;
-  readonly #maxWanted: number;
+  readonly #outgoing: OutgoingStream;
+  readonly #pathMtus: DatagramSizes;
+  readonly #maxRequested: number;
   readonly #outbox: RepairOutbox;
-  readonly #isPatient: boolean;
+  readonly #delaysAcks: boolean;
   readonly #sendsTwice: boolean;
 
   /** The arguments of the current call. */
   #acknowledged = 0;
   #now: Millis = 0;
 
-  /** Segments sent again so far. */
+  /** The number of retransmitted segments. */
   count = 0;
 
-  /** @param isPatient Whether acknowledgements may be delayed.
-   * @param sendsTwice Whether requested segments get a second copy where that is worth it. */
+  /**
+   * @param delaysAcks Whether receivers may delay their acknowledgements.
+   * @param sendsTwice Whether requested segments are sent twice when that is worthwhile.
+   */
   constructor(
-    own: OutgoingStream,
-    sizes: DatagramSizes,
+    outgoing: OutgoingStream,
+    pathMtus: DatagramSizes,
     { gapLimit }: GroupLimits,
     outbox: RepairOutbox,
-    isPatient: boolean,
+    delaysAcks: boolean,
     sendsTwice: boolean,
   ) {
-    this.#own = own;
-    this.#sizes = sizes;
-    this.#maxWanted = WANTED_PER_GAP * gapLimit;
+    this.#outgoing = outgoing;
+    this.#pathMtus = pathMtus;
+    this.#maxRequested = REQUEST_QUEUE_FACTOR * gapLimit;
     this.#outbox = outbox;
-    this.#isPatient = isPatient;
+    this.#delaysAcks = delaysAcks;
     this.#sendsTwice = sendsTwice;
   }
 
-  /** q lacks these segments: pairs first, last. It has all up to `acknowledged`. */
+  /**
+   * Handles a NACK from q. `gaps` holds pairs of first and last; q has all segments up to
+   * `acknowledged`.
+   */
   miss(
     q: ProcessId,
     link: MemberLink,
@@ -75,39 +78,39 @@ export class Repairs {
   ): void {
     for (let i = 0; i + 1 < gaps.length; i += 2) {
       const first = Math.max(gaps[i]!, acknowledged + 1);
-      const last = Math.min(gaps[i + 1]!, this.#own.transmitted);
-      if (first > last) continue; // It has since arrived.
+      const last = Math.min(gaps[i + 1]!, this.#outgoing.transmitted);
+      if (first > last) continue; // The range has since arrived.
       if (link.recentRepairs.isInFlight(first, last, now)) continue;
-      if (last > link.missed) this.#own.lose(q, first, last, this.#sizes.to(q).bytes);
-      else this.#sizes.to(q).doubt(now);
+      if (last > link.missed) this.#outgoing.lose(q, first, last, this.#pathMtus.to(q).bytes);
+      else this.#pathMtus.to(q).doubt(now);
       link.missed = Math.max(link.missed, last);
-      this.#own.pass(q, last, now);
-      if (link.wanted.length < this.#maxWanted) link.wanted.push(first, last);
+      this.#outgoing.pass(q, last, now);
+      if (link.wanted.length < this.#maxRequested) link.wanted.push(first, last);
     }
     link.repairAt = -Infinity;
   }
 
-  /** Sends q what is due. It has all segments up to `acknowledged`. */
+  /** Sends q the retransmissions that are due. It has all segments up to `acknowledged`. */
   serve(q: ProcessId, link: MemberLink, acknowledged: number, now: Millis): void {
     this.#acknowledged = acknowledged;
     this.#now = now;
-    if (now >= link.repairAt) this.#repair(q, link);
+    if (now >= link.repairAt) this.#sendRepairs(q, link);
     if (now >= link.recentRepairs.deadline) this.#sendSecondCopies(q, link);
     if (now >= link.resendAt) this.#resendUnacknowledged(q, link);
   }
 
-  /** Sends a member what it has requested: no more at once than the path takes. */
-  #repair(q: ProcessId, link: MemberLink): void {
+  /** Sends one paced batch of the segments that a member has requested. */
+  #sendRepairs(q: ProcessId, link: MemberLink): void {
     const { wanted } = link;
     const before = link.repairedBytes;
-    let budget = this.#own.repairBytes;
+    let budget = this.#outgoing.repairBytes;
     let i = 0;
     for (; i + 1 < wanted.length && budget > 0; i += 2) {
       const first = Math.max(wanted[i]!, this.#acknowledged + 1);
       const last = wanted[i + 1]!;
-      if (first > last) continue; // It has since arrived.
-      // Closing a gap can release many acknowledgements the sender waits for.
-      const flags = this.#isPatient ? FrameFlag.replyWanted : 0;
+      if (first > last) continue; // The range has since arrived.
+      // Closing a gap can acknowledge many segments, so request the acknowledgement immediately.
+      const flags = this.#delaysAcks ? FrameFlag.replyWanted : 0;
       budget -= this.#resend(q, link, first, last, budget, flags);
       link.recentRepairs.add({ first, last: link.repaired, at: this.#now }, this.#sendsTwice);
       if (link.repaired >= last) continue;
@@ -115,7 +118,7 @@ export class Repairs {
       break;
     }
     link.wanted = wanted.slice(i);
-    const pauseMs = Math.max(REPAIR_PAUSE_MS, this.#own.repeat(link.repairedBytes - before));
+    const pauseMs = Math.max(REPAIR_PAUSE_MS, this.#outgoing.repeat(link.repairedBytes - before));
     link.repairAt = link.wanted.length > 0 ? this.#now + pauseMs : Infinity;
     if (link.resendAt !== Infinity) {
       link.resendAt = this.#now + link.roundTrip.timeoutMs(link.resends);
@@ -126,22 +129,24 @@ export class Repairs {
   #sendSecondCopies(q: ProcessId, link: MemberLink): void {
     for (const repair of link.recentRepairs.takeDue(this.#now)) {
       const first = Math.max(repair.first, this.#acknowledged + 1);
-      if (first > repair.last || this.#own.pathTo(q).isBusy) continue;
-      if (!isWorthSecondCopy(this.#own.transmitted - repair.last, link.roundTrip)) continue;
+      if (first > repair.last || this.#outgoing.pathTo(q).isBusy) continue;
+      if (!isWorthSecondCopy(this.#outgoing.transmitted - repair.last, link.roundTrip)) {
+        continue;
+      }
       LINK_LANDMARKS.repairedTwice.pass();
       const frame = this.#outbox.header();
-      frame.datagramBytes = this.#sizes.to(q).bytes;
-      this.#own.repeat(this.#own.fill(frame, first, repair.last, Infinity));
+      frame.datagramBytes = this.#pathMtus.to(q).bytes;
+      this.#outgoing.repeat(this.#outgoing.fill(frame, first, repair.last, Infinity));
       this.#outbox.send(q, frame);
     }
   }
 
   #resendUnacknowledged(q: ProcessId, link: MemberLink): void {
     const first = this.#acknowledged + 1;
-    const { transmitted } = this.#own;
+    const { transmitted } = this.#outgoing;
     this.#resend(q, link, first, transmitted, MAX_TIMEOUT_BYTES, FrameFlag.replyWanted);
     LINK_LANDMARKS.resentUnasked.pass();
-    if (link.resends > 0) this.#own.pathTo(q).silence();
+    if (link.resends > 0) this.#outgoing.pathTo(q).silence();
     link.roundTrip.expire();
     link.resendAt = this.#now + link.roundTrip.timeoutMs(++link.resends);
     link.postponeProbe(this.#now);
@@ -158,9 +163,9 @@ export class Repairs {
     link.isRepaired ||= link.isTimed;
     link.isTimed = false;
     const frame = this.#outbox.header(flags);
-    // What doesn't get through may be too large.
-    frame.datagramBytes = link.resends > 0 ? 0 : this.#sizes.to(q).bytes;
-    const bytes = this.#own.fill(frame, first, last, maxBytes);
+    // After a timeout, fall back to the base size: the datagrams may be too large for the path.
+    frame.datagramBytes = link.resends > 0 ? 0 : this.#pathMtus.to(q).bytes;
+    const bytes = this.#outgoing.fill(frame, first, last, maxBytes);
     link.noteRepair(first + frame.times.length - 1, frame.times.length, bytes, this.#now);
     this.count += frame.times.length;
     this.#outbox.send(q, frame);

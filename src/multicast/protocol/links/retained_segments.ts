@@ -1,14 +1,12 @@
 /**
- * Segments that this process has delivered, or may have, while some member may still lack them: if
- * their origin crashes, the others get them from here.
- *
- * @module
+ * Retains segments until they are stable, even after delivery. If their sender crashes, the flush
+ * forwards them to the members that are missing them.
  */
 
 import type { ProcessId } from "../../../core/protocol/process.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";
 
-/** A segment, on its way from somebody who isn't its origin. */
+/** A segment that is forwarded by a process other than its sender. */
 export interface Segment {
   readonly sender: ProcessId;
   readonly seq: number;
@@ -16,13 +14,12 @@ export interface Segment {
   readonly payload: Uint8Array;
 }
 
-/** More than any origin has on its way. */
+/** More than any sender has in flight. */
 const MAX_RETAINED = 2 ** 20;
 
-/** The latest segments of each process. */
 export class RetainedSegments {
   readonly #segments: readonly SegmentBuffer[];
-  /** The first one kept of each process. */
+  /** The oldest retained segment of each process. */
   readonly #first: number[];
 
   constructor(size: number) {
@@ -30,19 +27,19 @@ export class RetainedSegments {
     this.#first = new Array(size).fill(1);
   }
 
-  /** Keeps the next segment of `sender`. */
+  /** Retains the next segment of `sender`. */
   keep(sender: ProcessId, seq: number, kind: number, payload: Uint8Array): void {
-    // Whoever doesn't answer for so long will be left out.
+    // A member that falls this far behind will be excluded.
     while (seq - this.#first[sender]! >= MAX_RETAINED) this.#drop(sender);
     this.#segments[sender]!.put(this.#first[sender]!, seq, 0, kind, payload);
   }
 
-  /** Everybody has those of `sender` up to `seq`. */
+  /** Discards `sender`'s segments up to `seq`, which are stable. */
   forget(sender: ProcessId, seq: number): void {
     while (this.#first[sender]! <= seq) this.#drop(sender);
   }
 
-  /** Those of `sender` from `first` to `last`, as far as they are here. */
+  /** Yields `sender`'s retained segments from `first` to `last`. */
   *of(sender: ProcessId, first: number, last: number): Generator<Segment> {
     const segments = this.#segments[sender]!;
     for (let seq = Math.max(first, this.#first[sender]!); seq <= last; seq++) {

@@ -16,26 +16,28 @@ const INITIAL_MS = 200;
  * retransmission would race the acknowledgement on any local network. */
 const MIN_TIMEOUT_MS = 2;
 
-/** The longest retransmission timeout, however many have failed, except on a slower path. */
+/** The maximum retransmission timeout after backoff, except on a slower path. */
 const MAX_TIMEOUT_MS = 1000;
 
 /** A measurement this many times shorter than the average replaces it. */
 const RESTART_FACTOR = 4;
 
-/** Round trips vary a little; below this share of the shortest one, something else has come. */
-const EARLY = 3 / 4;
+/** A reply can't arrive sooner than this fraction of the minimum round-trip time. */
+const TOO_EARLY_FRACTION = 3 / 4;
 
-/** The share of a round trip for which segments may be overtaken, as long as it isn't known. */
-const FIRST_REORDERING = 1 / 16;
+/**
+ * The reordering window before any reordering is observed, as a fraction of the round-trip time.
+ */
+const INITIAL_REORDERING_FRACTION = 1 / 16;
 
-/** The next one may be a little later than the latest so far. */
-const MARGIN = 1.25;
+/** The reordering window exceeds the longest observed delay by this factor. */
+const REORDERING_MARGIN = 1.25;
 
-/** A gap is never taken for overtaking for longer than a round trip: four quarters of it. */
-const MAX_PATIENCE = 4;
+/** The reordering window is at most one round trip: four quarters. */
+const MAX_REORDERING_QUARTERS = 4;
 
-/** Overtaking is remembered for this long, or twice. */
-const REMEMBERED_MS: Millis = 10_000;
+/** Observed reordering is remembered for one to two times this long. */
+const REORDERING_MEMORY_MS: Millis = 10_000;
 
 /** Enough to get from the minimum to the maximum. */
 const MAX_DOUBLINGS = 10;
@@ -44,37 +46,38 @@ const MAX_DOUBLINGS = 10;
 export class RoundTrip {
   #smoothedMs = -1;
   #deviationMs = 0;
-  /** Timeouts expired since the last sample. */
-  #expired = 0;
-  /** In quarters of a round trip; and when it last proved too short. */
-  #patience = 1;
-  #inVainAt: Millis = -Infinity;
-  /** How late overtaken segments were, negative. */
-  readonly #earliest = new LowestOf(REMEMBERED_MS);
+  /** The number of timeouts since the last sample. */
+  #timeouts = 0;
+  /**
+   * The cap of the reordering window in quarters of a round trip, and when it last proved too
+   * short.
+   */
+  #reorderingQuarters = 1;
+  #spuriousAt: Millis = -Infinity;
+  /** The longest recent delay of a reordered segment, as the minimum of its negation. */
+  readonly #negatedMaxDelay = new LowestOf(REORDERING_MEMORY_MS);
 
-  /** The shortest measured; Infinity before the first. */
+  /** The minimum round-trip time; Infinity before the first sample. */
   shortestMs: Millis = Infinity;
 
-  /** Is an answer after so long too early to be one? */
+  /** Whether a datagram that arrives `ms` after a request is too early to be the reply. */
   isTooEarly(ms: Millis): boolean {
-    return this.isMeasured && ms < EARLY * this.shortestMs;
+    return this.isMeasured && ms < TOO_EARLY_FRACTION * this.shortestMs;
   }
 
-  /** The smoothed round-trip time. */
   get smoothedMs(): Millis {
     return this.#smoothedMs < 0 ? INITIAL_MS : this.#smoothedMs;
   }
 
-  /** Has it been measured at all? */
   get isMeasured(): boolean {
     return this.#smoothedMs >= 0;
   }
 
-  /** Takes in one measurement. Never measure anything sent twice (Karn's rule). */
+  /** Adds a sample. Never sample a retransmitted segment (Karn's rule). */
   sample(ms: Millis): void {
-    this.#expired = 0;
+    this.#timeouts = 0;
     this.shortestMs = Math.min(this.shortestMs, ms);
-    // A process that, say, stood still during the handshake answers far faster than estimated: the
+    // An estimate can be far too high, for example after a pause during the handshake, and the
     // average would take too long to adapt.
     if (this.#smoothedMs < 0 || ms < this.#smoothedMs / RESTART_FACTOR) {
       if (this.#smoothedMs >= 0) LINK_LANDMARKS.estimateRestarted.pass();
@@ -86,8 +89,10 @@ export class RoundTrip {
     this.#smoothedMs += (ms - this.#smoothedMs) / 8;
   }
 
-  /** After this long without an answer, assume a loss: smoothed + 4 deviations, doubled for each
-   * failed attempt. */
+  /**
+   * Returns the retransmission timeout: the smoothed time plus 4 deviations, doubled for each
+   * failed attempt.
+   */
   timeoutMs(failures = 0): Millis {
     const base = this.#smoothedMs < 0
       ? INITIAL_MS
@@ -100,38 +105,49 @@ export class RoundTrip {
     return longestMs;
   }
 
-  /** The timeout for a first transmission. If timeouts have expired since the last sample, the
-   * estimate may be too low, and retransmissions give no sample to correct it: so it stays doubled
-   * until there is one (Karn and Partridge 1987, "Improving Round-Trip Time Estimates in Reliable
-   * Transport Protocols"). */
+  /**
+   * The timeout for a first transmission. After a timeout the estimate may be too low, and
+   * retransmissions give no sample to correct it, so the backoff stays until the next valid sample
+   * (Karn and Partridge 1987, "Improving Round-Trip Time Estimates in Reliable Transport
+   * Protocols").
+   */
   get firstTimeoutMs(): Millis {
-    return this.timeoutMs(this.#expired);
+    return this.timeoutMs(this.#timeouts);
   }
 
-  /** A timeout has expired. */
   expire(): void {
-    this.#expired++;
+    this.#timeouts++;
   }
 
-  /** A segment was overtaken and came so much later, or had to be repaired because it didn't come.
+  /**
+   * Records that a gap was filled by a reordered segment after `lateMs`, or by a repair (0).
    *
-   * @param isInVain Whether it had already been requested. */
-  overtaken(lateMs: Millis, isInVain: boolean, now: Millis): void {
-    if (this.#earliest.value === Infinity) this.#earliest.add(-this.reorderingMs, now);
-    this.#earliest.add(-lateMs, now);
-    if (isInVain) this.#patience = Math.min(this.#patience + 1, MAX_PATIENCE);
-    else if (now > this.#inVainAt + REMEMBERED_MS) this.#patience = 1;
-    if (isInVain) this.#inVainAt = now;
+   * @param isSpurious Whether the reordered segment had already been requested.
+   */
+  overtaken(lateMs: Millis, isSpurious: boolean, now: Millis): void {
+    if (this.#negatedMaxDelay.value === Infinity) {
+      this.#negatedMaxDelay.add(-this.reorderingMs, now);
+    }
+    this.#negatedMaxDelay.add(-lateMs, now);
+    if (isSpurious) {
+      this.#reorderingQuarters = Math.min(this.#reorderingQuarters + 1, MAX_REORDERING_QUARTERS);
+    } else if (now > this.#spuriousAt + REORDERING_MEMORY_MS) this.#reorderingQuarters = 1;
+    if (isSpurious) this.#spuriousAt = now;
   }
 
-  /** How long a gap may be mere reordering: a little longer than it has been of late, but at most a
-   * quarter of a round trip, and as much more each time that a request has been in vain: as RACK does
-   * it (RFC 8985, section 6.2). */
+  /**
+   * The reordering window: how long to wait before a gap counts as a loss. It is slightly above the
+   * recent reordering delay, but at most a quarter of a round trip, plus a quarter for each
+   * spurious request, as in RACK (RFC 8985, section 6.2).
+   */
   get reorderingMs(): Millis {
     if (!this.isMeasured) return 1;
-    const lateMs = this.#earliest.value === Infinity
-      ? FIRST_REORDERING * this.smoothedMs
-      : -MARGIN * this.#earliest.value;
-    return Math.max(1, Math.min(lateMs, this.#patience * this.smoothedMs / MAX_PATIENCE));
+    const lateMs = this.#negatedMaxDelay.value === Infinity
+      ? INITIAL_REORDERING_FRACTION * this.smoothedMs
+      : -REORDERING_MARGIN * this.#negatedMaxDelay.value;
+    return Math.max(
+      1,
+      Math.min(lateMs, this.#reorderingQuarters * this.smoothedMs / MAX_REORDERING_QUARTERS),
+    );
   }
 }

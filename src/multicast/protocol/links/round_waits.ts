@@ -1,70 +1,76 @@
-/**
- * How long datagrams have had to wait on their way in a round, and whether that shows a queue.
- *
- * @module
- */
+/** The queueing delay samples of one round, from which the congestion control detects a queue. */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 
-/** Datagrams wait if they take an eighth of a round trip longer than the fastest, but at least 4 and at
- * most 16 ms (RFC 9406, section 4.2). */
-const WAIT = 1 / 8;
+/**
+ * The delay threshold is an eighth of the round-trip time, clamped to 4 to 16 ms (RFC 9406, section
+ * 4.2).
+ */
+const THRESHOLD_FRACTION = 1 / 8;
 export const WAIT_MIN_MS: Millis = 4;
-const WAIT_MAX_MS: Millis = 16;
+const MAX_THRESHOLD_MS: Millis = 16;
 
-/** Where delays vary, the shortest of a round is longer than the shortest of all, by this share. */
-const SPREAD = 1 / 4;
+/**
+ * With jitter, a round's minimum exceeds the long-term minimum, so the threshold grows by this
+ * fraction of the spread.
+ */
+const JITTER_FRACTION = 1 / 4;
 
-/** Fewer measurements don't show a queue: single ones may have waited for a processor. */
-const ENOUGH_SAMPLES = 3;
+/** Fewer samples don't show a queue: a single one may have been delayed by scheduling. */
+const MIN_SAMPLES = 3;
 
-/** On a slow path, each datagram waits for the one or two before it. */
-const FEW_BYTES = 2500;
+/** On a slow path, each datagram waits for the transmission of the one or two before it. */
+const SERIALIZATION_BYTES = 2500;
 
-/** The measurements of a round. */
 export class RoundWaits {
   #longestMs: Millis = 0;
 
-  /** How many there were. */
   count = 0;
-  /** The shortest wait; Infinity if nothing was measured. */
+  /** The minimum queueing delay; Infinity without samples. */
   shortestMs: Millis = Infinity;
-  /** What was under way at the shortest wait, without what was in the queue; also of earlier rounds. */
+  /**
+   * The path's queue-free capacity: the bytes in flight at the minimum delay, less the queued
+   * bytes. It is kept across rounds.
+   */
   fittingBytes = 0;
 
-  /** Are there some more that can be judged? */
+  /** Whether another batch of samples is complete. */
   get areEnough(): boolean {
-    return this.count % ENOUGH_SAMPLES === 0;
+    return this.count % MIN_SAMPLES === 0;
   }
 
-  /** A datagram had to wait for so long, with so much under way. */
-  note(ms: Millis, underWay: number, roundTripMs: Millis): void {
+  /** Adds a queueing delay of `ms`, measured with `inFlightBytes` in flight. */
+  note(ms: Millis, inFlightBytes: number, roundTripMs: Millis): void {
     this.count++;
     this.#longestMs = Math.max(this.#longestMs, ms);
     if (ms >= this.shortestMs) return;
     this.shortestMs = ms;
-    this.fittingBytes = underWay * roundTripMs / (roundTripMs + ms);
+    this.fittingBytes = inFlightBytes * roundTripMs / (roundTripMs + ms);
   }
 
-  /** Have all of them had to wait somewhere?
+  /**
+   * Whether even the minimum delay exceeds the threshold.
    *
-   * @param bufferedMs The receiver's own buffer overflows if they wait for longer.
-   * @param rate How many bytes arrive in a millisecond. */
+   * @param bufferedMs The delay above which the receiver's own buffer overflows.
+   * @param rate The delivery rate, in bytes per millisecond.
+   */
   showQueue(roundTripMs: Millis, bufferedMs: Millis, rate: number): boolean {
-    if (this.count < ENOUGH_SAMPLES || this.shortestMs === Infinity) return false;
-    const waitMs = Math.max(WAIT_MIN_MS, Math.min(roundTripMs * WAIT, WAIT_MAX_MS, bufferedMs)) +
-      Math.min(FEW_BYTES / rate, WAIT_MAX_MS);
+    if (this.count < MIN_SAMPLES || this.shortestMs === Infinity) return false;
+    const thresholdMs = Math.max(
+      WAIT_MIN_MS,
+      Math.min(roundTripMs * THRESHOLD_FRACTION, MAX_THRESHOLD_MS, bufferedMs),
+    ) +
+      Math.min(SERIALIZATION_BYTES / rate, MAX_THRESHOLD_MS);
     const spreadMs = this.#longestMs - this.shortestMs;
-    return this.shortestMs > waitMs + Math.min(SPREAD * spreadMs, WAIT_MAX_MS);
+    return this.shortestMs > thresholdMs + Math.min(JITTER_FRACTION * spreadMs, MAX_THRESHOLD_MS);
   }
 
-  /** Only later ones count. */
+  /** Discards the delays so far, but keeps counting. */
   forget(): void {
     this.shortestMs = Infinity;
     this.#longestMs = 0;
   }
 
-  /** A new round begins. */
   begin(): void {
     this.forget();
     this.count = 0;

@@ -1,23 +1,18 @@
-/**
- * Segments by sequence number, in a ring of columns that grows as needed.
- *
- * @module
- */
+/** A growable ring buffer of segments, indexed by sequence number, with one array per field. */
 
-/** A ring's initial capacity, in segments. */
-const FIRST_CAPACITY = 64;
+const INITIAL_CAPACITY = 64;
 
-/** Holds segments whose numbers lie within a window; allocates no object for them. */
+/** Holds segments whose numbers lie within a window, without allocating an object for each. */
 export class SegmentBuffer {
   readonly #maxCapacity: number;
-  #mask = FIRST_CAPACITY - 1;
-  /** The segment last stored in each slot. */
-  #seqs = new Float64Array(FIRST_CAPACITY);
-  #times = new Float64Array(FIRST_CAPACITY);
-  #kinds = new Uint8Array(FIRST_CAPACITY);
-  #payloads = new Array<Uint8Array | undefined>(FIRST_CAPACITY).fill(undefined);
+  #mask = INITIAL_CAPACITY - 1;
+  /** The sequence number last stored in each slot. */
+  #seqs = new Float64Array(INITIAL_CAPACITY);
+  #times = new Float64Array(INITIAL_CAPACITY);
+  #kinds = new Uint8Array(INITIAL_CAPACITY);
+  #payloads = new Array<Uint8Array | undefined>(INITIAL_CAPACITY).fill(undefined);
 
-  /** At most `maxCapacity` segments, a power of two. */
+  /** @param maxCapacity In segments; a power of two. */
   constructor(maxCapacity: number) {
     this.#maxCapacity = maxCapacity;
   }
@@ -33,7 +28,7 @@ export class SegmentBuffer {
     this.#payloads[i] = payload;
   }
 
-  /** Is segment `seq` here? Any number is allowed. */
+  /** Whether segment `seq` is stored. Any number is allowed. */
   has(seq: number): boolean {
     const i = seq & this.#mask;
     return this.#seqs[i] === seq && this.#payloads[i] !== undefined;
@@ -51,7 +46,7 @@ export class SegmentBuffer {
     return this.#payloads[seq & this.#mask]!;
   }
 
-  /** Drops segment `seq`, if it is here. */
+  /** Removes segment `seq`, if it is stored. */
   drop(seq: number): void {
     if (this.has(seq)) this.#payloads[seq & this.#mask] = undefined;
   }

@@ -1,38 +1,43 @@
 /**
- * Measures round trips by the acknowledgements of a segment now and then, which costs nothing.
- *
- * @module
+ * Samples round-trip times by timing the acknowledgement of one segment at a time, which needs no
+ * extra datagrams.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import { LINK_LANDMARKS } from "../landmarks.ts";
 import type { MemberLink } from "./member_link.ts";
 
-/** If acknowledgements may be delayed, a round trip is measured once in this time: measuring needs
- * prompt ones. */
-const MEASURE_EVERY_MS: Millis = 500;
+/**
+ * With delayed acknowledgements a sample needs an immediate one, so samples are taken only this
+ * often.
+ */
+const SAMPLE_INTERVAL_MS: Millis = 500;
 
-/** A path that has become longer makes for repairs, which spoil each measurement. So many in a row aren't
- * losses any more. */
-const MAX_UNTIMED = 3;
+/**
+ * A path that has become slower causes retransmissions, which make every sample ambiguous. This
+ * many in a row are unlikely to be losses.
+ */
+const MAX_AMBIGUOUS_SAMPLES = 3;
 
-/** Times one segment after the other. */
 export class SegmentTimer {
-  readonly #isPatient: boolean;
+  readonly #delaysAcks: boolean;
   #seq = 0;
-  #at: Millis = -Infinity;
+  #sentAt: Millis = -Infinity;
 
-  /** @param isPatient Whether acknowledgements may be delayed. */
-  constructor(isPatient: boolean) {
-    this.#isPatient = isPatient;
+  /** @param delaysAcks Whether receivers may delay their acknowledgements. */
+  constructor(delaysAcks: boolean) {
+    this.#delaysAcks = delaysAcks;
   }
 
-  /** Segment `seq` leaves, and all have those up to `stable`. Returns whether it is timed. */
+  /**
+   * Call this when segment `seq` is sent. Returns whether it is timed. All members have the
+   * segments up to `stable`.
+   */
   start(seq: number, stable: number, links: readonly MemberLink[], now: Millis): boolean {
-    if (stable < this.#seq) return false; // One is being timed.
-    if (this.#isPatient && now < this.#at + MEASURE_EVERY_MS) return false;
+    if (stable < this.#seq) return false; // Another segment is being timed.
+    if (this.#delaysAcks && now < this.#sentAt + SAMPLE_INTERVAL_MS) return false;
     this.#seq = seq;
-    this.#at = now;
+    this.#sentAt = now;
     for (const link of links) {
       link.isTimed = true;
       link.isRepaired = false;
@@ -40,15 +45,15 @@ export class SegmentTimer {
     return true;
   }
 
-  /** A member has acknowledged everything up to a segment. */
+  /** Call this when a member's acknowledgement advances. */
   stop(link: MemberLink, acknowledged: number, now: Millis): void {
     const { isTimed, isRepaired, roundTrip } = link;
     if (!(isTimed || isRepaired) || acknowledged < this.#seq) return;
     link.isTimed = link.isRepaired = false;
-    const ms = now - this.#at;
+    const ms = now - this.#sentAt;
     const isLate = roundTrip.isMeasured && ms > roundTrip.timeoutMs();
     link.untimed = isRepaired && isLate ? link.untimed + 1 : 0;
-    link.isDoubtful = isLate && (isTimed || link.untimed >= MAX_UNTIMED);
+    link.isDoubtful = isLate && (isTimed || link.untimed >= MAX_AMBIGUOUS_SAMPLES);
     if (link.isDoubtful) LINK_LANDMARKS.estimateDoubted.pass();
     else if (isTimed) roundTrip.sample(ms);
   }

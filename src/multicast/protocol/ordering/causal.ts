@@ -1,20 +1,19 @@
 /**
- * Causal order by vector clocks: a message is delivered after all that its sender had delivered, or
- * multicast, before it (Birman, Schiper and Stephenson 1991, section 5).
+ * Causal order by vector clocks (CBCAST: Birman, Schiper and Stephenson 1991, "Lightweight Causal
+ * and Atomic Group Multicast", section 5). A message is delivered after all messages that its
+ * sender had delivered or multicast before it.
  *
  * ```text
- * V[p]:                 the last segment of p that has been delivered here
- * to multicast m:       if V has grown since it was last sent: send what has grown to all, on FIFO
- *                       links; then send m to all; deliver it, V[self] := its number
- * on receipt of V' of p: deliver nothing more of p until V[q] >= V'[q] for all q in it
- * on receipt of m of p: deliver it, V[p] := its number
+ * V[p]:                  the last segment of p that this process has delivered
+ * to multicast m:        send the entries of V that changed since they were last sent, then m, to
+ *                        all on FIFO links; deliver m; V[self] := its number
+ * on receipt of V' of p: deliver nothing more of p until V[q] >= V'[q] for all q in V'
+ * on receipt of m of p:  deliver m; V[p] := its number
  * ```
  *
- * The vector travels as its own segment, with only the entries that have grown, and applies to
- * everything after it: FIFO links make that enough (Singhal and Kshemkalyani 1992). So messages
- * multicast with no delivery in between share one.
- *
- * @module
+ * The vector is sent as a separate segment with only the changed entries, and applies to all later
+ * segments of the stream. FIFO links make that sufficient (Singhal and Kshemkalyani 1992). So
+ * messages that are multicast with no delivery in between share one vector.
  */
 
 import { SegmentKind } from "../frame.ts";
@@ -25,13 +24,12 @@ import { SegmentQueue } from "../holdback_queue.ts";
 import { VectorClock } from "../logical_clocks.ts";
 import type { Ordering, OrderingContext } from "./ordering.ts";
 
-/** Delivers causes before effects. */
 export class CausalOrdering implements Ordering {
   readonly #context: OrderingContext;
   readonly #clock: VectorClock;
   /** The clock as last sent to the others. */
-  readonly #told: VectorClock;
-  readonly #held: readonly SegmentQueue[];
+  readonly #sentClock: VectorClock;
+  readonly #holdback: readonly SegmentQueue[];
 
   readonly time = NaN;
   readonly isUniform = false;
@@ -42,84 +40,88 @@ export class CausalOrdering implements Ordering {
     const { size, limit } = context;
     this.#context = context;
     this.#clock = new VectorClock(size);
-    this.#told = new VectorClock(size);
-    this.#held = Array.from({ length: size }, () => new SegmentQueue(limit));
+    this.#sentClock = new VectorClock(size);
+    this.#holdback = Array.from({ length: size }, () => new SegmentQueue(limit));
   }
 
   multicast(kind: number, payload: Uint8Array): void {
-    const { self, link, sink } = this.#context;
-    this.#tellClock();
-    this.#clock.advance(self, link.multicast(0, kind, payload));
+    const { self, link: transport, sink } = this.#context;
+    this.#sendClock();
+    this.#clock.advance(self, transport.multicast(0, kind, payload));
     sink.deliverSegment(self, kind, payload);
   }
 
   hasRoom(sender: ProcessId): boolean {
-    return this.#held[sender]!.room > 0;
+    return this.#holdback[sender]!.room > 0;
   }
 
   accept(sender: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
-    this.#held[sender]!.push(seq, time, kind, payload);
+    this.#holdback[sender]!.push(seq, time, kind, payload);
   }
 
   advance(): void {
-    // One process's segments may wait for those of another that comes later in this loop.
+    // A segment may depend on one from a process later in the loop, so repeat until nothing
+    // changes.
     for (let progress = true; progress;) {
       progress = false;
-      for (let p = 0; p < this.#held.length; p++) {
+      for (let p = 0; p < this.#holdback.length; p++) {
         if (this.#deliverFrom(p)) progress = true;
       }
     }
   }
 
-  /** What still waits depends on something that nobody has who goes on. */
+  /** Segments that remain held back depend on a message that no survivor has, and are dropped. */
   conclude(): void {
     this.advance();
   }
 
   collectAwaited(to: ProcessId[]): void {
-    for (const held of this.#held) {
-      if (held.count === 0 || held.kind !== SegmentKind.order) continue;
-      for (let i = 0; i < positionCount(held.payload); i++) {
-        const q = processAt(held.payload, i);
-        if (q === this.#context.self || this.#covers(held.payload, i)) continue;
-        // If something of q is held back, q is not the one to wait for.
-        if (this.#held[q]!.count === 0 && !to.includes(q)) to.push(q);
+    for (const queue of this.#holdback) {
+      if (queue.count === 0 || queue.kind !== SegmentKind.order) continue;
+      for (let i = 0; i < positionCount(queue.payload); i++) {
+        const q = processAt(queue.payload, i);
+        if (q === this.#context.self || this.#covers(queue.payload, i)) continue;
+        // If q's segments are held back too, the missing one belongs to another process.
+        if (this.#holdback[q]!.count === 0 && !to.includes(q)) to.push(q);
       }
     }
   }
 
-  /** Sends the clock entries that have grown since they were last sent. */
-  #tellClock(): void {
-    const { self, size, link, positionLimit } = this.#context;
-    const grown: [ProcessId, number][] = [];
+  /** Sends the clock entries that have changed since they were last sent. */
+  #sendClock(): void {
+    const { self, size, link: transport, positionLimit } = this.#context;
+    const changed: [ProcessId, number][] = [];
     for (let q = 0; q < size; q++) {
       const seq = this.#clock.at(q);
-      if (q === self || this.#told.covers(q, seq)) continue;
-      grown.push([q, seq]);
-      this.#told.advance(q, seq);
+      if (q === self || this.#sentClock.covers(q, seq)) continue;
+      changed.push([q, seq]);
+      this.#sentClock.advance(q, seq);
     }
-    if (grown.length > positionLimit) ORDER_LANDMARKS.causal.clockSplit.pass();
-    for (let i = 0; i < grown.length; i += positionLimit) {
-      const payload = writePositions(grown.slice(i, i + positionLimit));
-      this.#clock.advance(self, link.multicast(0, SegmentKind.order, payload));
+    if (changed.length > positionLimit) ORDER_LANDMARKS.causal.clockSplit.pass();
+    for (let i = 0; i < changed.length; i += positionLimit) {
+      const payload = writePositions(changed.slice(i, i + positionLimit));
+      this.#clock.advance(self, transport.multicast(0, SegmentKind.order, payload));
     }
   }
 
-  /** Delivers p's segments until one lacks a predecessor. Returns whether any were delivered. */
+  /**
+   * Delivers p's segments up to the first with a missing predecessor. Returns whether it delivered
+   * any.
+   */
   #deliverFrom(p: ProcessId): boolean {
-    const held = this.#held[p]!;
-    const before = held.count;
-    while (held.count > 0 && !this.#context.sink.isSated) {
-      const { seq, kind, payload } = held;
+    const queue = this.#holdback[p]!;
+    const before = queue.count;
+    while (queue.count > 0 && !this.#context.sink.isSated) {
+      const { seq, kind, payload } = queue;
       if (kind === SegmentKind.order && !this.#coversAll(payload)) {
         ORDER_LANDMARKS.causal.waitedForCause.pass();
         break;
       }
-      held.pop();
+      queue.pop();
       this.#clock.advance(p, seq);
       if (kind !== SegmentKind.order) this.#context.sink.deliverSegment(p, kind, payload);
     }
-    return held.count < before;
+    return queue.count < before;
   }
 
   #coversAll(payload: Uint8Array): boolean {

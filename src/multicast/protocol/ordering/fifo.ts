@@ -1,18 +1,16 @@
 /**
- * FIFO order: what the links already provide. The order `none` uses it for stop markers.
+ * FIFO order, which the reliable transport already provides. The order `none` uses it for stop
+ * markers.
  *
  * ```text
- * to multicast m:   send it to all on FIFO links; deliver it
- * on receipt of m:  deliver it
+ * to multicast m:   send m to all on FIFO links; deliver m
+ * on receipt of m:  deliver m
  * ```
- *
- * @module
  */
 
 import type { ProcessId } from "../../../core/protocol/process.ts";
 import type { Ordering, OrderingContext } from "./ordering.ts";
 
-/** Delivers each sender's segments in the order it multicast them. */
 export class FifoOrdering implements Ordering {
   readonly #context: OrderingContext;
 
@@ -26,8 +24,8 @@ export class FifoOrdering implements Ordering {
   }
 
   multicast(kind: number, payload: Uint8Array): void {
-    const { self, link, sink } = this.#context;
-    link.multicast(0, kind, payload);
+    const { self, link: transport, sink } = this.#context;
+    transport.multicast(0, kind, payload);
     sink.deliverSegment(self, kind, payload);
   }
 
@@ -40,14 +38,14 @@ export class FifoOrdering implements Ordering {
   }
 
   advance(): void {
-    // Everything is delivered on acceptance.
+    // Segments are delivered as soon as they are accepted.
   }
 
   conclude(): void {
-    // As above.
+    // Nothing is held back, so nothing is left to flush.
   }
 
   collectAwaited(): void {
-    // No process holds up a delivery.
+    // No process can block a delivery.
   }
 }

@@ -1,57 +1,65 @@
-/**
- * What an order adds to the links: when a message may be delivered.
- *
- * @module
- */
+/** The interface of a delivery order, which decides when a received segment may be delivered. */
 
 import type { Knowledge } from "../knowledge.ts";
 import type { ProcessId } from "../../../core/protocol/process.ts";
 import type { SegmentHandler } from "../links/incoming_stream.ts";
 import type { ReliableMulticast } from "../links/reliable_multicast.ts";
 
-/** Takes segments in the order in which the application gets them. */
+/** Receives segments in delivery order. */
 export interface SegmentSink {
-  /** Has it got enough for this turn? Then the rest waits for the next `advance`. */
+  /**
+   * Whether this turn's delivery budget is used up. The remaining segments wait for the next
+   * `advance`.
+   */
   readonly isSated: boolean;
   deliverSegment(sender: ProcessId, kind: number, payload: Uint8Array): void;
 }
 
-/** One process as its order sees it: the links below, the application above. */
+/** An ordering's environment: the transport below it, and the sink above it. */
 export interface OrderingContext {
   readonly self: ProcessId;
   readonly size: number;
-  /** At most this many segments of one process are held back, a power of two. Beyond it the origin
-   * gets no acknowledgement and so stops. The next one to deliver always has room: it is its
-   * origin's oldest. */
+  /**
+   * The maximum number of held-back segments per sender; a power of two. Beyond it, the sender gets
+   * no acknowledgements and stops. This can't deadlock: the next segment to deliver is its sender's
+   * oldest, so it always has a slot.
+   */
   readonly limit: number;
-  /** The most positions in one segment about the order. */
+  /** The maximum number of positions in one `order` segment. */
   readonly positionLimit: number;
-  /** Whether the others may go on without some process. */
+  /** Whether the group may continue without some of its members. */
   readonly isLasting: boolean;
-  /** Where the logical clock begins. */
+  /** The initial logical time. */
   readonly time: number;
   readonly knowledge: Knowledge;
   readonly link: ReliableMulticast;
   readonly sink: SegmentSink;
 }
 
-/** An order of delivery, one of {@linkcode ORDERS}. */
+/** One process's part of a delivery order, one of {@linkcode ORDERS}. */
 export interface Ordering extends SegmentHandler {
   /** The logical clock, NaN for an order without one. */
   readonly time: number;
-  /** May the application multicast now? */
+  /** Whether the application may multicast now. */
   readonly writable: boolean;
-  /** Is what one process delivers delivered by all who go on, even if that process doesn't? */
+  /**
+   * Whether every survivor delivers each message that any process has delivered, even one that then
+   * fails.
+   */
   readonly isUniform: boolean;
-  /** How many segments may be multicast before one is delivered. */
+  /** The free slots for own segments in the hold-back queue. */
   readonly room: number;
-  /** Multicasts a segment; there must be room. An order without a clock may deliver it here. */
+  /**
+   * Multicasts a segment; there must be room. An order without a clock may deliver it immediately.
+   */
   multicast(kind: number, payload: Uint8Array): void;
-  /** Delivers what may be delivered, until the sink is sated. */
+  /** Delivers the deliverable segments, until the sink's budget is spent. */
   advance(): void;
-  /** Delivers, of each process, what is left up to this segment, all of which is here. Nothing else
-   * is called afterwards. */
+  /**
+   * Ends a view: delivers each process's remaining segments up to `cut`, all of which have been
+   * received. No method is called afterwards.
+   */
   conclude(cut: readonly number[]): void;
-  /** Adds to `to` the processes that hold up the head of the hold-back queue. */
+  /** Adds to `to` the processes that block the head of the hold-back queue. */
   collectAwaited(to: ProcessId[]): void;
 }

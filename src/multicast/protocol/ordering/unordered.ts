@@ -1,14 +1,13 @@
 /**
- * No order and no reliability: each message is sent once and delivered on arrival.
+ * Best-effort multicast, without order or reliability: each message is sent once and delivered on
+ * arrival.
  *
  * ```text
- * to multicast m:   send it to all; deliver it
- * on receipt of m:  deliver it, unless it is a duplicate
+ * to multicast m:   send m to all; deliver m
+ * on receipt of m:  deliver m, unless it is a duplicate
  * ```
  *
- * This is what a program gets from plain UDP: the disease that the orders cure.
- *
- * @module
+ * This is what a program gets from plain UDP, and the baseline that the orders are compared with.
  */
 
 import { fragmentsOf, join } from "../fragmentation.ts";
@@ -16,24 +15,26 @@ import { ORDER_LANDMARKS } from "../landmarks.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { Frame, FrameKind, type GroupOutbox, MAX_MESSAGE_BYTES } from "../frame.ts";
 
-/** The most unfinished messages per sender whose fragments are kept; the oldest give way. */
-const MAX_UNFINISHED = 16;
+/** The maximum number of incomplete messages per sender. The oldest is evicted. */
+const MAX_INCOMPLETE = 16;
 
-/** Best-effort multicast. */
 export class UnorderedMulticast {
   readonly #self: ProcessId;
   readonly #outbox: GroupOutbox;
   readonly #fragmentBytes: number;
   readonly #frame: Frame;
-  readonly #streams: LooseStream[];
+  readonly #streams: BestEffortStream[];
 
-  /** @param remembered How many of a sender's latest messages are remembered, a multiple of 8. */
+  /**
+   * @param dedupWindow Duplicates are detected among this many of a sender's latest messages. A
+   * multiple of 8.
+   */
   constructor(
     self: ProcessId,
     size: number,
     outbox: GroupOutbox,
     fragmentBytes: number,
-    remembered: number,
+    dedupWindow: number,
   ) {
     this.#self = self;
     this.#outbox = outbox;
@@ -41,17 +42,16 @@ export class UnorderedMulticast {
     this.#frame = new Frame(size);
     this.#frame.kind = FrameKind.loose;
     this.#frame.from = self;
-    this.#streams = Array.from({ length: size }, () => new LooseStream(remembered));
+    this.#streams = Array.from({ length: size }, () => new BestEffortStream(dedupWindow));
   }
 
-  /** Multicasts message `seq`. */
   multicast(seq: number, payload: Uint8Array): void {
     const frame = this.#frame;
     frame.looseSeq = seq;
     frame.fragments = Math.max(1, Math.ceil(payload.length / this.#fragmentBytes));
     frame.fragment = 0;
-    for (const piece of fragmentsOf(payload, this.#fragmentBytes)) {
-      frame.payloads[0] = piece;
+    for (const fragment of fragmentsOf(payload, this.#fragmentBytes)) {
+      frame.payloads[0] = fragment;
       this.#outbox.multicast(frame);
       frame.fragment++;
     }
@@ -59,7 +59,7 @@ export class UnorderedMulticast {
     this.#outbox.deliver(this.#self, seq, NaN, payload);
   }
 
-  /** Takes in a loose frame. */
+  /** Handles a best-effort frame. */
   receive(frame: Frame, now: Millis): void {
     const stream = this.#streams[frame.from]!;
     const payload = stream.add(frame);
@@ -69,30 +69,30 @@ export class UnorderedMulticast {
     this.#outbox.deliver(frame.from, frame.looseSeq, NaN, payload);
   }
 
-  /** How many messages of `sender` have been delivered. */
+  /** Returns the number of `sender`'s messages that have been delivered. */
   delivered(sender: ProcessId): number {
     return this.#streams[sender]!.delivered;
   }
 
-  /** When `sender`'s latest message came; -Infinity if none has. */
+  /** Returns when `sender`'s latest message arrived, or -Infinity. */
   latestAt(sender: ProcessId): Millis {
     return this.#streams[sender]!.latestAt;
   }
 }
 
-/** What has come from one sender. */
-class LooseStream {
+/** Reassembly and duplicate detection for one sender. */
+class BestEffortStream {
   delivered = 0;
   latestAt: Millis = -Infinity;
   #highest = 0;
-  readonly #remembered: number;
-  /** A bit for each of the messages `#highest - #remembered + 1` to `#highest`. */
+  readonly #dedupWindow: number;
+  /** A bit for each of the messages `#highest - #dedupWindow + 1` to `#highest`. */
   readonly #seen: Uint8Array;
-  readonly #unfinished = new Map<number, Unfinished>();
+  readonly #incomplete = new Map<number, IncompleteMessage>();
 
-  constructor(remembered: number) {
-    this.#remembered = remembered;
-    this.#seen = new Uint8Array(remembered / 8);
+  constructor(dedupWindow: number) {
+    this.#dedupWindow = dedupWindow;
+    this.#seen = new Uint8Array(dedupWindow / 8);
   }
 
   /** Returns the message that this frame completes, unless it was already delivered. */
@@ -101,63 +101,63 @@ class LooseStream {
     if (this.#hasSeen(seq)) return null;
     const payload = frame.fragments === 1 ? frame.payloads[0]! : this.#assemble(frame);
     if (payload === null) return null;
-    this.#see(seq);
+    this.#markSeen(seq);
     this.delivered++;
     return payload;
   }
 
   #assemble(frame: Frame): Uint8Array | null {
-    let unfinished = this.#unfinished.get(frame.looseSeq);
-    if (unfinished === undefined) {
-      unfinished = { parts: [], fragments: frame.fragments, come: 0, sizeBytes: 0 };
-      this.#unfinished.set(frame.looseSeq, unfinished);
-      if (this.#unfinished.size > MAX_UNFINISHED) {
+    let incomplete = this.#incomplete.get(frame.looseSeq);
+    if (incomplete === undefined) {
+      incomplete = { parts: [], fragments: frame.fragments, come: 0, sizeBytes: 0 };
+      this.#incomplete.set(frame.looseSeq, incomplete);
+      if (this.#incomplete.size > MAX_INCOMPLETE) {
         ORDER_LANDMARKS.none.gaveWay.pass();
-        for (const oldest of this.#unfinished.keys()) {
-          this.#unfinished.delete(oldest);
+        for (const oldest of this.#incomplete.keys()) {
+          this.#incomplete.delete(oldest);
           break;
         }
       }
     }
-    const piece = frame.payloads[0]!;
-    if (frame.fragments !== unfinished.fragments) return null; // One of them is forged.
-    if (unfinished.parts[frame.fragment] !== undefined) return null;
-    if (unfinished.sizeBytes + piece.length > MAX_MESSAGE_BYTES) return null;
-    // Copied: a view would keep the whole block that the socket received into.
-    unfinished.parts[frame.fragment] = piece.slice();
-    unfinished.sizeBytes += piece.length;
-    if (++unfinished.come < frame.fragments) return null;
-    this.#unfinished.delete(frame.looseSeq);
-    return join(unfinished.parts, unfinished.sizeBytes);
+    const fragment = frame.payloads[0]!;
+    if (frame.fragments !== incomplete.fragments) return null; // One of the fragments is forged.
+    if (incomplete.parts[frame.fragment] !== undefined) return null;
+    if (incomplete.sizeBytes + fragment.length > MAX_MESSAGE_BYTES) return null;
+    // Copy the fragment, because a view would keep the socket's whole receive block alive.
+    incomplete.parts[frame.fragment] = fragment.slice();
+    incomplete.sizeBytes += fragment.length;
+    if (++incomplete.come < frame.fragments) return null;
+    this.#incomplete.delete(frame.looseSeq);
+    return join(incomplete.parts, incomplete.sizeBytes);
   }
 
   #hasSeen(seq: number): boolean {
     if (seq > this.#highest) return false;
-    if (seq <= this.#highest - this.#remembered) {
+    if (seq <= this.#highest - this.#dedupWindow) {
       ORDER_LANDMARKS.none.forgotten.pass();
       return true;
     }
-    const bit = seq % this.#remembered;
+    const bit = seq % this.#dedupWindow;
     return (this.#seen[bit >> 3]! & (1 << (bit & 7))) !== 0;
   }
 
-  #see(seq: number): void {
+  #markSeen(seq: number): void {
     if (seq > this.#highest) {
-      if (seq - this.#highest >= this.#remembered) this.#seen.fill(0);
-      else for (let s = this.#highest + 1; s < seq; s++) this.#forget(s);
+      if (seq - this.#highest >= this.#dedupWindow) this.#seen.fill(0);
+      else for (let s = this.#highest + 1; s < seq; s++) this.#clearSeen(s);
       this.#highest = seq;
     }
-    const bit = seq % this.#remembered;
+    const bit = seq % this.#dedupWindow;
     this.#seen[bit >> 3]! |= 1 << (bit & 7);
   }
 
-  #forget(seq: number): void {
-    const bit = seq % this.#remembered;
+  #clearSeen(seq: number): void {
+    const bit = seq % this.#dedupWindow;
     this.#seen[bit >> 3]! &= ~(1 << (bit & 7));
   }
 }
 
-interface Unfinished {
+interface IncompleteMessage {
   parts: Uint8Array[];
   fragments: number;
   come: number;

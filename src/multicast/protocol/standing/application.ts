@@ -1,39 +1,48 @@
 /**
- * What runs on a standing group: it hears what is said there, and has a state that newcomers need.
- *
- * @module
+ * The interface between a named group and its application, which receives the messages and has a
+ * state that joiners need.
  */
 
 import type { Member } from "../views/view.ts";
 import type { StandingNews } from "./standing_news.ts";
 
-/** What a process takes over from a group that has gone on, or begun, without it. */
+/**
+ * The result of restoring the state of a group that has continued, or started, without this
+ * process.
+ */
 export interface Restored {
-  /** How many of its own messages are in it. */
+  /** The number of this process's messages that the state includes. */
   readonly own: number;
-  /** The latest of its messages that its former group had, and this one doesn't. */
+  /** This process's latest messages that its former group delivered and the new one is missing. */
   readonly again: readonly Uint8Array[];
-  /** Set if this process has delivered something that the state contradicts: says what, in one line. The
-   * process then leaves the group. */
+  /**
+   * A one-line description, set if the state contradicts what this process has delivered. The
+   * process then leaves the group.
+   */
   readonly conflict?: string | undefined;
 }
 
-/** What a group is for. Nothing here calls it back. */
+/** The methods must not call back into the group. */
 export interface Application {
-  /** Whether it has delivered something that would be lost with its state. */
+  /** Whether the application has delivered messages that would be lost with its state. */
   readonly hasHistory: boolean;
-  /** Takes in a message, and returns its number among those of its sender; 0 if it isn't from our code,
-   * which must depend on the bytes alone. It may read `payload` but not keep it. */
+  /**
+   * Handles a message and returns its number among its sender's messages. Returns 0 for a malformed
+   * message, a decision that must depend on the bytes alone. May read `payload` but not keep it.
+   */
   deliver(sender: Member, payload: Uint8Array): number;
-  /** The state now, for somebody who has none. */
+  /** Returns the current state, for a joiner. */
   save(): Uint8Array;
-  /** Replaces the state; null if it isn't from our code.
+  /**
+   * Replaces the state. Returns null if the state is malformed.
    *
-   * @param isMerge Whether this process comes from another group of the same name. */
+   * @param isMerge Whether this process comes from another group of the same name.
+   */
   restore(state: Uint8Array, isMerge: boolean): Restored | null;
-  /** Says in one line what may be lost if this process stops without having compared its history with
-   * that of the group to which its own has given way. Only called if it has a history. */
+  /**
+   * Describes in one line what may be lost if this process stops during a merge, before it has
+   * compared its history with the winning group's. Only called if `hasHistory`.
+   */
   describeUnmerged(): string;
-  /** Tells the user. */
-  news(news: StandingNews): void;
+  news(event: StandingNews): void;
 }

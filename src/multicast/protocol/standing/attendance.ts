@@ -1,51 +1,49 @@
 /**
- * Who is in a group, who has gone and why, and who can't be heard.
- *
- * @module
+ * The roster of a named group: its members, the former members and why they left, and the
+ * unreachable ones.
  */
 
 import type { Departed } from "../views/lasting_outbox.ts";
 import type { Member, MemberPath } from "../views/view.ts";
 import type { Contact, Leaver, Presence, StandingNews } from "./standing_news.ts";
 
-/** What has changed from one view to the next. */
-interface Changes {
+/** The difference between two consecutive views. */
+interface ViewChanges {
   readonly joined: readonly string[];
   readonly departed: readonly Leaver[];
 }
 
-/** What one member knows of the others. */
 export class Attendance {
-  /** Why others have gone, by name. */
+  /** Why each former member left, by name. */
   readonly #departed = new Map<string, Leaver["why"]>();
-  /** The `id` of processes that have crashed, or seem to. */
-  readonly #ended = new Set<number>();
-  /** Who has been reported as silent, by name. */
+  /** The IDs of the processes that have crashed, or are suspected to have. */
+  readonly #crashed = new Set<number>();
+  /** The names that have been reported as silent. */
   #silent: ReadonlySet<string> = new Set();
 
   /** The members of the latest view. */
   members: readonly Member[] = [];
-  /** Those of them from whom this one is cut off. */
+  /** The unreachable members while this process has no quorum; otherwise empty. */
   cutOff: readonly Member[] = [];
 
-  /** Whether this process has been in a group. */
+  /** Whether this process has ever been in a view. */
   get hasBegun(): boolean {
     return this.members.length > 0;
   }
 
-  /** This member's process has crashed, or seems to. */
+  /** Records that this member has crashed, or is suspected to have. */
   end({ id }: Member): void {
-    this.#ended.add(id);
+    this.#crashed.add(id);
   }
 
-  /** These are the members now. `left` says why some have gone, as far as that is known. */
-  follow(members: readonly Member[], left: readonly Departed[]): Changes {
+  /** Records a new view and returns the changes. `left` has the known reasons for departures. */
+  follow(members: readonly Member[], left: readonly Departed[]): ViewChanges {
     const before = this.members;
     this.members = members;
     const joined = before.length === 0 ? [] : without(members, before).map(({ name }) => name);
     const departed = without(before, members).map(({ id, name }) => {
       const why = left.find(({ member }) => member.id === id)?.why ??
-        (this.#ended.has(id) ? "ended" : "silent");
+        (this.#crashed.has(id) ? "ended" : "silent");
       return { name, why };
     });
     for (const { name, why } of departed) this.#departed.set(name, why);
@@ -53,7 +51,10 @@ export class Attendance {
     return { joined, departed };
   }
 
-  /** Who can't be heard any more, and who can again, since the last call. */
+  /**
+   * Returns an event for each member that has become silent, or reachable again, since the last
+   * call.
+   */
   takeNews(): readonly StandingNews[] {
     const left = [...this.#departed].flatMap(([name, why]) => why === "silent" ? [name] : []);
     const silent = new Set([...left, ...this.cutOff.map(({ name }) => name)]);
@@ -68,19 +69,22 @@ export class Attendance {
     ];
   }
 
-  /** The members, then the others among the contacts.
+  /**
+   * Returns the members, followed by the contacts that aren't members.
    *
-   * @param asking Who is outside, and would like to be in. */
+   * @param joiners The processes that are requesting to join.
+   */
   presences(
     self: Member,
     contacts: readonly Contact[],
-    asking: readonly Member[],
+    joiners: readonly Member[],
     paths: readonly MemberPath[],
   ): Presence[] {
-    const isIn = (name: string, some: readonly Member[]) => some.some((each) => each.name === name);
+    const isIn = (name: string, processes: readonly Member[]) =>
+      processes.some((each) => each.name === name);
     const stateOf = (name: string): Presence["state"] => {
       if (this.#silent.has(name)) return "silent";
-      if (name === self.name || isIn(name, this.members) || isIn(name, asking)) return "here";
+      if (name === self.name || isIn(name, this.members) || isIn(name, joiners)) return "here";
       return this.#departed.get(name) === "left" ? "left" : "missing";
     };
     const others = contacts.filter(({ name }) => !isIn(name, this.members));
@@ -92,7 +96,7 @@ export class Attendance {
   }
 }
 
-/** Those processes of the first list that aren't in the second. */
-function without(some: readonly Member[], others: readonly Member[]): Member[] {
-  return some.filter(({ id }) => !others.some((other) => other.id === id));
+/** Returns the processes of the first list that aren't in the second. */
+function without(processes: readonly Member[], others: readonly Member[]): Member[] {
+  return processes.filter(({ id }) => !others.some((other) => other.id === id));
 }

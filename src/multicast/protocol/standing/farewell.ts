@@ -1,70 +1,67 @@
-/**
- * When a member that leaves a group may go, and what is lost if it goes too early.
- *
- * @module
- */
+/** The graceful leave: when a leaving member may exit, and what is lost if it exits too early. */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 
-/** How long to wait for others who may be gone. */
-const LEAVE_ANYWAY_MS: Millis = 5000;
+/** How long a leave may be stuck on members that are possibly dead. */
+const LEAVE_TIMEOUT_MS: Millis = 5000;
 
-/** What matters for a graceful leave. */
 export interface Readiness {
-  /** Whether all its messages have got through. */
+  /** Whether all of this member's messages have been delivered. */
   readonly isDone: boolean;
-  /** Whether nobody can hear a goodbye. */
+  /** Whether no other member can receive the leave request. */
   readonly isAlone: boolean;
-  /** Whether a joiner is receiving the state from it, however long that takes. */
+  /** Whether a joiner is receiving the state from this member. The transfer has no time limit. */
   readonly isProviding: boolean;
 }
 
-/** One process's graceful leave. */
 export class Farewell {
-  #hasBegun = false;
-  /** Whether it has said goodbye. */
-  #isDone = false;
+  #hasStarted = false;
+  /** Whether the leave request has been sent. */
+  #isRequested = false;
   #stuckSince: Millis = Infinity;
 
-  /** Whether this process wants to leave. */
   get hasBegun(): boolean {
-    return this.#hasBegun;
+    return this.#hasStarted;
   }
 
-  /** It wants to leave from now on. */
   begin(): void {
-    this.#hasBegun = true;
+    this.#hasStarted = true;
   }
 
-  /** Says goodbye once nothing is lost by that. If the goodbye or its messages don't get through, it goes
-   * without them after a while. */
+  /**
+   * Decides the next step. The leave request is sent once no message can be lost by it. If the
+   * request or the messages don't get through, the member eventually abandons the group.
+   */
   decide(
     { isDone, isAlone, isProviding }: Readiness,
     now: Millis,
-  ): "wait" | "say goodbye" | "go" {
-    this.#isDone ||= isDone;
-    const isStuck = (this.#isDone || isAlone) && !isProviding;
+  ): "wait" | "request-leave" | "abandon" {
+    this.#isRequested ||= isDone;
+    const isStuck = (this.#isRequested || isAlone) && !isProviding;
     this.#stuckSince = isStuck ? Math.min(this.#stuckSince, now) : Infinity;
-    if (now - this.#stuckSince >= LEAVE_ANYWAY_MS) return "go";
-    return this.#isDone ? "say goodbye" : "wait";
+    if (now - this.#stuckSince >= LEAVE_TIMEOUT_MS) return "abandon";
+    return this.#isRequested ? "request-leave" : "wait";
   }
 }
 
-/** What a process takes with it when it goes. */
+/** What may be lost when a process exits. */
 export interface Losses {
-  /** How many of its messages haven't been delivered. */
+  /** The number of its messages that haven't been delivered. */
   readonly undelivered: number;
-  /** Whether it has delivered messages of its own that the others may lack. */
+  /** Whether it has delivered messages of its own that the others may be missing. */
   readonly hasUnconfirmed: boolean;
-  /** Whether a second group of its name goes on, which may lack what it has delivered. */
+  /**
+   * Whether a second group of the same name continues, possibly without the messages delivered
+   * here.
+   */
   readonly isUnmerged: boolean;
-  /** The joiners that wanted the state, of which it has the only copy. */
+  /** The joiners that were waiting for the state, of which it has the only copy. */
   readonly joiners: readonly string[];
-  /** The members that would have had to confirm that they keep the state. */
+  /** The members that didn't confirm that they keep the state. */
   readonly unreachable: readonly string[];
 }
 
-/** Says in one line why a leave has failed; null if nothing was lost. */
+/** Describes in one line why a leave failed. Returns null if nothing was lost. */
 export function describeLosses(losses: Losses): string | null {
   const { undelivered, hasUnconfirmed, isUnmerged, joiners, unreachable } = losses;
   const parts: string[] = [];

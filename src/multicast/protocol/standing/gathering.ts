@@ -1,110 +1,131 @@
 /**
- * How a group begins: who is there, and who begins it.
+ * Bootstrap: decides which process creates a group that doesn't exist yet, and when.
  *
- * With a file, the first of the list does so when everybody asks to be let in, and all are in the
- * first view. With a manager, the first one registered begins alone, and the others join. So they do
- * wherever somebody has been in a group before, and begins it again: whoever was in its latest view
- * knows most, and the others get that.
+ * With a members file, the process with the lowest name creates the group once all listed processes
+ * request to join, and all are in the first view. With a manager, one process creates the group
+ * alone, and the others join. The same happens when former members recreate a group: the process
+ * with the latest view has the newest state, so it creates the group, and the others receive that
+ * state.
  *
- * A group of programs begins only if no contact can be in another one: each asks to join, is proven
- * dead, or was removed by an operator.
- *
- * @module
+ * A program group is created only if no contact can be in another one: each contact is requesting
+ * to join, is proven dead, or was removed by an operator.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import { hasSameAddress, type Member } from "../views/view.ts";
 import type { Awaited, Contact } from "./standing_news.ts";
 
-/** Somebody in a group has answered by then, unless there is no group. */
-const ANSWERED_WITHIN_MS: Millis = 1000;
+/** If a group exists, one of its members answers a join request within this time. */
+const ANSWER_TIMEOUT_MS: Millis = 1000;
 
-/** Whoever is answered should be let in by then; from then on the user is told for whom it waits. */
-const LET_IN_WITHIN_MS: Millis = 2000;
+/**
+ * A joiner that is answered should be admitted within this time. After it, the user is told which
+ * members it waits for.
+ */
+const ADMISSION_TIMEOUT_MS: Millis = 2000;
 
-/** Whoever knows what was said has begun the group again by then. */
-const BEGUN_AGAIN_WITHIN_MS: Millis = 2000;
+/** A former chat member recreates the group within this time. */
+const RECREATE_TIMEOUT_MS: Millis = 2000;
 
-/** Of so many processes it is remembered which view they were in; those who wait outside say so again and
- * again. */
-const MAX_NOTED = 1000;
+/**
+ * The maximum number of processes whose last view is remembered. Waiting joiners keep repeating
+ * theirs.
+ */
+const MAX_TRACKED = 1000;
 
-/** A running group with another members file has reached the processes that it lists by then, and they
- * have withdrawn their requests. */
-const ANNOUNCED_WITHIN_MS: Millis = 400;
+/**
+ * Within this time, a running group with another members file reaches the processes that it lists,
+ * and they withdraw their requests.
+ */
+const ANNOUNCE_TIMEOUT_MS: Millis = 400;
 
-/** A manager's list is read twice a second while it matters. An older one may lack a running group. */
+/**
+ * A manager's list is polled twice a second while it matters. An older list may omit a running
+ * group.
+ */
 const LIST_VALID_MS: Millis = 1500;
 
-const NOBODY: Awaited = { names: [] };
+const NONE_AWAITED: Awaited = { names: [] };
 
-/** What a process knows of the others, while it looks for a group or can't go on in one. */
+/** What a process knows about the other candidates, while it looks for a group or has no quorum. */
 export class Gathering {
   readonly #isStatic: boolean;
-  readonly #isCareful: boolean;
+  readonly #isStrict: boolean;
   #contacts: readonly Contact[] = [];
-  /** Whether nobody else may still turn up who is in a group. */
-  #areAll = true;
-  /** When the list was last set; null until the next `tick`. */
+  /** Whether the contacts include every process that can be in a group. */
+  #isListComplete = true;
+  /** When the contacts were last set; null until the next `tick`. */
   #listedAt: Millis | null = null;
   #since: Millis;
-  /** Since when all of the list have been there. */
+  /** Since when all listed processes have been requesting to join. */
   #completeSince: Millis = Infinity;
-  /** Who is in a group, by the latest news, and when that came. */
-  #insiders: readonly Member[] = [];
+  /**
+   * The members of an existing group, according to the latest message from it, and when that
+   * arrived.
+   */
+  #groupMembers: readonly Member[] = [];
   #answeredAt: Millis = -Infinity;
-  /** When they answered this process, by their names. */
+  /** When each of those members last answered this process, by name. */
   readonly #answers = new Map<string, Millis>();
-  /** The last view that processes were in, by their `id`; 0 for none. The latest to say so are last. */
-  readonly #views = new Map<number, number>();
-  /** The contacts that are known to be dead, until this process is in a view again. */
+  /**
+   * The number of each process's last view, by ID, in order of their latest reports; 0 for none.
+   */
+  readonly #lastViews = new Map<number, number>();
+  /** The contacts known to be dead, until this process is in a view again. */
   #dead: readonly Contact[] = [];
 
-  /** `isStatic`: the contacts are all members there will ever be. `isCareful`: nobody begins a group
-   * while one of them may be in another. */
-  constructor({ isStatic, isCareful }: { isStatic: boolean; isCareful: boolean }, now: Millis) {
+  /**
+   * `isStatic`: the contacts are the only members there will ever be. `isStrict`: no group is
+   * created while a contact may be in another one.
+   */
+  constructor(
+    { isStatic, isCareful: isStrict }: { isStatic: boolean; isCareful: boolean },
+    now: Millis,
+  ) {
     this.#isStatic = isStatic;
-    this.#isCareful = isCareful;
+    this.#isStrict = isStrict;
     this.#since = now;
   }
 
-  /** All who may be in the group, including this process. */
+  /** All processes that may be in the group, including this one. */
   get contacts(): readonly Contact[] {
     return this.#contacts;
   }
 
-  /** Those who may be in the group besides these. Only their addresses are known. */
+  /** Returns the contacts that aren't among `known`, with placeholder IDs. */
   others(known: readonly Member[]): Member[] {
     return this.#contacts.filter((contact) => !known.some((each) => this.#isSame(each, contact)))
       .map(({ name, host, port }, i) => ({ name, host, port, id: -1 - i, life: 0 }));
   }
 
-  /** Sets who may be in the group. Returns whether that is news. */
+  /** Replaces the contacts, and returns whether they have changed. */
   meet(contacts: readonly Contact[], isComplete: boolean): boolean {
     this.#listedAt = null;
     const before = JSON.stringify(this.#contacts);
-    this.#areAll = isComplete;
+    this.#isListComplete = isComplete;
     this.#contacts = contacts;
     return JSON.stringify(contacts) !== before;
   }
 
-  /** Notes the time, once in each turn. */
+  /** Call this once in each turn. */
   tick(now: Millis): void {
     this.#listedAt ??= now;
   }
 
-  /** This process is outside from now on. */
+  /** Restarts the timers when this process has left its group. */
   begin(now: Millis): void {
     this.#since = now;
     this.#answeredAt = -Infinity;
   }
 
-  /** Somebody in a group says who its members are.
+  /**
+   * Records the member list that a member of an existing group has sent.
    *
-   * @param isAnswer Whether this process has asked. */
+   * @param isAnswer Whether it answers a request from this process.
+   */
   hear(from: Member, members: readonly Member[], isAnswer: boolean, now: Millis): void {
     this.#revive(from);
-    this.#insiders = members;
+    this.#groupMembers = members;
     this.#answeredAt = now;
     if (isAnswer) this.#answers.set(from.name, now);
     for (const name of this.#answers.keys()) {
@@ -112,141 +133,152 @@ export class Gathering {
     }
   }
 
-  /** This process is outside, and the last view that it was in had this number; 0 for none. */
+  /** Records that `member` is outside a group, and the number of its last view; 0 for none. */
   note(member: Member, view: number): void {
     const { id } = member;
     this.#revive(member);
-    this.#views.delete(id);
-    this.#views.set(id, view);
-    if (this.#views.size > MAX_NOTED) this.#views.delete(this.#views.keys().next().value!);
+    this.#lastViews.delete(id);
+    this.#lastViews.set(id, view);
+    if (this.#lastViews.size > MAX_TRACKED) {
+      this.#lastViews.delete(this.#lastViews.keys().next().value!);
+    }
   }
 
-  /** The members of a group that have answered lately. */
+  /** Returns the members of an existing group that have answered recently. */
   answering(now: Millis): readonly Member[] {
-    return this.#insiders.filter(({ name }) =>
-      now - (this.#answers.get(name) ?? -Infinity) < LET_IN_WITHIN_MS
+    return this.#groupMembers.filter(({ name }) =>
+      now - (this.#answers.get(name) ?? -Infinity) < ADMISSION_TIMEOUT_MS
     );
   }
 
-  /** Whether a group has answered lately. */
+  /** Whether an existing group has answered recently. */
   isAnswered(now: Millis): boolean {
-    return now - this.#answeredAt < LET_IN_WITHIN_MS;
+    return now - this.#answeredAt < ADMISSION_TIMEOUT_MS;
   }
 
-  /** These contacts are dead. */
   markDead(contacts: readonly Contact[]): void {
-    this.#dead = [...this.#dead, ...contacts].slice(-MAX_NOTED);
+    this.#dead = [...this.#dead, ...contacts].slice(-MAX_TRACKED);
   }
 
-  /** This process is in a new view. The dead may be restarted, and join it. */
+  /** Call this when a new view is installed: the dead contacts may be restarted and join it. */
   forgetDead(): void {
     this.#dead = [];
   }
 
-  /** The contacts that may be in a group, given the processes that are here and those proven dead. */
-  absent(here: readonly Member[], dead: readonly Member[] = []): readonly Contact[] {
+  /** Returns the contacts that are neither present nor dead, and so may be in another group. */
+  absent(present: readonly Member[], dead: readonly Member[] = []): readonly Contact[] {
     return this.#contacts.filter((contact) =>
-      !this.#isHere(contact, here) && !this.#isDead(contact, dead)
+      !this.#isPresent(contact, present) && !this.#isDead(contact, dead)
     );
   }
 
-  /** Whether nobody but these can be in a group. */
-  areAll(here: readonly Member[], dead: readonly Member[] = []): boolean {
-    return !this.#isCareful || (this.#areAll && this.absent(here, dead).length === 0);
+  /** Whether no process but these can be in a group. */
+  areAll(present: readonly Member[], dead: readonly Member[] = []): boolean {
+    return !this.#isStrict || (this.#isListComplete && this.absent(present, dead).length === 0);
   }
 
-  /** Whether the manager has lately listed this process, so that others wait for it. */
+  /** Whether the manager has recently listed this process, so that others wait for it. */
   isListed(self: Member, now: Millis): boolean {
     if (this.#isStatic) return true;
     const isOwn = ({ id, name }: Contact) => id === undefined ? name === self.name : id === self.id;
     return now - (this.#listedAt ?? now) < LIST_VALID_MS && this.#contacts.some(isOwn);
   }
 
-  /** Whether one of these was in a later view than the one with this number. */
-  isOutdated(view: number, asking: readonly Member[]): boolean {
-    return asking.some(({ id }) => this.#viewOf(id) > view);
+  /** Whether one of the joiners was in a view with a higher number than `view`. */
+  isOutdated(view: number, joiners: readonly Member[]): boolean {
+    return joiners.some(({ id }) => this.#lastView(id) > view);
   }
 
-  /** The first members, if `self` has to begin a group now; null otherwise.
+  /**
+   * Returns the members of the first view if `self` has to create a group now; otherwise null.
    *
-   * @param asking Who else is outside.
-   * @param isFirst Whether it would be this process's first one. */
+   * @param joiners The other processes that are requesting to join.
+   * @param isFirst Whether this process has never been in a group.
+   */
   founders(
     self: Member,
-    asking: readonly Member[],
+    joiners: readonly Member[],
     isFirst: boolean,
     now: Millis,
   ): readonly Member[] | null {
-    if (now - this.#answeredAt < ANSWERED_WITHIN_MS) return null;
-    if (this.#isStatic && isFirst) return this.#everybody(self, asking, now);
-    if (!this.areAll([self, ...asking])) return null;
-    if (this.#isCareful && !this.isListed(self, now)) return null;
+    if (now - this.#answeredAt < ANSWER_TIMEOUT_MS) return null;
+    if (this.#isStatic && isFirst) return this.#staticFounders(self, joiners, now);
+    if (!this.areAll([self, ...joiners])) return null;
+    if (this.#isStrict && !this.isListed(self, now)) return null;
     const isAlone = isFirst && this.#contacts.every(({ name }) => name === self.name);
-    if (!isAlone && now - this.#since < ANSWERED_WITHIN_MS) return null;
-    return asking.some((other) => this.#isBefore(other, self)) ? null : [self];
+    if (!isAlone && now - this.#since < ANSWER_TIMEOUT_MS) return null;
+    return joiners.some((other) => this.#hasPrecedence(other, self)) ? null : [self];
   }
 
-  /** For whom a process waits that isn't in the group, and who of the group answers it. */
-  awaited(self: Member, asking: readonly Member[], now: Millis): Awaited {
+  /** Returns the processes that a joiner is waiting for, and the members that answer it. */
+  awaited(self: Member, joiners: readonly Member[], now: Millis): Awaited {
     if (this.isAnswered(now)) {
-      return now - this.#since < LET_IN_WITHIN_MS ? NOBODY : this.#awaitedInsiders(self, now);
+      return now - this.#since < ADMISSION_TIMEOUT_MS
+        ? NONE_AWAITED
+        : this.#awaitedMembers(self, now);
     }
-    if (!this.#isStatic && !this.#isCareful) return NOBODY;
-    const names = [...new Set(this.absent([self, ...asking]).map(({ name }) => name))];
+    if (!this.#isStatic && !this.#isStrict) return NONE_AWAITED;
+    const names = [...new Set(this.absent([self, ...joiners]).map(({ name }) => name))];
     if (names.length > 0) {
       return { names, reason: names.includes(self.name) ? "name-conflict" : "unreachable" };
     }
-    // A former member has to begin the group, and may itself be waiting.
-    const former = asking.filter((other) =>
-      this.#hasBeenInside(other) && this.#isBefore(other, self)
+    // A former member has to recreate the group, and may itself be waiting.
+    const former = joiners.filter((other) =>
+      this.#isFormerMember(other) && this.#hasPrecedence(other, self)
     );
-    if (!this.#isCareful || former.length === 0 || now - this.#since < LET_IN_WITHIN_MS) {
-      return NOBODY;
+    if (!this.#isStrict || former.length === 0 || now - this.#since < ADMISSION_TIMEOUT_MS) {
+      return NONE_AWAITED;
     }
     const formerNames = former.map(({ name }) => name);
     return { names: formerNames, answered: formerNames, reason: "admission" };
   }
 
-  #awaitedInsiders(self: Member, now: Millis): Awaited {
-    const insiders = this.#insiders.map(({ name }) => name);
+  #awaitedMembers(self: Member, now: Millis): Awaited {
+    const memberNames = this.#groupMembers.map(({ name }) => name);
     const answered = this.answering(now).map(({ name }) => name);
-    if (this.#insiders.some(({ id, name }) => name === self.name && id !== self.id)) {
+    if (this.#groupMembers.some(({ id, name }) => name === self.name && id !== self.id)) {
       return { names: [self.name], answered, reason: "name-conflict" };
     }
-    const silent = insiders.filter((name) => !answered.includes(name));
+    const silent = memberNames.filter((name) => !answered.includes(name));
     if (silent.length > 0) return { names: silent, answered, reason: "unreachable" };
-    return { names: insiders, answered, reason: "admission" };
+    return { names: memberNames, answered, reason: "admission" };
   }
 
-  /** All of the list, if they are there and `self` has the first name. The list may be in another
-   * order elsewhere. */
-  #everybody(self: Member, asking: readonly Member[], now: Millis): readonly Member[] | null {
-    const living = this.#contacts.filter((contact) => !this.#isDead(contact, []));
-    const members = living.flatMap(({ name }) =>
-      name === self.name ? [self] : asking.findLast((other) => other.name === name) ?? []
+  /**
+   * Returns all listed processes if they are present and `self` has the lowest name. Names decide,
+   * because the files may list them in different orders.
+   */
+  #staticFounders(self: Member, joiners: readonly Member[], now: Millis): readonly Member[] | null {
+    const alive = this.#contacts.filter((contact) => !this.#isDead(contact, []));
+    const members = alive.flatMap(({ name }) =>
+      name === self.name ? [self] : joiners.findLast((other) => other.name === name) ?? []
     );
-    const isComplete = members.length === living.length;
+    const isComplete = members.length === alive.length;
     this.#completeSince = isComplete ? Math.min(this.#completeSince, now) : Infinity;
-    const isUpToOthers = members.some((member) => this.#hasBeenInside(member)) &&
-      (this.#isCareful || now - this.#completeSince < BEGUN_AGAIN_WITHIN_MS);
-    if (!isComplete || isUpToOthers) return null;
-    if (this.#isCareful && now - this.#completeSince < ANNOUNCED_WITHIN_MS) return null;
+    const hasFormerMember = members.some((member) => this.#isFormerMember(member)) &&
+      (this.#isStrict || now - this.#completeSince < RECREATE_TIMEOUT_MS);
+    if (!isComplete || hasFormerMember) return null;
+    if (this.#isStrict && now - this.#completeSince < ANNOUNCE_TIMEOUT_MS) return null;
     return members.every(({ name }) => self.name <= name) ? members : null;
   }
 
-  #isHere(contact: Contact, here: readonly Member[]): boolean {
-    if (contact.id !== undefined) return here.some(({ id }) => id === contact.id);
-    const member = here.find(({ name }) => name === contact.name);
+  #isPresent(contact: Contact, present: readonly Member[]): boolean {
+    if (contact.id !== undefined) return present.some(({ id }) => id === contact.id);
+    const member = present.find(({ name }) => name === contact.name);
     if (member === undefined || !contact.isSuperseded) return member !== undefined;
-    // Only the address tells it from its successor, and a forwarded one may be the same.
+    // Only the address distinguishes a superseded process from its replacement, and a forwarded
+    // address may be the same.
     const isShared = this.#contacts.some((other) =>
       !other.isSuperseded && hasSameAddress(other, contact)
     );
     return !isShared &&
-      here.some((each) => each.name === contact.name && hasSameAddress(each, contact));
+      present.some((each) => each.name === contact.name && hasSameAddress(each, contact));
   }
 
-  /** This process is alive. A contact that is known only by its name may have been restarted. */
+  /**
+   * Records that a process is alive. A dead contact that is known only by name may have been
+   * restarted.
+   */
   #revive({ id, name }: Member): void {
     this.#dead = this.#dead.filter((dead) =>
       dead.id === undefined ? dead.isSuperseded || dead.name !== name : dead.id !== id
@@ -254,38 +286,42 @@ export class Gathering {
   }
 
   #isDead(contact: Contact, dead: readonly Member[]): boolean {
-    const isMeant = (other: Contact) => this.#isSame(other, contact);
-    return this.#dead.some(isMeant) || dead.some(isMeant);
+    const matches = (other: Contact) => this.#isSame(other, contact);
+    return this.#dead.some(matches) || dead.some(matches);
   }
 
-  /** A file has one entry for a name, but may write its address differently. In an open group, another
-   * process of the same name may be in a second group. */
+  /**
+   * A file has one entry per name, but may spell the address differently. In an open group, another
+   * process with the same name may be in a second group.
+   */
   #isSame(a: Contact, b: Contact): boolean {
     if (a.id !== undefined && b.id !== undefined) return a.id === b.id;
     return a.name === b.name && (this.#isStatic || hasSameAddress(a, b));
   }
 
-  #isBefore(one: Member, other: Member): boolean {
-    if (this.#hasBeenInside(one) !== this.#hasBeenInside(other)) return this.#hasBeenInside(one);
-    const views = this.#viewOf(one.id) - this.#viewOf(other.id);
+  #hasPrecedence(one: Member, other: Member): boolean {
+    if (this.#isFormerMember(one) !== this.#isFormerMember(other)) return this.#isFormerMember(one);
+    const views = this.#lastView(one.id) - this.#lastView(other.id);
     if (views !== 0) return views > 0;
-    // The list's order changes when a process registers again, and two might each find themselves
-    // first. Released versions go by that order all the same.
+    // The list's order changes when a process registers again, so two processes might each find
+    // themselves first. Older releases, which have no IDs, still use that order.
     if (this.#contacts.every(({ id }) => id !== undefined)) return one.id < other.id;
     const [a, b] = [one, other].map(({ name }) => {
-      const place = this.#contacts.findIndex((contact) => contact.name === name);
-      return place === -1 ? Infinity : place;
+      const index = this.#contacts.findIndex((contact) => contact.name === name);
+      return index === -1 ? Infinity : index;
     });
     return a === b ? one.id < other.id : a! < b!;
   }
 
-  /** Whether it may know what was said. Whoever has had another life was in a group, but may have got no
-   * state there. */
-  #hasBeenInside({ id, life }: Member): boolean {
-    return this.#isCareful ? this.#viewOf(id) > 0 : life > 0;
+  /**
+   * Whether the process may have a state. A later incarnation was in a group, but may not have
+   * received the state there.
+   */
+  #isFormerMember({ id, life: incarnation }: Member): boolean {
+    return this.#isStrict ? this.#lastView(id) > 0 : incarnation > 0;
   }
 
-  #viewOf(id: number): number {
-    return this.#views.get(id) ?? 0;
+  #lastView(id: number): number {
+    return this.#lastViews.get(id) ?? 0;
   }
 }

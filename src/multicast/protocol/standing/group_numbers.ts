@@ -1,19 +1,17 @@
 /**
- * The numbers of groups: each begins with that of a list, so that only those with the same list share a
- * group. A group keeps its number when its members file changes, so a joiner may adopt another list.
- *
- * @module
+ * Group numbers. The high 24 bits identify the list of members, so that only processes with the
+ * same list share a group. A group keeps its number when its members file changes, so a joiner may
+ * adopt another list.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Random } from "../../../core/protocol/random.ts";
 
-const GROUPS_OF_LIST = 2 ** 24;
+const GROUPS_PER_LIST = 2 ** 24;
 
-/** An adopted list is given up once it hasn't been confirmed for this long. */
-const ADOPTED_MS: Millis = 2000;
+/** An adopted list is dropped once it hasn't been confirmed for this long. */
+const ADOPTION_TTL_MS: Millis = 2000;
 
-/** The numbers of one list's groups. */
 export class GroupNumbers {
   readonly #own: number;
   #list: number;
@@ -24,39 +22,39 @@ export class GroupNumbers {
     this.#own = this.#list = list;
   }
 
-  /** Whether this number stands for any group of its list. */
+  /** Whether this number is the wildcard for any group of its list. */
   static isAny(group: number): boolean {
-    return group % GROUPS_OF_LIST === 0;
+    return group % GROUPS_PER_LIST === 0;
   }
 
-  /** Stands for any group of the list. */
+  /** The wildcard for any group of the current list. */
   get any(): number {
-    return this.#list * GROUPS_OF_LIST;
+    return this.#list * GROUPS_PER_LIST;
   }
 
-  /** Whether this is a group of the list. */
+  /** Whether the group belongs to the current list. */
   includes(group: number): boolean {
-    return Math.floor(group / GROUPS_OF_LIST) === this.#list;
+    return Math.floor(group / GROUPS_PER_LIST) === this.#list;
   }
 
-  /** Uses the list of this group from now on. */
+  /** Switches to this group's list. */
   adopt(group: number, now: Millis): void {
     this.confirm(now);
-    this.#list = Math.floor(group / GROUPS_OF_LIST);
+    this.#list = Math.floor(group / GROUPS_PER_LIST);
   }
 
-  /** A process that has the group's state uses the list. */
+  /** Records that a process with the group's state uses the current list. */
   confirm(now: Millis): void {
     this.#confirmedAt = now;
   }
 
   /** Returns to the process's own list if the adopted one isn't confirmed any more. */
   expire(now: Millis): void {
-    if (now - this.#confirmedAt >= ADOPTED_MS) this.#list = this.#own;
+    if (now - this.#confirmedAt >= ADOPTION_TTL_MS) this.#list = this.#own;
   }
 
-  /** A number for a new one. */
+  /** Returns a random number for a new group. */
   draw(random: Random): number {
-    return this.any + 1 + random.below(GROUPS_OF_LIST - 1);
+    return this.any + 1 + random.below(GROUPS_PER_LIST - 1);
   }
 }

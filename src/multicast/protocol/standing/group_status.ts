@@ -1,8 +1,4 @@
-/**
- * What an operator can learn about a process's part in a named group.
- *
- * @module
- */
+/** The status of a process in a named group, as shown to an operator. */
 
 import type { Member } from "../views/view.ts";
 
@@ -10,16 +6,15 @@ import type { Member } from "../views/view.ts";
  * Why a process can't make progress.
  *
  * - `unreachable`: the processes that it waits for don't answer, and may be alive.
- * - `name-conflict`: an earlier process with its own name is still a member.
- * - `outdated`: the processes that it waits for may have delivered messages that it lacks.
+ * - `name-conflict`: an earlier process with its name is still a member.
+ * - `outdated`: the processes that it waits for may have delivered messages that it is missing.
  * - `admission`: they answer, but haven't admitted it yet.
  */
 export type WaitReason = "unreachable" | "name-conflict" | "outdated" | "admission";
 
-/** A process's state in its group. */
 export interface GroupStatus {
   readonly state: "joining" | "receiving-state" | "member" | "cut-off" | "leaving" | "left";
-  /** Null until it has the group's state. */
+  /** Null until the process has the group's state. */
   readonly view: {
     readonly group: number;
     readonly number: number;
@@ -27,12 +22,14 @@ export interface GroupStatus {
   } | null;
   /** The names of the processes that it waits for. */
   readonly waitingFor: readonly string[];
-  /** Null if it waits for nobody. */
+  /** Null if the process isn't waiting. */
   readonly reason: WaitReason | null;
-  /** The names of the processes that ask to join. */
+  /** The names of the processes that are requesting to join. */
   readonly joiners: readonly string[];
 }
 
-/** The result of an operator's request to remove a member: it was declared dead, it is still being heard,
- * or this process doesn't wait for a member of that name. */
+/**
+ * The result of an operator's request to remove a member: the member was declared dead, it is still
+ * reachable, or this process doesn't wait for a member of that name.
+ */
 export type Removal = "removed" | "reachable" | "unknown";

@@ -1,17 +1,17 @@
 /**
- * Where to send what is meant for another process of a named group.
+ * Chooses the address at which to reach another process of a named group.
  *
- * Each site may write the addresses in its members file differently, so a process's own file decides.
- * Processes that it doesn't list are reached where they advertise. The source addresses of datagrams
- * correct the file in three cases:
+ * Each site may spell the addresses in its members file differently, so a process's own file
+ * decides. Processes that it doesn't list are reached at their advertised addresses. The source
+ * addresses of datagrams override the file in three cases:
  *
- * - A joiner that sends from the very address that it advertises has moved there, and the file is stale.
- * - A member that doesn't answer a joiner at its listed address is asked where it advertises, too. If it
- *   answers from there, it hasn't moved to the listed address yet.
- * - A host name may lead to a process's predecessor, or to nobody. A copy of an answer goes to the
- *   source, so that a joiner learns why it waits, and a second group that there is a first.
- *
- * @module
+ * - A joiner that sends from exactly the address that it advertises has moved there, and the file
+ *   is stale.
+ * - A member that doesn't answer a joiner at its listed address is also asked at its advertised
+ *   one. If it answers from there, it hasn't moved to the listed address yet.
+ * - A host name may resolve to a process's predecessor, or to nothing. A copy of each answer goes
+ *   to the source address, so that a joiner learns why it waits, and a second group learns of the
+ *   first.
  */
 
 import type { Address } from "../../../core/protocol/address.ts";
@@ -19,27 +19,26 @@ import { hasSameAddress, isIpAddress, type Member, type View } from "../views/vi
 import { isForwarded, type ViewMessage } from "../views/view_messages.ts";
 import type { Contact } from "./standing_news.ts";
 
-/** How many processes outside the view are remembered: the latest. */
+/** The maximum number of remembered sources outside the view. The oldest are dropped. */
 const MAX_SOURCES = 100;
 
 /** A member is also asked at its advertised address after this many unanswered requests: about a second. */
 const UNANSWERED_JOINS = 6;
 
-/** Where a process's latest request to join, or announcement of its group, came from. */
+/** The source of a process's latest join request or group announcement. */
 interface Source {
   readonly address: Address;
   readonly isJoiner: boolean;
-  /** Whether it is the address that the process advertises, and has bound itself. */
+  /** Whether this is the address that the process advertises and has bound itself. */
   readonly isAdvertised: boolean;
 }
 
-/** One process's routes. */
 export class MemberRoutes {
   readonly #listed: ReadonlyMap<string, Address>;
-  /** By `id`, the latest last. */
+  /** By ID, oldest first. */
   readonly #sources = new Map<number, Source>();
 
-  /** How many requests to join each member has left unanswered, by `id`. */
+  /** The number of join requests that each member has left unanswered, by ID. */
   readonly #unanswered = new Map<number, number>();
 
   /** @param listed The members file; empty with a manager. */
@@ -47,20 +46,19 @@ export class MemberRoutes {
     this.#listed = new Map(listed.map((contact) => [contact.name, contact]));
   }
 
-  /** Where to reach a process. */
   addressOf(member: Member): Address {
     const listed = this.#listed.get(member.name);
     return listed === undefined || this.#sources.get(member.id)?.isAdvertised ? member : listed;
   }
 
-  /** Takes in a message and its datagram's source address. */
-  note({ from, view: number, news }: ViewMessage, address: Address, view: View | null): void {
-    const isJoiner = news.type === "join";
-    const isFound = news.type === "inside" && hasSameAddress(address, from) &&
+  /** Records the source address of a message. */
+  note({ from, view: number, news: body }: ViewMessage, address: Address, view: View | null): void {
+    const isJoiner = body.type === "join";
+    const isFound = body.type === "inside" && hasSameAddress(address, from) &&
       (this.#unanswered.get(from.id) ?? 0) > UNANSWERED_JOINS;
-    if (!isJoiner && !isFound && !(news.type === "inside" && number === 0)) return;
+    if (!isJoiner && !isFound && !(body.type === "inside" && number === 0)) return;
     const isAdvertised = isJoiner
-      ? hasSameAddress(address, from) && !isForwarded(from, news.heard)
+      ? hasSameAddress(address, from) && !isForwarded(from, body.heard)
       : isFound || (this.#sources.get(from.id)?.isAdvertised ?? false);
     this.#sources.delete(from.id);
     this.#sources.set(from.id, { address, isJoiner, isAdvertised });
@@ -68,7 +66,10 @@ export class MemberRoutes {
     for (const id of outsiders.slice(0, -MAX_SOURCES)) this.#sources.delete(id);
   }
 
-  /** A copy of a message to send to another address of its receiver; null if none is needed. */
+  /**
+   * Returns a copy of the message to send to a second address of its receiver, or null if none is
+   * needed.
+   */
   copyOf(
     message: ViewMessage,
     to: Member,
@@ -80,14 +81,17 @@ export class MemberRoutes {
     const source = this.#sources.get(to.id);
     if (message.news.type !== "inside" || source === undefined) return null;
     if (isIpAddress(this.addressOf(to).host) || isInView(to.id, view)) return null;
-    // View 0 isn't an answer, so a joiner isn't admitted while frames wouldn't reach it.
+    // View 0 doesn't count as an answer, so a joiner isn't admitted while frames wouldn't reach it.
     return {
       message: source.isJoiner ? { ...message, view: 0 } : message,
       address: source.address,
     };
   }
 
-  /** Counts a request to join, and returns whether the member has ignored too many at its listed address. */
+  /**
+   * Counts a join request, and returns whether the member has ignored too many at its listed
+   * address.
+   */
   #isSilentAtListed(member: Member, heard: readonly number[]): boolean {
     if (heard.includes(member.id) || hasSameAddress(this.addressOf(member), member)) {
       this.#unanswered.delete(member.id);

@@ -1,48 +1,53 @@
 /**
- * Joiners that have the name of a member: when that is a conflict, and when the name is taken for good.
- *
- * @module
+ * Name conflicts: detects a joiner that uses a member's name, and decides when the name counts as
+ * taken.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import { hasSameAddress, hasTakenPort, type Member } from "../views/view.ts";
 import { Streaks } from "./streaks.ts";
 
-/** A name is taken if its member is still there after another process has asked for it for this long. */
+/**
+ * A name is taken if its holder is still a member after another process has requested it for this
+ * long.
+ */
 const TAKEN_AFTER_MS: Millis = 3000;
 
 /** The conflicts that one process sees, as a member or as the joiner. */
 export class NameConflicts {
-  readonly #isCareful: boolean;
-  /** By the joiner's `id`. */
+  readonly #isStrict: boolean;
+  /** By the joiner's ID. */
   readonly #streaks = new Streaks();
 
-  /** @param isCareful Whether it is a group of programs, not a chat. */
-  constructor(isCareful: boolean) {
-    this.#isCareful = isCareful;
+  /** @param isStrict True for a program group, false for a chat. */
+  constructor(isStrict: boolean) {
+    this.#isStrict = isStrict;
   }
 
-  /** The other process with the joiner's name, unless the joiner's address shows that it is dead. */
+  /**
+   * Returns the member that holds the joiner's name, unless the joiner's address shows that this
+   * member is dead.
+   */
   holder(joiner: Member, isForwarded: boolean, members: readonly Member[]): Member | undefined {
     const isReplaced = (member: Member) =>
-      this.#isCareful ? hasTakenPort(joiner, isForwarded, member) : hasSameAddress(joiner, member);
+      this.#isStrict ? hasTakenPort(joiner, isForwarded, member) : hasSameAddress(joiner, member);
     return members.find((member) =>
       member.name === joiner.name && member.id !== joiner.id && !isReplaced(member)
     );
   }
 
   /**
-   * Records that a member has refused a joiner, and returns whether the name is taken.
+   * Records that a member has rejected a joiner, and returns whether the name is taken.
    *
-   * In a group of programs only the holder's own refusal counts, because a dead member stays in a view that
-   * has no quorum.
+   * In a program group only the holder's own rejection counts, because a dead member stays in a
+   * view that has no quorum.
    */
   refuse(joiner: Member, holder: Member, by: Member, now: Millis): boolean {
-    if (this.#isCareful && by.id !== holder.id) return false;
+    if (this.#isStrict && by.id !== holder.id) return false;
     return this.#streaks.observe(joiner.id, now) >= TAKEN_AFTER_MS;
   }
 
-  /** The joiner's name is free. */
+  /** Records that the joiner's name is free. */
   end(joiner: Member): void {
     this.#streaks.end(joiner.id);
   }

@@ -1,22 +1,22 @@
 /**
- * Which of two groups with the same name gives way. Each member decides alone, from what both sides know.
+ * Split-brain resolution: which of two groups with the same name yields. Each member decides alone,
+ * from facts that both sides know.
  *
- * The smaller group gives way, or else the one with the higher number. In a chat that loses nothing. In
- * a group of programs it loses what only that side has delivered, so a side that has delivered nothing
- * goes first. Released versions can't say whether they have, so the sides take turns by time:
+ * The smaller group yields, or else the one with the higher number. A chat loses nothing by that. A
+ * program group loses the messages that only the yielding side has delivered, so a side that has
+ * delivered nothing goes first. Older releases can't report whether they have, so the sides yield
+ * after staggered delays:
  *
  * | this side             | has no quorum | is the smaller one | is the larger one |
  * | --------------------- | ------------- | ------------------ | ----------------- |
- * | has delivered nothing | at once       | at once            | after 1.5 s       |
+ * | has delivered nothing | immediately   | immediately        | after 1.5 s       |
  * | has delivered         | after 2.5 s   | after 3.5 s        | never             |
- *
- * @module
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { View } from "../views/view.ts";
 
-/** Groups announce themselves once a second, so each turn is at least one announcement after the last. */
+/** Groups announce themselves once a second, so the delays are at least one announcement apart. */
 const EMPTY_WINNER_MS: Millis = 1500;
 const NO_QUORUM_MS: Millis = 2500;
 const SMALLER_MS: Millis = 3500;
@@ -31,7 +31,7 @@ export function isSmaller(own: Side, other: Side): boolean {
   return difference > 0;
 }
 
-/** How long a group of programs must have seen the other one before it gives way. */
+/** Returns how long a program group must have seen the other one before it yields. */
 export function giveWayAfterMs(
   rank: "no quorum" | "smaller" | "larger",
   hasDelivered: boolean,

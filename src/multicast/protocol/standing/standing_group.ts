@@ -1,19 +1,18 @@
 /**
- * A group that people know by its name or its list: it begins by itself once its members are there, and
- * whoever comes later, or comes back, finds it.
+ * A group that is identified by its name or its members file. It forms automatically once its
+ * members are running, and processes that start or restart later find it. `chat` and `member` are
+ * built on it.
  *
- * Underneath is a {@linkcode LastingGroup}; which one, is up to a {@linkcode GroupFinder}.
+ * It runs on a {@linkcode ViewSyncGroup}, which {@linkcode GroupDiscovery} selects and may replace.
  *
  * Methods by role:
  *
- * - input: `receive`, `receiveFrame`, and `suspect`, `end` and `confirmDead` for crashes;
- * - commands: `meet`, `multicast`, `remove`, `leave` and `abandon`;
- * - time: `tick` does what is due, `deadline` says when to call it next;
- * - getters: `left`, `who`, `view`, `underWay`, `unseen`, `figures`, `isSeeking`.
+ * - input: `receive`, `receiveFrame`, and `suspect`, `markDead` and `confirmDead` for crashes;
+ * - commands: `setContacts`, `multicast`, `remove`, `leave` and `abandon`;
+ * - time: `tick` does the work that is due, and `deadline` says when to call it next;
+ * - getters: `left`, `presences`, `view`, `inFlight`, `unseen`, `stats`, `isSeeking`.
  *
- * A host calls `tick` at the end of each turn in which it called anything else.
- *
- * @module
+ * The host calls `tick` at the end of each event loop turn in which it called any other method.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -32,31 +31,39 @@ import type { Contact, Presence } from "./standing_news.ts";
 import type { StandingGroupOptions, StandingOutbox } from "./standing_options.ts";
 import { StandingTeller } from "./standing_teller.ts";
 
-/** How often to look for what nobody reports, while that matters. */
-const PULSE_MS: Millis = 100;
+/** How often to check the timeouts of discovery and leaving, while any of them is running. */
+const POLL_INTERVAL_MS: Millis = 100;
 
-/** Others are found by then, even if their manager was restarted: they soon register again. */
-const FOUND_WITHIN_MS: Millis = 5000;
+/**
+ * Other processes are found within this time, even after a manager restart, since they soon
+ * register again.
+ */
+const DISCOVERY_TIMEOUT_MS: Millis = 5000;
 
-/** One process's part in a group. */
 export class StandingGroup {
   readonly #options: StandingGroupOptions;
   readonly #application: Application;
-  readonly #finder: GroupFinder;
-  readonly #teller: StandingTeller;
+  readonly #discovery: GroupFinder;
+  readonly #notifier: StandingTeller;
   readonly #queue = new SendQueue();
-  /** How many own messages another member is known to have. */
+  /** The number of own messages that another member is known to have. */
   #sharedCount = 0;
-  readonly #attendance = new Attendance();
-  #pulseAt: Millis = -Infinity;
+  readonly #roster = new Attendance();
+  #pollAt: Millis = -Infinity;
   readonly #startedAt: Millis;
   #tickedAt: Millis = -Infinity;
-  readonly #farewell = new Farewell();
+  readonly #gracefulLeave = new Farewell();
   #isAbandoned = false;
-  /** What this process has delivered that its group lacks; it leaves then. */
+  /**
+   * Describes how this process's history conflicts with its group's. If set, the process is
+   * leaving.
+   */
   #conflict: string | null = null;
-  /** The members that have joined since this process began to leave, and may not have the state yet. */
-  #receivers: readonly string[] = [];
+  /**
+   * The members that have joined since this process started to leave, and may not have the state
+   * yet.
+   */
+  #stateReceivers: readonly string[] = [];
 
   constructor(
     options: StandingGroupOptions,
@@ -66,104 +73,105 @@ export class StandingGroup {
   ) {
     this.#options = options;
     this.#application = application;
-    this.#teller = new StandingTeller(application);
+    this.#notifier = new StandingTeller(application);
     this.#startedAt = now;
-    this.#finder = new GroupFinder(options, {
+    this.#discovery = new GroupFinder(options, {
       outbox,
-      teller: this.#teller,
-      attendance: this.#attendance,
+      teller: this.#notifier,
+      attendance: this.#roster,
       inside: {
         deliver: (sender, _seq, _time, payload) => this.#deliver(sender, payload),
         save: () => application.save(),
         restore: (state) => this.#restore(state),
-        news: (news) => this.#hear(news),
+        news: (event) => this.#onEvent(event),
       },
       forgotten: () => this.#queue.rewind(),
-      isDone: () => this.#farewell.hasBegun && this.underWay === 0,
+      isDone: () => this.#gracefulLeave.hasBegun && this.underWay === 0,
       hasHistory: () => application.hasHistory,
-      failMerge: () => this.#stop(application.describeUnmerged()),
+      failMerge: () => this.#leaveWithConflict(application.describeUnmerged()),
     }, now);
   }
 
-  /** Whether it has left; then it has no more to do. */
+  /** Whether the process has left the group. It then has nothing more to do. */
   get left(): boolean {
     return this.#isAbandoned || this.#group.left;
   }
 
-  /** Whether it is leaving, but has to stay until a joiner has the state. */
+  /** Whether the process is leaving, but has to stay until a joiner has the state. */
   get isHandingOver(): boolean {
-    return this.#farewell.hasBegun && !this.left && this.#group.isProviding;
+    return this.#gracefulLeave.hasBegun && !this.left && this.#group.isProviding;
   }
 
-  /** What was lost when it left, in one line; null if nothing was, or if it hasn't left. */
+  /**
+   * Describes in one line what was lost by leaving; null if nothing was, or if the process hasn't
+   * left.
+   */
   get leaveFailure(): string | null {
     if (!this.left || this.#conflict !== null) return null;
     const { self, view, left } = this.#group;
     const isHolder = view !== null && this.#application.hasHistory;
     const others = this.members.filter(({ id }) => id !== self.id).map(({ name }) => name);
-    const asking = this.#group.asking(this.#tickedAt).map(({ name }) => name);
-    const isLast = others.every((name) => this.#receivers.includes(name));
+    const pendingJoiners = this.#group.asking(this.#tickedAt).map(({ name }) => name);
+    const isLast = others.every((name) => this.#stateReceivers.includes(name));
     return describeLosses({
       undelivered: this.undelivered,
-      hasUnconfirmed: !this.#group.isSettled || this.#finder.hasUnconfirmed,
-      isUnmerged: (this.#finder.isMerging && this.#application.hasHistory) ||
-        (this.#finder.isSplit && isHolder && isLast),
-      joiners: isHolder && isLast ? [...new Set([...this.#receivers, ...asking])] : [],
+      hasUnconfirmed: !this.#group.isSettled || this.#discovery.hasUnconfirmed,
+      isUnmerged: (this.#discovery.isMerging && this.#application.hasHistory) ||
+        (this.#discovery.isSplit && isHolder && isLast),
+      joiners: isHolder && isLast ? [...new Set([...this.#stateReceivers, ...pendingJoiners])] : [],
       unreachable: isHolder && !left ? others : [],
     });
   }
 
-  /** This process, in its present life. */
+  /** This process, in its current incarnation. */
   get self(): Member {
     return this.#group.self;
   }
 
-  /** The view that it is in; null while it is outside. */
+  /** The current view; null while the process is outside. */
   get view(): View | null {
     return this.#group.view;
   }
 
-  /** The members of that view. */
   get members(): readonly Member[] {
     return this.view?.members ?? [];
   }
 
-  /** How many messages this process has multicast, or wants to. */
+  /** The number of messages passed to `multicast`. */
   get sent(): number {
     return this.#queue.count;
   }
 
-  /** The size of those that the group hasn't taken yet. */
+  /** The size of the messages that haven't been handed to the view-synchronous group yet. */
   get unsentBytes(): number {
     return this.#queue.waitingBytes;
   }
 
-  /** How many of them haven't been delivered yet. */
+  /** The number of own messages that haven't been delivered yet, including unsent ones. */
   get underWay(): number {
     return this.#queue.unsettledCount;
   }
 
-  /** How many of the application's own messages haven't been delivered. */
+  /** Like `inFlight`, but a subclass may exclude its control messages. */
   get undelivered(): number {
     return this.underWay;
   }
 
-  /** How many of the latest ones nobody else has seen, as far as known. */
+  /** The number of own messages that no other member is known to have. */
   get unseen(): number {
     return this.#queue.count - this.#sharedCount;
   }
 
-  /** How the group is, in numbers. */
   get figures(): GroupFigures {
-    const { figures } = this.#finder;
-    const { multicast, delivered, resent } = figures;
+    const { figures: stats } = this.#discovery;
+    const { multicast, delivered, resent } = stats;
     if (this.left) return { ...NO_FIGURES, multicast, delivered, resent };
-    return { ...figures, waiting: figures.waiting + this.#queue.waitingCount };
+    return { ...stats, waiting: stats.waiting + this.#queue.waitingCount };
   }
 
-  /** Whether it must look for others. If not, newcomers will find it. */
+  /** Whether this process must look for others. Otherwise joiners will find it. */
   get isSeeking(): boolean {
-    return this.members.length <= 1 || this.#attendance.cutOff.length > 0;
+    return this.members.length <= 1 || this.#roster.cutOff.length > 0;
   }
 
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
@@ -172,24 +180,24 @@ export class StandingGroup {
     if (this.#queue.waitingCount > 0 && this.#group.writable && this.#conflict === null) {
       return -Infinity;
     }
-    const isWatchful = this.isSeeking || this.#finder.isFirst || this.#farewell.hasBegun ||
-      this.#teller.isWatchful;
-    return Math.min(this.#group.deadline, isWatchful ? this.#pulseAt : Infinity);
+    const needsPolling = this.isSeeking || this.#discovery.isFirst ||
+      this.#gracefulLeave.hasBegun ||
+      this.#notifier.isWatchful;
+    return Math.min(this.#group.deadline, needsPolling ? this.#pollAt : Infinity);
   }
 
-  /** Everybody in the group, in the view's order, then those known but not in it. */
+  /** Returns the members in view order, followed by the known processes that aren't members. */
   who(now: Millis): Presence[] {
     const isComplete = this.members.length > 1 && this.#options.kind === "open";
-    const contacts = isComplete ? [] : this.#finder.contacts;
+    const contacts = isComplete ? [] : this.#discovery.contacts;
     const { paths } = this.#group;
-    return this.#attendance.presences(this.self, contacts, this.#group.asking(now), paths);
+    return this.#roster.presences(this.self, contacts, this.#group.asking(now), paths);
   }
 
-  /** Its state in the group, for an operator. */
   status(now: Millis): GroupStatus {
     const { view } = this.#group;
-    const isWaiting = !this.left && (this.#finder.isOutside || this.#attendance.cutOff.length > 0);
-    const { names = [], reason = null } = isWaiting ? this.#finder.awaited(now) : {};
+    const isWaiting = !this.left && (this.#discovery.isOutside || this.#roster.cutOff.length > 0);
+    const { names = [], reason = null } = isWaiting ? this.#discovery.awaited(now) : {};
     return {
       state: this.#state,
       view: view && { group: view.group, number: view.number, members: view.members },
@@ -199,108 +207,126 @@ export class StandingGroup {
     };
   }
 
-  /** An operator declares the unreachable process of this name dead, and gives up what only it has
-   * delivered. A newer process of that name that asks to join isn't meant. */
+  /**
+   * Handles an operator's declaration that the unreachable process of this name is dead. Messages
+   * that only that process has delivered are lost. A newer process of that name that is requesting
+   * to join isn't affected.
+   */
   remove(name: string, now: Millis): Removal {
-    this.#pulseAt = -Infinity;
-    return this.#finder.remove(name, now);
+    this.#pollAt = -Infinity;
+    return this.#discovery.remove(name, now);
   }
 
-  /** A process on its machine has proof that the process with this name and address is dead. */
+  /**
+   * Records proof, from a process on the same machine, that the process with this name and address
+   * is dead.
+   */
   confirmDead(contact: Contact): void {
-    this.#finder.confirmDead(contact);
+    this.#discovery.confirmDead(contact);
   }
 
-  /** Sets who may be in the group: in a static group the same list for all, including this process; in
-   * an open one all now registered, in order of registration.
+  /**
+   * Sets the processes that may be in the group. In a static group, every process passes the same
+   * list, including itself. In an open group, these are all registered processes, in order of
+   * registration.
    *
-   * @param isComplete Whether nobody else can be in it. */
+   * @param isComplete Whether no other process can be in the group.
+   */
   meet(contacts: readonly Contact[], isComplete = true): void {
-    this.#finder.meet(contacts, isComplete);
+    this.#discovery.meet(contacts, isComplete);
   }
 
-  /** Multicasts a message, now or as soon as possible, and returns its number, counted from 1. The
-   * payload must not change afterwards.
+  /**
+   * Queues a message for multicast, and returns its number, counted from 1. The payload must not
+   * change afterwards.
    *
-   * @throws {RangeError} Too many are waiting.
-   * @throws {Error} This process is leaving. */
+   * @throws {RangeError} The queue is full.
+   * @throws {Error} This process is leaving.
+   */
   multicast(payload: Uint8Array): number {
-    if (this.#farewell.hasBegun) throw new Error("A member that is leaving can't send anything");
-    const { waitingMax } = this.#options;
-    if (this.#queue.waitingCount >= waitingMax) {
-      throw new RangeError(`${waitingMax} messages are already waiting`);
+    if (this.#gracefulLeave.hasBegun) {
+      throw new Error("A member that is leaving can't send anything");
+    }
+    const { waitingMax: maxQueued } = this.#options;
+    if (this.#queue.waitingCount >= maxQueued) {
+      throw new RangeError(`${maxQueued} messages are already waiting`);
     }
     return this.#queue.push(payload);
   }
 
-  /** Says goodbye once all its messages have been delivered. `left` tells when the others can go on
-   * without this process. */
+  /**
+   * Starts a graceful leave, which waits until all own messages have been delivered. `left` becomes
+   * true when the others can continue without this process.
+   */
   leave(): void {
-    this.#farewell.begin();
-    this.#pulseAt = -Infinity;
+    this.#gracefulLeave.begin();
+    this.#pollAt = -Infinity;
   }
 
-  /** Leaves now, without a word. */
+  /** Leaves immediately, without notifying the others. */
   abandon(): void {
     this.#isAbandoned = true;
   }
 
-  /** The process of this member seems to have crashed: its connection has closed, and its port refuses
-   * another. A firewall or a proxy can produce that, so it only speeds up a majority. */
+  /**
+   * Reports that a member seems to have crashed: its connection has closed, and its port refuses
+   * another. A firewall or a proxy can cause that too, so it only lets a majority exclude the
+   * member sooner.
+   */
   suspect(member: Member): void {
-    this.#attendance.end(member);
+    this.#roster.end(member);
     this.#group.suspect(member);
   }
 
-  /** The process of this member is proven dead. */
+  /** Reports that a member is proven dead. */
   end(member: Member): void {
-    this.#attendance.end(member);
+    this.#roster.end(member);
     this.#group.end(member);
   }
 
-  /** Takes in a message about views. Returns false if nobody in this group can have sent it. */
+  /** Handles a membership message. Returns false if no process of this group can have sent it. */
   receive(message: ViewMessage, now: Millis): boolean {
-    return this.left || this.#finder.receive(message, now);
+    return this.left || this.#discovery.receive(message, now);
   }
 
-  /** Takes in a frame with this run number. Returns false if no member can have sent it. */
+  /** Handles a frame with this run number. Returns false if no member can have sent it. */
   receiveFrame(run: number, frame: Frame, now: Millis): boolean {
     return this.left || this.#group.receiveFrame(run, frame, now);
   }
 
-  /** Delivers what can be delivered and sends what is due. */
+  /** Delivers the deliverable messages and sends the datagrams that are due. */
   tick(now: Millis): void {
     if (this.left) return;
     this.#tickedAt = now;
-    this.#finder.advance(now);
+    this.#discovery.advance(now);
     if (this.left) return; // The application has abandoned the group during a delivery.
     if (this.#conflict === null) this.#sendWaiting(now);
-    this.#finder.tick(now);
+    this.#discovery.tick(now);
     // The reason can change while the same members are missing.
-    if (this.#attendance.cutOff.length > 0 && !this.#finder.isOutside) {
-      this.#teller.blocked(this.#finder.awaited(now));
+    if (this.#roster.cutOff.length > 0 && !this.#discovery.isOutside) {
+      this.#notifier.blocked(this.#discovery.awaited(now));
     }
-    this.#teller.tick(now, this.#finder.isOutside);
+    this.#notifier.tick(now, this.#discovery.isOutside);
     if (this.members.length > 1) {
       this.#sharedCount = Math.max(this.#sharedCount, this.#queue.settledCount);
     }
-    if (this.#farewell.hasBegun) this.#takeLeave(now);
+    if (this.#gracefulLeave.hasBegun) this.#continueLeave(now);
     if (this.left && this.#conflict !== null) {
       this.#application.news({ type: "failed", reason: this.#conflict });
     }
-    if (now >= this.#pulseAt) this.#pulseAt = now + PULSE_MS;
+    if (now >= this.#pollAt) this.#pollAt = now + POLL_INTERVAL_MS;
   }
 
   get #group(): LastingGroup {
-    return this.#finder.group;
+    return this.#discovery.group;
   }
 
   get #state(): GroupStatus["state"] {
     if (this.left) return "left";
-    if (this.#farewell.hasBegun) return "leaving";
-    if (this.#finder.isOutside) return "joining";
+    if (this.#gracefulLeave.hasBegun) return "leaving";
+    if (this.#discovery.isOutside) return "joining";
     if (this.view === null) return "receiving-state";
-    return this.#attendance.cutOff.length > 0 ? "cut-off" : "member";
+    return this.#roster.cutOff.length > 0 ? "cut-off" : "member";
   }
 
   #sendWaiting(now: Millis): void {
@@ -312,116 +338,116 @@ export class StandingGroup {
     this.#queue.settle(Math.min(last, this.#queue.count));
   }
 
-  #takeLeave(now: Millis): void {
+  #continueLeave(now: Millis): void {
     const { isProviding } = this.#group;
-    this.#noteReceivers();
-    // The last member admits a joiner that is already asking, so that the state survives.
+    this.#trackStateReceivers();
+    // The last member admits a joiner that is already waiting, so that the state survives.
     const isWanted = this.members.length === 1 && this.#application.hasHistory &&
       this.#group.asking(now).length > 0;
-    const isAlone = this.#attendance.cutOff.length > 0 || this.#finder.isOutside || isWanted;
-    const mayBeHeard = this.unseen > 0 && (this.view === null || this.#mayBeFound(now));
-    const isDone = this.#finder.isRefused || this.#conflict !== null ||
-      this.underWay === 0 && !mayBeHeard && !isWanted && !this.#mayBeLacking;
-    const decision = this.#farewell.decide({ isDone, isAlone, isProviding }, now);
-    if (decision === "go") this.abandon();
-    if (decision !== "say goodbye") return;
+    const isAlone = this.#roster.cutOff.length > 0 || this.#discovery.isOutside || isWanted;
+    const mayFindReader = this.unseen > 0 && (this.view === null || this.#mayBeFound(now));
+    const isDone = this.#discovery.isRefused || this.#conflict !== null ||
+      this.underWay === 0 && !mayFindReader && !isWanted && !this.#mustConfirmMessages;
+    const decision = this.#gracefulLeave.decide({ isDone, isAlone, isProviding }, now);
+    if (decision === "abandon") this.abandon();
+    if (decision !== "request-leave") return;
     this.#group.leave();
     this.#group.tick(now);
   }
 
   /** Keeps track of the joiners until one of them has the state. */
-  #noteReceivers(): void {
+  #trackStateReceivers(): void {
     const { view, isProviding, hasProvided } = this.#group;
     if (view === null) return;
     const joiners = view.newcomers.map((p) => view.members[p]!)
       .filter(({ id }) => id !== this.self.id).map(({ name }) => name);
     const hasState = ({ name }: Member) =>
-      this.#receivers.includes(name) && !joiners.includes(name);
-    // Only the provider sees a transfer end. The others learn of it with the next view.
+      this.#stateReceivers.includes(name) && !joiners.includes(name);
+    // Only the provider sees a transfer end. The others learn of it from the next view.
     const isProvider = view.members[0]!.id === this.self.id;
-    if (isProviding || (!isProvider && joiners.length > 0)) this.#receivers = joiners;
+    if (isProviding || (!isProvider && joiners.length > 0)) this.#stateReceivers = joiners;
     else if ((hasProvided && joiners.length > 0) || view.members.some(hasState)) {
-      this.#receivers = [];
+      this.#stateReceivers = [];
     }
   }
 
-  /** Whether it has to rejoin before it knows that the others have its messages. */
-  get #mayBeLacking(): boolean {
-    return this.#options.isCareful && this.#finder.hasUnconfirmed;
+  /** Whether this process has to rejoin to find out if the others have its messages. */
+  get #mustConfirmMessages(): boolean {
+    return this.#options.isCareful && this.#discovery.hasUnconfirmed;
   }
 
   /** Whether this process is alone only because the others haven't been found yet. */
   #mayBeFound(now: Millis): boolean {
-    const { kind, isCareful } = this.#options;
-    return kind === "open" && !isCareful && this.members.length === 1 &&
-      now - this.#startedAt < FOUND_WITHIN_MS;
+    const { kind, isCareful: isStrict } = this.#options;
+    return kind === "open" && !isStrict && this.members.length === 1 &&
+      now - this.#startedAt < DISCOVERY_TIMEOUT_MS;
   }
 
   #deliver(sender: number, payload: Uint8Array): void {
-    const member = this.#attendance.members.find(({ id }) => id === sender);
-    if (member === undefined) return; // Not from our code; all ignore it.
+    const member = this.#roster.members.find(({ id }) => id === sender);
+    if (member === undefined) return; // A malformed message, which all members ignore.
     const seq = this.#application.deliver(member, payload);
     if (sender === this.self.id) this.#settle(seq);
   }
 
-  /** Learns what the others have without this process. */
+  /** Restores the state that the group has reached without this process. */
   #restore(bytes: Uint8Array): void {
-    const restored = this.#application.restore(bytes, this.#finder.isMerging);
+    const restored = this.#application.restore(bytes, this.#discovery.isMerging);
     if (restored === null) return;
-    if (restored.conflict !== undefined) return this.#stop(restored.conflict);
-    // Two groups may have become one. Everybody says there what the others lack.
+    if (restored.conflict !== undefined) return this.#leaveWithConflict(restored.conflict);
+    // After a merge, each member resends its own messages that the winning group is missing.
     this.#queue.requeue(restored.again);
     this.#settle(restored.own);
   }
 
-  /** Leaves the group, and then reports that its history conflicts with the group's. */
-  #stop(conflict: string): void {
+  /** Leaves the group, and then reports the conflict between the two histories. */
+  #leaveWithConflict(conflict: string): void {
     this.#conflict ??= conflict;
-    this.#teller.isMuted = true;
-    this.#farewell.begin();
+    this.#notifier.isMuted = true;
+    this.#gracefulLeave.begin();
   }
 
-  #hear(news: GroupNews): void {
-    switch (news.type) {
+  #onEvent(event: GroupNews): void {
+    switch (event.type) {
       case "view":
-        return this.#follow(news);
+        return this.#installView(event);
       case "halted":
-        this.#attendance.cutOff = news.from;
-        // Whether they are back shows with the next view.
-        if (news.from.length > 0) this.#teller.tell(...this.#attendance.takeNews());
-        else this.#teller.blocked({ names: [] });
+        this.#roster.cutOff = event.from;
+        // The next view will show whether the unreachable members are back.
+        if (event.from.length > 0) this.#notifier.tell(...this.#roster.takeNews());
+        else this.#notifier.blocked({ names: [] });
         return;
       case "outside":
-        this.#teller.tell(news);
+        this.#notifier.tell(event);
     }
   }
 
-  #follow({ number, members, left }: GroupNews & { type: "view" }): void {
+  #installView({ number, members, left }: GroupNews & { type: "view" }): void {
     const lost = left.filter(({ why }) => why !== "left").map(({ member }) => member.name);
     // Only in Lamport's order does a delivery wait for more than half of the members.
-    const { isCareful, order } = this.#options;
-    const size = this.#attendance.members.length;
+    const { isCareful: isStrict, order } = this.#options;
+    const size = this.#roster.members.length;
     const isHalfEnough = order === "lamport" || size === 2;
     if (
-      isCareful &&
+      isStrict &&
       (2 * lost.length > size || (2 * lost.length === size && size > 0 && !isHalfEnough))
     ) {
       const reason = `the group goes on without a majority: if ${lost.join(", ")} delivered ` +
         "messages while out of contact, those are lost";
-      this.#teller.tell({ type: "warning", reason, isMinority: true });
+      this.#notifier.tell({ type: "warning", reason, isMinority: true });
     }
-    this.#attendance.cutOff = [];
-    // A joiner that has said goodbye doesn't want the state any more.
-    this.#receivers = this.#receivers.filter((name) =>
+    this.#roster.cutOff = [];
+    // A joiner that has left no longer needs the state.
+    this.#stateReceivers = this.#stateReceivers.filter((name) =>
       !left.some(({ member, why }) => member.name === name && why === "left")
     );
-    const changes = this.#attendance.follow(members, left);
+    const changes = this.#roster.follow(members, left);
     const names = members.map(({ name }) => name);
-    this.#teller.waiting({ names: [] });
-    this.#teller.unblocked();
-    this.#teller.tell(
+    this.#notifier.waiting({ names: [] });
+    this.#notifier.unblocked();
+    this.#notifier.tell(
       { type: "view", number, members: names, ...changes },
-      ...this.#attendance.takeNews(),
+      ...this.#roster.takeNews(),
     );
   }
 }

@@ -1,51 +1,51 @@
-/**
- * Who may be in a standing group, and what a process learns about it.
- *
- * @module
- */
+/** The contacts of a named group, and the events that it reports to its application. */
 
 import type { PathState } from "../../../core/protocol/path_state.ts";
 import type { Departure } from "../../../core/protocol/view_record.ts";
 import type { WaitReason } from "./group_status.ts";
 
-/** Why a process isn't in the group. */
+/** Why a process can't make progress in its group. */
 export interface Awaited {
-  /** For whom it waits. */
+  /** The processes that it waits for. */
   readonly names: readonly string[];
-  /** Who is in the group and answers; undefined if nobody is known to be in one. */
+  /** The members that answer it; undefined if no group is known to exist. */
   readonly answered?: readonly string[];
-  /** Undefined if it waits for nobody. */
+  /** Undefined if the process isn't waiting. */
   readonly reason?: WaitReason;
 }
 
-/** Somebody who may be in the group. The host is a name or an IP literal. */
+/** A process that may be in the group. The host is a name or an IP literal. */
 export interface Contact {
   /** Unique among the contacts that aren't superseded. */
   readonly name: string;
   readonly host: string;
   readonly port: number;
-  /** Its `id` as a member. A file doesn't have that, nor do the registrations of released versions. */
+  /** The member ID. Members files and the registrations of older releases don't have it. */
   readonly id?: number | undefined;
-  /** Whether another process has registered under its name since. It may still be alive. */
+  /** Whether another process has since registered under this name. This one may still be alive. */
   readonly isSuperseded?: boolean | undefined;
 }
 
-/** Somebody who isn't in the group any more. */
+/** A process that is no longer a member. */
 export interface Leaver {
   readonly name: string;
   readonly why: Departure;
 }
 
-/** What a process learns about its group. */
 export type StandingNews =
-  /** It isn't in the group, and waits for these. Nobody is there when that is over. */
+  /**
+   * This process is outside, and waits for these processes. The list is empty when the wait is
+   * over.
+   */
   | { readonly type: "waiting" } & Awaited
-  /** These are expected, but don't answer. So it has begun a group without them. */
+  /** These contacts didn't answer, so this process has created a group without them. */
   | { readonly type: "unanswered"; readonly names: readonly string[] }
-  /** The view that follows is the first of a group of programs, which starts without a state. */
+  /** The next view is the first of a program group, which starts with an empty state. */
   | { readonly type: "bootstrap" }
-  /** From here on these are the members. `joined` and `departed` are the changes since the last view;
-   * a process's first has none. */
+  /**
+   * A new view. `joined` and `departed` are the changes since the last view, and are empty in a
+   * process's first.
+   */
   | {
     readonly type: "view";
     readonly number: number;
@@ -53,31 +53,36 @@ export type StandingNews =
     readonly joined: readonly string[];
     readonly departed: readonly Leaver[];
   }
-  /** This member can't be heard; or was heard again. */
+  /** This member has become unreachable, or reachable again. */
   | { readonly type: "silent"; readonly name: string }
   | { readonly type: "heard"; readonly name: string }
-  /** It is cut off from these, with too few others to go on; empty when that is over. */
+  /**
+   * This process has no quorum, because these members are unreachable. The list is empty when the
+   * quorum is back.
+   */
   | { readonly type: "blocked"; readonly names: readonly string[]; readonly reason?: WaitReason }
-  /** The others have gone on without this process, which asks to be let in again. */
+  /** The others have excluded this process, which is now rejoining. */
   | { readonly type: "outside" }
-  /** It has left, because it had delivered something that the group lacks. */
+  /** This process has left, because it had delivered messages that the group is missing. */
   | { readonly type: "failed"; readonly reason: string }
   | {
     readonly type: "warning";
     readonly reason: string;
     /** Another process has this one's name, so it can't join. */
     readonly isTaken?: boolean;
-    /** The view that follows lacks a majority of the one before. */
+    /** The next view doesn't include a majority of the previous one. */
     readonly isMinority?: boolean;
   };
 
-/** Somebody in the group, or expected. */
+/** A member or an expected member. */
 export interface Presence {
   readonly name: string;
-  /** `silent`: can't be heard. `left`: said goodbye. `missing`: known, but not in the group. Before the
-   * group begins, all who showed up are `here`. */
+  /**
+   * `silent`: unreachable. `left`: left gracefully. `missing`: known, but not in the group. Before
+   * the group is created, all processes that request to join are `here`.
+   */
   readonly state: "here" | "silent" | "left" | "missing";
   readonly self: boolean;
-  /** The way there; undefined if nothing is known of it. */
+  /** The network path to the process; undefined if it is unknown. */
   readonly path?: PathState;
 }

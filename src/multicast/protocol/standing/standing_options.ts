@@ -1,8 +1,4 @@
-/**
- * How a process takes part in a standing group, and what it needs below.
- *
- * @module
- */
+/** The options of a named group, and its interface to the network. */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Random } from "../../../core/protocol/random.ts";
@@ -10,38 +6,49 @@ import type { LastingOutbox } from "../views/lasting_group.ts";
 import type { ViewOptions } from "../views/view_parts.ts";
 import type { Member } from "../views/view.ts";
 
-/** What a host may know of the paths. */
+/** The properties of the network that a host may know. */
 export type PathKnowledge = Pick<
   ViewOptions,
   "limits" | "datagramBytes" | "largerDatagrams" | "isLocal"
 >;
 
-/** How a process takes part. */
 export interface StandingGroupOptions
   extends Pick<ViewOptions, "order" | "fragmentBytes" | "isAddressForwarded"> {
   readonly self: Member;
-  /** What people call the group. */
+  /** The word for the group in messages to the user. */
   readonly noun: "chat" | "group";
-  /** The same for all who may share a group: 1 to 2^24 - 1. */
+  /**
+   * Identifies the list of members: 1 to 2^24 - 1. Only processes with the same value share a
+   * group.
+   */
   readonly list: number;
-  /** A 32-bit hash of what `list` covers besides the members' names. A joiner with the same terms is
-   * admitted although its members file differs. Without terms it isn't. */
+  /**
+   * A 32-bit hash of the settings that `list` covers besides the members' names. A joiner with the
+   * same terms is admitted even if its members file differs. Without terms it is not.
+   */
   readonly terms?: number | undefined;
-  /** `static`: a group begins when all contacts are there. `open`: it begins with whoever is. */
+  /**
+   * `static`: the group is created when all contacts are running. `open`: it is created with those
+   * that are.
+   */
   readonly kind: "static" | "open";
-  /** Whether to wait rather than begin a second group, as long as somebody may be in the first one. */
+  /**
+   * Whether to prevent split brain, by not creating a group while any process may be in an existing
+   * one. Program groups are strict, and chats are not.
+   */
   readonly isCareful: boolean;
-  /** How long somebody may be silent.
+  /**
+   * How long a member may be silent before it is suspected.
    *
-   * @default {PATIENCE_MS} */
+   * @default {FAILURE_TIMEOUT_MS}
+   */
   readonly patienceMs?: Millis;
-  /** What is known of the paths between the members. */
   readonly paths?: PathKnowledge;
-  /** A newcomer that gets nothing of the state for this long looks for another group. */
+  /** A joiner that receives no part of the state for this long looks for another group. */
   readonly toldWithinMs: Millis;
-  /** The most messages that may wait to be multicast. */
+  /** The maximum number of messages that may wait to be multicast. */
   readonly waitingMax: number;
-  /** Draws the numbers of groups. */
+  /** Draws group numbers. */
   readonly random: Random;
 }
 

@@ -1,49 +1,47 @@
 /**
- * Tells the user what happens in a group: nothing twice, and nothing too early.
- *
- * @module
+ * Reports a named group's events to the application. It suppresses duplicates, and reports the end
+ * of a blockage only once that is certain.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Application } from "./application.ts";
 import type { Awaited, StandingNews } from "./standing_news.ts";
 
-/** Whoever was cut off, and hears somebody again, has heard by then if the others have gone on. */
-const CORRECTED_WITHIN_MS: Millis = 1000;
+/**
+ * A process that reaches the others again learns within this time whether they have excluded it.
+ */
+const EXCLUSION_NOTICE_MS: Millis = 1000;
 
-/** The most warnings to remember. */
-const MAX_WARNED = 1000;
+const MAX_REMEMBERED_WARNINGS = 1000;
 
-/** Remembers what the user knows. */
 export class StandingTeller {
   readonly #application: Pick<Application, "news">;
   readonly #warned = new Set<string>();
   #waiting = "";
   #blocked = "";
   #isCutOff = false;
-  /** Whether it has heard the others again, without telling; and since when. */
+  /** Whether the others are reachable again but that hasn't been reported yet; and since when. */
   #isHealing = false;
   #healedAt: Millis = Infinity;
 
-  /** Whether it reports nothing any more: the process is only in the group to leave it. */
+  /** Suppresses all events, because the process is only in the group to leave it. */
   isMuted = false;
 
   constructor(application: Pick<Application, "news">) {
     this.#application = application;
   }
 
-  /** Whether `tick` has something to do soon. */
+  /** Whether `tick` has to be called regularly. */
   get isWatchful(): boolean {
     return this.#isHealing;
   }
 
-  /** Tells all of it. */
-  tell(...news: readonly StandingNews[]): void {
+  tell(...events: readonly StandingNews[]): void {
     if (this.isMuted) return;
-    for (const each of news) this.#application.news(each);
+    for (const event of events) this.#application.news(event);
   }
 
-  /** It isn't in the group, and waits for these. */
+  /** Reports that this process is outside, and whom it waits for. */
   waiting(awaited: Awaited): void {
     const text = awaited.names.length === 0 ? "" : JSON.stringify(awaited);
     if (text === this.#waiting) return;
@@ -51,7 +49,10 @@ export class StandingTeller {
     this.tell({ type: "waiting", ...awaited });
   }
 
-  /** It is cut off from these. If that is nobody any more, time will tell whether it is in the group. */
+  /**
+   * Reports that this process has no quorum. An empty list isn't reported yet, since the process
+   * may have been excluded.
+   */
   blocked({ names, reason = "unreachable" }: Awaited): void {
     const text = names.length === 0 ? "" : JSON.stringify([names, reason]);
     if (text === this.#blocked) return;
@@ -63,7 +64,7 @@ export class StandingTeller {
     this.tell({ type: "blocked", names, reason });
   }
 
-  /** It is in a view, and can go on. */
+  /** Reports that this process is in a view with a quorum. */
   unblocked(): void {
     this.#blocked = "";
     this.#isHealing = false;
@@ -71,16 +72,16 @@ export class StandingTeller {
     this.#isCutOff = false;
   }
 
-  /** Tells what has become certain. */
+  /** Reports the end of a blockage once no exclusion has followed it. */
   tick(now: Millis, isOutside: boolean): void {
     if (!this.#isHealing || isOutside) return;
     this.#healedAt = Math.min(this.#healedAt, now);
-    if (now - this.#healedAt >= CORRECTED_WITHIN_MS) this.unblocked();
+    if (now - this.#healedAt >= EXCLUSION_NOTICE_MS) this.unblocked();
   }
 
-  /** Warns, once. */
+  /** Reports a warning, unless the same one was reported before. */
   warn(reason: string, isTaken = false): void {
-    if (this.#warned.size >= MAX_WARNED || this.#warned.has(reason)) return;
+    if (this.#warned.size >= MAX_REMEMBERED_WARNINGS || this.#warned.has(reason)) return;
     this.#warned.add(reason);
     this.tell({ type: "warning", reason, isTaken });
   }

@@ -1,8 +1,4 @@
-/**
- * Measures how long a condition that is observed again and again has held.
- *
- * @module
- */
+/** Measures how long a repeatedly observed condition has held without interruption. */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 
@@ -10,10 +6,9 @@ import type { Millis } from "../../../core/protocol/process.ts";
  * second, so a few may be lost. */
 const MAX_GAP_MS: Millis = 5000;
 
-/** The most streaks to remember. */
 const MAX_STREAKS = 1000;
 
-/** Streaks by the number of the process or group that they are about. */
+/** Streaks are keyed by a process ID or a group number. */
 export class Streaks {
   readonly #streaks = new Map<number, { readonly since: Millis; readonly lastAt: Millis }>();
 
@@ -26,12 +21,12 @@ export class Streaks {
     return now - since;
   }
 
-  /** Whether any condition has been observed lately. */
+  /** Whether any condition has been observed recently. */
   isAnyRunning(now: Millis): boolean {
     return this.#streaks.values().some(({ lastAt }) => now - lastAt <= MAX_GAP_MS);
   }
 
-  /** The condition no longer holds. */
+  /** Records that the condition no longer holds. */
   end(key: number): void {
     this.#streaks.delete(key);
   }

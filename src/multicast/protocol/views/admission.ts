@@ -1,8 +1,6 @@
 /**
- * How a process outside a group gets in: it asks everybody it knows of, until it is told of a view
- * that it is in.
- *
- * @module
+ * The joiner's side of the join protocol: it sends join requests to all known processes until it
+ * learns of a view that includes it.
  */
 
 import { RetryTimer } from "../../../core/protocol/backoff.ts";
@@ -10,57 +8,56 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import { isSame, type Member, positionOf } from "./view.ts";
 import type { ViewNews } from "./view_messages.ts";
 
-/** It asks again after this time, then less and less often. */
-const FIRST_ASK_MS: Millis = 20;
-const MAX_ASK_MS: Millis = 500;
+const FIRST_RETRY_MS: Millis = 20;
+const MAX_RETRY_MS: Millis = 500;
 
-/** One process's way in. */
 export class Admission {
-  readonly #heard = new Set<number>();
-  readonly #asking = new RetryTimer(FIRST_ASK_MS, MAX_ASK_MS);
+  readonly #answered = new Set<number>();
+  readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
 
-  /** What each request lists besides the members that have answered. */
+  /**
+   * Each request starts with the process's own ID if its address is forwarded; see `isForwarded`.
+   */
   readonly #flags: readonly number[];
 
-  /** Whom it asks. */
+  /** The processes that receive the requests. */
   contacts: readonly Member[] = [];
 
   constructor({ id }: Member, isAddressForwarded: boolean) {
     this.#flags = isAddressForwarded ? [id] : [];
   }
 
-  /** When to call `ask` next. */
+  /** When to call `tick` next. */
   get deadline(): Millis {
-    return this.contacts.length > 0 ? this.#asking.at : Infinity;
+    return this.contacts.length > 0 ? this.#retryTimer.at : Infinity;
   }
 
-  /** Begins to ask these, which don't include the process itself. */
+  /** Starts sending requests to these contacts, which must not include this process. */
   begin(contacts: readonly Member[]): void {
-    this.#heard.clear();
-    this.#ask(contacts);
+    this.#answered.clear();
+    this.#setContacts(contacts);
   }
 
-  /** A member has answered. */
   hear({ id }: Member): void {
-    this.#heard.add(id);
+    this.#answered.add(id);
   }
 
-  /** These are in the group. */
+  /** Adds a group's members to the contacts. */
   meet(members: readonly Member[]): void {
     const isKnown = (member: Member) => this.contacts.some((other) => isSame(other, member));
     const unknown = members.filter((member) => !isKnown(member));
-    if (unknown.length > 0) this.#ask([...this.contacts, ...unknown]);
+    if (unknown.length > 0) this.#setContacts([...this.contacts, ...unknown]);
   }
 
-  /** Asks, if it is time. */
-  ask(now: Millis, tell: (to: Member, news: ViewNews) => void): void {
-    if (this.contacts.length === 0 || !this.#asking.due(now)) return;
-    const news: ViewNews = { type: "join", heard: [...this.#flags, ...this.#heard] };
-    for (const member of this.contacts) tell(member, news);
+  /** Sends the requests if they are due. */
+  ask(now: Millis, send: (to: Member, body: ViewNews) => void): void {
+    if (this.contacts.length === 0 || !this.#retryTimer.due(now)) return;
+    const body: ViewNews = { type: "join", heard: [...this.#flags, ...this.#answered] };
+    for (const member of this.contacts) send(member, body);
   }
 
-  #ask(contacts: readonly Member[]): void {
+  #setContacts(contacts: readonly Member[]): void {
     this.contacts = contacts.filter((member, i) => positionOf(member, contacts) === i);
-    this.#asking.restart();
+    this.#retryTimer.restart();
   }
 }

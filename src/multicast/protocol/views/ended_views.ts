@@ -1,10 +1,10 @@
 /**
- * The views that have ended here, for members that haven't come to the next one.
+ * The views that have ended at this member, kept for the members that haven't installed the next
+ * one.
  *
- * Whoever has moved on tells them what was decided or, if that was too long ago, who is in the group
- * now. And it gives them what they lack of the ended view, until all have come to the next one.
- *
- * @module
+ * A member that has moved on sends the lagging members the decision or, if that is too old, the
+ * current member list. It also sends them the segments that they are missing from the ended view,
+ * until all have installed the next one.
  */
 
 import { RetryTimer } from "../../../core/protocol/backoff.ts";
@@ -14,118 +14,123 @@ import type { Remainder } from "./remainder.ts";
 import { type Member, positionOf, type Successor, type View } from "./view.ts";
 import type { ViewNews } from "./view_messages.ts";
 
-/** Those who don't come to a new view are told of it after this time, then less and less often. */
+/** The backoff for repeating a decision to members that haven't installed the new view. */
 const FIRST_REMINDER_MS: Millis = 50;
 const MAX_REMINDER_MS: Millis = 500;
 
-/** How many decisions to remember. */
-const MAX_REMEMBERED = 16;
+const MAX_DECISIONS = 16;
 
-/** Tells a process something about the view with this number. */
-export type Tell = (to: Member, number: number, news: ViewNews) => void;
+/** Sends a process a message about the view with this number. */
+export type Tell = (to: Member, number: number, body: ViewNews) => void;
 
-/** The latest views that have ended, as one member knows them. */
 export class EndedViews {
   readonly #successors = new Map<number, Successor>();
-  /** What is left of those that somebody may have to complete, by number. */
-  readonly #remainders = new Map<number, Remainder>();
+  /** The flushes that other members may still have to complete, by view number. */
+  readonly #flushes = new Map<number, Remainder>();
   readonly #reminders = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
   readonly #searches = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
-  /** Who was in them, by `id`, the latest last: no more than one group can have. Others may have the
-   * addresses of earlier ones by now. */
+  /**
+   * The members of the ended views by ID, oldest first, limited to the maximum group size. Other
+   * processes may have taken over the addresses of older ones.
+   */
   readonly #members = new Map<number, Member>();
-  readonly #tell: Tell;
+  readonly #send: Tell;
 
-  constructor(tell: Tell) {
-    this.#tell = tell;
+  constructor(send: Tell) {
+    this.#send = send;
   }
 
-  /** Notes what follows the view with this number. */
+  /** Records the decision that ended the view with this number. */
   note(number: number, successor: Successor): void {
     this.#successors.set(number, successor);
-    this.#successors.delete(number - MAX_REMEMBERED);
+    this.#successors.delete(number - MAX_DECISIONS);
   }
 
-  /** Tells everybody in the view and in the next one what was decided. */
+  /** Sends the decision to all members of the view and of the next one. */
   announce(view: View, successor: Successor): void {
     for (const member of successor.members) {
-      this.#tell(member, view.number, { type: "decided", successor });
+      this.#send(member, view.number, { type: "decided", successor });
     }
     this.release(view, successor);
   }
 
-  /** Tells those who aren't in the next view that this process goes on without them. */
+  /** Sends the decision to the members that aren't in the next view. */
   release({ number, members }: View, successor: Successor): void {
     for (const member of members) {
       if (positionOf(member, successor.members) !== -1) continue;
-      this.#tell(member, number, { type: "decided", successor });
+      this.#send(member, number, { type: "decided", successor });
     }
   }
 
-  /** A view has ended here; others may still lack some of it. */
-  keep({ number, members }: View, remainder: Remainder | null): void {
+  /** Keeps an ended view, of which other members may still be missing segments. */
+  keep({ number, members }: View, flush: Remainder | null): void {
     for (const member of members) {
       this.#members.delete(member.id);
       this.#members.set(member.id, member);
     }
     for (const id of [...this.#members.keys()].slice(0, -MAX_GROUP_SIZE)) this.#members.delete(id);
-    if (remainder !== null) this.#remainders.set(number, remainder);
+    if (flush !== null) this.#flushes.set(number, flush);
   }
 
-  /** The next view begins here. */
+  /** Restarts the reminders when a new view is installed. */
   restart(now: Millis): void {
     this.#reminders.restart();
     this.#reminders.due(now);
   }
 
-  /** When to call `tick` next while this view begins. */
+  /** Returns when to call `tick` next, while not all members have installed this view. */
   deadlineFor({ number }: View): Millis {
-    const remainders = [...this.#remainders.values()].map(({ deadline }) => deadline);
+    const flushDeadlines = [...this.#flushes.values()].map(({ deadline }) => deadline);
     const reminder = this.#successors.has(number - 1) ? this.#reminders.at : Infinity;
-    return Math.min(reminder, ...remainders);
+    return Math.min(reminder, ...flushDeadlines);
   }
 
-  /** Helps those who haven't come to this view. */
+  /** Serves the flushes, and repeats the decision to the `missing` members. */
   tick({ number }: View, missing: readonly Member[], now: Millis): void {
-    for (const remainder of this.#remainders.values()) remainder.tick(now);
+    for (const flush of this.#flushes.values()) flush.tick(now);
     const successor = this.#successors.get(number - 1);
     if (successor === undefined || !this.#reminders.due(now)) return;
-    for (const member of missing) this.#tell(member, number - 1, { type: "decided", successor });
+    for (const member of missing) this.#send(member, number - 1, { type: "decided", successor });
   }
 
-  /** Too few are left in this view. Perhaps the group goes on elsewhere: asks those who were in it
-   * before. */
+  /**
+   * Contacts the members of earlier views when this view has no quorum, since the group may have
+   * continued among them.
+   */
   search({ number, members }: View, now: Millis): void {
     if (!this.#searches.due(now)) return;
     for (const [id, member] of this.#members) {
-      if (members.every((other) => other.id !== id)) this.#tell(member, number, { type: "alive" });
+      if (members.every((other) => other.id !== id)) this.#send(member, number, { type: "alive" });
     }
   }
 
-  /** All have come to the current view, or this process has left it. */
+  /**
+   * Ends the flushes, because all members have installed the current view or this process has left
+   * it.
+   */
   complete(): void {
-    if (this.#remainders.size === 0) return;
-    for (const remainder of this.#remainders.values()) remainder.close();
-    this.#remainders.clear();
+    if (this.#flushes.size === 0) return;
+    for (const flush of this.#flushes.values()) flush.close();
+    this.#flushes.clear();
   }
 
-  /** Takes in a frame of a transfer. */
+  /** Handles a frame of a flush. Returns undefined if no flush has this run number. */
   receiveFrame(run: number, frame: Frame, now: Millis): boolean | undefined {
-    for (const remainder of this.#remainders.values()) {
-      const isFine = remainder.receive(run, frame, now);
-      if (isFine !== undefined) return isFine;
+    for (const flush of this.#flushes.values()) {
+      const isValid = flush.receive(run, frame, now);
+      if (isValid !== undefined) return isValid;
     }
     return undefined;
   }
 
-  /** Answers somebody who is in another view than this one. */
-  correct(from: Member, number: number, news: ViewNews, view: View): void {
-    const remainder = this.#remainders.get(number);
-    // Whoever lacks some of a view that nobody completes any more can only begin anew.
-    const successor = news.type === "want" ? undefined : this.#successors.get(number);
-    if (news.type === "want" && remainder !== undefined) remainder.give(from, news.run, news.held);
-    else if (number > view.number) this.#tell(from, view.number, { type: "alive" });
-    else if (successor !== undefined) this.#tell(from, number, { type: "decided", successor });
-    else this.#tell(from, view.number, { type: "inside", members: view.members });
+  /** Answers a process that is in a different view than this one. */
+  correct(from: Member, number: number, body: ViewNews, view: View): void {
+    const flush = this.#flushes.get(number);
+    // A member that needs a flush that has already been closed can only rejoin.
+    const successor = body.type === "want" ? undefined : this.#successors.get(number);
+    if (body.type === "want" && flush !== undefined) flush.give(from, body.run, body.held);
+    else if (number > view.number) this.#send(from, view.number, { type: "alive" });
+    else if (successor !== undefined) this.#send(from, number, { type: "decided", successor });
+    else this.#send(from, view.number, { type: "inside", members: view.members });
   }
 }

@@ -1,35 +1,30 @@
-/**
- * How a group and one process's part in it are, in numbers.
- *
- * @module
- */
+/** Statistics of a process in its group, for metrics and reports. */
 
 import type { LastingGroup } from "./lasting_group.ts";
 import type { MemberPath } from "./view.ts";
 
-/** What a process has done in its group so far. */
+/** Cumulative counters. */
 export interface GroupCounts {
-  /** How many messages it has multicast and delivered. */
+  /** The messages multicast and delivered. */
   readonly multicast: number;
   readonly delivered: number;
-  /** How many segments it has resent. */
+  /** The segments retransmitted. */
   readonly resent: number;
 }
 
-/** How a group is, as far as one process knows. */
+/** The counters and the current gauges. */
 export interface GroupFigures extends GroupCounts {
-  /** The number of its view, and how many members that has; 0 while it is in none. */
+  /** The number and the size of the current view; 0 without one. */
   readonly view: number;
   readonly members: number;
-  /** Whether this process can't take part, because it is in no view or in one that can't go on. */
+  /** Whether this process is outside, or in a view without a quorum. */
   readonly isCutOff: boolean;
-  /** How many messages are here, but can't be delivered yet. */
+  /** The messages that can't be delivered yet. */
   readonly waiting: number;
-  /** The ways to the other members. */
+  /** The network paths to the other members. */
   readonly paths: readonly MemberPath[];
 }
 
-/** A process that has done nothing, and is in no group. */
 export const NO_FIGURES: GroupFigures = {
   multicast: 0,
   delivered: 0,
@@ -41,7 +36,7 @@ export const NO_FIGURES: GroupFigures = {
   paths: [],
 };
 
-/** The figures of a group, with what the process had done before, in others. */
+/** Returns a group's statistics, with the counts from the process's earlier groups added. */
 export function figuresOf(
   group: Pick<
     LastingGroup,

@@ -1,19 +1,21 @@
 /**
- * A group that outlives its members: a sequence of views, each with a {@linkcode GroupProcess} of its
- * own. Nothing in that knows about membership.
+ * Virtual synchrony (Birman and Joseph 1987, "Exploiting Virtual Synchrony in Distributed
+ * Systems"): a group whose membership changes through a sequence of views. Each view runs a
+ * separate {@linkcode GroupProcess}, which knows nothing about membership.
  *
- * A view ends when somebody is missed, or wants to come or go. `succession.ts` decides who follows,
- * and what still belongs to the ended view. Everybody who goes on delivers that, and begins the next
- * view; what they had multicast beyond it they multicast again (`lasting_messages.ts`).
+ * A view ends when a member is suspected (`failure_detector.ts`), or when a process wants to join
+ * or leave. Paxos decides the next view's members and the cut, which is the set of messages that
+ * still belong to the old view (`view_change.ts`). The survivors deliver up to the cut
+ * (`flush.ts`), install the next view, and multicast their messages beyond the cut again
+ * (`cross_view_messages.ts`).
  *
  * Methods by role:
  *
- * - input: `receive` takes messages about views, `receiveFrame` frames, and `suspect` and `end` report crashes;
- * - commands: `found` or `join`, then `multicast`, `stop` and `leave`;
- * - time: `tick` does what is due, and `deadline` says when to call it next;
- * - getters: as those of a `GroupProcess`, but members are named by `id`.
- *
- * @module
+ * - input: `receive` takes membership messages, `receiveFrame` takes frames, and `suspect` and
+ *   `markDead` report crashes;
+ * - commands: `create` or `join`, then `multicast`, `stop` and `leave`;
+ * - time: `tick` does the work that is due, and `deadline` says when to call it next;
+ * - getters: those of a `GroupProcess`, but members are identified by `id`.
  */
 
 import { assert } from "../../../core/protocol/assert.ts";
@@ -41,20 +43,20 @@ import { type Minority, VIEW_PARTS, type ViewOptions } from "./view_parts.ts";
 
 export type { GroupNews, LastingOutbox } from "./lasting_outbox.ts";
 
-/** One process's part in a group. */
+/** One process's part in a view-synchronous group. */
 export class LastingGroup {
   readonly #options: ViewOptions;
   readonly #outbox: LastingOutbox;
   readonly #parts: typeof VIEW_PARTS;
-  readonly #newcomers = new Newcomers();
-  readonly #endedViews = new EndedViews((to, number, news) => this.#tell(to, number, news));
+  readonly #joinRequests = new Newcomers();
+  readonly #endedViews = new EndedViews((to, number, body) => this.#send(to, number, body));
   #self: Member;
   #current: ViewProcess | null = null;
   readonly #messages: LastingMessages;
   #isLeaving = false;
 
-  readonly #admission: Admission;
-  /** The group that it was in, or wants to be in; 0 for any. */
+  readonly #joinClient: Admission;
+  /** The number of the group that this process was in or wants to join; 0 for any. */
   #group = 0;
   #outsideSince: Millis = -Infinity;
 
@@ -64,65 +66,68 @@ export class LastingGroup {
   #reportedUnreachable = "";
   #now: Millis = 0;
 
-  /** Whether this process has left for good. */
+  /** Whether this process has left permanently. */
   left = false;
-  /** The members of the view that went on without this process, when it was last excluded. */
+  /** The members of the view that last excluded this process. */
   successors: readonly Member[] = [];
 
   constructor(self: Member, options: ViewOptions, outbox: LastingOutbox, parts = VIEW_PARTS) {
     this.#self = self;
     this.#options = options;
     this.#outbox = outbox;
-    this.#admission = new Admission(self, options.isAddressForwarded ?? false);
+    this.#joinClient = new Admission(self, options.isAddressForwarded ?? false);
     this.#messages = new LastingMessages(outbox);
     this.#parts = parts;
   }
 
-  /** This process, in its present life. */
+  /** This process, in its current incarnation. */
   get self(): Member {
     return this.#self;
   }
 
-  /** The view that it is in; null while it is outside, or has yet to get the group's state. */
+  /** The current view; null while this process is outside or is waiting for the state. */
   get view(): View | null {
     return this.#current?.hasState ? this.#current.view : null;
   }
 
-  /** How many parts of the group's state have come, while it waits for that. */
+  /** The number of parts of the state received so far, during a state transfer. */
   get statePartCount(): number {
     return this.#current?.statePartCount ?? 0;
   }
 
-  /** Whether it is in no view, and asks to be let in. */
+  /** Whether this process is in no view, and is requesting to join. */
   get isOutside(): boolean {
     return this.#current === null;
   }
 
-  /** Whether it can't take part: it is in no view, or in one that too few members are left in. */
+  /** Whether this process is in no view, or in one without a quorum. */
   get isCutOff(): boolean {
     return this.view === null || this.#current!.isHalted(this.#now);
   }
 
-  /** Whether it can't go on, and never will: too many have ended, and nobody else is missing. */
+  /** Whether the quorum is lost permanently, because all unreachable members have crashed. */
   get isForsaken(): boolean {
     const current = this.#current;
     return current !== null && current.isHalted(this.#now) &&
       current.unheard.every((p) => current.hasEnded(p));
   }
 
-  /** The members of its view that it or another member can't reach. */
+  /** The members that this process or another member can't reach. */
   get missed(): readonly Member[] {
     return this.#current?.missed ?? [];
   }
 
-  /** Whether it waits for the state, and can't reach any member that had it when the view began. */
+  /**
+   * Whether this process is waiting for the state, and can't reach any member that had it when the
+   * view was installed.
+   */
   get isOrphaned(): boolean {
     if (this.#current === null || this.#current.hasState) return false;
-    const { view: { members, newcomers }, missed } = this.#current;
-    return members.every((member, p) => newcomers.includes(p) || missed.includes(member));
+    const { view: { members, newcomers: joiners }, missed: suspected } = this.#current;
+    return members.every((member, p) => joiners.includes(p) || suspected.includes(member));
   }
 
-  /** What is left of its view; null while it is outside. */
+  /** The surviving and the dead members of the view; null while this process is outside. */
   get minority(): Minority | null {
     return this.#current?.minority ?? null;
   }
@@ -132,7 +137,9 @@ export class LastingGroup {
     return this.view !== null && !this.#current!.isProvided;
   }
 
-  /** Whether its state transfers in this view are complete. A view change abandons them. */
+  /**
+   * Whether this process's state transfers in this view are complete. A view change aborts them.
+   */
   get hasProvided(): boolean {
     return this.#current !== null && this.#current.isOpen && this.#current.isProvided;
   }
@@ -142,32 +149,31 @@ export class LastingGroup {
     return this.#messages.areSettled;
   }
 
-  /** Who else asks to be let in. */
+  /** Returns the other processes that are requesting to join. */
   asking(now: Millis): Member[] {
-    return this.#newcomers.asking(now);
+    return this.#joinRequests.asking(now);
   }
 
-  /** Has every member heard from every other? */
+  /** Whether every member has heard from every other. */
   get ready(): boolean {
     return this.#current !== null && this.#current.hasState && this.#current.process.ready;
   }
 
-  /** May the application multicast now? If not, a later tick makes room. */
+  /** Whether the application may multicast now. If not, a later tick frees capacity. */
   get writable(): boolean {
     return !this.#isLeaving && this.#current !== null && this.#messages.haveRoom(this.#current);
   }
 
-  /** Has this process delivered everything it can expect, up to the last stop marker? */
+  /** Whether this process has delivered everything up to the last stop marker. */
   get finished(): boolean {
     return this.#current?.isOpen === true && this.#current.process.finished;
   }
 
-  /** Is every member known to be finished? */
+  /** Whether every member is known to be finished. */
   get complete(): boolean {
     return this.#current?.isOpen === true && this.#current.process.complete;
   }
 
-  /** How far it has got. */
   get state(): Phase {
     if (this.#current === null || !this.#current.hasState) return "handshake";
     const { state } = this.#current.process;
@@ -176,33 +182,31 @@ export class LastingGroup {
     return state === "finished" ? "waiting" : state;
   }
 
-  /** How many messages this process has multicast. */
   get multicastCount(): number {
     return this.#messages.multicastCount;
   }
 
-  /** How many messages it has delivered. */
   get deliveredCount(): number {
     const { hasState = false, process } = this.#current ?? {};
     return this.#messages.counts.deliveredInAll + (hasState ? process!.deliveredCount : 0);
   }
 
-  /** How many messages are here, its own included, but can't be delivered yet. */
+  /** The number of messages that are held back, including this process's own. */
   get undeliveredCount(): number {
     return this.#current?.process.undeliveredCount ?? 0;
   }
 
-  /** How many segments it has resent. */
+  /** The number of retransmitted segments. */
   get retransmitted(): number {
     return this.#messages.counts.retransmitted + (this.#current?.process.retransmitted ?? 0);
   }
 
-  /** Stop markers that didn't fit the messages before them, as in a `GroupProcess`. */
+  /** See `GroupProcess.inconsistencies`. */
   get inconsistencies(): number {
     return this.#messages.counts.inconsistencies + (this.#current?.process.inconsistencies ?? 0);
   }
 
-  /** The shortest round trip to the farthest member, as far as any is measured. */
+  /** The largest of the minimum round-trip times to the members; 0 if none is measured. */
   get roundTripMs(): Millis {
     return this.#current?.process.roundTripMs ?? 0;
   }
@@ -212,10 +216,10 @@ export class LastingGroup {
     return this.#current === null ? [] : pathsOf(this.#current.view, this.#current.process.paths);
   }
 
-  /** The members that this process is currently waiting for. */
+  /** The IDs of the members that this process is waiting for. */
   get waitingFor(): number[] {
     const current = this.#current;
-    if (current === null) return this.#admission.contacts.map(({ id }) => id);
+    if (current === null) return this.#joinClient.contacts.map(({ id }) => id);
     return current.waitingFor.map((p) => current.view.members[p]!.id);
   }
 
@@ -223,135 +227,150 @@ export class LastingGroup {
   get deadline(): Millis {
     if (this.left) return Infinity;
     const current = this.#current;
-    if (current === null) return this.#admission.deadline;
+    if (current === null) return this.#joinClient.deadline;
     if (this.#messages.areBehind(current) || current.successor !== null) return -Infinity;
     const { process, view, deadline } = current;
     return process.ready ? deadline : Math.min(deadline, this.#endedViews.deadlineFor(view));
   }
 
-  /** Begins a group. All its first members do so with the same arguments; or one does alone, and the
-   * others join.
+  /**
+   * Creates a group. Either all founders call this with the same arguments, or one calls it alone
+   * and the others join.
    *
-   * @param number Of its first view. */
+   * @param number The number of the first view.
+   */
   found(group: number, members: readonly Member[], now: Millis, number = 1): void {
     this.#group = group;
     const view: View = { group, number, members, newcomers: [] };
-    this.#enter(view, 0, this.#messages.state(false), now);
+    this.#installView(view, 0, this.#messages.state(false), now);
     this.#reportedMembers = members; // Founders are not reported as having joined.
     this.#reportView(view, [], now);
   }
 
-  /** Asks these to be let in.
+  /**
+   * Starts sending join requests to these contacts.
    *
-   * @param group Its number, if it is known; otherwise any group will do. */
+   * @param group The group's number, if it is known; otherwise any group is accepted.
+   */
   join(contacts: readonly Member[], group = this.#group): void {
-    assert(this.#current === null, "a member doesn't ask to be let in");
+    assert(this.#current === null, "a member can't join again");
     this.#group = group;
-    this.#admission.begin(this.#others(contacts));
+    this.#joinClient.begin(this.#others(contacts));
   }
 
-  /** Multicasts a message and returns its number, counted from 1; `writable` must hold. The payload
+  /**
+   * Multicasts a message and returns its number, counted from 1; `writable` must hold. The payload
    * must not change afterwards.
    *
-   * @throws {RangeError} The payload is larger than a message may be, or too much is queued. */
+   * @throws {RangeError} The payload is too large, or the queue is full.
+   */
   multicast(payload: Uint8Array, now: Millis): number {
     return this.#messages.multicast(payload, this.#current!, now);
   }
 
-  /** Multicasts nothing more. */
+  /** Multicasts the stop marker, after all pending messages. */
   stop(now: Millis): void {
     this.#messages.isStopping = true;
     if (this.#current !== null) this.#messages.catchUp(this.#current, now);
   }
 
-  /** Leaves once the others have all messages of this process, which comes back for that if it was left
-   * out. `left` tells when. */
+  /**
+   * Leaves once the others have all messages of this process, which rejoins for that if it is
+   * excluded. `left` becomes true when it is done.
+   */
   leave(): void {
     this.#isLeaving = true;
     if (this.#current === null) this.left = this.#mayLeave;
     else this.#current.look();
   }
 
-  /** Measures the round trips again. */
   measure(now: Millis): void {
     this.#current?.process.measure(now);
   }
 
-  /** This process has turned to another group, so its request to join no longer counts. */
+  /** Drops the join request of a process that has turned to another group. */
   withdraw(joiner: Member): void {
-    this.#newcomers.withdraw(joiner);
+    this.#joinRequests.withdraw(joiner);
   }
 
-  /** The process of this member seems to have crashed. A majority needn't wait for its timeout. */
+  /**
+   * Reports that a member seems to have crashed, so that a majority needn't wait for its timeout.
+   */
   suspect(member: Member): void {
-    this.#newcomers.suspect(member, this.#current);
+    this.#joinRequests.suspect(member, this.#current);
   }
 
-  /** The process of this member is proven dead, by evidence that no network device can produce. */
+  /** Reports that a member is proven dead, by evidence that no network device can produce. */
   end(member: Member): void {
-    this.#newcomers.end(member, this.#current);
+    this.#joinRequests.end(member, this.#current);
   }
 
-  /** Takes in a message about views. Returns false if nobody in this group can have sent it. */
-  receive({ group, view: number, from, news }: ViewMessage, now: Millis): boolean {
+  /** Handles a membership message. Returns false if no process of this group can have sent it. */
+  receive({ group, view: number, from, news: body }: ViewMessage, now: Millis): boolean {
     if (this.left || from.id === this.#self.id) return true;
     const current = this.#current;
-    if (news.type === "join") {
+    if (body.type === "join") {
       if (group !== 0 && current !== null && group !== current.view.group) return true;
-      const answer = this.#newcomers.receive(from, news.heard, current, now);
-      if (answer !== null) this.#tell(from, current!.view.number, answer);
+      const answer = this.#joinRequests.receive(from, body.heard, current, now);
+      if (answer !== null) this.#send(from, current!.view.number, answer);
       return true;
     }
     if (current === null) {
-      this.#receiveOutside({ group, view: number, from, news }, now);
+      this.#receiveOutside({ group, view: number, from, news: body }, now);
       return true;
     }
-    if (group !== current.view.group) return true; // It is about a group that this process was in.
-    if (news.type === "inside") {
-      const isOut = number > current.view.number && positionOf(this.#self, news.members) === -1;
-      if (!isOut) return true;
+    if (group !== current.view.group) return true; // The message concerns a former group.
+    if (body.type === "inside") {
+      const isExcluded = number > current.view.number &&
+        positionOf(this.#self, body.members) === -1;
+      if (!isExcluded) return true;
       this.#close(current);
-      this.#goOutside(news.members, []);
+      this.#handleExclusion(body.members, []);
       return true;
     }
     if (number !== current.view.number) {
-      // An answer to an old decision would be one, too, and so on for ever.
-      const isOld = news.type === "decided" && number < current.view.number;
-      if (!isOld) this.#endedViews.correct(from, number, news, current.view);
+      // The answer to an old decision would be another decision, and so on forever.
+      const isOld = body.type === "decided" && number < current.view.number;
+      if (!isOld) this.#endedViews.correct(from, number, body, current.view);
       return true;
     }
     const p = positionOf(from, current.view.members);
-    if (news.type === "decided") current.follow(news.successor, from); // A newcomer may know it first.
+    if (body.type === "decided") current.follow(body.successor, from); // A joiner may learn of the decision first.
     else if (p === -1) return false;
-    else current.receive(p, news, now);
+    else current.receive(p, body, now);
     return true;
   }
 
-  /** Takes in a frame with this run number. Returns false if no member can have sent it. */
+  /** Handles a frame with this run number. Returns false if no member can have sent it. */
   receiveFrame(run: number, frame: Frame, now: Millis): boolean {
     return this.#current?.receiveFrame(run, frame, now) ??
       this.#endedViews.receiveFrame(run, frame, now) ?? true;
   }
 
-  /** Delivers what may be delivered. A tick does so too; to multicast in response to deliveries,
-   * call this first. */
+  /**
+   * Delivers the deliverable messages. `tick` does so too, but an application that multicasts in
+   * response to deliveries calls this first.
+   */
   advance(now: Millis): void {
     this.#current?.process.advance(now);
   }
 
-  /** Delivers what may be delivered, sends what is due, and moves on to the next view. */
+  /**
+   * Delivers the deliverable messages, sends what is due, and installs the next view once it is
+   * decided.
+   */
   tick(now: Millis): void {
     this.#now = now;
     if (this.left) return;
     const current = this.#current;
     if (current === null) {
-      return this.#admission.ask(now, (to, news) => this.#tell(to, 0, news));
+      return this.#joinClient.ask(now, (to, body) => this.#send(to, 0, body));
     }
     this.#messages.catchUp(current, now);
     current.tick(now);
     if (current.hasState) this.#messages.settle(current.settledCount);
     const state = current.takeState();
-    if (state !== null) this.#takeState(current, state);
+    if (state !== null) this.#applyState(current, state);
     if (this.#mayLeave) this.#leaveIfPossible(current);
     if (!current.process.ready) {
       const missing = current.process.waitingFor.map((p) => current.view.members[p]!);
@@ -360,17 +379,17 @@ export class LastingGroup {
     if (this.#checkQuorum(current, now)) this.#endedViews.search(current.view, now);
     const decision = current.takeDecision();
     if (decision !== null) this.#endedViews.announce(current.view, decision);
-    if (current.successor !== null) this.#follow(current, current.successor, now);
+    if (current.successor !== null) this.#changeView(current, current.successor, now);
   }
 
-  // --- from view to view
+  // --- view changes
 
-  #enter(view: View, time: number, state: GroupState | null, now: Millis): void {
+  #installView(view: View, time: number, state: GroupState | null, now: Millis): void {
     const outbox: ViewOutbox = {
       ...this.#messages.outbox,
       open: (...channel) => this.#outbox.open(...channel),
       close: (run) => this.#outbox.close(run),
-      tell: (to, news) => this.#tell(view.members[to]!, view.number, news),
+      tell: (to, body) => this.#send(view.members[to]!, view.number, body),
     };
     this.#group = view.group;
     this.#endedViews.restart(now);
@@ -379,49 +398,49 @@ export class LastingGroup {
       positionOf(this.#self, view.members),
       this.#options,
       this.#messages.begin(view, time, state),
-      this.#newcomers,
+      this.#joinRequests,
       outbox,
       this.#parts,
       now,
     );
-    this.#newcomers.admit(this.#current);
+    this.#joinRequests.admit(this.#current);
   }
 
-  /** Ends the current view and begins the next one, if this process is in it. */
-  #follow(current: ViewProcess, successor: Successor, now: Millis): void {
+  /** Ends the current view, and installs the next one if this process is a member of it. */
+  #changeView(current: ViewProcess, successor: Successor, now: Millis): void {
     const { view } = current;
     this.#endedViews.note(view.number, successor);
     const self = positionOf(this.#self, successor.members);
     if (self !== -1) this.#endedViews.release(view, successor);
-    const isNew = successor.newcomers.includes(self);
-    if (self !== -1 && !isNew) {
+    const isJoiner = successor.newcomers.includes(self);
+    if (self !== -1 && !isJoiner) {
       current.conclude(now);
       this.#messages.settle(current.deliveredCounts[current.self]!);
     }
     this.#close(current);
     const departures = departuresOf(view, successor, current, this.asking(now));
-    if (self === -1) return this.#goOutside(successor.members, view.members);
+    if (self === -1) return this.#handleExclusion(successor.members, view.members);
     const next = nextView(view, successor);
     const isProvider = self === 0 && successor.newcomers.length > 0;
-    const state = isNew ? null : this.#messages.state(isProvider);
-    this.#enter(next, successor.time, state, now);
-    if (!isNew) this.#reportView(next, departures, current.frozenAt);
+    const state = isJoiner ? null : this.#messages.state(isProvider);
+    this.#installView(next, successor.time, state, now);
+    if (!isJoiner) this.#reportView(next, departures, current.frozenAt);
   }
 
-  /** Keeps what this process knows from the current view, and has no more part in it. */
+  /** Closes the current view, and keeps the state that outlives it. */
   #close(current: ViewProcess): void {
     this.#endedViews.keep(current.view, current.close());
     this.#messages.keep(current);
   }
 
-  /** This process has the group's state now, and with it all that was delivered before its view. */
-  #takeState(current: ViewProcess, state: GroupState): void {
+  /** Applies the transferred state, which covers all messages delivered before the current view. */
+  #applyState(current: ViewProcess, state: GroupState): void {
     this.#messages.restore(state, this.#self.id);
     this.#reportView(current.view, [], this.#outsideSince);
     current.start(state);
   }
 
-  /** Whether it wants to leave, and nobody needs it for its messages. */
+  /** Whether this process wants to leave, and all its messages are settled. */
   get #mayLeave(): boolean {
     return this.#isLeaving && this.#messages.areSettled;
   }
@@ -429,14 +448,14 @@ export class LastingGroup {
   #leaveIfPossible(current: ViewProcess): void {
     if (!current.isProvided) return;
     if (current.view.members.length > 1) return current.leave();
-    if (!current.isOpen) return; // It is admitting a joiner, which will need the state.
+    if (!current.isOpen) return; // A joiner is being admitted, and will need the state.
     current.close();
     this.left = true;
   }
 
-  #tell(to: Member, view: number, news: ViewNews): void {
+  #send(to: Member, view: number, body: ViewNews): void {
     if (isSame(to, this.#self)) return;
-    this.#outbox.tell(to, { group: this.#group, view, from: this.#self, news });
+    this.#outbox.tell(to, { group: this.#group, view, from: this.#self, news: body });
   }
 
   // --- events for the application
@@ -460,14 +479,14 @@ export class LastingGroup {
     return lacksQuorum;
   }
 
-  // --- outside
+  // --- outside any view
 
-  /** Without this process, in whatever life. */
+  /** Filters out all incarnations of this process. */
   #others(members: readonly Member[]): Member[] {
     return members.filter(({ id }) => id !== this.#self.id);
   }
 
-  #goOutside(successors: readonly Member[], former: readonly Member[]): void {
+  #handleExclusion(successors: readonly Member[], former: readonly Member[]): void {
     this.successors = successors;
     this.#current = null;
     this.#endedViews.complete();
@@ -480,16 +499,16 @@ export class LastingGroup {
     this.#outbox.news({ type: "outside" });
   }
 
-  #receiveOutside({ group, view: number, from, news }: ViewMessage, now: Millis): void {
-    if (news.type === "inside") {
-      if (number > 0) this.#admission.hear(from);
-      this.#admission.meet(this.#others(news.members));
-    } else if (news.type === "decided") {
-      const { successor } = news;
+  #receiveOutside({ group, view: number, from, news: body }: ViewMessage, now: Millis): void {
+    if (body.type === "inside") {
+      if (number > 0) this.#joinClient.hear(from);
+      this.#joinClient.meet(this.#others(body.members));
+    } else if (body.type === "decided") {
+      const { successor } = body;
       const self = positionOf(this.#self, successor.members);
       if (!successor.newcomers.includes(self)) return;
       this.#endedViews.note(number, successor);
-      this.#enter(nextView({ group, number }, successor), successor.time, null, now);
+      this.#installView(nextView({ group, number }, successor), successor.time, null, now);
     }
   }
 }

@@ -1,11 +1,9 @@
 /**
- * What a process takes along from one view to the next: its own messages, what it knows of the
- * others', and the group's state.
+ * The message state that a process carries from one view to the next: its own unsettled messages,
+ * its counts of the others' messages, and the group's state.
  *
- * What a view hasn't delivered is multicast again in the next one. The application hears of each
- * message only once.
- *
- * @module
+ * Messages that a view didn't deliver are multicast again in the next one. The application sees
+ * each message only once.
  */
 
 import { sum } from "../../../core/protocol/sum.ts";
@@ -16,32 +14,34 @@ import type { GroupState } from "./transfer_parts.ts";
 import type { View } from "./view.ts";
 import type { ViewOutbox, ViewProcess, ViewStart } from "./view_process.ts";
 
-/** One process's counts, by the others' `id`. */
+/** Message counts over all views, by sender ID. */
 class MessageCounts {
-  /** Delivered before the current view, by the group. */
+  /** The messages that the group delivered before the current view. */
   delivered: ReadonlyMap<number, number> = new Map();
   readonly #received = new Map<number, number>();
-  /** Delivered here when the others went on without this process: perhaps more than there, even when
-   * it is left out again. */
+  /**
+   * The messages that this process had delivered when it was excluded. The counts may exceed the
+   * group's, even after another exclusion.
+   */
   readonly #ahead = new Map<number, number>();
 
-  /** How many messages of all processes were delivered before the current view. */
+  /** The sum of `delivered`. */
   deliveredInAll = 0;
-  /** What earlier views counted, as in a `GroupProcess`. */
+  /** The totals of the earlier views' `GroupProcess` counters. */
   retransmitted = 0;
   inconsistencies = 0;
 
-  /** How many have come of each member of a view, by position. */
+  /** Returns the number of messages received from each member of the view, by position. */
   receivedOf({ members }: View): number[] {
     return members.map(({ id }) => this.#received.get(id) ?? 0);
   }
 
-  /** Whether this process has delivered a message although the group hadn't yet. */
+  /** Whether this process delivered the message before the group did. */
   isRepeated(sender: number, seq: number): boolean {
     return this.#ahead.size > 0 && seq <= (this.#ahead.get(sender) ?? 0);
   }
 
-  /** Adds what happened in a view. */
+  /** Adds the counts of a view that has ended. */
   add(
     { view: { members }, process, hasState, deliveredCounts, receivedCounts }: ViewProcess,
   ): void {
@@ -55,33 +55,31 @@ class MessageCounts {
     this.take({ delivered });
   }
 
-  /** The others go on without this process. */
+  /** Records that this process has been excluded. */
   leave(): void {
     this.skip(this.delivered);
   }
 
-  /** The counts that are higher here than in the group. */
+  /** The counts that are higher at this process than in the group. */
   get ahead(): ReadonlyMap<number, number> {
     return new Map([...this.#ahead].filter(([id, count]) => count > (this.delivered.get(id) ?? 0)));
   }
 
-  /** The application has this many messages of each process, whatever the group has delivered. */
+  /** Records that the application already has these messages, whatever the group has delivered. */
   skip(counts: ReadonlyMap<number, number>): void {
     for (const [id, count] of counts) {
       this.#ahead.set(id, Math.max(count, this.#ahead.get(id) ?? 0));
     }
   }
 
-  /** This process knows what the group had delivered. */
   take({ delivered }: Pick<GroupState, "delivered">): void {
     this.delivered = delivered;
     this.deliveredInAll = sum(delivered.values());
   }
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
-/** One process's messages, in whatever view. */
 export class LastingMessages {
   readonly #application: LastingOutbox;
   readonly #queue = new SendQueue();
@@ -92,11 +90,10 @@ export class LastingMessages {
   #roundTripMs: Millis = 0;
   #contactAt: Millis = -Infinity;
 
-  /** What earlier views came to. */
   readonly counts = new MessageCounts();
-  /** Takes what happens in a view, and tells the application what is new to it. */
+  /** Receives a view's output, and passes on to the application what it hasn't seen yet. */
   readonly outbox: Pick<ViewOutbox, "multicasted" | "received" | "deliver">;
-  /** Whether this process multicasts nothing more. */
+  /** Whether `stop` has been called. */
   isStopping = false;
 
   constructor(application: LastingOutbox) {
@@ -114,29 +111,30 @@ export class LastingMessages {
     };
   }
 
-  /** How many messages this process has multicast. */
   get multicastCount(): number {
     return this.#queue.count;
   }
 
-  /** Whether the others have, or will have, all of them. */
+  /** Whether the others have, or will have, all own messages. */
   get areSettled(): boolean {
     return this.#queue.unsettledCount === 0;
   }
 
-  /** Whether there is room for a new one in this view. Those of earlier views come first. */
+  /** Whether a new message can be multicast in this view. Messages from earlier views go first. */
   haveRoom({ isOpen, process }: ViewProcess): boolean {
     return !this.isStopping && isOpen && this.#queue.waitingCount === 0 && process.writable;
   }
 
-  /** Whether there is something to multicast again in this view, and room for it. */
+  /**
+   * Whether a message or the stop marker is waiting to be multicast, and the view has room for it.
+   */
   areBehind({ isOpen, process }: ViewProcess): boolean {
     if (!isOpen) return false;
     if (this.#queue.waitingCount > 0) return process.writable;
     return this.isStopping && process.state === "running" && process.room > 0;
   }
 
-  /** Multicasts again what the last view didn't deliver, and then the stop marker. */
+  /** Multicasts the messages that the last view didn't deliver, and then the stop marker. */
   catchUp(current: ViewProcess, now: Millis): void {
     while (this.areBehind(current)) {
       if (this.#queue.waitingCount > 0) current.process.multicast(this.#queue.take(), now);
@@ -144,9 +142,11 @@ export class LastingMessages {
     }
   }
 
-  /** Multicasts a new one and returns its number.
+  /**
+   * Multicasts a new message and returns its number.
    *
-   * @throws {RangeError} As `GroupProcess.multicast`. */
+   * @throws {RangeError} As `GroupProcess.multicast`.
+   */
   multicast(payload: Uint8Array, { process }: ViewProcess, now: Millis): number {
     const number = this.#queue.push(payload);
     try {
@@ -158,20 +158,25 @@ export class LastingMessages {
     return number;
   }
 
-  /** The first `count` of this process's messages are settled. */
+  /** Settles this process's first `count` messages. */
   settle(count: number): void {
     this.#queue.settle(count);
   }
 
-  /** The group's state after the last view.
+  /**
+   * Returns the group's state at the end of the last view.
    *
-   * @param isWanted Whether somebody needs the application's part of it. */
-  state(isWanted: boolean): GroupState {
-    const application = isWanted ? this.#application.save() : NOTHING;
+   * @param includesApplication Whether a joiner needs the application's state.
+   */
+  state(includesApplication: boolean): GroupState {
+    const application = includesApplication ? this.#application.save() : EMPTY;
     return { delivered: this.counts.delivered, ahead: this.counts.ahead, application };
   }
 
-  /** A view begins, without any of the messages that aren't settled. */
+  /**
+   * Returns the initial state of a new view, in which all unsettled messages have to be multicast
+   * again.
+   */
   begin(view: View, time: number, state: GroupState | null): ViewStart {
     this.#queue.rewind();
     return {
@@ -183,8 +188,10 @@ export class LastingMessages {
     };
   }
 
-  /** Replaces the state of process `self`: the others may have delivered messages without it, its own
-   * among them. */
+  /**
+   * Applies a transferred state. The group may have delivered messages without process `self`,
+   * including its own.
+   */
   restore(state: GroupState, self: number): void {
     this.counts.take(state);
     if (state.ahead !== undefined) this.counts.skip(state.ahead);
@@ -192,7 +199,7 @@ export class LastingMessages {
     this.#application.restore(state.application);
   }
 
-  /** Keeps what this process knows from a view that it leaves. */
+  /** Keeps the counts, the clock and the measurements of a view that has ended. */
   keep(ended: ViewProcess): void {
     this.counts.add(ended);
     this.#time = Math.max(this.#time, ended.process.time);

@@ -1,8 +1,4 @@
-/**
- * What a group needs from outside, and what it tells.
- *
- * @module
- */
+/** The outbox of a view-synchronous group, and the events that it reports. */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import type { Departure } from "../../../core/protocol/view_record.ts";
@@ -10,66 +6,74 @@ import type { FrameOutbox } from "../frame.ts";
 import { type Member, positionOf, type Successor, type View } from "./view.ts";
 import type { ViewMessage } from "./view_messages.ts";
 
-/** Somebody who is no longer in the group. */
+/** A former member, and why it is gone. */
 export interface Departed {
   readonly member: Member;
   readonly why: Departure;
 }
 
-/** What a process learns about its group. */
 export type GroupNews =
-  /** From here on, these are the members. `joined` and `left` are the changes since this process's
-   * last view; its first has none. */
+  /**
+   * A new view. `joined` and `left` are the changes since this process's last view, and are empty
+   * in its first.
+   */
   | {
     readonly type: "view";
     readonly number: number;
     readonly members: readonly Member[];
     readonly joined: readonly Member[];
     readonly left: readonly Departed[];
-    /** Since when this process had stood still for it. */
+    /** Since when this process was blocked by the view change. */
     readonly since: Millis;
   }
-  /** It can't go on, because too many can't be reached: these. Empty when it can. */
+  /**
+   * This process has no quorum, because these members are unreachable. The list is empty when the
+   * quorum is back.
+   */
   | { readonly type: "halted"; readonly from: readonly Member[] }
-  /** The others have gone on without this process, which asks to be let in again. */
+  /** The others have excluded this process, which is now rejoining. */
   | { readonly type: "outside" };
 
-/** The network below and the application above. Nothing here calls the group back. */
+/** The network below and the application above. The methods must not call back into the group. */
 export interface LastingOutbox {
   /** Opens a channel for frames with this run number, between these members. */
   open(run: number, members: readonly Member[], self: number): FrameOutbox;
-  /** Stops sending and receiving them. */
+  /** Closes the channel with this run number. */
   close(run: number): void;
-  /** Sends a message about views. It may be lost. */
+  /** Sends a membership message, which may be lost. */
   tell(to: Member, message: ViewMessage): void;
   /** This process has multicast its message `seq`, counted from 1. */
   multicasted(seq: number, time: number, sizeBytes: number): void;
-  /** A message of the process with this `id` has arrived from the wire. */
+  /** A message from the process with this ID has been received from the network. */
   received(sender: number, seq: number, time: number): void;
-  /** Hands it to the application, which may read `payload` but not keep it. */
+  /** Delivers a message to the application, which may read `payload` but not keep it. */
   deliver(sender: number, seq: number, time: number, payload: Uint8Array): void;
-  /** The application's state now, for somebody who has none. */
+  /** Returns the application's current state, for a joiner. */
   save(): Uint8Array;
-  /** Replaces the application's state: deliveries were missed. In `fifo` and `causal` order, this
-   * process may have delivered something that the others haven't: they will, but it isn't delivered
-   * here again. */
+  /**
+   * Replaces the application's state after missed deliveries. In `fifo` and `causal` order, this
+   * process may have delivered messages that the others haven't. They will deliver them later, but
+   * this process doesn't deliver them again.
+   */
   restore(state: Uint8Array): void;
-  news(news: GroupNews): void;
+  news(event: GroupNews): void;
 }
 
-/** Those of a view who aren't in the next one, and why. Whoever asks to come back hasn't ended: only
- * its former life has. */
+/**
+ * Returns the members that aren't in the next view, with the reasons. A member that is rejoining
+ * doesn't count as crashed, although its former incarnation has ended.
+ */
 export function departuresOf(
   { members }: View,
   successor: Successor,
-  watch: { hasEnded(p: ProcessId): boolean },
-  asking: readonly Member[],
+  detector: { hasEnded(p: ProcessId): boolean },
+  joiners: readonly Member[],
 ): Departed[] {
-  const present = new Set([...successor.members, ...asking].map(({ id }) => id));
+  const present = new Set([...successor.members, ...joiners].map(({ id }) => id));
   return members.flatMap((member, p) => {
     if (positionOf(member, successor.members) !== -1) return [];
-    const hasEnded = watch.hasEnded(p) && !present.has(member.id);
-    const why = successor.left.includes(p) ? "left" : hasEnded ? "ended" : "silent";
+    const hasCrashed = detector.hasEnded(p) && !present.has(member.id);
+    const why = successor.left.includes(p) ? "left" : hasCrashed ? "ended" : "silent";
     return [{ member, why }];
   });
 }

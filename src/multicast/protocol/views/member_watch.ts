@@ -1,137 +1,153 @@
 /**
- * Who of a view is still there.
+ * A heartbeat failure detector for the members of one view.
  *
- * Each member tells the next few that it is there, and watches the few before it. So the traffic
- * grows with the group, not with its square. Whoever needs something of another one, and doesn't hear
- * it, asks whether it is there: the path between them may be the only one that is broken. Whoever
- * misses somebody tells everybody.
+ * Each member sends heartbeats to its next few neighbours in the view, and monitors the few before
+ * it, so traffic grows linearly with the group. A member that waits for a silent member also pings
+ * it, since the path between the two may be the only broken one. A member that suspects another
+ * reports that to all.
  *
- * Silence and a refused connection are only suspicions: a firewall or a proxy can produce both. They
- * let a majority exclude a member. Only a proof of death counts towards a smaller quorum.
- *
- * @module
+ * Silence and a refused connection are only suspicions, because a firewall or a proxy can cause
+ * both. They let a majority exclude a member. Only a proof of death reduces the quorum.
  */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import type { ViewNews } from "./view_messages.ts";
 
-/** A member is missed after this much silence by default.
+/**
+ * By default, a member is suspected after this much silence.
  *
- * Trade-off: sooner, and a machine that is merely busy stops the group for a moment, or is left out;
- * later, and everybody waits longer for a machine that has vanished. */
+ * Trade-off: with less, a machine that is merely busy blocks the group briefly or is excluded; with
+ * more, all members wait longer for a machine that has vanished.
+ */
 export const PATIENCE_MS: Millis = 1000;
 
-/** How many signs of life there are in that time. */
-const SIGNS = 10;
+const HEARTBEATS_PER_TIMEOUT = 10;
 
-/** The first sign of life of somebody new may take this much longer: nobody knows how far away it is. */
+/** Extra time for a new member's first heartbeat, since its round-trip time is unknown. */
 export const FIRST_SIGN_MS: Millis = 1000;
 
-/** How many members watch each. */
-const WATCHERS = 3;
+/** The number of members that monitor each member. */
+const MONITORS_PER_MEMBER = 3;
 
-/** A member that says that it hears no majority is deaf for this many heartbeats from then on. */
-const DEAF_SIGNS = 3;
+/**
+ * A member that reports that it can't reach a majority counts as isolated for this many heartbeat
+ * intervals.
+ */
+const ISOLATED_HEARTBEATS = 3;
 
-/** Whoever is needed is asked for an answer after this share of the patience. */
-const ASKED_AFTER = 0.25;
+/** A member that this one waits for is pinged after this fraction of the failure timeout. */
+const PING_AFTER_FRACTION = 0.25;
 
-/** The share of the patience that is left for somebody whom another member has missed already. */
-const REPORTED = 0.2;
+/**
+ * The fraction of the failure timeout that remains for a member that another one already suspects.
+ */
+const REPORTED_TIMEOUT_FRACTION = 0.2;
 
-/** A call that comes this much too late means that this process stood still. */
-const LATE_MS: Millis = 20;
+/** A tick that is this late means that this process was paused. */
+const PAUSE_THRESHOLD_MS: Millis = 20;
 
-/** A member that is heard this long after it seemed to crash is alive. */
+/** A datagram that arrives this long after a suspected crash refutes the suspicion. */
 const REFUTED_AFTER_MS: Millis = 1000;
 
-/** A proof is withdrawn after this many such datagrams: an operator can remove a living member. */
+/**
+ * This many such datagrams refute even a proof of death, since an operator can remove a live
+ * member.
+ */
 const REFUTING_DATAGRAMS = 5;
 
-/** A crash is recent for this share of the failure timeout, so the others can't have timed this member
- * out before it; and for at most `RECENT_MS` after the heartbeat that was due. */
-const RECENT_SHARE = 0.8;
+/**
+ * A crash counts as recent for this fraction of the failure timeout, so that the others can't have
+ * timed this member out before it; and for at most `RECENT_MS` after the heartbeat that was due.
+ */
+const RECENT_FRACTION = 0.8;
 const RECENT_MS: Millis = 1000;
 
-/** What one member knows of the others' presence. */
 export class MemberWatch {
   readonly #self: ProcessId;
-  readonly #patienceMs: Millis;
-  readonly #tell: (to: ProcessId, news: ViewNews) => void;
-  readonly #signs: readonly Sign[];
-  /** Whom this member watches, and who watches it. */
-  readonly #wards: readonly ProcessId[];
-  readonly #watchers: readonly ProcessId[];
-  #signAt: Millis;
-  /** When there is something to say or to notice, at the earliest. */
+  readonly #failureTimeoutMs: Millis;
+  readonly #send: (to: ProcessId, report: ViewNews) => void;
+  readonly #peers: readonly PeerState[];
+  /** The members that this one monitors, and those that monitor it. */
+  readonly #monitored: readonly ProcessId[];
+  readonly #monitors: readonly ProcessId[];
+  #heartbeatAt: Millis;
+  /** The earliest time at which a heartbeat or a timeout is due. */
   #checkAt: Millis;
-  #isTold = true;
-  /** After a pause, old heartbeats are still queued. Until this time they don't show contact. */
+  #isReportSent = true;
+  /**
+   * After a pause, old heartbeats are still queued. Until this time they don't count as contact.
+   */
   #staleUntil: Millis = -Infinity;
 
-  /** When all watched members had last been heard while nobody was missed, in this view or an earlier
-   * one. */
+  /**
+   * When all monitored members were last heard while no member was suspected, in this view or an
+   * earlier one.
+   */
   contactAt: Millis = -Infinity;
 
-  /** For member `self` of a view that begins.
-   *
-   * @param firstMs How long the first sign of life of each member may take. */
+  /**
+   * @param self This member's position in the view.
+   * @param firstMs For each member, the extra time allowed for its first heartbeat.
+   */
   constructor(
     self: ProcessId,
     firstMs: readonly Millis[],
-    patienceMs: Millis,
-    tell: (to: ProcessId, news: ViewNews) => void,
+    failureTimeoutMs: Millis,
+    send: (to: ProcessId, report: ViewNews) => void,
     now: Millis,
   ) {
     const size = firstMs.length;
     this.#self = self;
-    this.#patienceMs = patienceMs;
-    this.#tell = tell;
-    this.#signs = firstMs.map((ms) => new Sign(now + ms));
-    const near = Array.from({ length: Math.min(WATCHERS, size - 1) }, (_, i) => i + 1);
-    this.#wards = near.map((step) => (self + size - step) % size);
-    this.#watchers = near.map((step) => (self + step) % size);
-    this.#signAt = this.#checkAt = size > 1 && patienceMs < Infinity ? now : Infinity;
+    this.#failureTimeoutMs = failureTimeoutMs;
+    this.#send = send;
+    this.#peers = firstMs.map((ms) => new PeerState(now + ms));
+    const offsets = Array.from(
+      { length: Math.min(MONITORS_PER_MEMBER, size - 1) },
+      (_, i) => i + 1,
+    );
+    this.#monitored = offsets.map((step) => (self + size - step) % size);
+    this.#monitors = offsets.map((step) => (self + step) % size);
+    this.#heartbeatAt = this.#checkAt = size > 1 && failureTimeoutMs < Infinity ? now : Infinity;
   }
 
-  /** The time between two signs of life. */
+  /** The heartbeat interval. */
   get signMs(): Millis {
-    return this.#patienceMs / SIGNS;
+    return this.#failureTimeoutMs / HEARTBEATS_PER_TIMEOUT;
   }
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    return this.#isTold ? this.#checkAt : -Infinity;
+    return this.#isReportSent ? this.#checkAt : -Infinity;
   }
 
-  /** Whether somebody is missed, here or elsewhere. */
+  /** Whether this member or another one suspects any member. */
   get isSomebodyMissed(): boolean {
-    return this.#signs.some((sign) => sign.isMissed);
+    return this.#peers.some((peer) => peer.isMissed);
   }
 
-  /** Those that this member can't hear itself, or that are deaf. */
+  /** The members that this one can't reach, or that are isolated. */
   get unheard(): ProcessId[] {
-    return this.#select(({ isUnheard }) => isUnheard);
+    return this.#select(({ isUnheard: isUnreachable }) => isUnreachable);
   }
 
-  /** Whether anybody misses p. */
+  /** Whether this member or another one suspects p. */
   isMissed(p: ProcessId): boolean {
-    return this.#signs[p]!.isMissed;
+    return this.#peers[p]!.isMissed;
   }
 
-  /** Whether this member and p can't hear each other. */
+  /** Whether this member and p can't reach each other. */
   isUnheard(p: ProcessId): boolean {
-    return this.#signs[p]!.isUnheard;
+    return this.#peers[p]!.isUnheard;
   }
 
   /** Whether p seems to have crashed, or is proven dead. */
   hasEnded(p: ProcessId): boolean {
-    return this.#signs[p]!.hasEnded;
+    return this.#peers[p]!.hasEnded;
   }
 
   /** Whether p is proven dead. */
   isDead(p: ProcessId): boolean {
-    return this.#signs[p]!.isDead;
+    return this.#peers[p]!.isDead;
   }
 
   /** The members whose death was proven only long after this one had lost contact. They may have gone on
@@ -140,210 +156,231 @@ export class MemberWatch {
     return this.#select(({ isDead, diedInContact }) => isDead && !diedInContact);
   }
 
-  /** Something came from p. */
+  /** Records a datagram from p, which counts as a heartbeat. */
   hear(p: ProcessId, now: Millis): void {
-    this.#signs[p]!.hear(this.#patienceMs, now);
+    this.#peers[p]!.hear(this.#failureTimeoutMs, now);
   }
 
-  /** p seems to have crashed: its connection has closed, and its port refuses another. */
+  /**
+   * Records that p seems to have crashed: its connection has closed, and its port refuses another.
+   */
   suspect(p: ProcessId, now: Millis): void {
-    const sign = this.#signs[p]!;
-    if (sign.hasEnded || p === this.#self) return;
-    sign.suspectedAt = now;
-    this.#isTold = false;
+    const peer = this.#peers[p]!;
+    if (peer.hasEnded || p === this.#self) return;
+    peer.suspectedAt = now;
+    this.#isReportSent = false;
   }
 
-  /** p has shown that it is alive, though not in this view. */
+  /** Records evidence from outside this view that p is alive. */
   refute(p: ProcessId, now: Millis): void {
-    this.#signs[p]!.refute(this.#patienceMs, now);
+    this.#peers[p]!.refute(this.#failureTimeoutMs, now);
   }
 
-  /** p is proven dead. */
+  /** Records that p is proven dead. */
   end(p: ProcessId): void {
-    const sign = this.#signs[p]!;
-    if (sign.isDead || p === this.#self) return;
-    sign.isDead = true;
-    this.#isTold = false;
+    const peer = this.#peers[p]!;
+    if (peer.isDead || p === this.#self) return;
+    peer.isDead = true;
+    this.#isReportSent = false;
   }
 
-  /** Takes in whom another member misses. If it hears neither this one nor a majority, it might as well be
-   * gone: it would coordinate without ever getting a quorum. A member in both
-   * lists is suspected to have crashed; one that is only in `ended` is proven dead. */
+  /**
+   * Handles another member's report of its suspicions. A sender that hears neither this member nor
+   * a majority is treated as unreachable: it would coordinate without ever getting a quorum. A
+   * member in both lists is suspected to have crashed; one that is only in `ended` is proven dead.
+   */
   learn(
     from: ProcessId,
     silent: readonly ProcessId[],
     ended: readonly ProcessId[],
     now: Millis,
   ): void {
-    const heard = this.#signs.filter((_, p) => !silent.includes(p) && !ended.includes(p)).length;
-    const sender = this.#signs[from]!;
-    const lacksQuorum = silent.includes(this.#self) && 2 * heard <= this.#signs.length;
+    const heard = this.#peers.filter((_, p) => !silent.includes(p) && !ended.includes(p)).length;
+    const sender = this.#peers[from]!;
+    const lacksQuorum = silent.includes(this.#self) && 2 * heard <= this.#peers.length;
     if (!lacksQuorum || now >= sender.deafUntil) sender.lacksQuorumSince = Infinity;
     if (lacksQuorum) {
       sender.lacksQuorumSince = Math.min(sender.lacksQuorumSince, now);
-      sender.deafUntil = now + DEAF_SIGNS * this.signMs;
+      sender.deafUntil = now + ISOLATED_HEARTBEATS * this.signMs;
     }
-    // Both sides of a partition that has just healed say the same, for a moment.
-    const hasLasted = now - sender.lacksQuorumSince >= DEAF_SIGNS * this.signMs;
+    // Just after a partition heals, both sides briefly report the same.
+    const hasLasted = now - sender.lacksQuorumSince >= ISOLATED_HEARTBEATS * this.signMs;
     sender.isDeaf = lacksQuorum && (heard === 1 || hasLasted);
-    for (const p of silent) if (p !== this.#self) this.#signs[p]!.isReported = true;
+    for (const p of silent) if (p !== this.#self) this.#peers[p]!.isReported = true;
     for (const p of ended) {
       if (p === this.#self) continue;
-      const sign = this.#signs[p]!;
+      const peer = this.#peers[p]!;
       // Two members could otherwise keep a false report alive by repeating it to each other.
-      if (sign.wasRefuted && now - sign.receivedAt < this.#patienceMs) continue;
-      if (silent.includes(p)) sign.suspectedAt = Math.min(sign.suspectedAt, now);
-      else sign.isDead = true;
+      if (peer.wasRefuted && now - peer.receivedAt < this.#failureTimeoutMs) continue;
+      if (silent.includes(p)) peer.suspectedAt = Math.min(peer.suspectedAt, now);
+      else peer.isDead = true;
     }
   }
 
-  /** Expects an answer from all, not only from those that it watches. Those that others already miss
-   * get less time.
+  /**
+   * Expects a reply from all members, not only the monitored ones. Members that others already
+   * suspect get less time.
    *
-   * @param from When the answers can be here. */
+   * @param from The earliest time at which the replies can arrive.
+   */
   expectAll(from: Millis): void {
-    for (const sign of this.#signs) sign.expect(from, this.#patienceMs);
+    for (const peer of this.#peers) peer.expect(from, this.#failureTimeoutMs);
     this.#checkAt = Math.min(this.#checkAt, this.#nextAt());
   }
 
-  /** Asks those whether they are there without whom this member can't go on, and whom it doesn't watch. The
-   * next ticks do so until they answer. */
+  /**
+   * Starts pinging the silent members that this one waits for and doesn't monitor. The ticks repeat
+   * the pings until they are answered.
+   */
   ask(needed: readonly ProcessId[], now: Millis): void {
-    for (const [p, sign] of this.#signs.entries()) {
-      const isNeeded = needed.includes(p) && !this.#wards.includes(p) && !sign.isDead;
-      if (isNeeded) sign.ask(ASKED_AFTER * this.#patienceMs, now);
-      else if (!sign.isSilent) sign.isAsked = false;
+    for (const [p, peer] of this.#peers.entries()) {
+      const isNeeded = needed.includes(p) && !this.#monitored.includes(p) && !peer.isDead;
+      if (isNeeded) peer.ask(PING_AFTER_FRACTION * this.#failureTimeoutMs, now);
+      else if (!peer.isSilent) peer.isAsked = false;
     }
   }
 
-  /** Expects signs of life only from those that it watches: the others answer somebody else. */
+  /**
+   * Goes back to expecting heartbeats only from the monitored members. The others now reply to
+   * another coordinator.
+   */
   expectNone(): void {
-    for (const [p, sign] of this.#signs.entries()) {
-      if (!sign.isExpected) continue;
-      sign.isExpected = false;
-      if (!this.#wards.includes(p)) sign.isSilent = false;
+    for (const [p, peer] of this.#peers.entries()) {
+      if (!peer.isExpected) continue;
+      peer.isExpected = false;
+      if (!this.#monitored.includes(p)) peer.isSilent = false;
     }
   }
 
-  /** Says that this member is there, and notices who isn't. Returns whether it was time for a sign of
-   * life. */
+  /** Sends heartbeats and detects timeouts. Returns whether a heartbeat was due. */
   tick(now: Millis): boolean {
     if (now < this.deadline) return false;
     const lateMs = now - this.#checkAt;
-    // Whoever stood still has heard nobody meanwhile; what they said may be waiting to be read.
-    if (lateMs > LATE_MS) { for (const sign of this.#signs) sign.excuse(lateMs, now); }
+    // After a pause, don't count the paused time as the others' silence: their heartbeats may be
+    // waiting to be read.
+    if (lateMs > PAUSE_THRESHOLD_MS) { for (const peer of this.#peers) peer.excuse(lateMs, now); }
     if (lateMs > this.#recentMs / 2) this.#staleUntil = now + this.#recentMs / 2;
-    const isTime = now >= this.#signAt;
-    if (isTime) {
-      this.#signAt = now + this.signMs;
-      // Somebody may hear this member, and has to go on without it.
-      if (this.#isDeaf) this.#isTold = false;
-      for (const p of this.#watchers) this.#tell(p, { type: "alive" });
-      for (const [p, { isAsked }] of this.#signs.entries()) {
-        if (isAsked) this.#tell(p, { type: "ask" });
+    const isHeartbeatDue = now >= this.#heartbeatAt;
+    if (isHeartbeatDue) {
+      this.#heartbeatAt = now + this.signMs;
+      // Repeat the report: some members may hear this one, and have to continue without it.
+      if (this.#isIsolated) this.#isReportSent = false;
+      for (const p of this.#monitors) this.#send(p, { type: "alive" });
+      for (const [p, { isAsked: isPinged }] of this.#peers.entries()) {
+        if (isPinged) this.#send(p, { type: "ask" });
       }
     }
-    for (const [p, sign] of this.#signs.entries()) {
-      if (now >= sign.deafUntil) sign.isDeaf = false;
-      if (p === this.#self || sign.isSilent || !this.#isExpected(p)) continue;
-      if (now < sign.missedAt(this.#patienceMs)) continue;
-      sign.isSilent = true;
-      this.#isTold = false;
+    for (const [p, peer] of this.#peers.entries()) {
+      if (now >= peer.deafUntil) peer.isDeaf = false;
+      if (p === this.#self || peer.isSilent || !this.#isExpected(p)) continue;
+      if (now < peer.missedAt(this.#failureTimeoutMs)) continue;
+      peer.isSilent = true;
+      this.#isReportSent = false;
     }
-    if (!this.#isTold) this.#tellMissed();
+    if (!this.#isReportSent) this.#sendReport();
     this.#checkAt = this.#nextAt();
-    return isTime;
+    return isHeartbeatDue;
   }
 
-  /** Notes which deaths were proven while this member was in contact with its group. Call it after `tick`.
+  /**
+   * Records which deaths were proven while this member was in contact with its group. Call it after
+   * `tick`.
    *
-   * @param isOpen Whether no view change is under way. */
+   * @param isOpen Whether no view change is in progress.
+   */
   trackContact(isOpen: boolean, now: Millis): void {
     if (isOpen && now >= this.#staleUntil && !this.isSomebodyMissed) {
-      const heardAt = Math.min(now, ...this.#wards.map((p) => this.#signs[p]!.receivedAt));
+      const heardAt = Math.min(now, ...this.#monitored.map((p) => this.#peers[p]!.receivedAt));
       this.contactAt = Math.max(this.contactAt, heardAt);
     }
     if (now - this.contactAt >= this.#recentMs) return;
-    for (const sign of this.#signs) sign.diedInContact = sign.isDead;
+    for (const peer of this.#peers) peer.diedInContact = peer.isDead;
   }
 
   get #recentMs(): Millis {
-    return Math.min(RECENT_SHARE * this.#patienceMs, this.signMs + RECENT_MS);
+    return Math.min(RECENT_FRACTION * this.#failureTimeoutMs, this.signMs + RECENT_MS);
   }
 
-  /** Whether this member hears no majority, though more may be alive. */
-  get #isDeaf(): boolean {
-    const heard = this.#signs.filter(({ isUnheard }) => !isUnheard).length;
-    return this.#signs.some(({ isSilent }) => isSilent) && 2 * heard <= this.#signs.length;
+  /** Whether this member can't reach a majority, although more members may be alive. */
+  get #isIsolated(): boolean {
+    const heard = this.#peers.filter(({ isUnheard: isUnreachable }) => !isUnreachable).length;
+    return this.#peers.some(({ isSilent }) => isSilent) && 2 * heard <= this.#peers.length;
   }
 
-  #tellMissed(): void {
-    this.#isTold = true;
-    // A deaf member may never be able to refute its suspicions. It reports them as silence, to the
-    // suspects too: they may hear it, and would wait for its answers.
-    const isDeaf = this.#isDeaf;
-    const isGone = (sign: Sign) => isDeaf ? sign.isDead : sign.hasEnded;
-    const news: ViewNews = {
+  #sendReport(): void {
+    this.#isReportSent = true;
+    // An isolated member may never be able to refute its suspicions. It reports them as silence,
+    // and to the suspects too: they may hear it, and would wait for its replies.
+    const isIsolated = this.#isIsolated;
+    const isGone = (peer: PeerState) => isIsolated ? peer.isDead : peer.hasEnded;
+    const report: ViewNews = {
       type: "missed",
-      silent: this.#select(({ isSilent, hasEnded, isDead }) => (isSilent || hasEnded) && !isDead),
+      silent: this.#select(({ isSilent, hasEnded: hasCrashed, isDead }) =>
+        (isSilent || hasCrashed) && !isDead
+      ),
       ended: this.#select(isGone),
     };
-    for (const [p, sign] of this.#signs.entries()) {
-      if (p !== this.#self && !isGone(sign)) this.#tell(p, news);
+    for (const [p, peer] of this.#peers.entries()) {
+      if (p !== this.#self && !isGone(peer)) this.#send(p, report);
     }
   }
 
   #isExpected(p: ProcessId): boolean {
-    const { isExpected, isAsked } = this.#signs[p]!;
-    return this.#wards.includes(p) || isExpected || isAsked;
+    const { isExpected, isAsked: isPinged } = this.#peers[p]!;
+    return this.#monitored.includes(p) || isExpected || isPinged;
   }
 
   #nextAt(): Millis {
-    let at = this.#signs.length > 1 ? this.#signAt : Infinity;
-    for (const [p, sign] of this.#signs.entries()) {
-      if (p === this.#self || sign.isSilent || !this.#isExpected(p)) continue;
-      at = Math.min(at, sign.missedAt(this.#patienceMs));
+    let at = this.#peers.length > 1 ? this.#heartbeatAt : Infinity;
+    for (const [p, peer] of this.#peers.entries()) {
+      if (p === this.#self || peer.isSilent || !this.#isExpected(p)) continue;
+      at = Math.min(at, peer.missedAt(this.#failureTimeoutMs));
     }
     return at;
   }
 
-  #select(condition: (sign: Sign) => boolean): ProcessId[] {
-    return this.#signs.flatMap((sign, p) => condition(sign) ? [p] : []);
+  #select(condition: (peer: PeerState) => boolean): ProcessId[] {
+    return this.#peers.flatMap((peer, p) => condition(peer) ? [p] : []);
   }
 }
 
-/** The signs of life of one member. */
-class Sign {
+/** The detector's state for one member. */
+class PeerState {
   #heardAt: Millis;
   #isNew = true;
-  /** When it was first heard after its proven death; and how often since the grace period. */
+  /**
+   * When the member was first heard after its proven death, and how often since the grace period.
+   */
   #heardDeadAt: Millis = Infinity;
   #heardDeadCount = 0;
-  /** The usual time between two signs, and its spread (Jacobson 1988, as for round trips). */
-  #usualMs: Millis = 0;
-  #spreadMs: Millis = 0;
+  /**
+   * The smoothed interval between heartbeats, and its deviation (Jacobson 1988, as for round
+   * trips).
+   */
+  #meanIntervalMs: Millis = 0;
+  #deviationMs: Millis = 0;
 
-  /** Missed by this member. */
+  /** Whether this detector has timed the member out. */
   isSilent = false;
-  /** Missed by another one. */
+  /** Whether another member has reported it as silent. */
   isReported = false;
-  /** Since when it seems to have crashed; Infinity if it doesn't. */
+  /** Since when the member seems to have crashed; Infinity if it doesn't. */
   suspectedAt: Millis = Infinity;
   isDead = false;
-  /** Whether it has turned out to be alive after a report of its crash. */
+  /** Whether the member has turned out to be alive after a report of its crash. */
   wasRefuted = false;
-  /** Whether it was proven dead before this member had lost contact with the group. */
+  /** Whether the member was proven dead before this process lost contact with the group. */
   diedInContact = false;
-  /** When its last datagram arrived. */
+  /** When the member's last datagram arrived. */
   receivedAt: Millis = -Infinity;
-  /** Whether it hears no majority itself, as far as is known. */
+  /** Whether the member has reported that it can't reach a majority. */
   isDeaf = false;
   deafUntil: Millis = Infinity;
-  /** Since when it has kept saying that it hears no majority. */
+  /** Since when the member has kept reporting that. */
   lacksQuorumSince: Millis = Infinity;
-  /** Whether it was asked for something. */
+  /** Whether the member owes a reply in a view change. */
   isExpected = false;
-  /** Whether it was asked if it is there, and hasn't answered. */
+  /** Whether the member has been pinged and hasn't replied. */
   isAsked = false;
 
   constructor(firstAt: Millis) {
@@ -362,23 +399,23 @@ class Sign {
     return this.isUnheard || this.isReported;
   }
 
-  hear(patienceMs: Millis, now: Millis): void {
+  hear(failureTimeoutMs: Millis, now: Millis): void {
     if (this.#isNew) this.#heardAt = now;
     this.#isNew = false;
-    // After a longer pause this process has missed it, or stood still itself: that isn't usual.
-    const ms = Math.min(Math.max(0, now - this.#heardAt), patienceMs);
-    this.#spreadMs += (Math.abs(ms - this.#usualMs) - this.#spreadMs) / 4;
-    this.#usualMs += (ms - this.#usualMs) / 8;
+    // Cap the sample. A longer gap was a timeout or a local pause, and would distort the estimate.
+    const ms = Math.min(Math.max(0, now - this.#heardAt), failureTimeoutMs);
+    this.#deviationMs += (Math.abs(ms - this.#meanIntervalMs) - this.#deviationMs) / 4;
+    this.#meanIntervalMs += (ms - this.#meanIntervalMs) / 8;
     this.#heardAt = Math.max(now, this.#heardAt);
     this.isSilent = this.isReported = this.isAsked = false;
     this.receivedAt = now;
-    this.refute(patienceMs, now);
+    this.refute(failureTimeoutMs, now);
   }
 
-  refute(patienceMs: Millis, now: Millis): void {
+  refute(failureTimeoutMs: Millis, now: Millis): void {
     if (!this.hasEnded) return;
     // A crashed process's last datagrams may arrive after the report, but not this late.
-    const graceMs = Math.min(patienceMs, REFUTED_AFTER_MS);
+    const graceMs = Math.min(failureTimeoutMs, REFUTED_AFTER_MS);
     if (now - this.suspectedAt >= graceMs) this.suspectedAt = Infinity;
     if (this.isDead) {
       this.#heardDeadAt = Math.min(this.#heardDeadAt, now);
@@ -391,26 +428,26 @@ class Sign {
     this.wasRefuted ||= !this.hasEnded;
   }
 
-  /** Expects an answer from now on if it has been silent for this long. */
+  /** Starts pinging the member if it has been silent for `silentMs`. */
   ask(silentMs: Millis, now: Millis): void {
     if (this.isAsked || now - this.#heardAt < silentMs) return;
     this.isAsked = true;
-    this.#heardAt = now; // It wasn't expected to say anything before.
+    this.#heardAt = now; // The timeout starts now, since no heartbeat was expected before.
   }
 
-  expect(from: Millis, patienceMs: Millis): void {
+  expect(from: Millis, failureTimeoutMs: Millis): void {
     if (this.isExpected) return;
     this.isExpected = true;
-    const lostMs = this.isReported ? patienceMs * (1 - REPORTED) : 0;
-    this.#heardAt = Math.max(this.#heardAt, from - lostMs);
+    const reductionMs = this.isReported ? failureTimeoutMs * (1 - REPORTED_TIMEOUT_FRACTION) : 0;
+    this.#heardAt = Math.max(this.#heardAt, from - reductionMs);
   }
 
   excuse(lateMs: Millis, now: Millis): void {
     this.#heardAt = Math.max(this.#heardAt, Math.min(this.#heardAt + lateMs, now));
   }
 
-  /** When its silence is too long. */
-  missedAt(patienceMs: Millis): Millis {
-    return this.#heardAt + patienceMs + 4 * this.#spreadMs;
+  /** Returns when the member times out. */
+  missedAt(failureTimeoutMs: Millis): Millis {
+    return this.#heardAt + failureTimeoutMs + 4 * this.#deviationMs;
   }
 }

@@ -1,7 +1,6 @@
 /**
- * Who wants to be let into a group, and whose process has ended, which a newcomer may prove.
- *
- * @module
+ * The members' side of the join protocol: the pending join requests. It also tracks crashed
+ * processes across views, since a join request can prove that an earlier process is dead.
  */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
@@ -15,11 +14,10 @@ import {
 } from "./view.ts";
 import { isForwarded, type ViewNews } from "./view_messages.ts";
 
-/** Whoever hasn't asked for this long has given up, or can't be reached. They ask twice a second. */
-const FRESH_MS: Millis = 1500;
+/** A request expires after this long. Joiners repeat theirs twice a second. */
+const REQUEST_TTL_MS: Millis = 1500;
 
-/** The most that may ask at the same time. */
-const MAX_ASKING = 1000;
+const MAX_REQUESTS = 1000;
 
 /** The part of a `ViewProcess` that receives evidence about its members. */
 interface CurrentView {
@@ -29,22 +27,23 @@ interface CurrentView {
   look(): void;
 }
 
-interface Newcomer {
+interface JoinRequest {
   readonly member: Member;
   readonly heard: ReadonlySet<number>;
   readonly askedAt: Millis;
 }
 
-/** The processes that come and go, as one member knows them. */
 export class Newcomers {
-  readonly #asking = new Map<number, Newcomer>();
-  /** Those that are proven dead, and haven't asked since. */
-  readonly #ended = new Set<number>();
-  /** Those that seemed to crash since the current view began. */
+  readonly #requests = new Map<number, JoinRequest>();
+  /** The IDs of the processes that are proven dead, and haven't requested to join since. */
+  readonly #dead = new Set<number>();
+  /** The IDs of the processes that have seemed to crash since the current view was installed. */
   readonly #suspected = new Set<number>();
 
-  /** A process asks to be let in, and says which members have answered it. Returns the answer;
-   * null if there is none. */
+  /**
+   * Handles a join request, and returns the reply or null. `heard` lists the members that have
+   * answered the joiner.
+   */
   receive(
     from: Member,
     heard: readonly number[],
@@ -52,13 +51,15 @@ export class Newcomers {
     now: Millis,
   ): ViewNews | null {
     const members = current?.view.members ?? [];
-    // What an earlier life asked for may come late.
-    if (members.some(({ id, life }) => id === from.id && life > from.life)) return null;
-    this.#ended.delete(from.id);
+    // A request from an earlier incarnation may arrive late.
+    if (members.some(({ id, life: incarnation }) => id === from.id && incarnation > from.life)) {
+      return null;
+    }
+    this.#dead.delete(from.id);
     this.#suspected.delete(from.id);
-    // A member that asks hasn't heard yet that it has been let in. Should it leave soon, nobody must
-    // think that it wants to come back.
-    if (positionOf(from, members) === -1) this.#note(from, heard, now);
+    // A member that still sends requests hasn't learned yet that it was admitted. If it leaves
+    // soon, that must not look like a request to rejoin.
+    if (positionOf(from, members) === -1) this.#record(from, heard, now);
     if (current === null) return null;
     for (const [p, member] of members.entries()) {
       if (isSame(member, from)) continue;
@@ -71,66 +72,70 @@ export class Newcomers {
     return { type: "inside", members };
   }
 
-  #note(member: Member, heard: readonly number[], now: Millis): void {
-    const before = this.#asking.get(member.id);
-    if (before === undefined && this.#asking.size >= MAX_ASKING) return;
+  #record(member: Member, heard: readonly number[], now: Millis): void {
+    const before = this.#requests.get(member.id);
+    if (before === undefined && this.#requests.size >= MAX_REQUESTS) return;
     if (before !== undefined && before.member.life > member.life) return;
-    for (const { member: other } of this.#asking.values()) {
+    for (const { member: other } of this.#requests.values()) {
       const isFormer = other.id !== member.id && hasSameAddress(other, member) &&
         (other.name === member.name || !isForwarded(member, heard));
-      if (isFormer) this.#asking.delete(other.id); // Answers no longer reach it.
+      if (isFormer) this.#requests.delete(other.id); // Replies no longer reach the earlier process.
     }
-    this.#asking.set(member.id, { member, heard: new Set(heard), askedAt: now });
+    this.#requests.set(member.id, { member, heard: new Set(heard), askedAt: now });
   }
 
-  /** This process no longer asks to be let in here. */
   withdraw({ id }: Member): void {
-    this.#asking.delete(id);
+    this.#requests.delete(id);
   }
 
-  /** The process of this member seems to have crashed. */
+  /** Records that this member seems to have crashed. */
   suspect({ id }: Member, current: CurrentView | null): void {
     this.#suspected.add(id);
     const p = current?.view.members.findIndex((member) => member.id === id) ?? -1;
     if (p !== -1) current!.suspect(p);
   }
 
-  /** The process of this member is proven dead. */
+  /** Records that this member is proven dead. */
   end({ id }: Member, current: CurrentView | null): void {
-    this.#ended.add(id);
-    if (current !== null) this.#tellEnded(current);
+    this.#dead.add(id);
+    if (current !== null) this.#reportDead(current);
   }
 
-  /** A view begins: its members are inside now. */
+  /**
+   * Call this when a view is installed. Drops its members' requests, and passes known crashes on to
+   * it.
+   */
   admit(current: CurrentView): void {
-    for (const { id } of current.view.members) this.#asking.delete(id);
-    // It may have been decided before it was known that some have ended.
-    this.#tellEnded(current);
+    for (const { id } of current.view.members) this.#requests.delete(id);
+    // The view may have been decided before some of its members were known to be dead.
+    this.#reportDead(current);
     for (const [p, { id }] of current.view.members.entries()) {
       if (this.#suspected.has(id)) current.suspect(p);
     }
     this.#suspected.clear(); // A false suspicion must not end every later view.
   }
 
-  #tellEnded(current: CurrentView): void {
+  #reportDead(current: CurrentView): void {
     for (const [p, { id }] of current.view.members.entries()) {
-      if (this.#ended.has(id)) current.end(p);
+      if (this.#dead.has(id)) current.end(p);
     }
   }
 
-  /** Those who still ask. */
+  /** Returns the processes whose requests haven't expired. */
   asking(now: Millis): Member[] {
-    for (const [id, { askedAt }] of this.#asking) {
-      if (now - askedAt > FRESH_MS) this.#asking.delete(id);
+    for (const [id, { askedAt: requestedAt }] of this.#requests) {
+      if (now - requestedAt > REQUEST_TTL_MS) this.#requests.delete(id);
     }
-    return [...this.#asking.values()].map(({ member }) => member);
+    return [...this.#requests.values()].map(({ member }) => member);
   }
 
-  /** Those who still ask and have been answered by all these. If only some could hear a newcomer, the
-   * group would have to let it go again at once. */
+  /**
+   * Returns the joiners that all these members have answered. A joiner that only some members can
+   * reach would be excluded again immediately.
+   */
   ready(by: readonly Member[], now: Millis): Member[] {
     return this.asking(now).filter((member) => {
-      const { heard } = this.#asking.get(member.id)!;
+      const { heard } = this.#requests.get(member.id)!;
       return by.every(({ id }) => heard.has(id)) && !by.some((other) => isSame(other, member));
     });
   }

@@ -1,10 +1,8 @@
 /**
- * What is left of a view that is ending: segments that some members have and others lack, because
- * their origin has gone.
+ * The flush of a view change: members obtain the segments up to the cut that they are missing from
+ * other members, because the original sender may have failed.
  *
- * In Lamport's order there are none: what anybody has delivered, all have.
- *
- * @module
+ * Lamport's order needs no transfers, since all members have every message that any has delivered.
  */
 
 import { RetryTimer } from "../../../core/protocol/backoff.ts";
@@ -17,46 +15,46 @@ import { partsOfSegments, readSegment } from "./transfer_parts.ts";
 import { type Member, positionOf, transferRunOf, type View } from "./view.ts";
 import type { ViewNews } from "./view_messages.ts";
 
-/** A request is repeated after this time, then less and less often. */
-const FIRST_REQUEST_MS: Millis = 20;
-const MAX_REQUEST_MS: Millis = 250;
+const FIRST_RETRY_MS: Millis = 20;
+const MAX_RETRY_MS: Millis = 250;
 
-/** A member that hasn't given anything for this long, and some round trips, may be gone: another one is
- * asked. */
-const GIVE_UP_MS: Millis = 1000;
+/**
+ * A source that sends nothing for this long, plus a few round trips, may have failed, and the next
+ * one is tried.
+ */
+const SOURCE_TIMEOUT_MS: Millis = 1000;
 
-/** What transfers need from outside. */
 export interface RemainderOutbox {
   open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox;
   close(run: number): void;
-  tell(to: ProcessId, news: ViewNews): void;
+  tell(to: ProcessId, body: ViewNews): void;
 }
 
-/** Segments on their way to this member. */
+/** This member's outstanding request for segments. */
 interface Request {
   readonly from: ProcessId;
   readonly transfer: Transfer;
-  /** When something last came. */
+  /** When the source last sent a frame. */
   heardAt: Millis;
   readonly repeat: RetryTimer;
 }
 
-/** One member's part in completing a view. It must be frozen. */
+/** One member's part in the flush of a view. Its `GroupProcess` must be frozen. */
 export class Remainder {
   readonly #view: View;
   readonly #self: ProcessId;
   readonly #process: GroupProcess;
   readonly #fragmentBytes: number;
   readonly #outbox: RemainderOutbox;
-  /** For each member, the last segment that is here without a gap. */
+  /** For each member, the last segment received in sequence. */
   readonly #held: number[];
-  readonly #given = new Map<number, Transfer>();
+  readonly #outgoing = new Map<number, Transfer>();
   #request: Request | null = null;
-  #requests = 0;
-  /** The sources that have been asked since all had their turn. */
-  readonly #asked = new Set<ProcessId>();
+  #attempts = 0;
+  /** The sources tried in the current rotation. */
+  readonly #triedSources = new Set<ProcessId>();
 
-  /** What has come since the member stopped. */
+  /** The segments received since the freeze. */
   readonly #segments: Segment[] = [];
 
   constructor(
@@ -74,12 +72,15 @@ export class Remainder {
     this.#held = [...process.held];
   }
 
-  /** What has come since the member stopped, and belongs to the view. */
+  /** Returns the segments received since the freeze that belong to the view. */
   segmentsUpTo(cut: readonly number[]): Segment[] {
     return this.#segments.filter(({ sender, seq }) => seq <= cut[sender]!);
   }
 
-  /** Whether everything up to this cut is here. If not, it asks one of `sources` after the other. */
+  /**
+   * Returns whether all segments up to the cut have been received. If not, requests them from one
+   * source at a time.
+   */
   obtain(
     cut: readonly number[],
     sources: readonly ProcessId[],
@@ -88,44 +89,46 @@ export class Remainder {
   ): boolean {
     if (cut.every((seq, p) => seq <= this.#held[p]!)) return true;
     const request = this.#request;
-    const isAsked = request !== null && sources.includes(request.from);
-    const patienceMs = GIVE_UP_MS + 4 * roundTripMs;
-    if (isAsked && now < request.heardAt + patienceMs) return false;
+    const isPending = request !== null && sources.includes(request.from);
+    const timeoutMs = SOURCE_TIMEOUT_MS + 4 * roundTripMs;
+    if (isPending && now < request.heardAt + timeoutMs) return false;
     const others = sources.filter((p) => p !== this.#self);
     if (others.length === 0) return false;
     this.#endRequest();
     // The order of the sources can change, so a counter might pick the same dead one again.
-    if (others.every((p) => this.#asked.has(p))) this.#asked.clear();
-    const from = others.find((p) => !this.#asked.has(p))!;
-    this.#asked.add(from);
-    this.#requests++;
-    const run = transferRunOf(this.#view, this.#self, this.#requests);
+    if (others.every((p) => this.#triedSources.has(p))) this.#triedSources.clear();
+    const from = others.find((p) => !this.#triedSources.has(p))!;
+    this.#triedSources.add(from);
+    this.#attempts++;
+    const run = transferRunOf(this.#view, this.#self, this.#attempts);
     this.#request = {
       from,
-      transfer: this.#transfer(run, from, this.#self, null),
+      transfer: this.#openTransfer(run, from, this.#self, null),
       heardAt: now,
-      repeat: new RetryTimer(FIRST_REQUEST_MS, MAX_REQUEST_MS),
+      repeat: new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS),
     };
     return false;
   }
 
-  /** Another member asks for what comes after these segments. */
+  /** Handles another member's request for the segments after `held`. */
   give(member: Member, run: number, held: readonly number[]): void {
     const to = positionOf(member, this.#view.members);
-    if (to === -1 || this.#given.has(run)) return;
+    if (to === -1 || this.#outgoing.has(run)) return;
     const parts = partsOfSegments(this.#segmentsAfter(held));
-    this.#given.set(run, this.#transfer(run, this.#self, to, parts));
+    this.#outgoing.set(run, this.#openTransfer(run, this.#self, to, parts));
   }
 
-  /** Takes in a frame of the view that was on its way when this member stopped. Nearly always, that is
-   * all that it lacks. */
+  /**
+   * Handles a frame of the view that was in flight when this member froze. Such frames nearly
+   * always complete the cut.
+   */
   catch({ from, firstSeq, kinds, payloads }: Frame): void {
     for (const [i, payload] of payloads.entries()) {
-      this.#take({ sender: from, seq: firstSeq + i, kind: kinds[i]!, payload });
+      this.#accept({ sender: from, seq: firstSeq + i, kind: kinds[i]!, payload });
     }
   }
 
-  /** Takes in a frame of a transfer. Returns undefined if there is none with this run number. */
+  /** Handles a frame of a transfer. Returns undefined if no transfer has this run number. */
   receive(run: number, frame: Frame, now: Millis): boolean | undefined {
     const transfer = this.#transfers().find((each) => each.run === run);
     if (this.#request !== null && this.#request.transfer === transfer) this.#request.heardAt = now;
@@ -138,28 +141,27 @@ export class Remainder {
     return Math.min(this.#request?.repeat.at ?? Infinity, ...transfers);
   }
 
-  /** Asks and gives. */
+  /** Drives the transfers, and repeats the outstanding request. */
   tick(now: Millis): void {
     for (const transfer of this.#transfers()) if (transfer.deadline <= now) transfer.tick(now);
     if (this.#request === null) return;
-    const { from, transfer, repeat } = this.#request;
+    const { from, transfer, repeat: retryTimer } = this.#request;
     if (transfer.received !== null) {
       for (const part of transfer.received) {
         const segment = readSegment(part, this.#view.members.length);
-        if (segment !== null) this.#take(segment); // If any is missing then, another member is asked.
+        if (segment !== null) this.#accept(segment); // If a segment is still missing, another member is asked.
       }
       this.#endRequest();
-    } else if (repeat.due(now)) {
+    } else if (retryTimer.due(now)) {
       this.#outbox.tell(from, { type: "want", run: transfer.run, held: this.#held });
     }
   }
 
-  /** Ends all transfers. */
   close(): void {
     for (const { run } of this.#transfers()) this.#outbox.close(run);
   }
 
-  #take(segment: Segment): void {
+  #accept(segment: Segment): void {
     const { sender, seq } = segment;
     if (seq !== (this.#held[sender] ?? Infinity) + 1) return;
     this.#held[sender] = seq;
@@ -173,13 +175,13 @@ export class Remainder {
     }
   }
 
-  #transfer(
+  #openTransfer(
     run: number,
-    giver: ProcessId,
+    provider: ProcessId,
     receiver: ProcessId,
     parts: Iterable<Uint8Array> | null,
   ): Transfer {
-    const pair = [this.#view.members[giver]!, this.#view.members[receiver]!];
+    const pair = [this.#view.members[provider]!, this.#view.members[receiver]!];
     const frames = this.#outbox.open(run, pair, parts === null ? 1 : 0);
     return new Transfer(run, frames, this.#fragmentBytes, parts, true);
   }
@@ -190,6 +192,9 @@ export class Remainder {
   }
 
   #transfers(): Transfer[] {
-    return [...(this.#request === null ? [] : [this.#request.transfer]), ...this.#given.values()];
+    return [
+      ...(this.#request === null ? [] : [this.#request.transfer]),
+      ...this.#outgoing.values(),
+    ];
   }
 }

@@ -1,8 +1,4 @@
-/**
- * How newcomers get the group's state: the first member that has it gives it to them.
- *
- * @module
- */
+/** State transfer to joiners. The provider is the first member of the view that has the state. */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import type { Frame, FrameOutbox } from "../frame.ts";
@@ -10,13 +6,13 @@ import { Transfer } from "./transfer.ts";
 import { type GroupState, partsOfState, readState } from "./transfer_parts.ts";
 import { type Member, transferRunOf, type View } from "./view.ts";
 
-/** Channels for the frames of transfers, as in a view's outbox. */
+/** The part of a view's outbox that opens and closes channels. */
 interface Channels {
   open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox;
   close(run: number): void;
 }
 
-/** One member's part in the transfers of a view. */
+/** One member's part in the state transfers of a view. */
 export class StateTransfers {
   readonly #view: View;
   readonly #self: ProcessId;
@@ -24,7 +20,7 @@ export class StateTransfers {
   readonly #channels: Channels;
   #transfers: Transfer[] = [];
 
-  /** @param state What this member has; null if it needs it. */
+  /** @param state This member's state; null if it is a joiner. */
   constructor(
     view: View,
     self: ProcessId,
@@ -39,23 +35,22 @@ export class StateTransfers {
     if (this.isGiver === (state !== null)) this.#open(state);
   }
 
-  /** Whether this member gives the state to those who need it. */
   get isGiver(): boolean {
-    return this.#self === this.#giver;
+    return this.#self === this.#provider;
   }
 
-  /** Whether nobody waits for a state from this member. */
+  /** Whether no joiner is waiting for the state from this member. */
   get areComplete(): boolean {
     return this.#transfers.every(({ isComplete }) => isComplete);
   }
 
-  /** The state, once it is here; null before, and for those who have it. */
+  /** The state, once a joiner has received all of it; otherwise null. */
   get received(): GroupState | null {
     const parts = this.#transfers[0]?.received ?? null;
     return parts === null ? null : readState(parts);
   }
 
-  /** How many parts of it have come. */
+  /** The number of parts received so far. */
   get receivedCount(): number {
     return this.#transfers[0]?.receivedCount ?? 0;
   }
@@ -65,33 +60,31 @@ export class StateTransfers {
     return Math.min(...this.#transfers.map(({ deadline }) => deadline));
   }
 
-  /** Takes in a frame with this run number; undefined if it is about something else. */
+  /** Handles a frame. Returns undefined if no transfer has this run number. */
   receive(run: number, frame: Frame, now: Millis): boolean | undefined {
     return this.#transfers.find((each) => each.run === run)?.receive(frame, now);
   }
 
-  /** Sends what is due. */
   tick(now: Millis): void {
     for (const transfer of this.#transfers) if (transfer.deadline <= now) transfer.tick(now);
   }
 
-  /** Gives and takes nothing more. */
   close(): void {
     for (const { run } of this.#transfers) this.#channels.close(run);
     this.#transfers = [];
   }
 
-  get #giver(): ProcessId {
-    const { members, newcomers } = this.#view;
-    return members.findIndex((_, p) => !newcomers.includes(p));
+  get #provider(): ProcessId {
+    const { members, newcomers: joiners } = this.#view;
+    return members.findIndex((_, p) => !joiners.includes(p));
   }
 
   #open(state: GroupState | null): void {
-    const { members, newcomers } = this.#view;
-    const receivers = state === null ? [this.#self] : newcomers;
+    const { members, newcomers: joiners } = this.#view;
+    const receivers = state === null ? [this.#self] : joiners;
     this.#transfers = receivers.map((p) => {
       const run = transferRunOf(this.#view, p);
-      const pair = [members[this.#giver]!, members[p]!];
+      const pair = [members[this.#provider]!, members[p]!];
       const frames = this.#channels.open(run, pair, state === null ? 1 : 0);
       return new Transfer(run, frames, this.#fragmentBytes, state && partsOfState(state));
     });

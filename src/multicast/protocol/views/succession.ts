@@ -1,21 +1,20 @@
 /**
- * How the members of a view agree on what follows it: one decision per view, by a majority (Lamport,
- * "The Part-Time Parliament", 1998; its phases are called `freeze` and `propose` here).
+ * The view change protocol: single-decree Paxos (Lamport 1998, "The Part-Time Parliament"), with
+ * one instance per view. A majority of the members decides the view's successor: the next members,
+ * and the cut.
  *
  * ```text
- * coordinator:  freeze b ──► all           with b above every ballot that it has seen
- * member:       promises to ignore lower ballots, stops in the view, and says what it has and
- *               which proposal it has accepted, if any
- * coordinator:  propose b, successor ──► all        once a quorum has answered; if one of them has
- *               accepted a proposal, that of the highest ballot, unchanged
- * member:       accepts it, unless it has promised a higher ballot
- * coordinator:  decided ──► all            once a quorum has accepted
+ * coordinator:  freeze b ──► all                 (prepare) b is above every ballot that it has seen
+ * member:       frozen ──► coordinator           (promise) ignores lower ballots from now on, freezes,
+ *                                                and reports its segments and its accepted proposal
+ * coordinator:  propose b, successor ──► all     once a quorum has promised; the accepted proposal
+ *                                                with the highest ballot, or else a new one
+ * member:       accept ──► coordinator           unless it has promised a higher ballot
+ * coordinator:  decided ──► all                  once a quorum has accepted
  * ```
  *
- * Stopping and promising are one step. So the cut in a proposal covers all that anybody who goes on
- * has delivered, and nobody adds to it afterwards.
- *
- * @module
+ * Freezing and promising are one step. So the cut in a proposal covers every message that any
+ * survivor has delivered, and no member delivers more afterwards.
  */
 
 import { sum } from "../../../core/protocol/sum.ts";
@@ -27,78 +26,88 @@ import { hasGap } from "./successor_plan.ts";
 import { isQuorum, positionOf, type Successor, type View } from "./view.ts";
 import type { Accepted, Frozen, ViewNews } from "./view_messages.ts";
 
-/** What a member has when it stops. */
+/** The state that a member reports when it freezes. */
 export type Holdings = Pick<Frozen, "held" | "time" | "unheard" | "hasState">;
 
-/** What a succession needs from its member. Nothing here calls it back. */
+/** What a view change needs from its member. The methods must not call back into it. */
 export interface SuccessionContext {
-  /** Stops in the view for good, if it hasn't yet, and returns what is there. */
+  /** Freezes the member in this view, if it isn't yet, and returns its state. */
   freeze(): Holdings;
-  /** Tells another member of the view. */
-  tell(to: ProcessId, news: ViewNews): void;
-  /** Says who follows, given the answers of those who can go on; null if that can't be. */
-  plan(answers: ReadonlyMap<ProcessId, Frozen>): Successor | null;
-  /** Whether everything is here that the ended view needs. If not, asks these for it. */
+  /** Sends a message to another member of the view. */
+  tell(to: ProcessId, body: ViewNews): void;
+  /**
+   * Returns a new proposal, given the promises of the reachable members; null if none is possible.
+   */
+  plan(promises: ReadonlyMap<ProcessId, Frozen>): Successor | null;
+  /**
+   * Returns whether this member has all segments up to the cut. If not, requests them from
+   * `sources`.
+   */
   obtain(successor: Successor, sources: readonly ProcessId[], now: Millis): boolean;
-  /** Whether these may go on when all others have died at once, and were more. */
+  /** Whether these survivors may continue as a minority, all other members being dead. */
   mayGoOn(survivors: readonly ProcessId[]): boolean;
 }
 
-/** What a coordinator knows of members that haven't answered. */
+/** The part of the failure detector that a coordinator consults. */
 export interface Absences {
   /** Whether p seems to have crashed, or is proven dead. */
   hasEnded(p: ProcessId): boolean;
   /** Whether p is proven dead. */
   isDead(p: ProcessId): boolean;
-  /** Whether it has ended, or been silent for too long. */
+  /** Whether p has crashed, or has been silent for too long. */
   isUnheard(p: ProcessId): boolean;
-  /** The time between two signs of life. */
   readonly signMs: Millis;
 }
 
-/** The first request is repeated after this time, then less and less often. */
-const FIRST_REPEAT_MS: Millis = 20;
+const FIRST_RETRY_MS: Millis = 20;
 
-/** The longest pause between requests. Those who have answered hear them too, and so know that their
- * coordinator is still there. */
-const MAX_REPEAT_MS: Millis = 250;
+/**
+ * Members that have answered also receive the retries, which show them that the coordinator is
+ * alive.
+ */
+const MAX_RETRY_MS: Millis = 250;
 
-/** One member's part in deciding what follows a view. */
+/** One member's part in a view change, as both acceptor and coordinator. */
 export class Succession {
   readonly #view: View;
   readonly #self: ProcessId;
   readonly #context: SuccessionContext;
-  readonly #absences: Absences;
-  /** The highest ballot seen; lower ones are ignored. */
+  readonly #detector: Absences;
+  /** The highest ballot seen. Lower ones are ignored. */
   #promised = 0;
   #accepted: Accepted | null = null;
-  /** What it will accept once it has all that this needs, and who proposes it. */
+  /**
+   * The proposal that this member will accept once it has the segments up to the cut, and its
+   * proposer.
+   */
   #pending: (Accepted & { readonly from: ProcessId }) | null = null;
   /** This member's own ballot, while it coordinates; 0 otherwise. */
   #ballot = 0;
-  readonly #answers = new Map<ProcessId, Frozen>();
-  /** How many had answered at the last look, and since when. */
-  #answered = 0;
-  #answeredAt: Millis = -Infinity;
+  readonly #promises = new Map<ProcessId, Frozen>();
+  /** The number of promises at the last check, and when it last changed. */
+  #promiseCount = 0;
+  #promiseCountAt: Millis = -Infinity;
   #proposal: Successor | null = null;
-  /** The ballot of its latest proposal of its own, rather than one that it had to repeat. */
-  #planned = 0;
+  /**
+   * The ballot of this member's latest freely chosen proposal, as opposed to one that it had to
+   * repeat.
+   */
+  #freeBallot = 0;
   readonly #acceptors = new Set<ProcessId>();
-  readonly #requests = new RetryTimer(FIRST_REPEAT_MS, MAX_REPEAT_MS);
+  readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
 
-  /** What follows the view; null until this member knows. */
+  /** The decision; null until this member learns it. */
   decided: Successor | null = null;
-  /** Whether it has decided that itself, and has to tell the others. */
+  /** Whether this member made the decision, and so has to announce it. */
   isDecider = false;
 
-  constructor(view: View, self: ProcessId, context: SuccessionContext, absences: Absences) {
+  constructor(view: View, self: ProcessId, context: SuccessionContext, detector: Absences) {
     this.#view = view;
     this.#self = self;
     this.#context = context;
-    this.#absences = absences;
+    this.#detector = detector;
   }
 
-  /** Whether this member has stopped in the view. */
   get isFrozen(): boolean {
     return this.#promised > 0;
   }
@@ -108,61 +117,64 @@ export class Succession {
     return this.#ballot > 0 && this.#ballot === this.#promised && this.decided === null;
   }
 
-  /** Whom this member waits for while it coordinates. */
+  /** The members whose replies the coordinator is waiting for. */
   get awaited(): ProcessId[] {
     if (!this.isCoordinating) return [];
-    const present = this.#proposal === null ? this.#answers : this.#acceptors;
+    const present = this.#proposal === null ? this.#promises : this.#acceptors;
     return this.#members().filter((p) => !present.has(p));
   }
 
   /** When to call `tick` next. */
   get deadline(): Millis {
-    return this.isCoordinating ? this.#requests.at : Infinity;
+    return this.isCoordinating ? this.#retryTimer.at : Infinity;
   }
 
-  /** Tries to end the view, with a ballot above all others known here. */
+  /** Starts coordinating, with a ballot above all that this member has seen. */
   begin(): void {
     if (this.decided !== null) return;
-    const round = Math.floor(this.#promised / ROUND) + 1;
-    this.#ballot = round * ROUND + this.#self;
-    this.#answers.clear();
+    const round = Math.floor(this.#promised / BALLOTS_PER_ROUND) + 1;
+    this.#ballot = round * BALLOTS_PER_ROUND + this.#self;
+    this.#promises.clear();
     this.#acceptors.clear();
     this.#proposal = null;
-    this.#requests.restart();
-    this.#answers.set(this.#self, this.#freeze(this.#ballot));
+    this.#retryTimer.restart();
+    this.#promises.set(this.#self, this.#freeze(this.#ballot));
   }
 
-  /** Takes in what another member says about this view. */
-  receive(from: ProcessId, news: ViewNews): void {
+  /** Handles a message from another member of this view. */
+  receive(from: ProcessId, body: ViewNews): void {
     if (this.decided !== null) {
-      const isAsked = news.type === "freeze" || news.type === "propose";
-      if (isAsked) this.#context.tell(from, { type: "decided", successor: this.decided });
+      const isRequest = body.type === "freeze" || body.type === "propose";
+      if (isRequest) this.#context.tell(from, { type: "decided", successor: this.decided });
       return;
     }
-    switch (news.type) {
+    switch (body.type) {
       case "freeze":
-        if (this.#refuses(from, news.ballot)) return;
-        return this.#context.tell(from, this.#freeze(news.ballot));
+        if (this.#rejectIfOutbid(from, body.ballot)) return;
+        return this.#context.tell(from, this.#freeze(body.ballot));
       case "propose":
-        return this.#consider({ ...news, from });
+        return this.#receiveProposal({ ...body, from });
       case "frozen":
-        if (news.ballot === this.#ballot) this.#answers.set(from, news);
+        if (body.ballot === this.#ballot) this.#promises.set(from, body);
         return;
       case "accept":
-        if (news.ballot === this.#ballot) this.#acceptors.add(from);
+        if (body.ballot === this.#ballot) this.#acceptors.add(from);
         return;
       case "outbid":
-        if (this.#ballot > 0) this.#promised = Math.max(this.#promised, news.ballot);
+        if (this.#ballot > 0) this.#promised = Math.max(this.#promised, body.ballot);
         return;
     }
   }
 
-  /** Somebody who knows it says what follows the view. */
+  /** Records a decision that another process has announced. */
   follow(successor: Successor): void {
     this.decided ??= successor;
   }
 
-  /** Goes on as a coordinator: proposes, decides, and repeats what isn't answered. */
+  /**
+   * Accepts a pending proposal and, as the coordinator, proposes, decides and repeats unanswered
+   * requests.
+   */
   tick(now: Millis): void {
     this.#acceptPending(now);
     if (!this.isCoordinating) return;
@@ -172,46 +184,51 @@ export class Succession {
       this.isDecider = true;
       return;
     }
-    if (this.#isOutdated) this.begin();
-    if (!this.#requests.due(now)) return;
-    const news = this.#request();
-    for (const p of this.#members()) if (p !== this.#self) this.#context.tell(p, news);
+    if (this.#isProposalOutdated) this.begin();
+    if (!this.#retryTimer.due(now)) return;
+    const body = this.#currentRequest();
+    for (const p of this.#members()) if (p !== this.#self) this.#context.tell(p, body);
   }
 
-  /** Whether this member proposes somebody who has gone since, and may still propose something else. */
-  get #isOutdated(): boolean {
-    return this.#proposal !== null && this.#planned === this.#ballot &&
-      this.#staying(this.#proposal).some((p) => this.#absences.isUnheard(p));
+  /**
+   * Whether this member's proposal includes a member that has since become unreachable, and may
+   * still be replaced.
+   */
+  get #isProposalOutdated(): boolean {
+    return this.#proposal !== null && this.#freeBallot === this.#ballot &&
+      this.#staying(this.#proposal).some((p) => this.#detector.isUnheard(p));
   }
 
-  #request(): ViewNews {
+  #currentRequest(): ViewNews {
     const ballot = this.#ballot;
     if (this.#proposal === null) return { type: "freeze", ballot };
     return { type: "propose", ballot, successor: this.#proposal };
   }
 
-  /** Whether there is a higher ballot. If so, it tells the coordinator of this one. */
-  #refuses(from: ProcessId, ballot: number): boolean {
+  /** If a higher ballot is known, sends it to the coordinator and returns true. */
+  #rejectIfOutbid(from: ProcessId, ballot: number): boolean {
     if (ballot >= this.#promised) return false;
     this.#context.tell(from, { type: "outbid", ballot: this.#promised });
     return true;
   }
 
   #freeze(ballot: number): Frozen {
-    const holdings = this.#context.freeze();
+    const state = this.#context.freeze();
     this.#promised = ballot;
-    return { type: "frozen", ballot, ...holdings, accepted: this.#accepted };
+    return { type: "frozen", ballot, ...state, accepted: this.#accepted };
   }
 
-  #consider(proposal: Accepted & { readonly from: ProcessId }): void {
-    if (this.#refuses(proposal.from, proposal.ballot)) return;
+  #receiveProposal(proposal: Accepted & { readonly from: ProcessId }): void {
+    if (this.#rejectIfOutbid(proposal.from, proposal.ballot)) return;
     this.#context.freeze();
     this.#promised = proposal.ballot;
     this.#pending = proposal;
   }
 
-  /** Accepts a proposal once it could carry it out: whoever comes later gets the rest from those who
-   * have accepted. */
+  /**
+   * Accepts a proposal only once this member has all segments up to its cut, so that others can
+   * later obtain them from the acceptors.
+   */
   #acceptPending(now: Millis): void {
     if (this.#pending === null || this.decided !== null) return;
     const { from, ballot, successor } = this.#pending;
@@ -223,74 +240,86 @@ export class Succession {
     }
   }
 
-  /** Proposes once nobody is worth waiting for who hasn't answered. */
+  /** Proposes once a quorum has promised and all other members are unreachable. */
   #propose(now: Millis): void {
-    // This member may hear others by now that it had missed.
-    this.#answers.set(this.#self, this.#freeze(this.#ballot));
-    // Whoever has gone since it answered can't give anybody what only it has.
-    for (const p of this.#answers.keys()) if (this.#absences.isUnheard(p)) this.#answers.delete(p);
-    if (this.#answers.size !== this.#answered) {
-      this.#answered = this.#answers.size;
-      this.#answeredAt = now;
-      if (hasGap(this.#answers)) this.#requests.restart();
+    // Refresh the own promise: members that were unreachable may be back.
+    this.#promises.set(this.#self, this.#freeze(this.#ballot));
+    // A member that has failed since its promise can't supply the segments that only it has.
+    for (const p of this.#promises.keys()) {
+      if (this.#detector.isUnheard(p)) this.#promises.delete(p);
     }
-    if (!this.hasQuorum(this.#answers)) return;
-    if (this.awaited.some((p) => !this.#absences.isUnheard(p))) return;
-    // Where a network has just healed, some haven't heard each other yet, and will answer anew.
-    if (now < this.#answeredAt + 3 * this.#absences.signMs && hasGap(this.#answers)) return;
-    const successor = this.choose(this.#answers);
+    if (this.#promises.size !== this.#promiseCount) {
+      this.#promiseCount = this.#promises.size;
+      this.#promiseCountAt = now;
+      if (hasGap(this.#promises)) this.#retryTimer.restart();
+    }
+    if (!this.hasQuorum(this.#promises)) return;
+    if (this.awaited.some((p) => !this.#detector.isUnheard(p))) return;
+    // Just after a partition heals, some members haven't heard each other yet. They will send
+    // updated promises.
+    if (now < this.#promiseCountAt + 3 * this.#detector.signMs && hasGap(this.#promises)) return;
+    const successor = this.choose(this.#promises);
     if (successor === null) return;
-    // First those who have accepted it, then those who have the most.
-    const sources = [...this.#answers].sort(([, a], [, b]) =>
+    // Prefer the members that have accepted the proposal, then those with the most segments.
+    const sources = [...this.#promises].sort(([, a], [, b]) =>
       (b.accepted?.ballot ?? 0) - (a.accepted?.ballot ?? 0) || sum(b.held) - sum(a.held)
     ).map(([p]) => p);
     if (!this.#context.obtain(successor, sources, now)) return;
-    if (this.#acceptedIn(this.#answers) === null) this.#planned = this.#ballot;
+    if (this.#highestAccepted(this.#promises) === null) this.#freeBallot = this.#ballot;
     this.#proposal = successor;
     this.#accepted = { ballot: this.#ballot, successor };
     this.#acceptors.add(this.#self);
-    this.#requests.restart();
+    this.#retryTimer.restart();
   }
 
-  /** What to propose: what may have been decided already, or else a new plan. */
-  protected choose(answers: ReadonlyMap<ProcessId, Frozen>): Successor | null {
-    return this.#acceptedIn(answers)?.successor ?? this.#context.plan(answers);
+  /** Returns the value to propose: one that may already have been decided, or else a new one. */
+  protected choose(promises: ReadonlyMap<ProcessId, Frozen>): Successor | null {
+    return this.#highestAccepted(promises)?.successor ?? this.#context.plan(promises);
   }
 
-  /** The proposal that may have been decided; null if none can have been. */
-  #acceptedIn(answers: ReadonlyMap<ProcessId, Frozen>): Accepted | null {
-    const accepted = [...answers.values()].reduce<Accepted | null>(
+  /** Returns the accepted proposal that may have been decided, or null. */
+  #highestAccepted(promises: ReadonlyMap<ProcessId, Frozen>): Accepted | null {
+    const accepted = [...promises.values()].reduce<Accepted | null>(
       (best, { accepted: each }) => (each?.ballot ?? 0) > (best?.ballot ?? 0) ? each : best,
       null,
     );
-    // Only this member could have decided its own plan, and it didn't. Nor had anything been decided
-    // before: it would have had to propose that.
-    return accepted?.ballot === this.#planned ? null : accepted;
+    // Only this member could have decided its own proposal, and it didn't. Nothing had been decided
+    // before either, or it would have had to propose that.
+    return accepted?.ballot === this.#freeBallot ? null : accepted;
   }
 
-  /** Whether enough have accepted a proposal: of those who may decide, and of those who go on, since
-   * they have what the others may lack. */
+  /**
+   * Whether enough members have accepted. That takes a quorum, and also enough of the staying
+   * members, since they supply the segments that the others may be missing.
+   */
   protected isDecided(successor: Successor): boolean {
     const staying = this.#staying(successor);
     const accepted = staying.filter((p) => this.#acceptors.has(p));
-    const areHere = staying.every((p) => this.#acceptors.has(p) || this.#absences.isUnheard(p));
-    // If all who should go on have ended, nobody will.
+    const allReachableAccepted = staying.every((p) =>
+      this.#acceptors.has(p) || this.#detector.isUnheard(p)
+    );
+    // If all staying members have crashed, none of them will ever accept.
     return this.hasQuorum(this.#acceptors) && (2 * accepted.length > staying.length ||
-      (accepted.length > 0 && areHere) || staying.every((p) => this.#absences.hasEnded(p)));
+      (accepted.length > 0 && allReachableAccepted) || staying.every((p) =>
+        this.#detector.hasEnded(p)
+      ));
   }
 
-  /** The members of the view that are in the next one too. */
+  /** Returns the members of this view that are also in the next one. */
   #staying({ members }: Successor): ProcessId[] {
     return this.#members().filter((p) => positionOf(this.#view.members[p]!, members) !== -1);
   }
 
-  /** Whether those of them who still live may decide. Otherwise a few could go on without the others
-   * who live, and nobody would have what only the dead had. */
+  /**
+   * Whether the live members among `present` are a quorum. Dead members don't count: a few could
+   * otherwise continue without the other live ones, and the segments that only the dead had would
+   * be missing.
+   */
   protected hasQuorum(present: { has(p: ProcessId): boolean }): boolean {
-    const dead = this.#members().filter((p) => this.#absences.isDead(p));
-    const living = this.#members().filter((p) => present.has(p) && !this.#absences.hasEnded(p));
+    const dead = this.#members().filter((p) => this.#detector.isDead(p));
+    const alive = this.#members().filter((p) => present.has(p) && !this.#detector.hasEnded(p));
     const size = this.#view.members.length;
-    return isQuorum(size, living.length, dead.length, () => this.#context.mayGoOn(living));
+    return isQuorum(size, alive.length, dead.length, () => this.#context.mayGoOn(alive));
   }
 
   #members(): ProcessId[] {
@@ -299,10 +328,9 @@ export class Succession {
 }
 
 /** Ballots are ordered by round, then by the coordinator's position. */
-const ROUND = 256;
-assert(ROUND > MAX_GROUP_SIZE, "no two members have the same ballot");
+const BALLOTS_PER_ROUND = 256;
+assert(BALLOTS_PER_ROUND > MAX_GROUP_SIZE, "no two members have the same ballot");
 
-/** Whose ballot it is. */
 export function coordinatorOf(ballot: number): ProcessId {
-  return ballot % ROUND;
+  return ballot % BALLOTS_PER_ROUND;
 }

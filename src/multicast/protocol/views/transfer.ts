@@ -1,16 +1,14 @@
 /**
- * How one member gives another what it lacks: in a group of two. So it travels as reliably, and as
- * fast, as anything else.
- *
- * @module
+ * A point-to-point transfer of a state or of flushed segments. It runs as a FIFO group of two, and
+ * so gets the transport's reliability and congestion control.
  */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import type { Frame, FrameOutbox } from "../frame.ts";
 import { GroupProcess } from "../group_process.ts";
 
-/** The giver's number in the group of two. */
-const GIVER: ProcessId = 0;
+/** The provider's process number in the group of two. */
+const PROVIDER: ProcessId = 0;
 
 /** One end of a transfer. */
 export class Transfer {
@@ -22,10 +20,12 @@ export class Transfer {
   /** The run number of its frames. */
   readonly run: number;
 
-  /** The giver's end if there are parts, otherwise the receiver's. Parts are taken as they can be
-   * sent.
+  /**
+   * Creates the provider's end if `parts` is given, and otherwise the receiver's. Parts are read
+   * lazily, as they can be sent.
    *
-   * @param isReady Whether the receiver waits for it already. */
+   * @param isReady Whether the receiver is already waiting, so that the handshake is skipped.
+   */
   constructor(
     run: number,
     frames: FrameOutbox,
@@ -36,29 +36,28 @@ export class Transfer {
     this.run = run;
     this.#parts = parts?.[Symbol.iterator]() ?? null;
     if (this.#parts !== null) this.#next = this.#parts.next();
-    const self = parts === null ? 1 : GIVER;
+    const self = parts === null ? 1 : PROVIDER;
     this.#process = new GroupProcess({ self, size: 2, order: "fifo", fragmentBytes, isReady }, {
       send: (to, frame) => frames.send(to, frame),
       multicast: (frame) => frames.multicast(frame),
       multicasted: () => {},
       received: () => {},
       deliver: (sender, _seq, _time, payload) => {
-        if (sender === GIVER && parts === null) this.#received.push(payload);
+        if (sender === PROVIDER && parts === null) this.#received.push(payload);
       },
     });
   }
 
-  /** Whether both know that everything has come. */
+  /** Whether both ends know that all parts have arrived. */
   get isComplete(): boolean {
     return this.#process.complete;
   }
 
-  /** All parts, once they are here; null before, and for the giver. */
+  /** All parts, once they have arrived; null before that, and at the provider. */
   get received(): readonly Uint8Array[] | null {
     return this.#parts === null && this.#process.finished ? this.#received : null;
   }
 
-  /** How many parts have come. */
   get receivedCount(): number {
     return this.#received.length;
   }
@@ -69,12 +68,11 @@ export class Transfer {
     return state === "running" && (writable || this.#next.done) ? -Infinity : deadline;
   }
 
-  /** Takes in a frame of the transfer. */
   receive(frame: Frame, now: Millis): boolean {
     return this.#process.receive(frame, now);
   }
 
-  /** Sends what there is room for. */
+  /** Sends as many parts as the window allows. */
   tick(now: Millis): void {
     const process = this.#process;
     process.tick(now);

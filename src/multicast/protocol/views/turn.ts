@@ -1,57 +1,61 @@
 /**
- * Whose turn it is to end a view: that of the first member who is there. The others wait, each a
- * little longer than the one before, lest all try at once.
- *
- * @module
+ * Decides when a member starts coordinating a view change. The first unsuspected member starts
+ * immediately. Each later one waits a little longer than the one before it, which avoids duelling
+ * coordinators.
  */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import type { MemberWatch } from "./member_watch.ts";
 
-/** Whoever is next in line gives those before it this much time, and a round trip. */
-const TURN_MS: Millis = 50;
+/** The delay per preceding member, plus a round trip. */
+const STAGGER_MS: Millis = 50;
 
-/** If a coordinator says nothing for this long, and a few round trips, another one takes over. */
-const TAKE_OVER_MS: Millis = 600;
+/** If a coordinator is silent for this long, plus a few round trips, another member takes over. */
+const TAKEOVER_MS: Millis = 600;
 
-/** When one member tries to end its view. */
 export class Turn {
   readonly #self: ProcessId;
-  readonly #watch: MemberWatch;
-  /** Whose ballot it follows; -1 if that is nobody else's. */
+  readonly #detector: MemberWatch;
+  /** The other member whose ballot this one follows; -1 if none. */
   #coordinator: ProcessId = -1;
   #triedAt: Millis = -Infinity;
 
-  /** When it is this member's turn, unless somebody else acts; Infinity while there is nothing to do. */
+  /**
+   * When this member starts coordinating, unless another does first; Infinity if no view change is
+   * needed.
+   */
   at: Millis = Infinity;
 
-  constructor(self: ProcessId, watch: MemberWatch) {
+  constructor(self: ProcessId, detector: MemberWatch) {
     this.#self = self;
-    this.#watch = watch;
+    this.#detector = detector;
   }
 
-  /** Another member coordinates. */
+  /** Postpones this member's attempt, because another member coordinates. */
   leaveTo(coordinator: ProcessId, roundTripMs: Millis, now: Millis): void {
     this.#coordinator = coordinator;
-    this.at = now + TAKE_OVER_MS + 4 * roundTripMs + this.#waitMs(roundTripMs);
+    this.at = now + TAKEOVER_MS + 4 * roundTripMs + this.#staggerMs(roundTripMs);
   }
 
-  /** Another member coordinates, though perhaps this one doesn't hear it. */
+  /** Like `deferTo`, for a coordinator that this member may not be able to reach. */
   yieldTo(coordinator: ProcessId, roundTripMs: Millis, now: Millis): void {
-    if (this.#watch.hasEnded(coordinator)) return;
+    if (this.#detector.hasEnded(coordinator)) return;
     this.leaveTo(-1, roundTripMs, now);
   }
 
-  /** Whether to try now. If so, this call counts as it.
+  /**
+   * Returns whether to start coordinating now, and if so records the attempt.
    *
-   * @param isWanted Whether somebody has to end the view, and this member isn't at it. */
-  take(isWanted: boolean, roundTripMs: Millis, now: Millis): boolean {
-    const isForsaken = this.#coordinator !== -1 && this.#watch.isUnheard(this.#coordinator);
-    if (!isWanted || isForsaken) this.at = Infinity;
-    if (isForsaken) this.#coordinator = -1;
-    if (isWanted && this.at === Infinity) this.at = now + this.#waitMs(roundTripMs);
+   * @param isNeeded Whether a view change is needed, and this member isn't already coordinating.
+   */
+  take(isNeeded: boolean, roundTripMs: Millis, now: Millis): boolean {
+    const isCoordinatorLost = this.#coordinator !== -1 &&
+      this.#detector.isUnheard(this.#coordinator);
+    if (!isNeeded || isCoordinatorLost) this.at = Infinity;
+    if (isCoordinatorLost) this.#coordinator = -1;
+    if (isNeeded && this.at === Infinity) this.at = now + this.#staggerMs(roundTripMs);
     // Members that suspect each other would otherwise outbid each other at the speed of the network.
-    this.at = Math.max(this.at, this.#triedAt + TURN_MS);
+    this.at = Math.max(this.at, this.#triedAt + STAGGER_MS);
     if (now < this.at) return false;
     this.#triedAt = now;
     this.at = Infinity;
@@ -59,10 +63,10 @@ export class Turn {
     return true;
   }
 
-  /** How long those before this member have. */
-  #waitMs(roundTripMs: Millis): Millis {
+  /** Returns the time that the preceding members get. */
+  #staggerMs(roundTripMs: Millis): Millis {
     let before = 0;
-    for (let p = 0; p < this.#self; p++) if (!this.#watch.isMissed(p)) before++;
-    return before * (TURN_MS + roundTripMs);
+    for (let p = 0; p < this.#self; p++) if (!this.#detector.isMissed(p)) before++;
+    return before * (STAGGER_MS + roundTripMs);
   }
 }

@@ -1,89 +1,92 @@
-/**
- * Views: who is in a group, from one change to the next.
- *
- * @module
- */
+/** Views and their members. A view is the membership of a group between two changes. */
 
 import type { Address } from "../../../core/protocol/address.ts";
 import type { PathState } from "../../../core/protocol/path_state.ts";
 import type { ProcessId } from "../../../core/protocol/process.ts";
 
-/** One process, as long as it is in the group. */
+/** One incarnation of a process in a group. */
 export interface Member {
-  /** Which process it is; no other process of the group ever has this number. */
+  /** Identifies the process. No other process of the group ever has this number. */
   readonly id: number;
-  /** How often it has come back. Whoever was left out comes back as somebody new, so that it can't be
-   * taken for a member of a view that it missed. */
+  /**
+   * How often the process has rejoined. An excluded process rejoins as a new incarnation, so that
+   * it can't be mistaken for a member of a view that it missed.
+   */
   readonly life: number;
-  /** What people call it. */
+  /** The name shown to users. */
   readonly name: string;
-  /** An address, or a name that resolves to one. */
+  /** An IP address or a host name. */
   readonly host: string;
   readonly port: number;
 }
 
-/** The members of a group at one time. Their positions are their numbers in the view. */
+/** A member's position in `members` is its process number in the view. */
 export interface View {
-  /** Drawn when the group began, and the same in all its views: 1 to 2^48 - 1. */
+  /** Drawn when the group is created, and the same in all its views: 1 to 2^48 - 1. */
   readonly group: number;
   /** Counts the views of the group from 1. */
   readonly number: number;
   readonly members: readonly Member[];
-  /** Those who need the group's state before they can deliver anything, by position. */
+  /** The positions of the members that need the group's state before they can deliver. */
   readonly newcomers: readonly ProcessId[];
 }
 
-/** What follows a view: one value, because both parts have to be decided together. */
+/**
+ * The decision of a view change. The next members and the cut are one value, because they must be
+ * decided together.
+ */
 export interface Successor {
   /** The members of the next view. */
   readonly members: readonly Member[];
-  /** Those of them who are new, by position. */
+  /** The positions of the joiners among them. */
   readonly newcomers: readonly ProcessId[];
-  /** The members of the ended view that said goodbye, by position. */
+  /** The positions, in the ended view, of the members that left gracefully. */
   readonly left: readonly ProcessId[];
-  /** For each member of the ended view, the last segment that belongs to it. */
+  /** For each member of the ended view, its last segment that belongs to that view. */
   readonly cut: readonly number[];
-  /** Where the logical clocks of the next view begin: above everything in the ended one. */
+  /** The initial logical time of the next view, above all timestamps of the ended one. */
   readonly time: number;
 }
 
-/** The view after the one with this number. */
+/** Returns the view that follows the one with this number. */
 export function nextView({ group, number }: Pick<View, "group" | "number">, next: Successor): View {
   return { group, number: number + 1, members: next.members, newcomers: next.newcomers };
 }
 
 /** Run numbers have 48 bits. */
-const RUNS = 2 ** 48 - 1;
+const MAX_RUN_NUMBER = 2 ** 48 - 1;
 
-/** More than the views of any group. */
-const TRANSFER = 2 ** 32;
+/** Separates the run numbers of transfers from those of views. No group has this many views. */
+const TRANSFER_RUN_STRIDE = 2 ** 32;
 
-/** More than the transfers to one member in a view. */
-const ATTEMPTS = 256;
+/** More than the number of transfers to one member in a view. */
+const MAX_ATTEMPTS = 256;
 
-/** The run number of a view's frames. The first view has the number of the group. */
+/** Returns the run number that tags a view's frames. The first view's is the group number. */
 export function runOf({ group, number }: Pick<View, "group" | "number">): number {
-  return 1 + (group + number - 2) % RUNS;
+  return 1 + (group + number - 2) % MAX_RUN_NUMBER;
 }
 
-/** The run number of the frames that bring a member what it lacks: the `attempt`th time. */
+/** Returns the run number that tags the frames of a transfer to `receiver`. */
 export function transferRunOf(view: View, receiver: ProcessId, attempt = 0): number {
-  const transfer = (receiver + 1) * ATTEMPTS + attempt % ATTEMPTS;
-  return 1 + (runOf(view) - 1 + transfer * TRANSFER) % RUNS;
+  const transfer = (receiver + 1) * MAX_ATTEMPTS + attempt % MAX_ATTEMPTS;
+  return 1 + (runOf(view) - 1 + transfer * TRANSFER_RUN_STRIDE) % MAX_RUN_NUMBER;
 }
 
-/** The path to a member. */
 export interface MemberPath {
   readonly to: Member;
   readonly path: PathState;
 }
 
-/** Names the members to whom these paths lead: one for each, null for this process itself. */
+/**
+ * Pairs a view's members with their paths. `paths` is indexed by position, and is null for this
+ * process.
+ */
 export function pathsOf({ members }: View, paths: readonly (PathState | null)[]): MemberPath[] {
   return members.flatMap((to, p) => paths[p] ? [{ to, path: paths[p] }] : []);
 }
 
-/** Whether it is this very member, in this life. */
+/** Whether both are the same incarnation of the same process. */
 export function isSame(a: Member, b: Member): boolean {
   return a.id === b.id && a.life === b.life;
 }
@@ -106,25 +109,26 @@ export function hasTakenPort(joiner: Member, isForwarded: boolean, earlier: Memb
   return isIpAddress(joiner.host) && !isForwarded && hasSameAddress(joiner, earlier);
 }
 
-/** Its position among the members; -1 if it isn't one. */
+/** Returns the member's position, or -1. */
 export function positionOf(member: Member, members: readonly Member[]): ProcessId {
   return members.findIndex((each) => isSame(each, member));
 }
 
 /**
- * Whether these may decide for a view of `size` members: more than half, so that two such groups share
- * a member. One of two may go on alone if the other is proven dead: nobody is left who could decide
- * otherwise.
+ * Whether `present` members may decide for a view of `size`. That takes a majority, so that any two
+ * quorums intersect. One of two members may also continue alone if the other is proven dead, since
+ * no member is left that could decide differently.
  *
- * @param dead How many are proven dead. A refused connection is no proof.
- * @param mayGoOn Whether the same holds for any size. It does if the dead had decided nothing.
+ * @param dead The number of members that are proven dead. A refused connection is no proof.
+ * @param mayContinue Whether that exception applies to larger views too. It does if the dead had
+ * decided nothing.
  */
 export function isQuorum(
   size: number,
   present: number,
   dead: number,
-  mayGoOn: () => boolean = () => false,
+  mayContinue: () => boolean = () => false,
 ): boolean {
-  const areAll = present > 0 && present + dead === size;
-  return 2 * present > size || (areAll && (size === 2 || mayGoOn()));
+  const areAllOthersDead = present > 0 && present + dead === size;
+  return 2 * present > size || (areAllOthersDead && (size === 2 || mayContinue()));
 }

@@ -1,8 +1,6 @@
 /**
- * What processes tell each other about views, before it is encoded. The frames of a view know
- * nothing of it.
- *
- * @module
+ * The membership messages, before encoding: heartbeats, view changes, joining and leaving. They are
+ * separate from the frames of a view.
  */
 
 import type { ProcessId } from "../../../core/protocol/process.ts";
@@ -14,55 +12,65 @@ export interface Accepted {
   readonly successor: Successor;
 }
 
-/** What a member says when it has stopped in a view. */
+/** A Paxos promise, with the state in which the member has frozen. */
 export interface Frozen {
   readonly type: "frozen";
-  /** The ballot that it follows. */
+  /** The promised ballot. */
   readonly ballot: number;
-  /** For each member of the view, the last segment that it has without a gap. */
+  /** For each member of the view, the last segment received in sequence. */
   readonly held: readonly number[];
-  /** Its logical clock. */
+  /** The sender's logical clock. */
   readonly time: number;
   readonly accepted: Accepted | null;
-  /** The members that it can't hear, by position. */
+  /** The positions of the members that the sender can't reach. */
   readonly unheard: readonly ProcessId[];
-  /** Whether it has the group's state. */
+  /** Whether the sender has the group's state. */
   readonly hasState: boolean;
 }
 
-/** What a message says. */
 export type ViewNews =
-  /** I'm here. */
+  /** A heartbeat. */
   | { readonly type: "alive" }
-  /** Are you there, too? */
+  /** A ping, which is answered with `alive`. */
   | { readonly type: "ask" }
-  /** I can't hear these; and these have crashed. That is only a suspicion for those in both lists. */
+  /**
+   * The sender's suspicions: the silent members, and the crashed ones. The crash of a member in
+   * both lists is only suspected.
+   */
   | {
     readonly type: "missed";
     readonly silent: readonly ProcessId[];
     readonly ended: readonly ProcessId[];
   }
-  /** Stop in this view, and say what you have. */
+  /** Paxos prepare: freeze in this view, and reply with `frozen`. */
   | { readonly type: "freeze"; readonly ballot: number }
   | Frozen
-  /** Accept this. */
+  /** Paxos accept request. */
   | { readonly type: "propose"; readonly ballot: number; readonly successor: Successor }
-  /** I have accepted it. */
+  /** Paxos accepted. */
   | { readonly type: "accept"; readonly ballot: number }
-  /** Give me what you have after these segments, in frames with this run number. */
+  /** A flush request for the segments after `held`, to be sent in frames with this run number. */
   | { readonly type: "want"; readonly run: number; readonly held: readonly number[] }
-  /** I already follow this higher ballot. */
+  /** A rejection: the sender has promised this higher ballot. */
   | { readonly type: "outbid"; readonly ballot: number }
-  /** This follows the view. */
+  /** The decision of the view change. */
   | { readonly type: "decided"; readonly successor: Successor }
-  /** Let me in. These, by `id`, have answered me; my own `id` says that my address is forwarded. */
+  /**
+   * A join request. `heard` has the IDs of the members that have answered; the sender's own ID
+   * means that its address is forwarded.
+   */
   | { readonly type: "join"; readonly heard: readonly number[] }
-  /** I'm in this view; or in one that isn't named, if nobody has asked. */
+  /**
+   * The members of the sender's view: the answer to a `join`, or with view 0 an unsolicited
+   * announcement.
+   */
   | { readonly type: "inside"; readonly members: readonly Member[] }
-  /** I'm in this view of a group with another members file. Everything else that its members must agree
-   * on has this hash. */
+  /**
+   * Like `inside`, for a process with another members file. `terms` is the hash of all other
+   * settings that the members must agree on.
+   */
   | { readonly type: "terms"; readonly terms: number; readonly members: readonly Member[] }
-  /** Let me go: all my messages are delivered. */
+  /** A leave request. All of the sender's messages have been delivered. */
   | { readonly type: "leave" };
 
 /** Whether the sender of a `join` says that NAT or a proxy forwards its address to it. */
@@ -70,11 +78,10 @@ export function isForwarded({ id }: Member, heard: readonly number[]): boolean {
   return heard.includes(id);
 }
 
-/** A message about a view. */
 export interface ViewMessage {
-  /** The group's number; 0 in a `join` to any group. */
+  /** The group number; 0 in a `join` to any group. */
   readonly group: number;
-  /** The view that it is about; 0 if it is about none. */
+  /** The number of the view that the message concerns; 0 for none. */
   readonly view: number;
   readonly from: Member;
   readonly news: ViewNews;

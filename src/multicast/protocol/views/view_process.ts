@@ -1,8 +1,6 @@
 /**
- * One view at one of its members: its group process, who is missed, who follows, and the state for
- * newcomers.
- *
- * @module
+ * One view at one member. It connects the view's `GroupProcess`, failure detector, view change,
+ * flush and state transfers.
  */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
@@ -19,42 +17,48 @@ import { isQuorum, type Member, positionOf, runOf, type Successor, type View } f
 import type { ViewNews } from "./view_messages.ts";
 import type { Minority, ViewOptions, ViewParts } from "./view_parts.ts";
 
-/** A stop that lasts this long is reported. */
-const HALTED_MS: Millis = 1000;
+/** A freeze that lasts this long without a quorum is reported. */
+const NO_QUORUM_MS: Millis = 1000;
 
-/** A longer round trip was measured while something stood still. Nobody waits for that. */
+/**
+ * Caps the round-trip time used in timeouts. A longer one was measured while a process was paused.
+ */
 const MAX_ROUND_TRIP_MS: Millis = 1000;
 
-/** Where a view begins at a member. */
+/** A member's state at the start of a view. */
 export interface ViewStart {
   /** The logical clock. */
   readonly time: number;
-  /** The group's state; null if this member has yet to get it. */
+  /** The group's state; null for a joiner. */
   readonly state: GroupState | null;
-  /** How many messages of each member have come, by position: they may come again. */
+  /**
+   * The number of messages already received from each member, by position. They may be sent again.
+   */
   readonly received: readonly number[];
-  /** The longest round trip, as far as it is known from the view before. */
+  /** The longest round-trip time known from the previous view. */
   readonly roundTripMs: Millis;
   /** When this process was last in contact with its group. */
   readonly contactAt: Millis;
 }
 
-/** What a view needs from outside. Nothing here calls it back. */
+/** The methods must not call back into the view. */
 export interface ViewOutbox {
   /** Opens a channel for frames with this run number, between these members. */
   open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox;
-  /** Stops sending and receiving them. */
+  /** Closes the channel with this run number. */
   close(run: number): void;
-  /** Tells another member of the view. */
-  tell(to: ProcessId, news: ViewNews): void;
-  /** As in `GroupOutbox`, but `sender` is an `id`, and `seq` counts its messages in all views. */
+  /** Sends a message to another member of the view. */
+  tell(to: ProcessId, body: ViewNews): void;
+  /**
+   * As in `GroupOutbox`, but `sender` is a member ID, and `seq` counts its messages over all views.
+   */
   multicasted(seq: number, time: number, sizeBytes: number): void;
   received(sender: number, seq: number, time: number): void;
   deliver(sender: number, seq: number, time: number, payload: Uint8Array): void;
 }
 
-/** Something that happened before this member had the group's state. */
-interface Early {
+/** A receipt or delivery that is buffered until this member has the group's state. */
+interface BufferedEvent {
   readonly sender: ProcessId;
   readonly seq: number;
   readonly time: number;
@@ -62,48 +66,49 @@ interface Early {
   readonly payload: Uint8Array | null;
 }
 
-/** One member's part in a view. */
 export class ViewProcess implements GroupOutbox {
   readonly #outbox: ViewOutbox;
   readonly #frames: FrameOutbox;
-  readonly #watch: MemberWatch;
-  readonly #succession: Succession;
-  readonly #newcomers: Newcomers;
+  readonly #detector: MemberWatch;
+  readonly #viewChange: Succession;
+  readonly #joinRequests: Newcomers;
   readonly #leaving = new Set<ProcessId>();
-  /** How many messages of each member were delivered before this view; null until this member has
-   * the group's state. */
-  #before: readonly number[] | null;
+  /**
+   * The number of each member's messages that were delivered before this view; null until this
+   * member has the group's state.
+   */
+  #deliveredBefore: readonly number[] | null;
   readonly #receivedBefore: readonly number[];
   readonly #ids: readonly number[];
   readonly #delivered: number[];
   readonly #received: number[];
-  #early: Early[] = [];
-  /** The largest fragment in a group of two. */
-  readonly #pairBytes: number;
-  readonly #mayGoOn: (minority: Minority) => boolean;
+  #buffered: BufferedEvent[] = [];
+  /** The largest fragment of a transfer, which is a group of two. */
+  readonly #transferFragmentBytes: number;
+  readonly #mayContinue: (minority: Minority) => boolean;
   /** The members that have seemed to crash since the last tick. */
   readonly #suspects: ProcessId[] = [];
-  /** What is left of the view, once it ends. */
-  #remainder: Remainder | null = null;
+  /** Null until this member freezes. */
+  #flush: Remainder | null = null;
   readonly #transfers: StateTransfers;
-  #isWhole = false;
+  #isFlushed = false;
   #isAnnounced = false;
-  /** Whether somebody who goes on, if only without this member, knows what follows. */
+  /** Whether a member of the next view is known to have the decision. */
   #isHandedOver = false;
-  /** The members that have said what follows, the latest first. */
-  #informants: readonly ProcessId[] = [];
-  readonly #turn: Turn;
-  /** When membership needs attention. */
+  /** The members that have announced the decision, the latest first. */
+  #announcers: readonly ProcessId[] = [];
+  readonly #coordinatorTimer: Turn;
+  /** When the membership protocols have work to do. */
   #dueAt: Millis = -Infinity;
   #now: Millis;
 
   readonly view: View;
-  /** This member's number in it. */
+  /** This member's position in the view. */
   readonly self: ProcessId;
   readonly process: GroupProcess;
-  /** Whether this member can work in it: it has the group's state, and the view hasn't ended. */
+  /** Whether this member can multicast: it has the group's state, and isn't frozen. */
   isOpen: boolean;
-  /** Since when it has stood still; Infinity while it doesn't. */
+  /** When this member froze; Infinity if it hasn't. */
   frozenAt: Millis = Infinity;
 
   constructor(
@@ -111,7 +116,7 @@ export class ViewProcess implements GroupOutbox {
     self: ProcessId,
     options: ViewOptions,
     { time, state, received, roundTripMs, contactAt }: ViewStart,
-    newcomers: Newcomers,
+    joinRequests: Newcomers,
     outbox: ViewOutbox,
     parts: ViewParts,
     now: Millis,
@@ -119,45 +124,52 @@ export class ViewProcess implements GroupOutbox {
     this.view = view;
     this.self = self;
     this.#outbox = outbox;
-    this.#newcomers = newcomers;
+    this.#joinRequests = joinRequests;
     this.#now = now;
-    const { order, limits = {}, fragmentBytes, patienceMs, mayGoOn = () => false } = options;
-    this.#mayGoOn = mayGoOn;
+    const {
+      order,
+      limits = {},
+      fragmentBytes,
+      patienceMs: failureTimeoutMs,
+      mayGoOn: mayContinue = () => false,
+    } = options;
+    this.#mayContinue = mayContinue;
     const { datagramBytes, largerDatagrams, isLocal } = options;
     const size = view.members.length;
-    const tell = (to: ProcessId, news: ViewNews) => outbox.tell(to, news);
+    const sendViewMessage = (to: ProcessId, body: ViewNews) => outbox.tell(to, body);
     const isNew = (p: ProcessId) =>
       view.number === 1 || state === null || view.newcomers.includes(p);
     const firstMs = view.members.map((_, p) => isNew(p) ? FIRST_SIGN_MS : roundTripMs);
-    this.#watch = new MemberWatch(self, firstMs, patienceMs, tell, now);
-    this.#watch.contactAt = contactAt;
-    this.#turn = new Turn(self, this.#watch);
-    this.#succession = parts.makeSuccession(view, self, {
-      tell,
+    this.#detector = new MemberWatch(self, firstMs, failureTimeoutMs, sendViewMessage, now);
+    this.#detector.contactAt = contactAt;
+    this.#coordinatorTimer = new Turn(self, this.#detector);
+    this.#viewChange = parts.makeSuccession(view, self, {
+      tell: sendViewMessage,
       freeze: () => this.#freeze(),
-      plan: (answers) => {
-        const present = [...answers.keys()].map((p) => view.members[p]!);
-        // Whoever waits for the state has to begin again with each view.
-        const isSettled = [...answers.values()].every(({ hasState }) => hasState);
-        const wanted = isSettled ? newcomers.ready(present, this.#now) : [];
-        const cutOf = order === "lamport" ? Math.min : Math.max;
-        const going = {
+      plan: (promises) => {
+        const present = [...promises.keys()].map((p) => view.members[p]!);
+        // Admit no joiners during a state transfer, since each view change restarts it.
+        const allHaveState = [...promises.values()].every(({ hasState }) => hasState);
+        const joiners = allHaveState ? joinRequests.ready(present, this.#now) : [];
+        const chooseCut = order === "lamport" ? Math.min : Math.max;
+        const departures = {
           leaving: [...this.#leaving].filter((p) => p !== self || !this.#isLast),
-          hasEnded: (p: ProcessId) => this.#watch.hasEnded(p),
+          hasEnded: (p: ProcessId) => this.#detector.hasEnded(p),
         };
-        return parts.planSuccessor(view, answers, going, wanted, cutOf);
+        return parts.planSuccessor(view, promises, departures, joiners, chooseCut);
       },
       obtain: (successor, sources, at) => {
-        // In Lamport's order all who stay have it, so nobody asks a coordinator that doesn't.
-        const isAsked = order !== "lamport" || this.#staying(successor).includes(self);
-        return !isAsked || this.#obtain(successor, sources, at);
+        // In Lamport's order all staying members have the cut, so a coordinator that leaves needn't
+        // obtain it.
+        const needsCut = order !== "lamport" || this.#staying(successor).includes(self);
+        return !needsCut || this.#obtain(successor, sources, at);
       },
-      mayGoOn: (survivors) => mayGoOn(this.#minority(survivors)),
-    }, this.#watch);
+      mayGoOn: (survivors) => mayContinue(this.#minority(survivors)),
+    }, this.#detector);
     this.#delivered = view.members.map(() => 0);
     this.#received = view.members.map(() => 0);
     this.#receivedBefore = received;
-    this.#before = state === null ? null : countsOf(view.members, state);
+    this.#deliveredBefore = state === null ? null : countsOf(view.members, state);
     this.isOpen = state !== null;
     this.#ids = view.members.map(({ id }) => id);
     this.#frames = outbox.open(runOf(view), view.members, self);
@@ -172,91 +184,90 @@ export class ViewProcess implements GroupOutbox {
         datagramBytes,
         largerDatagrams,
         isLocal,
-        isLasting: patienceMs < Infinity && size > 1,
+        isLasting: failureTimeoutMs < Infinity && size > 1,
       },
       this,
     );
-    this.#pairBytes = fragmentBytes(2);
-    this.#transfers = new StateTransfers(view, self, this.#pairBytes, state, outbox);
+    this.#transferFragmentBytes = fragmentBytes(2);
+    this.#transfers = new StateTransfers(view, self, this.#transferFragmentBytes, state, outbox);
   }
 
-  /** What follows this view, once this member can carry it out; null before. */
+  /** The decided successor, once this member has finished its part of the flush; null before. */
   get successor(): Successor | null {
-    const { decided } = this.#succession;
-    return decided !== null && this.#isWhole ? decided : null;
+    const { decided } = this.#viewChange;
+    return decided !== null && this.#isFlushed ? decided : null;
   }
 
   /** Whether this member has the group's state. */
   get hasState(): boolean {
-    return this.#before !== null;
+    return this.#deliveredBefore !== null;
   }
 
-  /** How many parts of the state have come, while this member waits for it. */
+  /** The number of parts of the state received so far, during a state transfer. */
   get statePartCount(): number {
     return this.#transfers.receivedCount;
   }
 
-  /** Whether nobody waits for a state from this member. */
+  /** Whether no joiner is waiting for the state from this member. */
   get isProvided(): boolean {
     return this.#transfers.areComplete;
   }
 
-  /** How many messages of each member have been delivered, in this view and before. */
+  /** The number of each member's messages delivered in this view and before. */
   get deliveredCounts(): readonly number[] {
-    return this.#delivered.map((count, p) => (this.#before?.[p] ?? 0) + count);
+    return this.#delivered.map((count, p) => (this.#deliveredBefore?.[p] ?? 0) + count);
   }
 
-  /** How many of this member's own messages are settled, in this view and before. */
+  /** The number of this member's own messages settled in this view and before. */
   get settledCount(): number {
-    return this.#before![this.self]! + this.process.settledCount;
+    return this.#deliveredBefore![this.self]! + this.process.settledCount;
   }
 
-  /** How many have come, now or in earlier views. */
+  /** The number of each member's messages received in this view and before. */
   get receivedCounts(): readonly number[] {
     return this.#received.map((count, p) =>
-      Math.max(this.#receivedBefore[p]!, (this.#before?.[p] ?? 0) + count)
+      Math.max(this.#receivedBefore[p]!, (this.#deliveredBefore?.[p] ?? 0) + count)
     );
   }
 
-  /** The longest round trip to a member, as far as any is measured. */
+  /** The longest measured round-trip time to a member. */
   get roundTripMs(): Millis {
     return Math.min(this.process.roundTripMs, MAX_ROUND_TRIP_MS);
   }
 
-  /** The members that can't be heard. */
   get unheard(): ProcessId[] {
-    return this.#watch.unheard;
+    return this.#detector.unheard;
   }
 
   /** Whether p seems to have crashed, or is proven dead. */
   hasEnded(p: ProcessId): boolean {
-    return this.#watch.hasEnded(p);
+    return this.#detector.hasEnded(p);
   }
 
   /** The members that this one or another can't reach. */
   get missed(): Member[] {
-    return this.view.members.filter((_, p) => this.#watch.isMissed(p));
+    return this.view.members.filter((_, p) => this.#detector.isMissed(p));
   }
 
-  /** The members that can be reached, and those that are proven dead. */
+  /** The reachable members, and those that are proven dead. */
   get minority(): Minority {
-    return this.#minority([...this.view.members.keys()].filter((p) => !this.#watch.isMissed(p)));
+    return this.#minority([...this.view.members.keys()].filter((p) => !this.#detector.isMissed(p)));
   }
 
   /** When this process was last in contact with its group. */
   get contactAt(): Millis {
-    return this.#watch.contactAt;
+    return this.#detector.contactAt;
   }
 
-  /** Whether the members that can be heard are too few to go on, and have been for a while. */
+  /** Whether this member has been frozen for a while, and can't reach a quorum. */
   isHalted(now: Millis): boolean {
-    if (now - this.frozenAt < HALTED_MS || this.#succession.decided !== null) return false;
-    return !this.#hearsQuorum;
+    if (now - this.frozenAt < NO_QUORUM_MS || this.#viewChange.decided !== null) return false;
+    return !this.#reachesQuorum;
   }
 
   /** The members that this one waits for. */
   get waitingFor(): ProcessId[] {
-    if (this.frozenAt < Infinity) return this.#succession.awaited;
+    if (this.frozenAt < Infinity) return this.#viewChange.awaited;
     return this.process.waitingFor;
   }
 
@@ -265,87 +276,89 @@ export class ViewProcess implements GroupOutbox {
     return Math.min(this.#dueAt, this.process.deadline);
   }
 
-  /** Takes in what a member says about this view. */
-  receive(from: ProcessId, news: ViewNews, now: Millis): void {
+  /** Handles a membership message from a member of this view. */
+  receive(from: ProcessId, body: ViewNews, now: Millis): void {
     this.#now = now;
-    this.#watch.hear(from, now);
-    if (news.type === "alive") return;
-    if (news.type === "ask") return this.#outbox.tell(from, { type: "alive" });
+    this.#detector.hear(from, now);
+    if (body.type === "alive") return;
+    if (body.type === "ask") return this.#outbox.tell(from, { type: "alive" });
     this.#dueAt = -Infinity;
-    switch (news.type) {
+    switch (body.type) {
       case "missed":
-        return this.#watch.learn(from, news.silent, news.ended, now);
+        return this.#detector.learn(from, body.silent, body.ended, now);
       case "leave":
         this.#leaving.add(from);
         return;
       case "want":
-        this.#remainder?.give(this.view.members[from]!, news.run, news.held);
+        this.#flush?.give(this.view.members[from]!, body.run, body.held);
         return;
       case "freeze":
       case "propose":
-        // A deaf coordinator never hears the answers.
-        if (!this.#watch.isUnheard(from)) {
-          this.#turn.leaveTo(from, this.roundTripMs, now);
+        // An isolated coordinator never receives the replies.
+        if (!this.#detector.isUnheard(from)) {
+          this.#coordinatorTimer.leaveTo(from, this.roundTripMs, now);
         }
     }
-    const { isCoordinating } = this.#succession;
-    this.#succession.receive(from, news);
-    if (this.#succession.isCoordinating || this.#succession.decided !== null) return;
-    if (news.type !== "outbid") this.#watch.expectNone();
-    // Two coordinators may not hear each other. So one gives the other time, and goes on missing those
-    // who haven't answered.
+    const { isCoordinating } = this.#viewChange;
+    this.#viewChange.receive(from, body);
+    if (this.#viewChange.isCoordinating || this.#viewChange.decided !== null) return;
+    if (body.type !== "outbid") this.#detector.expectNone();
+    // Two coordinators may be unable to reach each other. The outbid one gives the other time, and
+    // keeps suspecting the members that haven't replied.
     else if (isCoordinating) {
-      this.#turn.yieldTo(coordinatorOf(news.ballot), this.roundTripMs, now);
+      this.#coordinatorTimer.yieldTo(coordinatorOf(body.ballot), this.roundTripMs, now);
     }
   }
 
-  /** Somebody who knows it says what follows this view. */
+  /** Records a decision that another process has announced. */
   follow(successor: Successor, from: Member): void {
-    this.#succession.follow(successor);
+    this.#viewChange.follow(successor);
     const p = positionOf(from, this.view.members);
     if (p === -1 || positionOf(from, successor.members) !== -1) this.#isHandedOver = true;
     if (p !== -1) {
-      this.#informants = [p, ...this.#informants.filter((q) => q !== p)];
-      this.#watch.refute(p, this.#now);
+      this.#announcers = [p, ...this.#announcers.filter((q) => q !== p)];
+      this.#detector.refute(p, this.#now);
     }
     this.#dueAt = -Infinity;
   }
 
-  /** What this member has decided, once: the others have to be told. */
+  /** Returns a decision that this member has made, only once, so that the caller announces it. */
   takeDecision(): Successor | null {
-    const { decided, isDecider } = this.#succession;
+    const { decided, isDecider } = this.#viewChange;
     if (!isDecider || this.#isAnnounced) return null;
     this.#isAnnounced = true;
     return decided;
   }
 
-  /** Takes in a frame with this run number. Returns false if no member can have sent it, and undefined
-   * if it isn't about this view. */
+  /**
+   * Handles a frame with this run number. Returns false if no member can have sent it, and
+   * undefined if it doesn't belong to this view.
+   */
   receiveFrame(run: number, frame: Frame, now: Millis): boolean | undefined {
     this.#now = now;
     if (run === runOf(this.view)) {
-      this.#watch.hear(frame.from, now);
-      if (this.#remainder === null) return this.process.receive(frame, now);
-      if (frame.kind === FrameKind.data) this.#remainder.catch(frame);
+      this.#detector.hear(frame.from, now);
+      if (this.#flush === null) return this.process.receive(frame, now);
+      if (frame.kind === FrameKind.data) this.#flush.catch(frame);
       return true;
     }
     this.#dueAt = -Infinity;
-    return this.#transfers.receive(run, frame, now) ?? this.#remainder?.receive(run, frame, now);
+    return this.#transfers.receive(run, frame, now) ?? this.#flush?.receive(run, frame, now);
   }
 
-  /** A member's process seems to have crashed. */
+  /** Reports that a member seems to have crashed. */
   suspect(p: ProcessId): void {
     this.#suspects.push(p);
     this.#dueAt = -Infinity;
   }
 
-  /** A member's process is proven dead. */
+  /** Reports that a member is proven dead. */
   end(p: ProcessId): void {
-    this.#watch.end(p);
+    this.#detector.end(p);
     this.#dueAt = -Infinity;
   }
 
-  /** This member wants to leave. */
+  /** Sends a leave request to all members. */
   leave(): void {
     if (this.#leaving.has(this.self)) return;
     this.#leaving.add(this.self);
@@ -353,109 +366,115 @@ export class ViewProcess implements GroupOutbox {
     this.#dueAt = -Infinity;
   }
 
-  /** Somebody wants to come or go: the next tick sees to it. */
+  /** Makes the next tick check for join and leave requests. */
   look(): void {
     this.#dueAt = -Infinity;
   }
 
-  /** The group's state, once it has come; null otherwise. */
+  /** Returns the transferred state once it is complete; otherwise null. */
   takeState(): GroupState | null {
     if (this.hasState || this.frozenAt < Infinity) return null;
     return this.#transfers.received;
   }
 
-  /** This member has the group's state now, and can deliver what has come since. */
+  /** Starts delivering from the transferred state, beginning with the buffered messages. */
   start(state: GroupState): void {
-    this.#before = countsOf(this.view.members, state);
+    this.#deliveredBefore = countsOf(this.view.members, state);
     this.isOpen = this.frozenAt === Infinity;
-    for (const { sender, seq, time, payload } of this.#early) {
+    for (const { sender, seq, time, payload } of this.#buffered) {
       if (payload === null) this.received(sender, seq, time);
       else this.deliver(sender, seq, time, payload);
     }
-    this.#early = [];
+    this.#buffered = [];
   }
 
-  /** Delivers what is left of this view. */
+  /** Delivers the view's remaining messages, up to the cut. */
   conclude(now: Millis): void {
     this.#now = now;
     if (!this.hasState) return;
     const { cut } = this.successor!;
-    this.process.conclude(cut, this.#remainder?.segmentsUpTo(cut) ?? [], now);
+    this.process.conclude(cut, this.#flush?.segmentsUpTo(cut) ?? [], now);
   }
 
-  /** Sends and receives nothing more. Returns what others may still lack of the view; null if it hasn't
-   * ended. */
+  /**
+   * Closes the view's channels. Returns the flush, which other members may still need; null if this
+   * member isn't frozen.
+   */
   close(): Remainder | null {
     this.#outbox.close(runOf(this.view));
     this.#transfers.close();
-    return this.#remainder;
+    return this.#flush;
   }
 
-  /** Does what is due. */
   tick(now: Millis): void {
     this.#now = now;
-    if (now >= this.#dueAt) this.#attend(now);
+    if (now >= this.#dueAt) this.#tickMembership(now);
     this.process.tick(now);
   }
 
-  /** Sees to members, ballots and transfers. */
-  #attend(now: Millis): void {
-    for (const p of this.#suspects.splice(0)) this.#watch.suspect(p, now);
-    if (this.#watch.tick(now)) {
+  /** Runs the failure detector, the view change and the transfers. */
+  #tickMembership(now: Millis): void {
+    for (const p of this.#suspects.splice(0)) this.#detector.suspect(p, now);
+    if (this.#detector.tick(now)) {
       this.process.settle();
-      if (this.frozenAt === Infinity) this.#watch.ask(this.process.needed, now);
-      else if (now - this.frozenAt >= HALTED_MS && !this.#succession.isCoordinating) {
-        // The coordinator may lack a quorum. This member only knows once it has tried the missing too.
-        // Without a quorum of its own it tries all, so that it can report whom it doesn't hear.
+      if (this.frozenAt === Infinity) this.#detector.ask(this.process.needed, now);
+      else if (now - this.frozenAt >= NO_QUORUM_MS && !this.#viewChange.isCoordinating) {
+        // The coordinator may have no quorum, which this member only learns by pinging the suspects
+        // itself. If it has no quorum either, it pings all members, so that it can report the ones
+        // it can't reach.
         const all = [...this.view.members.keys()].filter((p) => p !== this.self);
-        this.#watch.ask(this.#hearsQuorum ? all.filter((p) => this.#watch.isMissed(p)) : all, now);
+        this.#detector.ask(
+          this.#reachesQuorum ? all.filter((p) => this.#detector.isMissed(p)) : all,
+          now,
+        );
       }
     }
-    this.#watch.trackContact(this.frozenAt === Infinity, now);
-    this.#beginIfWanted(now);
-    this.#remainder?.tick(now);
-    this.#succession.tick(now);
-    const { decided } = this.#succession;
-    this.#isWhole = decided !== null && this.#isDone(decided, now);
+    this.#detector.trackContact(this.frozenAt === Infinity, now);
+    this.#coordinateIfNeeded(now);
+    this.#flush?.tick(now);
+    this.#viewChange.tick(now);
+    const { decided } = this.#viewChange;
+    this.#isFlushed = decided !== null && this.#isDone(decided, now);
     this.#transfers.tick(now);
     this.#dueAt = Math.min(
-      this.#watch.deadline,
-      this.#succession.deadline,
-      this.#turn.at,
-      this.#remainder?.deadline ?? Infinity,
+      this.#detector.deadline,
+      this.#viewChange.deadline,
+      this.#coordinatorTimer.at,
+      this.#flush?.deadline ?? Infinity,
       this.#transfers.deadline,
     );
   }
 
-  /** Whether this member has no more to do in this view. */
+  /** Whether this member has nothing more to do in this view. */
   #isDone(successor: Successor, now: Millis): boolean {
     const staying = this.#staying(successor);
     if (staying.includes(this.self)) {
-      // Whoever has moved on is silent here.
-      const living = staying.filter((p) => !this.#watch.hasEnded(p));
-      const first = this.#informants.filter((p) => living.includes(p));
-      return this.#obtain(successor, [...new Set([...first, ...living])], now);
+      // Members that have installed the next view are silent in this one, so only crashed ones are
+      // skipped.
+      const alive = staying.filter((p) => !this.#detector.hasEnded(p));
+      const first = this.#announcers.filter((p) => alive.includes(p));
+      return this.#obtain(successor, [...new Set([...first, ...alive])], now);
     }
-    // If it went at once, and what it said got lost, the others might be too few to find out.
-    if (!this.#isHandedOver) this.#watch.expectAll(now);
-    return this.#isHandedOver || staying.every((p) => this.#watch.isUnheard(p));
+    // If this member left immediately and its announcement were lost, the others might be too few
+    // to learn the decision.
+    if (!this.#isHandedOver) this.#detector.expectAll(now);
+    return this.#isHandedOver || staying.every((p) => this.#detector.isUnheard(p));
   }
 
-  /** Whether everything is here that belongs to this view. If not, asks for it. */
+  /** Returns whether this member has all segments up to the cut. If not, requests them. */
   #obtain({ cut }: Successor, sources: readonly ProcessId[], now: Millis): boolean {
-    return this.#remainder === null || this.#remainder.obtain(cut, sources, this.roundTripMs, now);
+    return this.#flush === null || this.#flush.obtain(cut, sources, this.roundTripMs, now);
   }
 
-  /** Whether the members that it hears may decide. */
-  get #hearsQuorum(): boolean {
+  get #reachesQuorum(): boolean {
     const { members } = this.view;
-    const present = [...members.keys()].filter((p) => !this.#watch.isUnheard(p));
+    const present = [...members.keys()].filter((p) => !this.#detector.isUnheard(p));
     const minority = this.#minority(present);
     return isQuorum(
       members.length,
       present.length,
       minority.dead.length,
-      () => this.#mayGoOn(minority),
+      () => this.#mayContinue(minority),
     );
   }
 
@@ -463,45 +482,45 @@ export class ViewProcess implements GroupOutbox {
     const { members } = this.view;
     return {
       survivors: survivors.map((p) => members[p]!),
-      dead: members.filter((_, p) => this.#watch.isDead(p)),
-      deadAfterGap: this.#watch.deadAfterGap.map((p) => members[p]!),
+      dead: members.filter((_, p) => this.#detector.isDead(p)),
+      deadAfterGap: this.#detector.deadAfterGap.map((p) => members[p]!),
     };
   }
 
-  /** The members of this view that are in the next one too. */
+  /** Returns the members of this view that are also in the next one. */
   #staying({ members }: Successor): ProcessId[] {
     return [...this.view.members.keys()].filter((p) =>
       positionOf(this.view.members[p]!, members) !== -1
     );
   }
 
-  /** Tries to end the view, if somebody should and nobody who comes first does. */
-  #beginIfWanted(now: Millis): void {
-    const { isCoordinating, isFrozen, decided } = this.#succession;
+  /** Starts coordinating if a view change is needed and no preceding member has started one. */
+  #coordinateIfNeeded(now: Millis): void {
+    const { isCoordinating, isFrozen, decided } = this.#viewChange;
     const { roundTripMs } = this;
-    // A member that hears no quorum would only outbid a coordinator that does.
-    const isWanted = !isCoordinating && decided === null && (!isFrozen || this.#hearsQuorum) &&
-      (isFrozen || this.#watch.isSomebodyMissed || this.#leaving.size > 0 ||
-        (this.#mayLetIn && this.#ready().length > 0));
-    if (!this.#turn.take(isWanted, roundTripMs, now)) return;
-    this.#succession.begin();
-    this.#watch.expectAll(now + roundTripMs);
+    // A member that can't reach a quorum would only outbid a coordinator that can.
+    const isNeeded = !isCoordinating && decided === null && (!isFrozen || this.#reachesQuorum) &&
+      (isFrozen || this.#detector.isSomebodyMissed || this.#leaving.size > 0 ||
+        (this.#mayAdmit && this.#admissibleJoiners().length > 0));
+    if (!this.#coordinatorTimer.take(isNeeded, roundTripMs, now)) return;
+    this.#viewChange.begin();
+    this.#detector.expectAll(now + roundTripMs);
   }
 
-  /** Whether nobody waits for the state, as far as this member can know. */
-  get #mayLetIn(): boolean {
-    const isUpToGiver = this.view.newcomers.length > 0 && !this.#transfers.isGiver;
-    return this.hasState && this.isProvided && !isUpToGiver;
+  /** Whether no state transfer is in progress, as far as this member can know. */
+  get #mayAdmit(): boolean {
+    const isUpToProvider = this.view.newcomers.length > 0 && !this.#transfers.isGiver;
+    return this.hasState && this.isProvided && !isUpToProvider;
   }
 
-  #ready(): Member[] {
-    const here = this.view.members.filter((_, p) => !this.#watch.isUnheard(p));
-    return this.#newcomers.ready(here, this.#now);
+  #admissibleJoiners(): Member[] {
+    const reachable = this.view.members.filter((_, p) => !this.#detector.isUnheard(p));
+    return this.#joinRequests.ready(reachable, this.#now);
   }
 
-  /** If everybody wants to leave, somebody has to be the last. */
+  /** If all members want to leave, one has to be the last. */
   get #isLast(): boolean {
-    return this.view.members.every((_, p) => this.#leaving.has(p) || this.#watch.isUnheard(p));
+    return this.view.members.every((_, p) => this.#leaving.has(p) || this.#detector.isUnheard(p));
   }
 
   #freeze(): Holdings {
@@ -511,7 +530,13 @@ export class ViewProcess implements GroupOutbox {
       this.frozenAt = this.#now;
       this.isOpen = false;
       this.#transfers.close();
-      this.#remainder = new Remainder(this.view, this.self, process, this.#pairBytes, this.#outbox);
+      this.#flush = new Remainder(
+        this.view,
+        this.self,
+        process,
+        this.#transferFragmentBytes,
+        this.#outbox,
+      );
     }
     return { held: process.held, time: process.time, unheard: this.unheard, hasState };
   }
@@ -530,28 +555,28 @@ export class ViewProcess implements GroupOutbox {
 
   /** @ignore */
   multicasted(seq: number, time: number, sizeBytes: number): void {
-    this.#outbox.multicasted(this.#before![this.self]! + seq, time, sizeBytes);
+    this.#outbox.multicasted(this.#deliveredBefore![this.self]! + seq, time, sizeBytes);
   }
 
   /** @ignore */
   received(sender: ProcessId, seq: number, time: number): void {
     this.#received[sender] = seq;
-    if (this.#before === null) {
-      this.#early.push({ sender, seq, time, payload: null });
+    if (this.#deliveredBefore === null) {
+      this.#buffered.push({ sender, seq, time, payload: null });
       return;
     }
-    const number = this.#before[sender]! + seq;
-    if (number <= this.#receivedBefore[sender]!) return; // It had come before the view began.
+    const number = this.#deliveredBefore[sender]! + seq;
+    if (number <= this.#receivedBefore[sender]!) return; // Already received in an earlier view.
     this.#outbox.received(this.#ids[sender]!, number, time);
   }
 
   /** @ignore */
   deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void {
-    if (this.#before === null) {
-      this.#early.push({ sender, seq, time, payload });
+    if (this.#deliveredBefore === null) {
+      this.#buffered.push({ sender, seq, time, payload });
       return;
     }
     this.#delivered[sender] = seq;
-    this.#outbox.deliver(this.#ids[sender]!, this.#before[sender]! + seq, time, payload);
+    this.#outbox.deliver(this.#ids[sender]!, this.#deliveredBefore[sender]! + seq, time, payload);
   }
 }
