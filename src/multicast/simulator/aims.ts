@@ -1,14 +1,12 @@
 /**
- * Faults that aim: they strike the few datagrams and processes on which the group depends at that
- * moment, which chance seldom does.
- *
- * @module
+ * Targeted faults. They hit the few datagrams and processes that the group depends on at a given
+ * moment, which random faults rarely do.
  */
 
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
 import { type Frame, FrameFlag, FrameKind, SegmentKind } from "../protocol/frame.ts";
 
-/** What can be aimed at. */
+/** The values of `--aim`. */
 export const AIMS = [
   "hellos",
   "stops",
@@ -23,24 +21,36 @@ export const AIMS = [
   "starts",
 ] as const;
 
-/** `hellos`: the handshake. `stops`: stop markers. `orders`: what is said about the order.
- * `repairs`: what is sent again. `requests`: frames that want an answer, and carry no segments.
- * `acknowledgements`: those without segments or requests. `ends`: the news that a process has
- * finished. `decisions`: the news of who is in the next view; who begins it first is cut off.
- * `awaited`: pauses, crashes and isolation strike whom most others wait for. `relapses`:
- * what has just recovered is struck again. `starts`: what lasts begins with the run, so that
- * processes start late, or can't reach each other at first. */
+/**
+ * A target for faults.
+ *
+ * - `hellos`: the handshake.
+ * - `stops`: stop markers.
+ * - `orders`: ordering metadata.
+ * - `repairs`: retransmissions.
+ * - `requests`: frames without segments that ask for a reply.
+ * - `acknowledgements`: frames without segments that don't.
+ * - `ends`: the announcement that a process has finished.
+ * - `decisions`: the decision on the next view. The first process to install it is isolated.
+ * - `awaited`: pauses, crashes and isolation hit the process that most others are waiting for.
+ * - `relapses`: a fault recurs right after recovery.
+ * - `starts`: temporary faults start with the run, so that processes start late or can't reach
+ *   each other at first.
+ */
 export type Aim = (typeof AIMS)[number];
 
-/** The share of the targeted datagrams that is lost, until the network heals. */
+/** The loss rate of targeted datagrams, until the network heals. */
 export const AIMED_LOSS = 0.7;
 
-/** Is a frame a target? Those to a single process are answers, requests and repairs. */
-export function isTarget(aims: readonly Aim[], frame: Frame, isForOne: boolean): boolean {
-  return aims.some((aim) => isHit(aim, frame, isForOne));
+/**
+ * Returns whether any of `aims` targets the frame. Unicast frames are replies, requests and
+ * retransmissions.
+ */
+export function isTarget(aims: readonly Aim[], frame: Frame, isUnicast: boolean): boolean {
+  return aims.some((aim) => matchesAim(aim, frame, isUnicast));
 }
 
-function isHit(aim: Aim, { kind, flags, kinds }: Frame, isForOne: boolean): boolean {
+function matchesAim(aim: Aim, { kind, flags, kinds }: Frame, isUnicast: boolean): boolean {
   if (kind !== FrameKind.data) return aim === "hellos" && kind === FrameKind.hello;
   const isEmpty = kinds.length === 0;
   const isRequest = (flags & FrameFlag.replyWanted) !== 0;
@@ -50,7 +60,7 @@ function isHit(aim: Aim, { kind, flags, kinds }: Frame, isForOne: boolean): bool
     case "orders":
       return kinds.includes(SegmentKind.order);
     case "repairs":
-      return isForOne && !isEmpty;
+      return isUnicast && !isEmpty;
     case "requests":
       return isEmpty && isRequest;
     case "acknowledgements":
@@ -62,7 +72,7 @@ function isHit(aim: Aim, { kind, flags, kinds }: Frame, isForOne: boolean): bool
   }
 }
 
-/** The same fault from the beginning of the run, unless it would last for ever. */
+/** Moves the start of a fault to the start of the run, unless the fault is permanent. */
 export function atStart(fault: Fault): Fault {
   return fault.end === Infinity ? fault : { ...fault, at: 0 };
 }

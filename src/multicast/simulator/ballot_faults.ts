@@ -1,11 +1,9 @@
 /**
- * Faults aimed at the Paxos of view changes. Random faults rarely fall between its phases, so nearly
- * every view would be decided in its first ballot.
+ * Faults that target the Paxos rounds of view changes. Random faults rarely fall between two
+ * phases, so without these nearly every view would be decided in its first ballot.
  *
- * - **Interruptions** hit a ballot as one of its phases begins, so that coordinators compete.
+ * - **Interruptions** hit a ballot as one of its phases starts, so that coordinators compete.
  * - **Stale messages** are held until their receiver has moved on to a later ballot.
- *
- * @module
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -16,44 +14,48 @@ import type { BallotMessage } from "../history/ballot_log.ts";
 import type { TroubledWorld } from "./order_troubles.ts";
 import type { Body } from "./simulated_body.ts";
 
-/** An interruption lasts at most this many failure timeouts, and so does withholding a message. */
-const LONGEST_TIMEOUTS = 4;
+/** The longest interruption or withholding of a message, in failure timeouts. */
+const MAX_FAULT_TIMEOUTS = 4;
 
-/** The share of interruptions that hit the coordinator; the others hit any process. */
+/** The share of interruptions that hit the coordinator; the rest hit a random process. */
 const COORDINATOR_SHARE = 0.7;
 
-/** The share of interruptions that are crashes, by phase. After a proposal, a crash may take messages
- * with it that the next view needs. */
+/**
+ * The share of interruptions that are crashes, by phase. A crash after a proposal may lose messages
+ * that the next view needs.
+ */
 const CRASH_SHARE = { freeze: 0.02, propose: 0.3 } as const;
 
 /** The share of the other interruptions that are pauses; the rest cut links. */
 const PAUSE_SHARE = 0.15;
 
-/** The share of stale messages that are withheld meanwhile; the others are duplicates. It is higher
- * for accepts, so that proposals are often accepted without being decided. */
+/**
+ * The share of stale messages whose original is withheld; the rest are duplicates. It is higher for
+ * accepts, so that proposals are often accepted without being decided.
+ */
 const WITHHELD_SHARE = 0.2;
 const WITHHELD_ACCEPTS_SHARE = 0.8;
 
 /** The share of stale messages that is released at each phase of a later ballot. */
 const RELEASE_SHARE = 0.6;
 
-/** A message that waits for a later ballot. */
-interface Stale extends Link {
+/** A message that is held for a later ballot. */
+interface StaleMessage extends Link {
   readonly view: number;
   readonly ballot: number;
   readonly bytes: Uint8Array;
 }
 
-/** Sees each Paxos message before the network does. */
+/** Intercepts each Paxos message before it reaches the network. */
 export class BallotFaults {
   readonly #world: TroubledWorld;
   readonly #random: Random;
   readonly #healsAt: Micros;
-  /** The phases that processes have begun. */
+  /** The phases that processes have started. */
   readonly #phases = new Set<string>();
   /** Until when each message and its retransmissions are withheld; 0 if they aren't. */
   readonly #withheldUntil = new Map<string, Micros>();
-  #stale: Stale[] = [];
+  #stale: StaleMessage[] = [];
 
   constructor(world: TroubledWorld, random: Random) {
     this.#world = world;
@@ -61,13 +63,18 @@ export class BallotFaults {
     this.#healsAt = Math.round(world.options.faultPeriodMs * 1000);
   }
 
-  /** A process sends a message to the address `to`. Returns whether the network gets it. */
-  pass(sender: Body, to: number, { view, news }: BallotMessage, bytes: Uint8Array): boolean {
+  /** Handles a message that `sender` sends to slot `to`. Returns whether to transmit it. */
+  pass(
+    sender: Body,
+    to: number,
+    { view, news: payload }: BallotMessage,
+    bytes: Uint8Array,
+  ): boolean {
     const { changes: { interruptRate, staleRate }, counts, watch } = this.#world;
     const now = this.#world.time.now;
     if (now >= this.#healsAt || interruptRate + staleRate === 0) return true;
-    if (news.type === "decided") return true; // It has no ballot; `--aim decisions` covers it.
-    const { type, ballot } = news;
+    if (payload.type === "decided") return true; // It has no ballot; `--aim decisions` covers it.
+    const { type, ballot } = payload;
     const phase = `${sender.number} ${view} ${type} ${ballot}`;
     if (!this.#phases.has(phase)) {
       this.#phases.add(phase);
@@ -87,28 +94,28 @@ export class BallotFaults {
     return false;
   }
 
-  /** Delivers some of the stale messages for a process that has begun a phase of `ballot`. */
-  #release(place: number, view: number, ballot: number): void {
+  /** Delivers some of the stale messages to a process that has started a phase of `ballot`. */
+  #release(slot: number, view: number, ballot: number): void {
     const { counts, time, traffic } = this.#world;
     this.#stale = this.#stale.filter((stale) => {
       const isEarlier = stale.view < view || (stale.view === view && stale.ballot < ballot);
-      if (stale.to !== place || !isEarlier || !this.#random.chance(RELEASE_SHARE)) return true;
+      if (stale.to !== slot || !isEarlier || !this.#random.chance(RELEASE_SHARE)) return true;
       counts.stale++;
       const { from, bytes } = stale;
-      traffic.arriveAt(time.now + 1, { from, to: place, sequence: 0, isDuplicate: false, bytes });
+      traffic.arriveAt(time.now + 1, { from, to: slot, sequence: 0, isDuplicate: false, bytes });
       return false;
     });
   }
 
   #interrupt(coordinator: Body, phase: keyof typeof CRASH_SHARE): void {
     const { bodies, counts, enter } = this.#world;
-    const living = bodies.filter(({ gone }) => !gone);
+    const alive = bodies.filter(({ gone }) => !gone);
     const victim = this.#random.chance(COORDINATOR_SHARE)
       ? coordinator
-      : living[this.#random.below(living.length)]!;
+      : alive[this.#random.below(alive.length)]!;
     const fault = this.#drawFault(
       victim.place,
-      living.map(({ place }) => place),
+      alive.map(({ place: slot }) => slot),
       CRASH_SHARE[phase],
     );
     counts.interrupted++;
@@ -116,16 +123,16 @@ export class BallotFaults {
     if (fault.end !== Infinity) enter(fault.end, { kind: "recover", fault });
   }
 
-  #drawFault(process: number, living: readonly number[], crashShare: number): Fault {
+  #drawFault(process: number, alive: readonly number[], crashShare: number): Fault {
     const random = this.#random;
     const at = this.#world.time.now;
-    // The survivor of two might have to wait for good, which ends the contest.
-    if (living.length > 2 && random.chance(crashShare)) {
+    // The survivor of two might be blocked forever, and then no coordinators would compete.
+    if (alive.length > 2 && random.chance(crashShare)) {
       return { kind: "crash", process, at, end: Infinity };
     }
     const end = this.#drawEnd();
     if (random.chance(PAUSE_SHARE)) return { kind: "pause", process, at, end };
-    const others = living.filter((place) => place !== process);
+    const others = alive.filter((slot) => slot !== process);
     const count = random.chance(0.5) ? others.length : random.below(others.length + 1);
     const cutOff = chooseSome(others.length, count, random).map((i) => others[i]!);
     const outgoing = cutOff.map((to) => ({ from: process, to }));
@@ -138,7 +145,7 @@ export class BallotFaults {
   }
 
   #drawEnd(): Micros {
-    const longestMs: Millis = LONGEST_TIMEOUTS * this.#world.changes.patienceMs!;
+    const longestMs: Millis = MAX_FAULT_TIMEOUTS * this.#world.changes.patienceMs!;
     const end = this.#world.time.now + 1 + Math.floor(this.#random.between(0, longestMs * 1000));
     return Math.min(this.#healsAt, end);
   }

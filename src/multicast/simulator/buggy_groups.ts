@@ -1,8 +1,4 @@
-/**
- * Processes that handle frames wrongly, for the mistakes in `order_bugs.ts`.
- *
- * @module
- */
+/** Faulty frame handling, for the planted bugs in `order_bugs.ts`. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
@@ -25,23 +21,23 @@ import {
 
 type AcceptedSegment = Parameters<GroupProcess["accept"]>;
 
-/** Can redeliver what it has delivered. */
-class RepeatingGroup extends GroupProcess {
+/** A base class for bugs that deliver a message twice. */
+class RedeliveringGroup extends GroupProcess {
   readonly #redeliver: (sender: ProcessId, seq: number) => boolean;
-  /** Which message of process p each segment in `#messages[p]` completes. */
+  /** For each sender, maps the last segment of a message to the message's number. */
   readonly #messages: Map<number, number>[];
 
   constructor(options: GroupOptions, outbox: GroupOutbox, parts?: GroupParts) {
     const payloads = new Map<string, Uint8Array>();
     let clock = 0;
-    const remembering = withOverrides(outbox, {
+    const recordingOutbox = withOverrides(outbox, {
       deliver: (sender, seq, time, payload) => {
         payloads.set(`${sender}:${seq}`, payload.slice());
         clock = time;
         outbox.deliver(sender, seq, time, payload);
       },
     });
-    super(options, remembering, parts);
+    super(options, recordingOutbox, parts);
     this.#redeliver = (sender, seq) => {
       const payload = payloads.get(`${sender}:${seq}`);
       if (payload !== undefined) outbox.deliver(sender, seq, clock, payload);
@@ -57,16 +53,18 @@ class RepeatingGroup extends GroupProcess {
     if (kind === SegmentKind.last) messages.set(seq, messages.size + 1);
   }
 
-  /** Delivers the message that this segment completed once more, unless it is still held back or
-   * hasn't come. Returns whether it was delivered. */
+  /**
+   * Redelivers the message that ends with this segment, unless it is still held back or hasn't
+   * arrived. Returns whether it was delivered.
+   */
   protected deliverAgain(sender: ProcessId, segment: number): boolean {
     const seq = this.#messages[sender]!.get(segment);
     return seq !== undefined && this.#redeliver(sender, seq);
   }
 }
 
-/** Delivers again what it receives again. */
-export class ForgetfulGroup extends RepeatingGroup {
+/** Redelivers every message that it receives again. */
+export class ForgetfulGroup extends RedeliveringGroup {
   override receive(frame: Frame, now: Millis): boolean {
     if (frame.kind === FrameKind.data) {
       for (let i = 0; i < frame.times.length; i++) {
@@ -77,8 +75,8 @@ export class ForgetfulGroup extends RepeatingGroup {
   }
 }
 
-/** Gives each copy of a message a place in the order. */
-export class CopyingGroup extends RepeatingGroup {
+/** Assigns a sequence number to every copy of a message. */
+export class CopyingGroup extends RedeliveringGroup {
   readonly #self: ProcessId;
   readonly #ordering: Ordering;
   /** The last segment of each process that the sequencer has numbered. */
@@ -101,7 +99,7 @@ export class CopyingGroup extends RepeatingGroup {
   override accept(...segment: AcceptedSegment): void {
     super.accept(...segment);
     const [sender, , , kind, payload] = segment;
-    if (sender === SEQUENCER && kind === SegmentKind.order) this.#follow(payload);
+    if (sender === SEQUENCER && kind === SegmentKind.order) this.#redeliverRenumbered(payload);
   }
 
   override receive(frame: Frame, now: Millis): boolean {
@@ -109,18 +107,18 @@ export class CopyingGroup extends RepeatingGroup {
     return super.receive(frame, now);
   }
 
-  /** At the sequencer: whatever was received before gets another number. */
+  /** At the sequencer: assigns another number to each duplicate. */
   #numberCopies(frame: Frame): void {
     for (let i = 0; i < frame.times.length; i++) {
       const seq = frame.firstSeq + i;
-      // A copy of something unnumbered comes too early to do harm.
+      // A duplicate of a message that has no number yet does no harm.
       if (!this.deliverAgain(frame.from, seq)) continue;
       this.#ordering.multicast(SegmentKind.order, writePositions([[frame.from, seq]]));
     }
   }
 
-  /** At the others: whatever is renumbered is redelivered. */
-  #follow(payload: Uint8Array): void {
+  /** At the other members: redelivers each message that got a second number. */
+  #redeliverRenumbered(payload: Uint8Array): void {
     for (let i = 0; i < positionCount(payload); i++) {
       const p = processAt(payload, i);
       const seq = seqAt(payload, i);
@@ -130,9 +128,9 @@ export class CopyingGroup extends RepeatingGroup {
   }
 }
 
-/** Leaves once all stop markers have come, whatever is still held back. */
+/** Exits once all stop markers have arrived, even if messages are still held back. */
 export class HurriedGroup extends GroupProcess {
-  /** How many have not stopped, as far as this process knows. */
+  /** The number of members whose stop marker hasn't been seen. */
   #active: number;
   #hasLeft = false;
 
@@ -171,15 +169,17 @@ export class HurriedGroup extends GroupProcess {
   }
 }
 
-/** It ends when it has delivered everything, whether or not it hears that the others have: they
- * may only be waiting for acknowledgements. */
+/**
+ * Exits once it has delivered everything itself, although the other members may still be waiting
+ * for acknowledgements.
+ */
 export class ContentGroup extends GroupProcess {
   override get complete(): boolean {
     return this.finished;
   }
 }
 
-/** Whether a frame only asks for knowledge. */
+/** Returns whether a frame only asks for acknowledgements. */
 export function isProbe({ kind, flags, times, gaps }: Frame): boolean {
   return kind === FrameKind.data && (flags & FrameFlag.replyWanted) !== 0 &&
     times.length === 0 && gaps.length === 0;

@@ -1,8 +1,4 @@
-/**
- * Faulty parts of orders, for the mistakes in `order_bugs.ts`.
- *
- * @module
- */
+/** Faulty ordering components, for the planted bugs in `order_bugs.ts`. */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
@@ -13,10 +9,10 @@ import { LamportClock } from "../protocol/logical_clocks.ts";
 import { CausalOrdering } from "../protocol/ordering/causal.ts";
 import type { Ordering, OrderingContext } from "../protocol/ordering/ordering.ts";
 
-/** Equal times are ordered by arrival. */
+/** Breaks ties between equal times by arrival order. */
 export class ArrivalQueue extends HoldbackQueue {
   readonly #size: number;
-  /** When each held-back segment of each process arrived, as a count of arrivals. */
+  /** For each sender, the arrival index of each held-back segment. */
   readonly #arrivals: number[][];
   #arrived = 0;
 
@@ -48,14 +44,14 @@ export class ArrivalQueue extends HoldbackQueue {
   }
 }
 
-/** Ignores the clocks of others. */
+/** Never merges the clocks of other processes. */
 export class LonelyClock extends LamportClock {
   override merge(): number {
     return this.time;
   }
 }
 
-/** Believes that everyone has everything. */
+/** Reports that every member has acknowledged everything. */
 export class Optimism extends Knowledge {
   override allPast(): number {
     return Infinity;
@@ -74,25 +70,25 @@ export class Optimism extends Knowledge {
   }
 }
 
-/** Learns from an acknowledgement as if its sender had sent no segments before. */
+/** Applies an acknowledgement without waiting for the segments that its sender sent before it. */
 export class HastyKnowledge extends Knowledge {
   override learn(from: ProcessId, acks: Uint32Array, _sent: number, clock: number): boolean {
     return super.learn(from, acks, 0, clock);
   }
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
 /** Sends vector clocks, but ignores those it receives. */
 export class ImpatientOrdering extends CausalOrdering {
   override accept(...segment: Parameters<Ordering["accept"]>): void {
     const [sender, seq, time, kind, payload] = segment;
     const isClock = kind === SegmentKind.order;
-    super.accept(sender, seq, time, kind, isClock ? NOTHING : payload);
+    super.accept(sender, seq, time, kind, isClock ? EMPTY : payload);
   }
 }
 
-/** A context in which a vector clock that takes several segments loses all but the first. */
+/** Returns a context that sends only the first segment of a vector clock that needs several. */
 export function withShortClocks(context: OrderingContext): OrderingContext {
   const { link } = context;
   let last = 0;
@@ -106,7 +102,6 @@ export function withShortClocks(context: OrderingContext): OrderingContext {
   return { ...context, link: withOverrides(link, { multicast }) };
 }
 
-/** What the order knows about a segment. */
 interface Entry {
   readonly time: number;
   readonly sender: ProcessId;
@@ -114,7 +109,7 @@ interface Entry {
   readonly payload: Uint8Array;
 }
 
-/** Delivers in the order of arrival. */
+/** Delivers in arrival order. */
 export class SortingOrdering implements Ordering {
   readonly #context: OrderingContext;
   readonly #clock = new LamportClock();
@@ -133,7 +128,7 @@ export class SortingOrdering implements Ordering {
     return this.#clock.time;
   }
 
-  /** The log as shown at the end: in the order of ⟨time, process⟩. */
+  /** The final log, sorted by ⟨time, process⟩. */
   get sortedLog(): Entry[] {
     return this.#log.toSorted((a, b) => a.time - b.time || a.sender - b.sender);
   }
@@ -166,6 +161,6 @@ export class SortingOrdering implements Ordering {
   }
 
   collectAwaited(): void {
-    // No process holds up a delivery.
+    // Delivery never waits for another process.
   }
 }

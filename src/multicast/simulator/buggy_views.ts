@@ -1,8 +1,4 @@
-/**
- * Faulty parts of views, for the mistakes in `view_bugs.ts`.
- *
- * @module
- */
+/** Faulty view-change components, for the planted bugs in `view_bugs.ts`. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
@@ -15,10 +11,10 @@ import type { Frozen } from "../protocol/views/view_messages.ts";
 import { VIEW_PARTS, type ViewOptions } from "../protocol/views/view_parts.ts";
 import { SIMULATED_RUN } from "./simulated_process.ts";
 
-type Conclusion = Parameters<GroupProcess["conclude"]>;
+type FlushArgs = Parameters<GroupProcess["conclude"]>;
 
-/** Goes on after it has said what it has. */
-class RestlessGroup extends GroupProcess {
+/** Keeps running after it has been frozen. */
+class NoFreezeGroup extends GroupProcess {
   isRestless = false;
 
   override freeze(): void {
@@ -26,32 +22,32 @@ class RestlessGroup extends GroupProcess {
   }
 }
 
-/** A group whose members go on acknowledging and delivering when a view ends. */
+/** Creates a group whose members keep acknowledging and delivering during a view change. */
 export function makeRestlessGroup(
   self: Member,
   options: ViewOptions,
   outbox: LastingOutbox,
 ): LastingGroup {
-  let process: RestlessGroup | null = null;
+  let process: NoFreezeGroup | null = null;
   const makeProcess: typeof VIEW_PARTS.makeProcess = (...parts) =>
-    process = new RestlessGroup(...parts);
+    process = new NoFreezeGroup(...parts);
   const group = new LastingGroup(self, options, outbox, { ...VIEW_PARTS, makeProcess });
   return withOverrides(group, {
     receiveFrame: (run, frame, now) => {
-      if (isOfView(run) && process?.isRestless) process.receive(frame, now);
+      if (isViewRun(run) && process?.isRestless) process.receive(frame, now);
       return group.receiveFrame(run, frame, now);
     },
   });
 }
 
-/** Delivers nothing at the end of a view. */
+/** Skips the flush at the end of a view. */
 export class HastyGroup extends GroupProcess {
   override conclude(): void {
-    // The next view has begun already.
+    // The bug: the remaining messages are dropped.
   }
 }
 
-/** Delivers what the others multicast, and had delivered late, in the next view too. */
+/** Delivers the other members' flushed messages a second time. */
 export class RepetitiveGroup extends GroupProcess {
   readonly #conclude: (conclude: () => void) => void;
 
@@ -76,14 +72,14 @@ export class RepetitiveGroup extends GroupProcess {
     };
   }
 
-  override conclude(...end: Conclusion): void {
+  override conclude(...end: FlushArgs): void {
     this.#conclude(() => super.conclude(...end));
   }
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
-/** Takes the fragments that it has for the whole message when a view ends. */
+/** At the end of a view, delivers the fragments that it has as if they were the whole message. */
 export class PatchyGroup extends GroupProcess {
   readonly #open = new Set<ProcessId>();
 
@@ -93,25 +89,25 @@ export class PatchyGroup extends GroupProcess {
     super.deliverSegment(sender, kind, payload);
   }
 
-  override conclude(...end: Conclusion): void {
+  override conclude(...end: FlushArgs): void {
     super.conclude(...end);
-    for (const sender of this.#open) super.deliverSegment(sender, SegmentKind.last, NOTHING);
+    for (const sender of this.#open) super.deliverSegment(sender, SegmentKind.last, EMPTY);
   }
 }
 
-/** Makes processes that don't multicast the same payload twice. */
+/** Returns a factory for processes that never resend a payload in a later view. */
 export function negligentProcesses(): typeof VIEW_PARTS.makeProcess {
-  const known = new WeakSet<Uint8Array>();
-  return (options, outbox) => new NegligentGroup(options, outbox, known);
+  const sent = new WeakSet<Uint8Array>();
+  return (options, outbox) => new NoResendGroup(options, outbox, sent);
 }
 
-class NegligentGroup extends GroupProcess {
-  readonly #known: WeakSet<Uint8Array>;
+class NoResendGroup extends GroupProcess {
+  readonly #sent: WeakSet<Uint8Array>;
   #isWaiting = false;
 
-  constructor(options: GroupOptions, outbox: GroupOutbox, known: WeakSet<Uint8Array>) {
+  constructor(options: GroupOptions, outbox: GroupOutbox, sent: WeakSet<Uint8Array>) {
     super(options, outbox);
-    this.#known = known;
+    this.#sent = sent;
   }
 
   override get writable(): boolean {
@@ -119,20 +115,20 @@ class NegligentGroup extends GroupProcess {
   }
 
   override multicast(payload: Uint8Array, now: Millis): number {
-    this.#isWaiting ||= this.#known.has(payload);
-    this.#known.add(payload);
+    this.#isWaiting ||= this.#sent.has(payload);
+    this.#sent.add(payload);
     return this.#isWaiting ? 0 : super.multicast(payload, now);
   }
 }
 
-/** Always proposes what it thinks best. */
+/** Ignores accepted proposals and always proposes its own. */
 export class StubbornSuccession extends Succession {
   override choose(answers: ReadonlyMap<ProcessId, Frozen>): Successor | null {
     return super.choose(withoutAccepted(answers));
   }
 }
 
-/** Proposes the cut of one proposal with the members of another. */
+/** Proposes the cut of the accepted proposal with the members of its own. */
 export class BlendingSuccession extends Succession {
   override choose(answers: ReadonlyMap<ProcessId, Frozen>): Successor | null {
     const accepted = super.choose(answers);
@@ -145,26 +141,26 @@ function withoutAccepted(answers: ReadonlyMap<ProcessId, Frozen>): Map<ProcessId
   return new Map([...answers].map(([p, answer]) => [p, { ...answer, accepted: null }]));
 }
 
-/** Counts an answer of this type for its latest ballot, whichever ballot it was for. */
+/** Counts a reply of this type towards the latest ballot, whichever ballot it was for. */
 export function makeStaleAnswerSuccession(
   type: "frozen" | "accept",
   ...[view, self, context, absences]: ConstructorParameters<typeof Succession>
 ): Succession {
   let ballot = 0;
   const observed = withOverrides(context, {
-    tell: (to, news) => {
-      if (news.type === "freeze") ballot = news.ballot;
-      context.tell(to, news);
+    tell: (to, event) => {
+      if (event.type === "freeze") ballot = event.ballot;
+      context.tell(to, event);
     },
   });
-  const succession = new Succession(view, self, observed, absences);
-  return withOverrides(succession, {
-    receive: (from, news) =>
-      succession.receive(from, news.type === type ? { ...news, ballot } : news),
+  const viewChange = new Succession(view, self, observed, absences);
+  return withOverrides(viewChange, {
+    receive: (from, event) =>
+      viewChange.receive(from, event.type === type ? { ...event, ballot } : event),
   });
 }
 
-/** Lets those decide who can be reached. */
+/** Treats the reachable members as a quorum, however few they are. */
 export class PresentSuccession extends Succession {
   override hasQuorum(): boolean {
     return true;
@@ -175,14 +171,14 @@ export class PresentSuccession extends Succession {
   }
 }
 
-/** Lets the members of the next view decide about it: those who can be reached. */
+/** Takes the quorum from the next view, which consists of the reachable members. */
 export class FutureSuccession extends Succession {
   override hasQuorum(): boolean {
     return true;
   }
 }
 
-/** A group in which all views have the same run number. */
+/** Uses the same run number for all views. */
 export class TimelessGroup extends LastingGroup {
   readonly #run: () => number;
 
@@ -193,26 +189,26 @@ export class TimelessGroup extends LastingGroup {
       options,
       withOverrides(outbox, {
         open: (run, ...channel) => {
-          if (isOfView(run)) latest = run;
-          return outbox.open(isOfView(run) ? SIMULATED_RUN : run, ...channel);
+          if (isViewRun(run)) latest = run;
+          return outbox.open(isViewRun(run) ? SIMULATED_RUN : run, ...channel);
         },
-        close: (run) => outbox.close(isOfView(run) ? SIMULATED_RUN : run),
+        close: (run) => outbox.close(isViewRun(run) ? SIMULATED_RUN : run),
       }),
     );
     this.#run = () => latest;
   }
 
   override receiveFrame(run: number, frame: Frame, now: Millis): boolean {
-    return super.receiveFrame(isOfView(run) ? this.#run() : run, frame, now);
+    return super.receiveFrame(isViewRun(run) ? this.#run() : run, frame, now);
   }
 }
 
-/** Transfers have far higher run numbers. */
-function isOfView(run: number): boolean {
+/** State transfers have far higher run numbers than views. */
+function isViewRun(run: number): boolean {
   return run < 2 ** 32;
 }
 
-/** Delivers what it has when the others go on without it. */
+/** Creates a group whose excluded members deliver the messages that they still hold. */
 export function makeDefiantGroup(
   self: Member,
   options: ViewOptions,
@@ -229,30 +225,30 @@ export function makeDefiantGroup(
       },
     });
   };
-  const defiant = withOverrides(outbox, {
+  const faultyOutbox = withOverrides(outbox, {
     close: (run) => {
       outbox.close(run);
-      if (!isOfView(run) || process === null) return;
+      if (!isViewRun(run) || process === null) return;
       process.freeze();
       process.conclude(process.held, [], 0);
     },
   });
-  return new LastingGroup(self, options, defiant, { ...VIEW_PARTS, makeProcess });
+  return new LastingGroup(self, options, faultyOutbox, { ...VIEW_PARTS, makeProcess });
 }
 
-/** Gives newcomers the state with which the last view began. */
+/** Creates a group that gives joiners the state from the start of the previous view. */
 export function makeOutdatedGroup(
   self: Member,
   options: ViewOptions,
   outbox: LastingOutbox,
 ): LastingGroup {
-  let state: Uint8Array = NOTHING;
-  const outdated = withOverrides(outbox, {
+  let state: Uint8Array = EMPTY;
+  const staleOutbox = withOverrides(outbox, {
     save: () => state,
-    news: (news) => {
-      outbox.news(news);
-      if (news.type === "view") state = outbox.save();
+    news: (event) => {
+      outbox.news(event);
+      if (event.type === "view") state = outbox.save();
     },
   });
-  return new LastingGroup(self, options, outdated);
+  return new LastingGroup(self, options, staleOutbox);
 }

@@ -1,14 +1,12 @@
 /**
- * The state of a simulated application: all that it has delivered, in order. So whoever comes back
- * ends up with the same log as all others.
- *
- * @module
+ * The state of the simulated application: the ordered list of its deliveries. With state transfer,
+ * a process that rejoins ends up with the same log as the others.
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import { DELIVER, type Journal, MULTICAST } from "../../core/history/journal.ts";
 
-/** Which messages a process has delivered. */
+/** Serializes the sender and number of each delivered message. */
 export function saveDeliveries(journal: Journal): Uint8Array {
   const { kind, sender, seq } = journal.columns();
   const log: number[] = [];
@@ -16,22 +14,22 @@ export function saveDeliveries(journal: Journal): Uint8Array {
   return new Uint8Array(Uint32Array.from(log).buffer);
 }
 
-/** Adds the deliveries that a process has missed. Returns how many there are. */
+/** Appends the deliveries in `state` that the journal is missing. Returns their number. */
 export function restoreDeliveries(journal: Journal, state: Uint8Array): number {
   const { kind, sender, seq } = journal.columns();
   const latest = new Map<number, number>();
   for (let i = 0; i < kind.length; i++) if (kind[i] === DELIVER) latest.set(sender[i]!, seq[i]!);
   const log = new Uint32Array(state.slice().buffer);
-  let missed = 0;
+  let added = 0;
   for (let i = 0; i < log.length; i += 2) {
     if (log[i + 1]! <= (latest.get(log[i]!) ?? 0)) continue;
     journal.deliver(log[i]!, log[i + 1]!, NaN, NaN);
-    missed++;
+    added++;
   }
-  return missed;
+  return added;
 }
 
-/** How many messages of this sender a process has delivered. */
+/** Counts the delivered messages that `process` sent. */
 export function countDelivered(journal: Journal, process: ProcessId): number {
   const { kind, sender } = journal.columns();
   return kind.reduce(
@@ -40,7 +38,6 @@ export function countDelivered(journal: Journal, process: ProcessId): number {
   );
 }
 
-/** How many messages a process has multicast. */
 export function countMulticast(journal: Journal): number {
   return journal.columns().kind.reduce((sum, each) => each === MULTICAST ? sum + 1 : sum, 0);
 }

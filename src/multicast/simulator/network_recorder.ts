@@ -1,20 +1,7 @@
 /**
- * Records what happens to the messages of a simulated run: which flew from where to where, what
- * became of them, and what went wrong meanwhile.
- *
- * ```ts
- * import { NetworkRecorder } from "./network_recorder.ts";
- * import type { SimulationOptions } from "./order_simulation_options.ts";
- * import { simulateOrder } from "./order_simulation.ts";
- *
- * function flights(options: SimulationOptions): number {
- *   const recorder = new NetworkRecorder(options);
- *   simulateOrder(options, recorder);
- *   return recorder.trace().flights.length;
- * }
- * ```
- *
- * @module
+ * Records what happens to the messages of a simulated run: each transmission over a link (a
+ * flight), its outcome, and the faults. Pass a `NetworkRecorder` to `simulateOrder` as the
+ * observer, and call `trace()` afterwards.
  */
 
 import {
@@ -45,7 +32,7 @@ import { isViewDatagram } from "../wire/view_messages.ts";
 import type { SimulationOptions } from "./order_simulation_options.ts";
 import { SIMULATED_RUN } from "./simulated_process.ts";
 
-/** A view that somebody has begun. */
+/** A view that a process has installed. */
 export interface ObservedView {
   /** The run number of its frames. */
   readonly run: number;
@@ -53,97 +40,94 @@ export interface ObservedView {
   readonly members: readonly { readonly process: ProcessId; readonly before: number }[];
 }
 
-/** Observes a simulated group. */
 export interface GroupObserver extends NetworkObserver {
-  /** Somebody has begun a view, perhaps after others. */
+  /** Called each time a process installs a view. */
   began(view: ObservedView): void;
 }
 
-/** What is known when a flight begins. */
-type FlightBeginning = Omit<Flight, "arrivedAt" | "fate">;
+type FlightStart = Omit<Flight, "arrivedAt" | "fate">;
 
-/** A flight of one or more pieces of a message: the first over its link, unless a duplicate, has
- * all of them; any other has those sent at one moment. It arrives with its last piece, and not at
- * all if one doesn't. */
+/**
+ * The transmission of one or more pieces of a message over a link. The first transmission covers
+ * all pieces; a duplicate or retransmission covers those sent at the same instant. A flight arrives
+ * with its last piece, and fails if any piece does.
+ */
 class RecordedFlight {
-  readonly #beginning: FlightBeginning;
+  readonly #start: FlightStart;
   readonly #isFirst: boolean;
   #position = -1;
   #hasLast = false;
-  /** How many of its pieces are in flight. */
-  #flying = 0;
+  /** The number of pieces in flight. */
+  #inFlight = 0;
   #arrivedAt: Millis | null = null;
   #fate: FlightFate = "underway";
 
-  /** A flight without pieces. */
-  constructor(beginning: FlightBeginning) {
-    this.#beginning = beginning;
-    this.#isFirst = !beginning.isRetransmission && !beginning.isDuplicate;
+  constructor(start: FlightStart) {
+    this.#start = start;
+    this.#isFirst = !start.isRetransmission && !start.isDuplicate;
   }
 
-  /** Does a piece sent now belong to it? */
+  /** Returns whether a piece that is sent now belongs to this flight. */
   takes(piece: MessagePiece, now: Millis): boolean {
-    const { sender, seq, sentAt } = this.#beginning;
+    const { sender, seq, sentAt } = this.#start;
     if (piece.sender !== sender || piece.seq !== seq) return false;
-    // In a new view, all of a message is multicast again.
+    // A new view resends the whole message, which starts a new flight.
     if (piece.position - this.#position > MAX_FRAGMENTS) return false;
     return piece.position > this.#position && (this.#isFirst || sentAt === now);
   }
 
-  /** Such a piece is sent. */
   add({ position, isLast }: MessagePiece): void {
     this.#position = position;
     this.#hasLast ||= isLast;
-    this.#flying++;
+    this.#inFlight++;
   }
 
-  /** One of its pieces ends. */
+  /** Records the outcome of one piece. */
   settle(fate: Exclude<FlightFate, "underway">, now: Millis): void {
-    this.#flying--;
-    if (this.#fate !== "underway") return; // Another piece has decided.
-    const isWaiting = this.#flying > 0 || (this.#isFirst && !this.#hasLast);
+    this.#inFlight--;
+    if (this.#fate !== "underway") return; // Another piece has already decided the outcome.
+    const isWaiting = this.#inFlight > 0 || (this.#isFirst && !this.#hasLast);
     if (fate === "arrived" && isWaiting) return;
     this.#fate = fate;
     if (fate === "arrived" || fate === "unheard") this.#arrivedAt = now;
   }
 
-  /** Returns what is known of it. */
   toFlight(): Flight {
-    return { ...this.#beginning, arrivedAt: this.#arrivedAt, fate: this.#fate };
+    return { ...this.#start, arrivedAt: this.#arrivedAt, fate: this.#fate };
   }
 }
 
-/** What the copies of a datagram carry, until they end: a flight per piece. */
-interface Cargo {
+/** A datagram with copies in flight, and the flight of each of its pieces. */
+interface TrackedDatagram {
   readonly datagram: SentDatagram;
   readonly sentAt: Millis;
   readonly pieces: readonly MessagePiece[];
   readonly original: readonly RecordedFlight[];
   readonly duplicate: readonly RecordedFlight[];
-  /** How many copies are in flight. */
+  /** The number of copies still in flight. */
   copies: number;
 }
 
-/** Records one run. */
 export class NetworkRecorder implements GroupObserver {
   readonly #maxFlights: number;
   readonly #pieces: MessagePieces;
   readonly #flights: RecordedFlight[] = [];
-  #left = 0;
+  #omitted = 0;
   readonly #faults: TracedFault[] = [];
   #healedAt: Millis | null = null;
   /** By datagram number. */
-  readonly #cargos = new Map<number, Cargo>();
+  readonly #tracked = new Map<number, TrackedDatagram>();
   /** The last piece sent over each link. */
   readonly #sentUpTo = new Map<number, number>();
-  /** The pieces that have arrived over each link, and how many parities of each row. */
+  /**
+   * The pieces that have arrived over each link, and the number of parity datagrams per FEC row.
+   */
   readonly #arrived = new Map<number, Set<number>>();
   readonly #parities = new Map<string, number>();
   /** The latest flight of each kind over each link; it may not have all its pieces yet. */
   readonly #latest = new Map<number, RecordedFlight>();
 
-  /** For a run of this order and this many processes; keeps the first `maxFlights` flights and
-   * counts the rest. */
+  /** Keeps the first `maxFlights` flights and only counts the rest. */
   constructor(
     { order, processes: size }: Pick<SimulationOptions, "order" | "processes">,
     maxFlights = MAX_FLIGHTS,
@@ -152,24 +136,22 @@ export class NetworkRecorder implements GroupObserver {
     this.#pieces = new MessagePieces(order, size);
   }
 
-  /** What has happened so far. */
+  /** Returns the trace so far. */
   trace(): NetworkTrace {
     return {
       flights: this.#flights.map((flight) => flight.toFlight()),
-      left: this.#left,
+      left: this.#omitted,
       faults: [...this.#faults],
       healedAt: this.#healedAt,
     };
   }
 
-  /** See {@linkcode GroupObserver.began}. */
   began(view: ObservedView): void {
     this.#pieces.follow(view);
   }
 
-  /** See {@linkcode NetworkObserver.sent}. */
   sent(datagram: SentDatagram, now: Millis): void {
-    const link = linkOf(datagram);
+    const link = linkKey(datagram);
     const pieces = this.#pieces.read(datagram.bytes);
     if (pieces.length === 0) return;
     const original: RecordedFlight[] = [];
@@ -178,35 +160,32 @@ export class NetworkRecorder implements GroupObserver {
       if (piece.covered !== null) continue;
       const isRetransmission = piece.position <= (this.#sentUpTo.get(link) ?? 0);
       if (!isRetransmission) this.#sentUpTo.set(link, piece.position);
-      original.push(this.#fly(datagram, piece, isRetransmission, false, now));
+      original.push(this.#addToFlight(datagram, piece, isRetransmission, false, now));
       if (datagram.passage !== "doubled") continue;
-      duplicate.push(this.#fly(datagram, piece, isRetransmission, true, now));
+      duplicate.push(this.#addToFlight(datagram, piece, isRetransmission, true, now));
     }
     const { number, passage } = datagram;
     if (passage === "cut" || passage === "lost") {
       for (const flight of original) flight.settle(passage, now);
     } else {
       const copies = passage === "doubled" ? 2 : 1;
-      this.#cargos.set(number, { datagram, sentAt: now, pieces, original, duplicate, copies });
+      this.#tracked.set(number, { datagram, sentAt: now, pieces, original, duplicate, copies });
     }
   }
 
-  /** See {@linkcode NetworkObserver.settled}. */
   settled(number: number, isDuplicate: boolean, fate: CopyFate, now: Millis): void {
-    const cargo = this.#cargos.get(number);
-    if (cargo === undefined) return; // It carries no message.
-    if (--cargo.copies === 0) this.#cargos.delete(number);
-    const flights = isDuplicate ? cargo.duplicate : cargo.original;
+    const tracked = this.#tracked.get(number);
+    if (tracked === undefined) return; // The datagram carries no message.
+    if (--tracked.copies === 0) this.#tracked.delete(number);
+    const flights = isDuplicate ? tracked.duplicate : tracked.original;
     for (const flight of flights) flight.settle(fate, now);
-    if (fate === "arrived") this.#arrive(cargo, now);
+    if (fate === "arrived") this.#arrive(tracked, now);
   }
 
-  /** See {@linkcode NetworkObserver.slowed}. */
   slowed(process: ProcessId, end: Millis): void {
     this.#faults.push({ kind: "slow", process, links: [], at: 0, end });
   }
 
-  /** See {@linkcode NetworkObserver.struck}. */
   struck(fault: Fault): void {
     const { kind, at, end } = fault;
     this.#faults.push({
@@ -218,14 +197,16 @@ export class NetworkRecorder implements GroupObserver {
     });
   }
 
-  /** See {@linkcode NetworkObserver.healed}. */
   healed(now: Millis): void {
     this.#healedAt = now;
   }
 
-  /** Parities bring what hasn't arrived before them, if they are as many as the datagrams that haven't. */
-  #arrive({ datagram, sentAt, pieces }: Cargo, now: Millis): void {
-    const link = linkOf(datagram);
+  /**
+   * Records an arrival. Parity datagrams recover the missing pieces of their row once there are as
+   * many of them as missing datagrams.
+   */
+  #arrive({ datagram, sentAt, pieces }: TrackedDatagram, now: Millis): void {
+    const link = linkKey(datagram);
     const arrived = this.#arrived.getOrInsertComputed(link, () => new Set());
     const missing = pieces.filter(({ position }) => !arrived.has(position));
     if (pieces[0]!.covered !== null) {
@@ -234,77 +215,79 @@ export class NetworkRecorder implements GroupObserver {
       this.#parities.set(row, parities);
       if (new Set(missing.map(({ covered }) => covered)).size > parities) return;
       for (const piece of missing) {
-        this.#fly(datagram, piece, true, false, sentAt).settle("arrived", now);
+        this.#addToFlight(datagram, piece, true, false, sentAt).settle("arrived", now);
       }
     }
     for (const { position } of missing) arrived.add(position);
   }
 
-  /** The flight that a piece joins: that of earlier pieces, or a new one. */
-  #fly(
+  /** Adds a piece to the flight of the preceding pieces, or to a new flight. */
+  #addToFlight(
     datagram: SentDatagram,
     piece: MessagePiece,
     isRetransmission: boolean,
     isDuplicate: boolean,
     now: Millis,
   ): RecordedFlight {
-    const kind = 4 * linkOf(datagram) + 2 * Number(isRetransmission) + Number(isDuplicate);
+    const kind = 4 * linkKey(datagram) + 2 * Number(isRetransmission) + Number(isDuplicate);
     let flight = this.#latest.get(kind);
     if (flight === undefined || !flight.takes(piece, now)) {
       const { from, to } = datagram;
       const { sender, seq } = piece;
-      const beginning = { from, to, sender, seq, sentAt: now };
-      flight = new RecordedFlight({ ...beginning, isRetransmission, isDuplicate });
+      const start = { from, to, sender, seq, sentAt: now };
+      flight = new RecordedFlight({ ...start, isRetransmission, isDuplicate });
       this.#latest.set(kind, flight);
       if (this.#flights.length < this.#maxFlights) this.#flights.push(flight);
-      else this.#left++;
+      else this.#omitted++;
     }
     flight.add(piece);
     return flight;
   }
 }
 
-function linkOf({ from, to }: SentDatagram): number {
+function linkKey({ from, to }: SentDatagram): number {
   return from * MAX_PROCESSES + to;
 }
 
-/** Reads as a nonexistent member: no datagram is its own. */
-const NOBODY: ProcessId = -1;
+/** The recorder decodes as a nonexistent member, so that no datagram is rejected as its own. */
+const NO_MEMBER: ProcessId = -1;
 
-/** A fragment of a message, or all of it. */
+/** A fragment of a message, or a whole unfragmented message. */
 export interface MessagePiece {
   readonly sender: ProcessId;
   readonly seq: number;
-  /** Its position among its sender's pieces: those first sent later have higher ones. */
+  /** Increases in the order in which the sender first sent its pieces. */
   readonly position: number;
   readonly isLast: boolean;
-  /** In a parity: which datagram of its row has it. */
+  /**
+   * In a parity datagram, the index of the covered datagram that carries the piece; otherwise null.
+   */
   readonly covered: number | null;
 }
 
-/** Reads a simulated group's datagrams, each when it is sent. */
+/** Decodes a simulated group's datagrams as they are sent. */
 export class MessagePieces {
   readonly #order: Order;
-  /** By the run numbers of their frames. */
-  readonly #views = new Map<number, ViewPieces>();
-  /** The same bytes go to many. */
+  /** By run number. */
+  readonly #views = new Map<number, ViewDecoder>();
+  /** Caches the last datagram, because a multicast sends the same bytes to many receivers. */
   #bytes: Uint8Array | null = null;
   #pieces: readonly MessagePiece[] = [];
 
-  /** For a group that begins with `size` processes. */
+  /** @param size The initial number of processes. */
   constructor(order: Order, size: number) {
     this.#order = order;
     const members = Array.from({ length: size }, (_, process) => ({ process, before: 0 }));
     this.follow({ run: SIMULATED_RUN, members });
   }
 
-  /** Reads the frames of another view, too. */
+  /** Starts decoding the frames of another view. */
   follow(view: ObservedView): void {
     if (this.#views.has(view.run)) return;
-    this.#views.set(view.run, new ViewPieces(view, this.#order, this.#views.size));
+    this.#views.set(view.run, new ViewDecoder(view, this.#order, this.#views.size));
   }
 
-  /** The pieces in a datagram; none if it carries no message. */
+  /** Returns the message pieces in a datagram, if any. */
   read(bytes: Uint8Array): readonly MessagePiece[] {
     if (bytes === this.#bytes) return this.#pieces;
     this.#bytes = bytes;
@@ -313,7 +296,7 @@ export class MessagePieces {
   }
 
   #readFrame(bytes: Uint8Array): readonly MessagePiece[] {
-    // Most frames belong to the latest view; some to none, since they carry a state.
+    // Most frames belong to the latest view. State transfer frames belong to no view.
     for (const view of [...this.#views.values()].reverse()) {
       const pieces = view.read(bytes);
       if (pieces !== null) return pieces;
@@ -322,38 +305,38 @@ export class MessagePieces {
   }
 }
 
-/** More than the segments of a process in one view. */
+/** An upper bound on a process's segments in one view. */
 const SEGMENTS_MAX = 2 ** 32;
 
-/** Reads the frames of one view. */
-class ViewPieces {
+/** Decodes the frames of one view. */
+class ViewDecoder {
   readonly #members: ObservedView["members"];
   readonly #reader: DatagramReader;
   readonly #frame: Frame;
   readonly #streams: readonly SegmentedMessages[];
-  /** Where the positions of its pieces begin. */
+  /** The position of the view's first piece. */
   readonly #from: number;
 
   constructor({ run, members }: ObservedView, order: Order, earlierViews: number) {
     const size = members.length;
     this.#members = members;
-    this.#reader = new DatagramReader(run, NOBODY, size, highestSegmentKind(order));
+    this.#reader = new DatagramReader(run, NO_MEMBER, size, highestSegmentKind(order));
     this.#frame = new Frame(size);
     this.#streams = members.map(() => new SegmentedMessages());
     this.#from = earlierViews * SEGMENTS_MAX;
   }
 
-  /** The pieces in a frame; null if it is another view's. */
+  /** Returns the pieces in a frame; null if the frame belongs to another view. */
   read(bytes: Uint8Array): readonly MessagePiece[] | null {
-    const reading = this.#reader.read(bytes, this.#frame);
-    if (reading === "other run") return null;
-    return reading === "frame" ? this.#collect() : [];
+    const result = this.#reader.read(bytes, this.#frame);
+    if (result === "other run") return null;
+    return result === "frame" ? this.#collect() : [];
   }
 
   #collect(): MessagePiece[] {
     const { kind, from, firstSeq, kinds, counts } = this.#frame;
     const { process: sender, before } = this.#members[from]!;
-    if (kind === FrameKind.loose) return [this.#loosePiece(sender)];
+    if (kind === FrameKind.loose) return [this.#bestEffortPiece(sender)];
     const stream = this.#streams[from]!;
     const isParity = kind === FrameKind.parity;
     const covered = isParity ? counts.flatMap((count, i) => Array<number>(count).fill(i)) : null;
@@ -370,7 +353,7 @@ class ViewPieces {
     return pieces;
   }
 
-  #loosePiece(sender: ProcessId): MessagePiece {
+  #bestEffortPiece(sender: ProcessId): MessagePiece {
     const { looseSeq, fragment, fragments } = this.#frame;
     const position = looseSeq * MAX_FRAGMENTS + fragment;
     const isLast = fragment === fragments - 1;
@@ -378,30 +361,30 @@ class ViewPieces {
   }
 }
 
-/** The messages in one process's stream of segments. */
+/** Maps one process's segments to its messages. */
 class SegmentedMessages {
-  /** The message of each segment so far, 0 if none; there is no segment 0. */
+  /** The message number of each segment, or 0 for a control segment. Segments count from 1. */
   readonly #messages: number[] = [0];
   readonly #kinds: number[] = [0];
-  /** How many messages are complete. */
+  /** The number of complete messages. */
   #complete = 0;
 
-  /** Takes in the next segment, or one that was here. */
+  /** Adds the next segment. Retransmitted segments are ignored. */
   add(segment: number, kind: number): void {
     if (segment < this.#messages.length) return;
-    assert(segment === this.#messages.length, "segments leave in their order at first");
-    const isOfMessage = kind === SegmentKind.last || kind === SegmentKind.more;
-    this.#messages.push(isOfMessage ? this.#complete + 1 : 0);
+    assert(segment === this.#messages.length, "segments are first sent in order");
+    const isMessageSegment = kind === SegmentKind.last || kind === SegmentKind.more;
+    this.#messages.push(isMessageSegment ? this.#complete + 1 : 0);
     this.#kinds.push(kind);
     if (kind === SegmentKind.last) this.#complete++;
   }
 
-  /** The number of the message that a segment belongs to, 0 if none. */
+  /** Returns the number of the message that a segment belongs to; 0 for a control segment. */
   messageOf(segment: number): number {
     return this.#messages[segment]!;
   }
 
-  /** Does a message end with this segment? */
+  /** Returns whether the segment is the last of its message. */
   isLast(segment: number): boolean {
     return this.#kinds[segment] === SegmentKind.last;
   }

@@ -1,8 +1,7 @@
 /**
- * How long a delivery and the end of a run can take, from what its network really did: how slow it
- * was, what went wrong, and how many round trips the load needs under the run's limits.
- *
- * @module
+ * Upper bounds on delivery latency and on the time that a run needs to finish. They are derived
+ * from what the network really did: its delays, its faults, and the round trips that the load needs
+ * under the run's limits.
  */
 
 import type { Calm, PaceBounds } from "../history/pace_bounds.ts";
@@ -14,74 +13,75 @@ import { FIRST_SIGN_MS } from "../protocol/views/member_watch.ts";
 import { headerBytes } from "../wire/datagram_writer.ts";
 import type { SimulationOptions } from "./order_simulation_options.ts";
 
-/** After trouble, a process has tried again within this time. Another may have to, to answer. */
+/**
+ * Within this time after a fault, a process has retried, and so has the process that must reply.
+ */
 const RETRIES_MS: Millis = 3000;
 
-/** Round trips from there to the end: the repair, who has it, who has finished. */
+/** The round trips needed after that: to retransmit, to acknowledge, and to agree on completion. */
 const ROUND_TRIPS = 5;
 
-/** How often a full link may get the same in the end, because queues overflow. */
+/** How often a saturated link may carry the same data, because queues overflow. */
 const TIMES_SENT = 3;
 
-/** Without an order, a process waits so long for missing messages at the end. */
+/** With `--order none`, how long a process waits for missing messages at the end. */
 const SETTLING_MS: Millis = 10_000;
 
-/** Notes trouble as it happens. */
+/** Tracks the fault-free periods of a run, and the longest delay within them. */
 export class CalmWatch {
   #since: Micros = 0;
-  /** Troubles that last. */
-  #lasting = 0;
-  readonly #calms: Calm[] = [];
-  #slowest: Micros = 0;
+  /** The number of faults in progress. */
+  #activeFaults = 0;
+  readonly #periods: Calm[] = [];
+  #longestDelay: Micros = 0;
 
-  /** Something went wrong, such as the loss of a datagram. */
+  /** Records an instantaneous fault, such as a lost datagram. */
   disturb(now: Micros): void {
-    this.#close(now);
+    this.#closePeriod(now);
     this.#since = now;
   }
 
-  /** A trouble begins, such as a pause. */
+  /** Records the start of a fault with a duration, such as a pause. */
   begin(now: Micros): void {
-    this.#close(now);
-    this.#lasting++;
+    this.#closePeriod(now);
+    this.#activeFaults++;
   }
 
-  /** It ends. */
   end(now: Micros): void {
-    this.#lasting--;
+    this.#activeFaults--;
     this.#since = now;
   }
 
-  /** A datagram takes so long. */
-  pass(took: Micros): void {
-    if (this.#lasting === 0 && took > this.#slowest) this.#slowest = took;
+  /** Records the transit time of a datagram. */
+  pass(delay: Micros): void {
+    if (this.#activeFaults === 0 && delay > this.#longestDelay) this.#longestDelay = delay;
   }
 
-  /** What can be said about a run that has lasted until now. */
+  /** Returns the bounds for the run up to `now`. */
   bounds(options: SimulationOptions, now: Micros): PaceBounds {
-    const last = this.#lasting > 0 ? [] : [{ from: this.#since / 1000, to: now / 1000 }];
-    const roundTripMs = 2 * this.#slowest / 1000;
+    const last = this.#activeFaults > 0 ? [] : [{ from: this.#since / 1000, to: now / 1000 }];
+    const roundTripMs = 2 * this.#longestDelay / 1000;
     const { faults: { crashes }, silentRate = 0 } = options;
     const silenceMs = crashes > 0 && silentRate > 0 ? FIRST_SIGN_MS : 0;
     const longestMs = RETRIES_MS + silenceMs + transferMs(options) +
       roundTripMs * (ROUND_TRIPS + countRounds(options));
     const settlingMs = options.order === "none" ? SETTLING_MS : 0;
     return {
-      calms: [...this.#calms, ...last],
+      calms: [...this.#periods, ...last],
       longestMs,
       startMs: RETRIES_MS + roundTripMs * ROUND_TRIPS + options.intervalMaxMs,
       endMs: longestMs + settlingMs,
     };
   }
 
-  /** Keeps the calm that ends now, unless it was too short to prove anything. */
-  #close(now: Micros): void {
-    if (this.#lasting > 0 || now - this.#since < RETRIES_MS * 1000) return;
-    this.#calms.push({ from: this.#since / 1000, to: now / 1000 });
+  /** Records the calm period that ends now, unless it was too short to prove anything. */
+  #closePeriod(now: Micros): void {
+    if (this.#activeFaults > 0 || now - this.#since < RETRIES_MS * 1000) return;
+    this.#periods.push({ from: this.#since / 1000, to: now / 1000 });
   }
 }
 
-/** How many round trips it takes to send everything, if all is sent at once. */
+/** Estimates the round trips needed to send the whole load, if it is offered all at once. */
 export function countRounds(options: SimulationOptions): number {
   const { processes, messages, payloadBytes } = options;
   const { aheadLimit, holdbackLimit, gapLimit, sharedBufferBytes } = {
@@ -91,13 +91,15 @@ export function countRounds(options: SimulationOptions): number {
   const segments = countSegments(options);
   const halfBytes = sharedBufferBytes / 2;
   const windowBytes = Math.max(Math.min(4096, halfBytes), halfBytes / Math.max(1, processes - 1));
-  // What came too early is dropped, and requested again only after a timeout.
+  // Segments that arrive too early are dropped, and requested again only after a timeout.
   return 3 * segments / aheadLimit + 2 * segments / holdbackLimit + segments / gapLimit / 8 +
     2 * (messages * payloadBytes + 16 * segments) / windowBytes;
 }
 
-/** How long links with a rate need for everything, if it is sent a few times and each segment takes a
- * datagram of its own, as does its acknowledgement. */
+/**
+ * Returns how long rate-limited links need for the whole load, assuming that it is sent a few times
+ * and that each segment and each acknowledgement takes a whole datagram.
+ */
 export function transferMs(options: SimulationOptions): Millis {
   const { processes, messages, payloadBytes, bytesPerSecond = Infinity } = options;
   const datagrams = countSegments(options) * (1 + processes);
@@ -105,12 +107,12 @@ export function transferMs(options: SimulationOptions): Millis {
   return TIMES_SENT * bytes / bytesPerSecond * 1000;
 }
 
-/** At most so many segments of a process. */
+/** Returns an upper bound on the segments that one process sends. */
 function countSegments(
   { processes, messages, payloadBytes, maxDatagramBytes }: SimulationOptions,
 ): number {
-  // The header takes some of a datagram.
+  // The header takes up part of each datagram.
   const fragments = Math.ceil((payloadBytes + 1) / Math.max(64, maxDatagramBytes - 130));
-  // As much again may be said about the order, at the sequencer once for each message of anybody.
+  // Ordering metadata adds segments: at the sequencer, up to one for each message of each process.
   return messages * (fragments + processes) + 1;
 }

@@ -1,8 +1,6 @@
 /**
- * Mistakes to watch: small variations of the real protocols, each wrong in one point. They show why
- * it matters, and that the checkers catch it.
- *
- * @module
+ * Planted bugs: variants of the real protocols that each differ in one detail. They show why the
+ * detail matters, and that the checkers catch its absence.
  */
 
 import { SEAL_BUGS } from "../../simulation/simulator/stranger.ts";
@@ -35,11 +33,11 @@ import type { Frame, GroupOutbox } from "../protocol/frame.ts";
 
 export type { Bug };
 
-/** The mistakes, each with what the real protocol does there and what happens here instead. */
+/** Each comment compares the correct behaviour with the bug. */
 const BUGS: readonly Bug[] = [
   {
-    // right:  of equal times, the lower process number comes first
-    // here:   of equal times, what arrived here first comes first
+    // correct: break ties between equal times by process number
+    // bug: break them by arrival order
     name: "no-tie-break",
     order: "lamport",
     explanation: "messages with equal Lamport times are delivered in the order in which they " +
@@ -52,27 +50,30 @@ const BUGS: readonly Bug[] = [
     }),
   },
   {
-    // right:  on receipt of m:  clock := max(clock, time of m) + 1  (rule IR2 of Lamport 1978)
-    // here:   on receipt of m:  nothing
+    // correct: on receipt of m: clock := max(clock, time of m) + 1 (rule IR2 of Lamport 1978)
+    // bug: on receipt of m: nothing
     name: "clock-never-merged",
     order: "lamport",
-    explanation: "the logical clock counts a process's own multicasts and ignores the times of " +
-      "received messages, so an answer may have a lower time than the message that it answers",
+    explanation:
+      "the logical clock counts a process's own multicasts and ignores the times of received " +
+      "messages, so a reply may have a lower time than the message that it replies to",
     caughtBy: "clock",
     makeGroup: withParts({
       makeOrdering: (_, context) => new LamportOrdering(context, { clock: new LonelyClock() }),
     }),
   },
   {
-    // right:  deliver the head of the hold-back queue when every member is past its time and has it
-    // here:   deliver the head of the hold-back queue
+    // correct: deliver the head of the hold-back queue once every member has it and is past its
+    // time
+    // bug: deliver the head of the hold-back queue
     name: "deliver-without-acks",
     order: "lamport",
-    explanation: "the head of the hold-back queue is delivered at once instead of when all have " +
-      "acknowledged it, although a message with a lower time may still be on its way",
+    explanation:
+      "the head of the hold-back queue is delivered without waiting for all acknowledgements, " +
+      "although a message with a lower time may still be in flight",
     caughtBy: "total",
     makeGroup: withParts({
-      // The links keep the true knowledge: only the order believes this one.
+      // Only the ordering gets the faulty ack matrix; the transport keeps the real one.
       makeOrdering: (_, context) => {
         const knowledge = new Optimism(context.self, context.size);
         return new LamportOrdering({ ...context, knowledge });
@@ -80,8 +81,8 @@ const BUGS: readonly Bug[] = [
     }),
   },
   {
-    // right:  the clock in an acknowledgement counts when all that its sender sent before is here
-    // here:   the clock in an acknowledgement counts at once
+    // correct: an acknowledgement's clock counts once its sender's earlier segments have arrived
+    // bug: it counts immediately
     name: "ack-before-fifo",
     order: "lamport",
     explanation: "the clock in an acknowledgement counts even if earlier messages from its " +
@@ -90,57 +91,59 @@ const BUGS: readonly Bug[] = [
     makeGroup: withParts({ makeKnowledge: (self, size) => new HastyKnowledge(self, size) }),
   },
   {
-    // right:  on receipt of m:  unless m was received before, hold it back
-    // here:   on receipt of m:  if m was delivered before, deliver it again
+    // correct: on receipt of m: unless m was received before, hold it back
+    // bug: on receipt of m: if m was delivered before, deliver it again
     name: "no-duplicate-check",
     order: "lamport",
     explanation:
-      "nobody checks whether a message has already arrived, so one that the network duplicated, " +
-      "or that was sent again because its acknowledgement was lost, is delivered twice",
+      "receivers don't check for duplicates, so a message that the network duplicated, or that " +
+      "was retransmitted because its acknowledgement was lost, is delivered twice",
     caughtBy: "integrity",
-    makeGroup: ofProcesses((...process) => new ForgetfulGroup(...process)),
+    makeGroup: withProcess((...process) => new ForgetfulGroup(...process)),
   },
   {
-    // right:  what a member lacks is resent to it until it has acknowledged it
-    // here:   a message is sent once
+    // correct: retransmit a message to a member until the member acknowledges it
+    // bug: send each message once
     name: "no-retransmission",
     order: "lamport",
-    explanation: "a message is sent only once, so if it is lost, everybody waits forever for the " +
-      "process that didn't get it",
+    explanation:
+      "a message is sent only once, so if it is lost, all processes wait forever for the one " +
+      "that missed it",
     caughtBy: "liveness",
-    makeGroup: ofProcesses((options, outbox) => {
-      // Segments go to everyone at first, and to single processes when resent.
-      const once = withoutSome(outbox, ({ times }) => times.length > 0);
-      return new GroupProcess(options, once);
+    makeGroup: withProcess((options, outbox) => {
+      // The first transmission is a multicast, so unicast segments are retransmissions.
+      const sendOnce = dropUnicasts(outbox, ({ times }) => times.length > 0);
+      return new GroupProcess(options, sendOnce);
     }),
   },
   {
-    // right:  a process lacking an acknowledgement of any message asks for it
-    // here:   a process lacking one for its own message resends the message
+    // correct: a process that misses an acknowledgement of any message asks for it
+    // bug: only the message's sender reacts, by retransmitting
     name: "third-party-ack-lost",
     order: "lamport",
     explanation:
-      "only a message's sender makes up for lost acknowledgements, by sending the message " +
-      "again, so a process that misses another receiver's last acknowledgement waits forever",
+      "only a message's sender recovers lost acknowledgements, by retransmitting the message, so " +
+      "a process that misses another receiver's last acknowledgement waits forever",
     caughtBy: "liveness",
-    makeGroup: ofProcesses((options, outbox) =>
-      new ContentGroup(options, withoutSome(outbox, isProbe))
+    makeGroup: withProcess((options, outbox) =>
+      new ContentGroup(options, dropUnicasts(outbox, isProbe))
     ),
   },
   {
-    // right:  a stop marker counts when delivered, in its turn; a process that has delivered all
-    //         is done, and leaves when all are
-    // here:   a stop marker counts when received; a process that has them all leaves
+    // correct: a stop marker counts when delivered in order; a process that has delivered all of
+    //          them is done, and exits when all processes are
+    // bug: a stop marker counts when received; a process that has them all exits
     name: "stop-overtakes",
     order: "lamport",
-    explanation: "a stop marker counts when it arrives instead of in its turn, so a process " +
-      "leaves while messages are still held back, and never delivers what others do",
+    explanation:
+      "a stop marker counts when it arrives instead of when it is delivered, so a process exits " +
+      "while messages are still held back, and never delivers them",
     caughtBy: "agreement",
-    makeGroup: ofProcesses((...process) => new HurriedGroup(...process)),
+    makeGroup: withProcess((...process) => new HurriedGroup(...process)),
   },
   {
-    // right:  hold m back until nothing that belongs before it can come; then deliver it
-    // here:   deliver m on receipt; at the end, sort the log
+    // correct: hold m back until no earlier message can arrive; then deliver it
+    // bug: deliver m on receipt; at the end, sort the log
     name: "sort-at-end",
     order: "lamport",
     explanation: "messages are delivered on receipt, and the log is sorted by Lamport time at " +
@@ -149,77 +152,80 @@ const BUGS: readonly Bug[] = [
     makeGroup: withParts({ makeOrdering: (_, context) => new SortingOrdering(context) }),
   },
   {
-    // right:  on receipt of V' of p:  deliver nothing more of p until V[q] >= V'[q] for all q in it
-    // here:   on receipt of V' of p:  nothing
+    // correct: on receipt of V' of p: deliver nothing more of p until V[q] >= V'[q] for all q in it
+    // bug: on receipt of V' of p: nothing
     name: "dependencies-ignored",
     order: "causal",
-    explanation: "nobody waits for what a message depends on, so an answer may be delivered " +
-      "before the message that it answers",
+    explanation:
+      "receivers don't wait for a message's dependencies, so a reply may be delivered before the " +
+      "message that it replies to",
     caughtBy: "causal",
     makeGroup: withParts({ makeOrdering: (_, context) => new ImpatientOrdering(context) }),
   },
   {
-    // right:  before m:  send all entries of V that have grown, in as many segments as they take
-    // here:   before m:  send those that fit into one segment
+    // correct: before m: send all entries of V that have grown, in as many segments as needed
+    // bug: before m: send only the entries that fit into one segment
     name: "clock-cut-short",
     order: "causal",
-    explanation: "only as much of a vector clock is sent as fits into one segment, so in a large " +
-      "group a message may be delivered before one that its sender had seen",
+    explanation:
+      "a vector clock is truncated to one segment, so in a large group a message may be " +
+      "delivered before one that its sender had seen",
     caughtBy: "causal",
     makeGroup: withParts({
       makeOrdering: (_, context) => new CausalOrdering(withShortClocks(context)),
     }),
   },
   {
-    // right:  leave when all are known to have delivered everything
-    // here:   leave when this process has delivered everything
+    // correct: exit when all processes are known to have delivered everything
+    // bug: exit when this process has delivered everything
     name: "leaves-too-early",
     order: "fifo",
-    explanation: "a process leaves when it has delivered everything itself, so if its own last " +
-      "message was lost, nobody can send that again",
+    explanation:
+      "a process exits when it has delivered everything itself, so if its own last message was " +
+      "lost, no process can retransmit it",
     caughtBy: "liveness",
-    makeGroup: ofProcesses((...process) => new ContentGroup(...process)),
+    makeGroup: withProcess((...process) => new ContentGroup(...process)),
   },
   {
-    // right:  on receipt of m at the sequencer:  unless m was received before, give it a number
-    // here:   on receipt of m at the sequencer:  give it a number
+    // correct: on receipt of m at the sequencer: unless m was received before, give it a number
+    // bug: on receipt of m at the sequencer: give it a number
     name: "numbering-twice",
     order: "sequencer",
     explanation:
-      "the sequencer gives a number to every copy of a message that it receives, so one " +
-      "whose acknowledgement was lost has two places in the order, and everybody delivers it twice",
+      "the sequencer gives a number to every copy of a message that it receives, so a message " +
+      "whose acknowledgement was lost has two positions in the order, and is delivered twice",
     caughtBy: "integrity",
-    makeGroup: ofProcesses((...process) => new CopyingGroup(...process)),
+    makeGroup: withProcess((...process) => new CopyingGroup(...process)),
   },
 ];
 
-/** Mistakes in closing a group. All orders could have them. */
-const CLOSING_BUGS: readonly Bug[] = SEAL_BUGS.map((bug) => ({
+/** Bugs in the authentication of datagrams. They don't depend on the order. */
+const AUTHENTICATION_BUGS: readonly Bug[] = SEAL_BUGS.map((bug) => ({
   ...bug,
   order: "lamport",
   caughtBy: "defect",
   makeGroup: (...group) => new LastingGroup(...group),
 }));
 
-/** The mistakes in multicast orders, by name. */
+/** All bugs of `simulate order`, by name. */
 export const ORDER_BUGS: ReadonlyMap<string, Bug> = new Map(
-  [...BUGS, ...VIEW_BUGS, ...CLOSING_BUGS].map((bug) => [bug.name, bug]),
+  [...BUGS, ...VIEW_BUGS, ...AUTHENTICATION_BUGS].map((bug) => [bug.name, bug]),
 );
 
-/** The real group, with another process in each view. */
-function ofProcesses(makeProcess: ViewParts["makeProcess"]): MakeGroup {
+/** Returns a factory for the real group, with a custom process in each view. */
+function withProcess(makeProcess: ViewParts["makeProcess"]): MakeGroup {
   return withViewParts({ makeProcess });
 }
 
-/** The real process with some parts replaced. */
+/** Returns a factory for the real group, with some parts of the process replaced. */
 export function withParts(parts: Partial<GroupParts>): MakeGroup {
-  return ofProcesses((options, outbox) =>
+  return withProcess((options, outbox) =>
     new GroupProcess(options, outbox, { ...GROUP_PARTS, ...parts })
   );
 }
 
-/** An outbox that drops some of the frames sent to single processes. */
-function withoutSome(outbox: GroupOutbox, isDropped: (frame: Frame) => boolean): GroupOutbox {
+/** Returns an outbox that drops the unicast frames that match `isDropped`. */
+function dropUnicasts(outbox: GroupOutbox, isDropped: (frame: Frame) => boolean): GroupOutbox {
   return withOverrides(outbox, {
     send: (to, frame) => {
       if (!isDropped(frame)) outbox.send(to, frame);

@@ -1,8 +1,4 @@
-/**
- * What a run of ordered multicast cost, if it is one of those that are comparable.
- *
- * @module
- */
+/** The latency and traffic costs of an ordered multicast run. Only runs on a track have costs. */
 
 import { DELIVER, type Journal, MULTICAST } from "../../core/history/journal.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
@@ -14,25 +10,27 @@ const KINDS = {
   tail: "ms to deliver a message, slowest tenth",
   worst: "ms to deliver a message, slowest one",
   end: "ms from the last multicast to the end",
-  datagrams: "datagrams for each message",
-  bytes: "bytes for each message",
+  datagrams: "datagrams per message",
+  bytes: "bytes per message",
 } as const;
 
-const TRACK_WORDS: Readonly<Record<TrackName, string>> = {
+const TRACK_DESCRIPTIONS: Readonly<Record<TrackName, string>> = {
   sparse: "few messages with losses",
   dense: "many messages with losses",
   bulk: "large messages on a long path",
-  shaken: "processes and links that stand still",
+  shaken: "paused processes and links",
 };
 
-/** The costs of a run, in words: each kind on each track. */
+/** The description of each cost: one per kind and track. */
 export const ORDER_COSTS: Readonly<Record<string, string>> = Object.fromEntries(
-  Object.entries(TRACK_WORDS).flatMap(([track, where]) =>
-    Object.entries(KINDS).map(([kind, what]) => [`${track}-${kind}`, `${what} (${where})`])
+  Object.entries(TRACK_DESCRIPTIONS).flatMap(([track, trackText]) =>
+    Object.entries(KINDS).map((
+      [kind, kindText],
+    ) => [`${track}-${kind}`, `${kindText} (${trackText})`])
   ),
 );
 
-/** What happened in a run, as far as it costs something. */
+/** The measurements that the costs are computed from. */
 export interface Spent {
   readonly journals: readonly Journal[];
   readonly datagrams: number;
@@ -40,17 +38,17 @@ export interface Spent {
   readonly endedMs: Millis;
 }
 
-/** The costs of a finished run; none if no other run is like it. */
-export function costsOf(options: SimulationOptions, spent: Spent): Costs {
+/** Returns the costs of a finished run; empty if the run isn't on a track. */
+export function costsOf(options: SimulationOptions, measurements: Spent): Costs {
   const track = trackOf(options);
   if (track === null) return {};
-  const { journals, datagrams, bytes, endedMs } = spent;
+  const { journals, datagrams, bytes, endedMs } = measurements;
   const { delays, lastMulticastMs } = collectDelays(journals);
   if (delays.length === 0) return {};
   const messages = journals.length * options.messages;
   const costs: Readonly<Record<keyof typeof KINDS, number>> = {
-    tail: rank(delays, 0.9),
-    worst: rank(delays, 1),
+    tail: quantile(delays, 0.9),
+    worst: quantile(delays, 1),
     end: endedMs - lastMulticastMs,
     datagrams: datagrams / messages,
     bytes: bytes / messages,
@@ -60,7 +58,7 @@ export function costsOf(options: SimulationOptions, spent: Spent): Costs {
   );
 }
 
-/** Times from multicast to delivery elsewhere, in ascending order. */
+/** Returns the sorted delays from each multicast to its deliveries at other processes. */
 function collectDelays(journals: readonly Journal[]) {
   const columns = journals.map((journal) => journal.columns());
   const multicastAt = columns.map(({ kind, seq, at }) => {
@@ -79,7 +77,7 @@ function collectDelays(journals: readonly Journal[]) {
   return { delays: new Float64Array(delays).sort(), lastMulticastMs };
 }
 
-/** The value below which this share of sorted values lies. */
-function rank(sorted: Float64Array, share: number): number {
+/** Returns the nearest-rank quantile. */
+function quantile(sorted: Float64Array, share: number): number {
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)]!;
 }

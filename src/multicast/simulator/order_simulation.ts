@@ -1,11 +1,9 @@
 /**
- * A group in a simulated world: the same protocol classes that run on sockets, in virtual time,
- * under faults, all drawn from one seed.
+ * Simulates a multicast group. The protocol classes that run on sockets run here in virtual time,
+ * under faults that are all drawn from one seed.
  *
- * First comes the fault period, in which nothing wrong may be delivered (safety). Then the network
- * heals, and everything due must be delivered within a bound (liveness).
- *
- * @module
+ * During the fault period, no delivery may violate the order (safety). Then the network heals, and
+ * all outstanding messages must be delivered within a bound (liveness).
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -51,13 +49,13 @@ import { memberAt, SharedDatagrams } from "./simulated_channels.ts";
 import { SIMULATED_RUN, SimulatedProcess } from "./simulated_process.ts";
 import { type Fate, ViewWatch } from "./view_watch.ts";
 
-/** Streams of random numbers: drawing from one doesn't affect the others. */
+/** Independent random streams. The numbers are part of what a seed means. */
 const STREAM = { links: 1, faults: 2, workload: 3, changes: 5, stranger: 8, ballots: 9 } as const;
 
-/** So long after all trouble, a run ends if too many have died to go on: nothing else would happen. */
-const REVIEW_MS: Millis = 10_000;
+/** This long after the last fault, the run ends if the group has lost its quorum for good. */
+const QUORUM_CHECK_MS: Millis = 10_000;
 
-/** Runs a simulation to its end, with an observer if given. */
+/** Runs a simulation to completion. */
 export function simulateOrder(
   options: SimulationOptions,
   observer: GroupObserver | null = null,
@@ -67,54 +65,53 @@ export function simulateOrder(
   return simulation.result();
 }
 
-/** A simulation that can be interrupted between two events. */
 export class OrderSimulation extends Simulation {
   readonly #options: SimulationOptions;
   readonly #changes: Changes & Plans;
   readonly #observer: GroupObserver | null;
   readonly #network: SimulatedNetwork;
   /** All processes, by number. */
-  readonly #bodies: Body[] = [];
-  /** Who runs on each machine, or did last. */
-  readonly #places: (Body | undefined)[] = [];
+  readonly #nodes: Body[] = [];
+  /** The current or most recent node in each slot. */
+  readonly #slots: (Body | undefined)[] = [];
   readonly #counts = noOrderCounts();
   readonly #traffic: OrderTraffic;
   readonly #datagrams = new SharedDatagrams();
-  readonly #watch = new CalmWatch();
+  readonly #calmTracker = new CalmWatch();
   readonly #views = new ViewWatch();
-  readonly #troubles: OrderTroubles;
+  readonly #faultInjector: OrderTroubles;
   readonly #ballotFaults: BallotFaults;
   readonly #ballots: BallotEvent[] = [];
-  /** Machines that are slow to receive. */
+  /** The slots with slow receivers. */
   readonly #slow: ReadonlySet<number>;
-  /** Addresses behind a fault that never heals. */
+  /** The slots that are cut off by a permanent fault. */
   readonly #stranded = new Set<number>();
-  /** What happened on the network that never should. */
+  /** Defects that the network has reported. */
   readonly #defects: string[] = [];
-  /** How many bodies have ended. */
-  #ended = 0;
-  /** How much is still to come for which the run waits. */
-  #awaited = 0;
+  /** The number of nodes that have ended. */
+  #endedCount = 0;
+  /** The number of scheduled process starts, which the run waits for. */
+  #pendingStarts = 0;
   #end: Micros;
-  /** The run goes on until then, even if nothing is left to deliver. */
+  /** The run continues until then, even if nothing is left to deliver. */
   readonly #settledAt: Micros;
 
-  /** A world in which nothing has happened yet. An observer changes nothing. */
+  /** Creates the group and schedules the faults. An observer doesn't affect the run. */
   constructor(options: SimulationOptions, observer: GroupObserver | null = null) {
     super();
     const { processes: size, faults, links, faultPeriodMs, livenessMs } = options;
     const changes = this.#changes = changesOf(options);
-    const places = countPlaces(size, changes);
+    const slots = countPlaces(size, changes);
     this.#options = options;
     this.#observer = observer;
-    // Small limits allow little in each round trip.
+    // With small limits, each round trip carries little.
     const roundsMs = 2 * faults.delayMeanMs * countRounds(options);
     const loadMs = options.messages * options.intervalMaxMs + roundsMs + transferMs(options);
-    const troubleMs = Math.max(faultPeriodMs, planEnd(changes));
+    const lastFaultMs = Math.max(faultPeriodMs, planEnd(changes));
     this.#settledAt = settledMs(changes) * 1000;
-    this.#end = Math.round((troubleMs + loadMs + livenessMs) * 1000);
+    this.#end = Math.round((lastFaultMs + loadMs + livenessMs) * 1000);
     this.#network = new SimulatedNetwork({
-      size: places,
+      size: slots,
       faults,
       links,
       capacity: capacityOf(options),
@@ -123,54 +120,57 @@ export class OrderSimulation extends Simulation {
       stranger: {
         random: streamOf(options, STREAM.stranger),
         makeSeal: options.makeSeal,
-        onDefect: (what) => this.#defects.push(what),
+        onDefect: (defect) => this.#defects.push(defect),
       },
     });
-    this.#traffic = this.#makeTraffic(places);
+    this.#traffic = this.#makeTraffic(slots);
     const random = streamOf(options, STREAM.faults);
     const world = this.#makeWorld();
-    this.#troubles = new OrderTroubles(world, random, streamOf(options, STREAM.changes, 1));
+    this.#faultInjector = new OrderTroubles(world, random, streamOf(options, STREAM.changes, 1));
     this.#ballotFaults = new BallotFaults(world, streamOf(options, STREAM.ballots));
     const slow = this.#slow = new Set(chooseSome(size, Math.min(faults.slow, size), random));
-    for (let p = 0; p < size; p++) this.#add(p);
-    const members = this.#bodies.map(({ process }) => process.group.self);
+    for (let p = 0; p < size; p++) this.#addNode(p);
+    const members = this.#nodes.map(({ process }) => process.group.self);
     this.#ballots.push({ kind: "founded", members });
-    for (const { process } of this.#bodies) process.found(members);
+    for (const { process } of this.#nodes) process.found(members);
     for (const p of slow) observer?.slowed(p, faultPeriodMs);
-    if (slow.size > 0) this.#watch.begin(0);
-    // Faults at the addresses that are kept for moves would mostly hit nobody.
+    if (slow.size > 0) this.#calmTracker.begin(0);
+    // The slots that are reserved for moves get no faults, because they are mostly empty.
     for (const drawn of scheduleFaults(faults, size + changes.joins, faultPeriodMs, random)) {
       const fault = options.aims?.includes("starts") ? atStart(drawn) : drawn;
-      this.#enter(fault.at, { kind: "fault", fault });
-      if (fault.end !== Infinity) this.#enter(fault.end, { kind: "recover", fault });
+      this.#schedule(fault.at, { kind: "fault", fault });
+      if (fault.end !== Infinity) this.#schedule(fault.end, { kind: "recover", fault });
     }
-    const plan = planChanges({ options, changes, places }, streamOf(options, STREAM.changes));
-    for (const [at, occasion] of plan) this.#enter(at, occasion);
-    this.#enter(Math.round(faultPeriodMs * 1000), { kind: "heal" });
+    const plan = planChanges(
+      { options, changes, places: slots },
+      streamOf(options, STREAM.changes),
+    );
+    for (const [at, event] of plan) this.#schedule(at, event);
+    this.#schedule(Math.round(faultPeriodMs * 1000), { kind: "heal" });
     if (changes.patienceMs !== null) {
-      this.#enter(Math.round((troubleMs + REVIEW_MS) * 1000), { kind: "review" });
+      this.#schedule(Math.round((lastFaultMs + QUORUM_CHECK_MS) * 1000), { kind: "review" });
     }
     for (let p = 0; p < size; p++) this.#scheduleTurn(p, 0);
   }
 
-  /** The run's results so far. */
+  /** Returns the results so far. */
   result(): SimulationResult {
-    const crashed = new Set(this.#select((body) => body.crashed));
+    const crashed = new Set(this.#select((node) => node.crashed));
     const left = this.#select(({ process }) => process.group.left);
     const unfinished = this.#select(({ crashed, isStranded, process: { group } }) =>
       !crashed && !group.left && (isStranded || !group.complete)
     ).map((process): Unfinished => {
-      const { state, waitingFor } = this.#bodies[process]!.process.group;
+      const { state, waitingFor } = this.#nodes[process]!.process.group;
       return { process, state, waitingFor };
     });
     return {
       run: {
-        processes: this.#bodies.length,
-        journals: new Map(this.#bodies.map(({ process }, p) => [p, process.journal])),
+        processes: this.#nodes.length,
+        journals: new Map(this.#nodes.map(({ process }, p) => [p, process.journal])),
         incomplete: new Set([...crashed, ...left, ...unfinished.map(({ process }) => process)]),
       },
       crashed,
-      stuck: this.#stuck(crashed, unfinished),
+      stuck: this.#findStuck(crashed, unfinished),
       unfinished,
       faults: { ...this.#counts, excluded: this.#views.excluded, views: this.#views.changes },
       events: this.time.events,
@@ -180,19 +180,19 @@ export class OrderSimulation extends Simulation {
       traceHash: this.traceHash,
       defects: [
         ...this.#defects,
-        ...this.#bodies.flatMap(defectsOf),
-        ...defectsOfGoodbyes(this.#bodies),
+        ...this.#nodes.flatMap(defectsOf),
+        ...defectsOfGoodbyes(this.#nodes),
       ],
-      costs: this.#costs(),
-      pace: this.#watch.bounds(this.#options, this.time.now),
+      costs: this.#computeCosts(),
+      pace: this.#calmTracker.bounds(this.#options, this.time.now),
       ballots: this.#ballots,
     };
   }
 
-  #costs(): Costs {
-    if (!this.#bodies.every(({ process }) => process.group.complete)) return {};
+  #computeCosts(): Costs {
+    if (!this.#nodes.every(({ process }) => process.group.complete)) return {};
     return costsOf(this.#options, {
-      journals: this.#bodies.map(({ process }) => process.journal),
+      journals: this.#nodes.map(({ process }) => process.journal),
       datagrams: this.#traffic.datagrams,
       bytes: this.#traffic.bytes,
       endedMs: this.virtualMs,
@@ -201,13 +201,13 @@ export class OrderSimulation extends Simulation {
 
   // --- processes
 
-  /** Adds the next process, on this machine. */
-  #add(place: number): Body {
-    const number = this.#bodies.length;
+  /** Creates the next process, in `slot`. */
+  #addNode(slot: number): Body {
+    const number = this.#nodes.length;
     const { patienceMs } = this.#changes;
     const process = new SimulatedProcess({
       ...this.#options,
-      member: memberAt(place, number),
+      member: memberAt(slot, number),
       size: this.#options.processes,
       patienceMs: patienceMs ?? Infinity,
       limits: limitsOf(this.#options),
@@ -215,22 +215,22 @@ export class OrderSimulation extends Simulation {
       random: streamOf(this.#options, STREAM.workload, number),
       time: this.time,
       aims: this.#options.aims ?? [],
-      transmit: (to, bytes, isTarget) => this.#traffic.send(body, to, bytes, isTarget),
+      transmit: (to, bytes, isTarget) => this.#traffic.send(node, to, bytes, isTarget),
       watcher: {
-        connected: (...connection) => this.#troubles.connected(...connection),
-        moved: (...move) => this.#move(...move),
-        votes: (...vote) => this.#ballotFaults.pass(body, ...vote),
+        connected: (...connection) => this.#faultInjector.connected(...connection),
+        moved: (...onViewEvent) => this.#onViewEvent(...onViewEvent),
+        votes: (...vote) => this.#ballotFaults.pass(node, ...vote),
       },
       ballots: this.#ballots,
     });
-    const body: Body = {
+    const node: Body = {
       number,
-      place,
+      place: slot,
       process,
-      isSlow: this.#slow.has(place),
+      isSlow: this.#slow.has(slot),
       crashed: false,
       vanished: false,
-      isStranded: this.#stranded.has(place),
+      isStranded: this.#stranded.has(slot),
       ended: false,
       gone: false,
       pauses: 0,
@@ -240,213 +240,222 @@ export class OrderSimulation extends Simulation {
       isDue: false,
       wakesAt: Infinity,
     };
-    this.#bodies.push(body);
-    this.#network.begun(place);
-    this.#places[place] = body;
-    return body;
+    this.#nodes.push(node);
+    this.#network.begun(slot);
+    this.#slots[slot] = node;
+    return node;
   }
 
-  /** A process has begun a view, or is outside. */
-  #move(process: ProcessId, news: GroupNews): void {
-    const isFirst = this.#views.moved(process, news);
-    if (isFirst && this.#options.aims?.includes("decisions")) this.#troubles.isolate(process);
-    if (this.#observer === null || news.type !== "view" || news.number === 1) return;
-    const { journal } = this.#bodies[process]!.process;
-    const members = news.members.map(({ id }) => ({
+  /** Called when a process installs a view or is excluded. */
+  #onViewEvent(process: ProcessId, viewEvent: GroupNews): void {
+    const isFirst = this.#views.moved(process, viewEvent);
+    if (isFirst && this.#options.aims?.includes("decisions")) this.#faultInjector.isolate(process);
+    if (this.#observer === null || viewEvent.type !== "view" || viewEvent.number === 1) return;
+    const { journal } = this.#nodes[process]!.process;
+    const members = viewEvent.members.map(({ id }) => ({
       process: id,
       before: countDelivered(journal, id),
     }));
-    this.#observer.began({ run: runOf({ group: SIMULATED_RUN, number: news.number }), members });
+    this.#observer.began({
+      run: runOf({ group: SIMULATED_RUN, number: viewEvent.number }),
+      members,
+    });
   }
 
-  /** Starts a process during the run, unless one runs there. */
-  #start(place: number): void {
-    if (this.#places[place]?.gone === false) return;
-    const contacts = this.#places.flatMap((body) =>
-      body === undefined || body.place === place ? [] : [body.process.group.self]
+  /** Starts a joiner in `slot`, unless a process is running there. */
+  #start(slot: number): void {
+    if (this.#slots[slot]?.gone === false) return;
+    const contacts = this.#slots.flatMap((node) =>
+      node === undefined || node.place === slot ? [] : [node.process.group.self]
     );
     this.#counts.started++;
-    const { number, process } = this.#add(place);
+    const { number, process } = this.#addNode(slot);
     process.join(contacts, this.virtualMs);
     this.#scheduleTurn(number, this.time.now);
   }
 
-  #leave(body: Body): void {
-    if (body.gone) return;
-    body.process.leave(this.virtualMs);
-    this.#scheduleTurn(body.number, this.time.now);
+  #leave(node: Body): void {
+    if (node.gone) return;
+    node.process.leave(this.virtualMs);
+    this.#scheduleTurn(node.number, this.time.now);
   }
 
-  #strand(place: number): void {
-    this.#stranded.add(place);
-    const body = this.#places[place]!;
-    body.isStranded = true;
-    this.#noteEnd(body);
+  #strand(slot: number): void {
+    this.#stranded.add(slot);
+    const node = this.#slots[slot]!;
+    node.isStranded = true;
+    this.#updateEnded(node);
   }
 
-  /** Has everyone who can finish done so, or is time up? Checked at each event, so it only
-   * compares. */
+  /** The run is over when every process that can finish has finished, or when time is up. */
   protected get isOver(): boolean {
-    const haveEnded = this.#ended === this.#bodies.length && this.#awaited === 0 &&
+    const haveEnded = this.#endedCount === this.#nodes.length && this.#pendingStarts === 0 &&
       this.time.now >= this.#settledAt;
     const isFixed = this.#changes.patienceMs === null;
-    if (haveEnded && (isFixed || this.#views.areTogether(this.#living))) return true;
+    if (haveEnded && (isFixed || this.#views.areTogether(this.#reachable))) return true;
     return this.time.nextDue > this.#end;
   }
 
-  get #living(): ProcessId[] {
+  get #reachable(): ProcessId[] {
     return this.#select(isReachable);
   }
 
-  /** Those who should have finished. Where members never change, nobody has to who waits for the
-   * dead; elsewhere all have to, unless too many are dead, or all that they know. */
-  #stuck(
+  /**
+   * Returns the unfinished processes that should have finished. With fixed membership, a process
+   * that waits for a crashed one is excused. Otherwise, all are excused if the quorum is lost, and
+   * a joiner is if all its contacts are gone.
+   */
+  #findStuck(
     crashed: ReadonlySet<ProcessId>,
     unfinished: readonly Unfinished[],
   ): readonly Unfinished[] {
     if (this.#changes.patienceMs === null) return withoutBereaved(crashed, unfinished);
-    if (!this.#canGoOn) return [];
+    if (!this.#canMakeProgress) return [];
     return unfinished.filter(({ process }) =>
-      isReachable(this.#bodies[process]!) && !isLost(process, this.#bodies)
+      isReachable(this.#nodes[process]!) && !isLost(process, this.#nodes)
     );
   }
 
-  get #canGoOn(): boolean {
-    return this.#views.canGoOn(this.#living, (...member) => this.#fateOf(...member));
+  get #canMakeProgress(): boolean {
+    return this.#views.canGoOn(this.#reachable, (...member) => this.#fateOf(...member));
   }
 
   #fateOf({ id, life }: Member, view: readonly Member[]): Fate {
-    const body = this.#bodies[id]!;
-    const { gone, vanished, isStranded, place, process } = body;
+    const node = this.#nodes[id]!;
+    const { gone, vanished, isStranded, place: slot, process } = node;
     if (isStranded) return "vanished";
     if (!gone && process.group.self.life === life) return process.isLeaving ? "leaves" : "lives";
-    // A later incarnation, or a new process at the same address, is a proof when it asks to join.
-    if (!this.#places[place]!.gone) return "ended";
-    const survivors = view.map(({ id }) => this.#bodies[id]!).filter(isReachable);
-    const isProven = !vanished && survivors.every((other) => this.#troubles.shareHost(other, body));
+    // A later incarnation, or a new process at the same address, proves the exit by asking to join.
+    if (!this.#slots[slot]!.gone) return "ended";
+    const survivors = view.map(({ id }) => this.#nodes[id]!).filter(isReachable);
+    const isProven = !vanished &&
+      survivors.every((other) => this.#faultInjector.shareHost(other, node));
     return isProven ? "ended" : "vanished";
   }
 
-  /** Where members never change, who is complete may leave, because nobody needs it any more. If
-   * somebody does, it leaves. Elsewhere somebody may still come. */
-  #noteEnd(body: Body): void {
-    const { crashed, process: { group } } = body;
+  /**
+   * Updates whether a node has ended. With fixed membership, a complete process may exit, and it
+   * does so exactly when that could hurt: while another process is unfinished. With dynamic
+   * membership it stays, because a process may still join.
+   */
+  #updateEnded(node: Body): void {
+    const { crashed, process: { group } } = node;
     const isFixed = this.#changes.patienceMs === null;
-    if (isFixed && body.ended) return;
-    if (group.left && !body.gone) {
-      body.gone = true;
-      this.#troubles.tellDeath(body);
+    if (isFixed && node.ended) return;
+    if (group.left && !node.gone) {
+      node.gone = true;
+      this.#faultInjector.tellDeath(node);
     }
     if (crashed || group.left) this.#ballots.push({ kind: "ended", member: group.self });
-    const hasEnded = crashed || body.isStranded || group.left || group.complete;
-    if (hasEnded === body.ended) return;
-    body.ended = hasEnded;
-    this.#ended += hasEnded ? 1 : -1;
-    if (isFixed) body.gone ||= this.#bodies.some(({ process }) => !process.group.finished);
+    const hasEnded = crashed || node.isStranded || group.left || group.complete;
+    if (hasEnded === node.ended) return;
+    node.ended = hasEnded;
+    this.#endedCount += hasEnded ? 1 : -1;
+    if (isFixed) node.gone ||= this.#nodes.some(({ process }) => !process.group.finished);
   }
 
-  #happen(event: Occasion): void {
+  #handle(event: Occasion): void {
     traceEvent(this.time, event.kind, "process" in event ? event.process : undefined);
     switch (event.kind) {
       case "fault":
-        return this.#troubles.begin(event.fault);
+        return this.#faultInjector.begin(event.fault);
       case "recover":
-        return this.#troubles.recover(event.fault);
+        return this.#faultInjector.recover(event.fault);
       case "reject":
-        return this.#troubles.reject(event.fault);
+        return this.#faultInjector.reject(event.fault);
       case "unreject":
-        return this.#troubles.unreject(event.fault);
+        return this.#faultInjector.unreject(event.fault);
       case "strand":
         return this.#strand(event.process);
       case "death":
       case "refusal":
-        return this.#troubles.learn(event);
+        return this.#faultInjector.learn(event);
       case "leave":
-        return this.#leave(this.#bodies[event.process]!);
+        return this.#leave(this.#nodes[event.process]!);
       case "start":
-        this.#awaited--;
+        this.#pendingStarts--;
         return this.#start(event.process);
       case "heal":
         return this.#heal();
       case "review":
-        if (this.#awaited === 0 && !this.#canGoOn) this.#end = this.time.now;
+        if (this.#pendingStarts === 0 && !this.#canMakeProgress) this.#end = this.time.now;
         return;
     }
   }
 
   #heal(): void {
     this.#observer?.healed(this.virtualMs);
-    if (this.#slow.size > 0) this.#watch.end(this.time.now);
+    if (this.#slow.size > 0) this.#calmTracker.end(this.time.now);
     this.#network.heal();
-    this.#troubles.tellDeaths();
+    this.#faultInjector.tellDeaths();
   }
 
   // --- turns
 
   #scheduleTurn(p: ProcessId, at: Micros): void {
-    const body = this.#bodies[p]!;
+    const node = this.#nodes[p]!;
     if (at > this.time.now) {
-      if (at >= body.wakesAt) return; // It looks again when it wakes up.
-      body.wakesAt = at;
+      if (at >= node.wakesAt) return; // The earlier timer will reschedule.
+      node.wakesAt = at;
       this.time.atMicros(at, () => this.#wake(p));
-    } else if (!body.isDue) {
-      body.isDue = true;
+    } else if (!node.isDue) {
+      node.isDue = true;
       this.time.defer(() => {
         traceEvent(this.time, "turn", p);
-        body.isDue = false;
-        this.#turn(p);
+        node.isDue = false;
+        this.#runTurn(p);
       });
     }
   }
 
-  /** A process's timer fires. */
+  /** Called when a process's timer fires. */
   #wake(p: ProcessId): void {
     traceEvent(this.time, "turn", p);
-    const body = this.#bodies[p]!;
-    if (body.wakesAt !== this.time.now) return; // It has been set to an earlier time since.
-    body.wakesAt = Infinity;
-    this.#turn(p);
+    const node = this.#nodes[p]!;
+    if (node.wakesAt !== this.time.now) return; // An earlier timer has replaced this one.
+    node.wakesAt = Infinity;
+    this.#runTurn(p);
   }
 
-  /** Lets a process take a turn when something is due next there, but not before `earliest`. */
-  #planTurn(p: ProcessId, earliest: Micros): void {
-    const { deadline } = this.#bodies[p]!.process;
+  /** Schedules a turn at the process's deadline, but not before `earliest`. */
+  #scheduleTurnAtDeadline(p: ProcessId, earliest: Micros): void {
+    const { deadline } = this.#nodes[p]!.process;
     this.#scheduleTurn(p, Math.max(earliest, Math.ceil(deadline * 1000)));
   }
 
-  /** A process has got a datagram. Most are signs of life, after which nothing is due. */
-  #received(p: ProcessId): void {
-    if (this.#bodies[p]!.process.group.left) this.#scheduleTurn(p, this.time.now);
-    else this.#planTurn(p, this.time.now);
+  /** Called after a process has received a datagram. Most are heartbeats, which need no turn. */
+  #onReceived(p: ProcessId): void {
+    if (this.#nodes[p]!.process.group.left) this.#scheduleTurn(p, this.time.now);
+    else this.#scheduleTurnAtDeadline(p, this.time.now);
   }
 
-  /** What a host does at the end of a turn: ticks, multicasts what is due, ticks again. */
-  #turn(p: ProcessId): void {
-    const body = this.#bodies[p]!;
-    if (body.gone || body.pauses > 0) return;
+  /** Runs one turn as a host would: delivers, multicasts the messages that are due, and ticks. */
+  #runTurn(p: ProcessId): void {
+    const node = this.#nodes[p]!;
+    if (node.gone || node.pauses > 0) return;
     const { nowMs } = this.time;
-    const { process } = body;
+    const { process } = node;
     const isDue = process.group.deadline <= nowMs;
     if (isDue) process.advance(nowMs);
     if (process.multicastDue(nowMs) || isDue) process.tick(nowMs);
-    this.#noteEnd(body);
-    this.#planTurn(p, this.time.now + 1);
+    this.#updateEnded(node);
+    this.#scheduleTurnAtDeadline(p, this.time.now + 1);
   }
 
   // --- datagrams and faults
 
-  #makeTraffic(places: number): OrderTraffic {
+  #makeTraffic(slots: number): OrderTraffic {
     const world = {
       options: this.#options,
       observer: this.#observer,
       network: this.#network,
       counts: this.#counts,
-      watch: this.#watch,
+      watch: this.#calmTracker,
       time: this.time,
-      places: this.#places,
-      received: (p: ProcessId) => this.#received(p),
+      places: this.#slots,
+      received: (p: ProcessId) => this.#onReceived(p),
     };
-    return new OrderTraffic(world, places);
+    return new OrderTraffic(world, slots);
   }
 
   #makeWorld(): TroubledWorld {
@@ -456,25 +465,25 @@ export class OrderSimulation extends Simulation {
       observer: this.#observer,
       network: this.#network,
       counts: this.#counts,
-      watch: this.#watch,
-      bodies: this.#bodies,
-      places: this.#places,
+      watch: this.#calmTracker,
+      bodies: this.#nodes,
+      places: this.#slots,
       time: this.time,
       traffic: this.#traffic,
-      enter: (at, event) => this.#enter(at, event),
+      enter: (at, event) => this.#schedule(at, event),
       scheduleTurn: (p: ProcessId, at: Micros) => this.#scheduleTurn(p, at),
-      noteEnd: (body: Body) => this.#noteEnd(body),
+      noteEnd: (node: Body) => this.#updateEnded(node),
     };
   }
 
-  // --- the end
+  // --- helpers
 
-  #select(condition: (body: Body) => boolean): ProcessId[] {
-    return this.#bodies.flatMap((body, p) => condition(body) ? [p] : []);
+  #select(condition: (node: Body) => boolean): ProcessId[] {
+    return this.#nodes.flatMap((node, p) => condition(node) ? [p] : []);
   }
 
-  #enter(at: Micros, event: Occasion): void {
-    if (event.kind === "start") this.#awaited++;
-    this.time.atMicros(at, () => this.#happen(event));
+  #schedule(at: Micros, event: Occasion): void {
+    if (event.kind === "start") this.#pendingStarts++;
+    this.time.atMicros(at, () => this.#handle(event));
   }
 }

@@ -1,14 +1,12 @@
 /**
- * Runs that differ only in their seed, so that they are comparable: they show when a protocol
- * becomes slower, or sends more, although nothing ever takes too long.
- *
- * @module
+ * Tracks: fixed scenarios whose runs differ only in their seed, so that their costs are comparable.
+ * They reveal a protocol that has become slower or sends more, even if it violates no bound.
  */
 
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
 import type { SimulationOptions } from "./order_simulation_options.ts";
 
-/** What a track decides. */
+/** The options that a track fixes. */
 type Track = Omit<SimulationOptions, "seed" | "order" | "makeGroup" | "draws">;
 
 const BASE = {
@@ -22,9 +20,8 @@ const BASE = {
 
 const LOSSY = { ...NO_FAULTS, delayMinMs: 20, delayMeanMs: 20 };
 
-/** The tracks, by their names. */
 export const TRACKS = {
-  /** No later message shows that one is missing: only timeouts and probes repair a loss. */
+  /** No later message reveals a gap, so only timeouts and probes repair a loss. */
   sparse: {
     ...BASE,
     messages: 30,
@@ -33,7 +30,7 @@ export const TRACKS = {
     faults: { ...LOSSY, lossRate: 0.4 },
     faultPeriodMs: 100_000,
   },
-  /** Messages come faster than answers. */
+  /** Messages are sent faster than acknowledgements return. */
   dense: {
     ...BASE,
     messages: 80,
@@ -41,7 +38,7 @@ export const TRACKS = {
     intervalMaxMs: 10,
     faults: { ...LOSSY, delayMeanMs: 25, lossRate: 0.1, duplicateRate: 0.1, reorderRate: 0.1 },
   },
-  /** Windows are too small at first, on a long path. */
+  /** A long path, for which the initial windows are too small. */
   bulk: {
     ...BASE,
     messages: 80,
@@ -51,7 +48,7 @@ export const TRACKS = {
     sharedBufferBytes: 8192,
     faults: { ...LOSSY, delayMinMs: 50, delayMeanMs: 50, lossRate: 0.01 },
   },
-  /** Processes and links stand still now and then, which must not spoil the estimates. */
+  /** Processes and links stall occasionally, which must not distort the round-trip estimates. */
   shaken: {
     ...BASE,
     messages: 30,
@@ -62,23 +59,21 @@ export const TRACKS = {
   },
 } as const satisfies Record<string, Track>;
 
-/** The name of a track. */
 export type TrackName = keyof typeof TRACKS;
 
-/** All names. */
 export const TRACK_NAMES = Object.keys(TRACKS) as TrackName[];
 
-/** The track of a run; null if it has none. */
+/** Returns the track that a run is on, or null. */
 export function trackOf(run: SimulationOptions): TrackName | null {
-  // Most runs differ in the first settings already.
-  const settings = settingsOf(run);
+  // Most runs already differ in the first few settings.
+  const settings = listSettings(run);
   return TRACK_NAMES.find((name) =>
     SETTINGS.get(name)!.every((setting, i) => Object.is(setting, settings[i]))
   ) ?? null;
 }
 
-/** What a track decides, always in the same sequence. */
-function settingsOf(run: Track): unknown[] {
+/** Lists the settings that define a track, in a fixed order. */
+function listSettings(run: Track): unknown[] {
   const { processes, messages, intervalMinMs, intervalMaxMs, payloadBytes, faults } = run;
   const { sharedBufferBytes, faultPeriodMs, aims } = run;
   return [
@@ -108,4 +103,4 @@ function settingsOf(run: Track): unknown[] {
   ];
 }
 
-const SETTINGS = new Map(TRACK_NAMES.map((name) => [name, settingsOf(TRACKS[name])]));
+const SETTINGS = new Map(TRACK_NAMES.map((name) => [name, listSettings(TRACKS[name])]));

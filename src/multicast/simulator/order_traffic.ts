@@ -1,8 +1,6 @@
 /**
- * The datagrams of a simulated world: on their way, waiting at whoever is slow or paused, and lost
- * where there is no room for them.
- *
- * @module
+ * Carries datagrams between simulated processes. A slow or paused receiver buffers them, and drops
+ * them when its buffer is full.
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -20,7 +18,7 @@ import type { CalmWatch } from "./order_bounds.ts";
 import type { OrderCounts, SimulationOptions } from "./order_simulation_options.ts";
 import { type Body, type Packet, traceEvent } from "./simulated_body.ts";
 
-/** What datagrams need of their world. */
+/** The parts of the simulation that `OrderTraffic` uses. */
 export interface TrafficWorld {
   readonly options: SimulationOptions;
   readonly observer: GroupObserver | null;
@@ -28,129 +26,135 @@ export interface TrafficWorld {
   readonly counts: OrderCounts;
   readonly watch: CalmWatch;
   readonly time: VirtualTime;
-  /** Who runs on each machine, or did last. */
+  /** The current or most recent node in each slot. */
   readonly places: readonly (Body | undefined)[];
-  /** A process has got a datagram. */
+  /** Called after a process has received a datagram. */
   received(process: ProcessId): void;
 }
 
-/** Brings datagrams to their receivers. */
 export class OrderTraffic {
   readonly #world: TrafficWorld;
   readonly #arrivals: ArrivalOrder;
 
-  /** What has been sent, in bytes. */
+  /** The total bytes sent. */
   bytes = 0;
 
-  constructor(world: TrafficWorld, places: number) {
+  constructor(world: TrafficWorld, slots: number) {
     this.#world = world;
-    this.#arrivals = new ArrivalOrder(places);
+    this.#arrivals = new ArrivalOrder(slots);
   }
 
-  /** How many datagrams have been sent. */
+  /** The total datagrams sent. */
   get datagrams(): number {
     return this.#arrivals.sentCount;
   }
 
-  /** Sends a datagram to a machine. Targets are lost more often. */
+  /** Sends a datagram to slot `to`. Targeted datagrams have a higher loss rate. */
   send(sender: Body, to: number, bytes: Uint8Array, isTarget: boolean): void {
-    const { network, watch, observer, places, time: { now } } = this.#world;
+    const { network, watch: calmTracker, observer, places: slots, time: { now } } = this.#world;
     const from = sender.place;
     const sequence = this.#arrivals.sent();
     this.bytes += bytes.length;
-    const passage = network.transmit(
+    const outcome = network.transmit(
       from,
       to,
       now,
       (at, isDuplicate) => {
-        watch.pass(at - now);
+        calmTracker.pass(at - now);
         this.arriveAt(at, { from, to, sequence, isDuplicate, bytes });
       },
       isTarget ? AIMED_LOSS : 0,
       bytes.length + HEADER_BYTES,
     );
-    if (passage === "lost" || passage === "cut") watch.disturb(now);
+    if (outcome === "lost" || outcome === "cut") calmTracker.disturb(now);
     if (observer === null) return;
-    const receiver = places[to]!.number;
-    const datagram = { number: sequence, from: sender.number, to: receiver, bytes, passage };
+    const receiver = slots[to]!.number;
+    const datagram = {
+      number: sequence,
+      from: sender.number,
+      to: receiver,
+      bytes,
+      passage: outcome,
+    };
     observer.sent(datagram, now / 1000);
   }
 
-  /** Schedules the arrival of a packet. */
   arriveAt(at: Micros, packet: Packet): void {
     this.#world.time.atMicros(at, () => this.#arrive(packet));
   }
 
   #arrive(packet: Packet): void {
     const { to, from, sequence, bytes } = packet;
-    const { places, counts, time, options } = this.#world;
+    const { places: slots, counts, time, options } = this.#world;
     traceEvent(time, "arrive", to);
-    const body = places[to]!;
-    if (body.gone) return this.drop(packet);
+    const node = slots[to]!;
+    if (node.gone) return this.drop(packet);
     if (this.#arrivals.isOvertaken(sequence, from, to)) counts.reordered++;
     time.note(bytes.length);
-    if (body.isSlow && time.now < options.faultPeriodMs * 1000) this.#queueUp(body, packet);
-    else if (body.pauses > 0) this.#keep(body, packet);
+    if (node.isSlow && time.now < options.faultPeriodMs * 1000) this.#bufferForSlow(node, packet);
+    else if (node.pauses > 0) this.#bufferForPaused(node, packet);
     else this.take(packet);
   }
 
-  /** It is a datagram's turn at a slow receiver. */
+  /** Called when a slow receiver gets to a buffered packet. */
   #serve(packet: Packet): void {
     traceEvent(this.#world.time, "served", packet.to);
-    const body = this.#world.places[packet.to]!;
-    // It may have been for an earlier process.
-    body.waitingBytes = Math.max(0, body.waitingBytes - packet.bytes.length);
-    if (body.gone) return this.drop(packet);
-    if (body.pauses > 0) this.#keep(body, packet);
+    const node = this.#world.places[packet.to]!;
+    // The packet may have been buffered by an earlier process in this slot.
+    node.waitingBytes = Math.max(0, node.waitingBytes - packet.bytes.length);
+    if (node.gone) return this.drop(packet);
+    if (node.pauses > 0) this.#bufferForPaused(node, packet);
     else this.take(packet);
   }
 
-  /** A process gets a datagram. */
+  /** Passes a packet to its receiver. */
   take(packet: Packet): void {
-    const { places, received, time } = this.#world;
-    const { process, number } = places[packet.to]!;
-    this.#settle(packet, "arrived");
+    const { places: slots, received, time } = this.#world;
+    const { process, number } = slots[packet.to]!;
+    this.#reportOutcome(packet, "arrived");
     const bytes = packet.bytes;
     const answer = bytes[0] === PROBE_BEGINS ? answerProbe(bytes) : null;
-    if (answer !== null) return this.send(places[packet.to]!, packet.from, answer, false);
+    if (answer !== null) return this.send(slots[packet.to]!, packet.from, answer, false);
     process.receive(bytes, time.nowMs);
     received(number);
   }
 
-  /** Nobody is there who could take a datagram. */
+  /** Drops a packet whose receiver is gone. */
   drop(packet: Packet): void {
-    this.#settle(packet, "unheard");
+    this.#reportOutcome(packet, "unheard");
   }
 
-  /** A slow receiver's datagram waits in its buffer until earlier ones have been handled. */
-  #queueUp(body: Body, packet: Packet): void {
-    if (!this.#store(body, packet)) return;
+  /** Buffers a packet until the slow receiver has handled the earlier ones. */
+  #bufferForSlow(node: Body, packet: Packet): void {
+    if (!this.#reserve(node, packet)) return;
     const { time, options: { faults: { slowMs } } } = this.#world;
-    body.busyUntil = Math.max(time.now, body.busyUntil) + Math.max(1, Math.round(slowMs * 1000));
-    time.atMicros(body.busyUntil, () => this.#serve(packet));
+    node.busyUntil = Math.max(time.now, node.busyUntil) + Math.max(1, Math.round(slowMs * 1000));
+    time.atMicros(node.busyUntil, () => this.#serve(packet));
   }
 
-  /** Datagrams for a paused process wait in the kernel. */
-  #keep(body: Body, packet: Packet): void {
-    if (this.#store(body, packet)) body.waiting.push(packet);
+  /** Buffers a packet for a paused process, as the kernel would. */
+  #bufferForPaused(node: Body, packet: Packet): void {
+    if (this.#reserve(node, packet)) node.waiting.push(packet);
   }
 
-  /** Whether there is room for a datagram; otherwise it is lost. */
-  #store(body: Body, packet: Packet): boolean {
-    const { options, counts, watch, time } = this.#world;
+  /**
+   * Reserves buffer space for a packet. Returns false, and counts the loss, if the buffer is full.
+   */
+  #reserve(node: Body, packet: Packet): boolean {
+    const { options, counts, watch: calmTracker, time } = this.#world;
     const { length } = packet.bytes;
-    if (body.waitingBytes + length <= options.faults.bufferBytes) {
-      body.waitingBytes += length;
+    if (node.waitingBytes + length <= options.faults.bufferBytes) {
+      node.waitingBytes += length;
       return true;
     }
     counts.overflowed++;
-    watch.disturb(time.now);
-    this.#settle(packet, "overflowed");
+    calmTracker.disturb(time.now);
+    this.#reportOutcome(packet, "overflowed");
     return false;
   }
 
-  /** A copy of a datagram has ended. */
-  #settle({ sequence, isDuplicate }: Packet, fate: CopyFate): void {
+  /** Reports a packet's outcome to the observer. */
+  #reportOutcome({ sequence, isDuplicate }: Packet, fate: CopyFate): void {
     this.#world.observer?.settled(sequence, isDuplicate, fate, this.#world.time.nowMs);
   }
 }

@@ -1,8 +1,6 @@
 /**
- * What goes wrong in a simulated world, as it happens: processes pause, crash, leave and are started
- * again, links are clogged and cut, and firewalls refuse connections.
- *
- * @module
+ * Injects faults into a simulated group: processes pause, crash and restart, links are clogged and
+ * cut, and firewalls refuse connections.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -19,16 +17,19 @@ import type { Changes, OrderCounts, SimulationOptions } from "./order_simulation
 import type { OrderTraffic } from "./order_traffic.ts";
 import type { Body, Occasion, Refusal } from "./simulated_body.ts";
 
-/** What recovers may be struck again within this time. */
+/** A fault may recur within this time after its recovery. */
 const RELAPSE_WITHIN: Micros = 200_000;
 
-/** A broken connection is known after one way. Then a new one is refused, which takes two. */
-const WAYS_TO_KNOW = 3;
+/**
+ * Detecting a crash takes three one-way trips: one for the reset, and two for the refused
+ * reconnect.
+ */
+const DETECTION_TRIPS = 3;
 
-/** Whoever stands still learns of a death later. */
-const LATER: Micros = 50_000;
+/** How often a refusal is retried while its receiver is paused. */
+const PAUSED_RETRY: Micros = 50_000;
 
-/** What faults need of their world. */
+/** The parts of the simulation that fault injection uses. */
 export interface TroubledWorld {
   readonly options: SimulationOptions;
   readonly changes: Changes;
@@ -38,60 +39,59 @@ export interface TroubledWorld {
   readonly watch: CalmWatch;
   /** All processes, by number. */
   readonly bodies: readonly Body[];
-  /** Who runs on each machine, or did last. */
+  /** The current or most recent node in each slot. */
   readonly places: readonly (Body | undefined)[];
   readonly time: VirtualTime;
   readonly traffic: OrderTraffic;
-  /** Something will happen. */
   enter(at: Micros, event: Occasion): void;
   scheduleTurn(process: ProcessId, at: Micros): void;
-  noteEnd(body: Body): void;
+  noteEnd(node: Body): void;
 }
 
-/** What a fault has really struck. */
-interface Struck {
+/** A fault after targeting, with the node that it hit. */
+interface AppliedFault {
   readonly fault: Fault;
   readonly body: Body | undefined;
 }
 
-/** Lets faults happen. */
 export class OrderTroubles {
   readonly #world: TroubledWorld;
   readonly #random: Random;
-  /** Decides about members, so that those of other runs don't change what `#random` yields. */
+  /**
+   * A separate stream for membership changes, so that they don't affect the draws from `#random`.
+   */
   readonly #changeRandom: Random;
-  readonly #struck = new Map<Fault, Struck>();
-  /** The faults that refuse connections now. */
+  readonly #applied = new Map<Fault, AppliedFault>();
+  /** The faults that currently refuse connections. */
   readonly #firewalls = new Set<Fault>();
   #restarts: number;
-  /** The next address that nobody has had. */
-  #freePlace: number;
+  /** The next unused slot. */
+  #nextFreeSlot: number;
 
   constructor(world: TroubledWorld, random: Random, changeRandom: Random) {
     this.#world = world;
     this.#random = random;
     this.#changeRandom = changeRandom;
     this.#restarts = world.changes.restarts;
-    this.#freePlace = world.options.processes + world.changes.joins;
+    this.#nextFreeSlot = world.options.processes + world.changes.joins;
   }
 
-  /** A fault begins. */
   begin(planned: Fault): void {
     const world = this.#world;
     const fault = this.#aim(planned);
-    const body = "process" in fault ? world.places[fault.process] : undefined;
-    this.#struck.set(planned, { fault, body });
-    world.observer?.struck(this.#inNumbers(fault));
+    const node = "process" in fault ? world.places[fault.process] : undefined;
+    this.#applied.set(planned, { fault, body: node });
+    world.observer?.struck(this.#toProcessNumbers(fault));
     if (fault.kind === "crash" && world.changes.patienceMs !== null) {
       world.watch.disturb(world.time.now);
     } else world.watch.begin(world.time.now);
     switch (fault.kind) {
       case "pause":
         world.counts.paused++;
-        if (body !== undefined) body.pauses++;
+        if (node !== undefined) node.pauses++;
         return;
       case "crash":
-        if (body !== undefined && !body.gone) this.#crash(body);
+        if (node !== undefined && !node.gone) this.#crash(node);
         return;
       case "clog":
         for (const { from, to } of fault.links) world.network.clog(from, to, fault.end);
@@ -104,169 +104,170 @@ export class OrderTroubles {
     }
   }
 
-  /** A fault ends. */
   recover(planned: Fault): void {
     const world = this.#world;
-    const { fault, body } = this.#struck.get(planned)!;
+    const { fault, body: node } = this.#applied.get(planned)!;
     world.watch.end(world.time.now);
     if (world.options.aims?.includes("relapses")) this.#relapse(fault);
     if (fault.kind === "partition") {
       for (const { from, to } of fault.links) world.network.join(from, to);
       this.tellDeaths();
     }
-    if (fault.kind !== "pause" || body === undefined) return; // Clogs end by themselves, crashes never.
-    if (--body.pauses > 0 || body.gone) return;
-    const { waiting } = body;
-    body.waiting = [];
+    if (fault.kind !== "pause" || node === undefined) return; // Clogs expire, and crashes are permanent.
+    if (--node.pauses > 0 || node.gone) return;
+    const { waiting } = node;
+    node.waiting = [];
     for (const packet of waiting) {
-      body.waitingBytes -= packet.bytes.length;
+      node.waitingBytes -= packet.bytes.length;
       world.traffic.take(packet);
     }
-    world.scheduleTurn(body.number, world.time.now);
+    world.scheduleTurn(node.number, world.time.now);
   }
 
-  /** From now on, connections over the links of a fault are reset and refused. */
+  /** Starts resetting and refusing connections over the fault's links. */
   reject(fault: Fault): void {
-    const { bodies, watch } = this.#world;
+    const { bodies: nodes, watch: calmTracker } = this.#world;
     this.#firewalls.add(fault);
-    watch.begin(this.#world.time.now);
-    for (const body of bodies) this.#refuse(body, body.process.group.view?.members ?? []);
+    calmTracker.begin(this.#world.time.now);
+    for (const node of nodes) this.#refuse(node, node.process.group.view?.members ?? []);
   }
 
-  /** They are accepted again. */
   unreject(fault: Fault): void {
     this.#firewalls.delete(fault);
     this.#world.watch.end(this.#world.time.now);
   }
 
-  /** Cuts a process off from all others for a while, unless the faults are over. */
+  /** Temporarily cuts a process off from all others, unless the fault period is over. */
   isolate(process: ProcessId): void {
-    const { bodies, places, options: { faults, faultPeriodMs }, enter } = this.#world;
+    const { bodies: nodes, places: slots, options: { faults, faultPeriodMs }, enter: schedule } =
+      this.#world;
     const now = this.#world.time.now;
     const end = Math.min(
       Math.round(faultPeriodMs * 1000),
       now + 1 + Math.floor(this.#changeRandom.between(0, faults.partitionMaxMs * 1000)),
     );
     if (end <= now + 1) return;
-    const { place } = bodies[process]!;
-    const links = [...places.keys()].flatMap((other) =>
-      other === place ? [] : [{ from: place, to: other }, { from: other, to: place }]
+    const { place: slot } = nodes[process]!;
+    const links = [...slots.keys()].flatMap((other) =>
+      other === slot ? [] : [{ from: slot, to: other }, { from: other, to: slot }]
     );
     const fault: Fault = { kind: "partition", mode: "isolate", links, at: now, end };
-    enter(now, { kind: "fault", fault });
-    enter(end, { kind: "recover", fault });
+    schedule(now, { kind: "fault", fault });
+    schedule(end, { kind: "recover", fault });
   }
 
-  /** Tells everybody who has ended, as far as that can be known. */
+  /** Notifies all processes of every exit that they can detect. */
   tellDeaths(): void {
-    for (const body of this.#world.bodies) if (body.gone) this.tellDeath(body);
+    for (const node of this.#world.bodies) if (node.gone) this.tellDeath(node);
   }
 
-  /** Tells everybody that this process has ended. */
+  /** Notifies all processes that can detect it of this exit. */
   tellDeath(dead: Body): void {
-    for (const body of this.#world.bodies) this.#tell(body, dead);
+    for (const node of this.#world.bodies) this.#notifyIfReachable(node, dead);
   }
 
-  /** A process will notice when one of these ends; some may have. */
+  /** Called when a process opens liveness connections to `members`, some of which may be gone. */
   connected(process: ProcessId, members: readonly Member[]): void {
-    const { bodies } = this.#world;
+    const { bodies: nodes } = this.#world;
     for (const { id } of members) {
-      if (bodies[id]?.gone) this.#tell(bodies[process]!, bodies[id]);
+      if (nodes[id]?.gone) this.#notifyIfReachable(nodes[process]!, nodes[id]);
     }
-    if (this.#firewalls.size > 0) this.#refuse(bodies[process]!, members);
+    if (this.#firewalls.size > 0) this.#refuse(nodes[process]!, members);
   }
 
-  /** Whether the kernel can prove to one process that the other has exited. */
+  /**
+   * Returns whether two nodes share a host, where the kernel can prove that a process has exited.
+   */
   shareHost(a: Body, b: Body): boolean {
     const { hosts } = this.#world.changes;
     return a.place % hosts === b.place % hosts;
   }
 
-  /** A process's connection to another is refused, because of a death or a firewall. */
+  /** Reports a refused connection to its process. The cause is an exit or a firewall. */
   learn({ kind, process, from }: Refusal): void {
-    const { bodies, places, enter, scheduleTurn } = this.#world;
+    const { bodies: nodes, places: slots, enter: schedule, scheduleTurn } = this.#world;
     const now = this.#world.time.now;
-    const body = bodies[process]!;
-    const other = bodies[from]!;
-    // Who was started again answers on the same port, so nothing is certain.
-    if (body.gone || places[other.place] !== other) return;
-    if (body.pauses > 0) return enter(now + LATER, { kind, process, from });
+    const node = nodes[process]!;
+    const other = nodes[from]!;
+    // A restarted process listens on the same port, so the connection isn't refused.
+    if (node.gone || slots[other.place] !== other) return;
+    if (node.pauses > 0) return schedule(now + PAUSED_RETRY, { kind, process, from });
     const { self: member } = other.process.group;
-    if (kind === "death" && this.shareHost(body, other)) body.process.end(member, now / 1000);
-    else body.process.suspect(member, now / 1000);
+    if (kind === "death" && this.shareHost(node, other)) node.process.end(member, now / 1000);
+    else node.process.suspect(member, now / 1000);
     scheduleTurn(process, now);
   }
 
-  #crash(body: Body): void {
+  #crash(node: Body): void {
     const world = this.#world;
     const { restartMaxMs, silentRate, moveRate, patienceMs } = world.changes;
     world.counts.crashed++;
-    body.crashed = body.gone = true;
-    for (const packet of body.waiting) world.traffic.drop(packet);
-    world.noteEnd(body);
+    node.crashed = node.gone = true;
+    for (const packet of node.waiting) world.traffic.drop(packet);
+    world.noteEnd(node);
     if (patienceMs === null) return;
-    body.vanished = silentRate > 0 && this.#changeRandom.chance(silentRate);
-    this.tellDeath(body);
+    node.vanished = silentRate > 0 && this.#changeRandom.chance(silentRate);
+    this.tellDeath(node);
     if (this.#restarts === 0) return;
     this.#restarts--;
-    const pause = Math.floor(this.#changeRandom.between(0, restartMaxMs * 1000));
+    const downtime = Math.floor(this.#changeRandom.between(0, restartMaxMs * 1000));
     const isMoved = moveRate > 0 && this.#changeRandom.chance(moveRate);
     if (isMoved) world.counts.moved++;
-    const place = isMoved ? this.#freePlace++ : body.place;
-    world.enter(world.time.now + pause, { kind: "start", process: place });
+    const slot = isMoved ? this.#nextFreeSlot++ : node.place;
+    world.enter(world.time.now + downtime, { kind: "start", process: slot });
   }
 
-  #tell(body: Body, dead: Body): void {
+  #notifyIfReachable(node: Body, dead: Body): void {
     const { changes, network } = this.#world;
-    if (changes.patienceMs === null || dead.vanished || body.gone) return;
-    if (network.isCut(dead.place, body.place) || network.isCut(body.place, dead.place)) return;
-    this.#notify("death", body, dead);
+    if (changes.patienceMs === null || dead.vanished || node.gone) return;
+    if (network.isCut(dead.place, node.place) || network.isCut(node.place, dead.place)) return;
+    this.#scheduleRefusal("death", node, dead);
   }
 
-  /** Refuses a process's connections to those of these members that are behind a firewall. */
-  #refuse(body: Body, members: readonly Member[]): void {
-    const { bodies, changes, counts } = this.#world;
-    if (changes.patienceMs === null || body.gone) return;
+  /** Refuses a node's connections to the `members` that are behind a firewall. */
+  #refuse(node: Body, members: readonly Member[]): void {
+    const { bodies: nodes, changes, counts } = this.#world;
+    if (changes.patienceMs === null || node.gone) return;
     const links = [...this.#firewalls].flatMap((fault) => "links" in fault ? fault.links : []);
-    for (const other of members.map(({ id }) => bodies[id]!)) {
-      if (!links.some(({ from, to }) => from === body.place && to === other.place)) continue;
+    for (const other of members.map(({ id }) => nodes[id]!)) {
+      if (!links.some(({ from, to }) => from === node.place && to === other.place)) continue;
       if (!other.gone) counts.refused++;
-      this.#notify("refusal", body, other);
+      this.#scheduleRefusal("refusal", node, other);
     }
   }
 
-  #notify(kind: "death" | "refusal", body: Body, other: Body): void {
-    const { options: { faults, links }, enter } = this.#world;
-    const wayMs: Millis = faults.delayMeanMs + (links?.(other.place, body.place).delayMs ?? 0);
-    const at = this.#world.time.now + Math.round(WAYS_TO_KNOW * wayMs * 1000) + 1;
-    enter(at, { kind, process: body.number, from: other.number });
+  #scheduleRefusal(kind: "death" | "refusal", node: Body, other: Body): void {
+    const { options: { faults, links }, enter: schedule } = this.#world;
+    const oneWayMs: Millis = faults.delayMeanMs + (links?.(other.place, node.place).delayMs ?? 0);
+    const at = this.#world.time.now + Math.round(DETECTION_TRIPS * oneWayMs * 1000) + 1;
+    schedule(at, { kind, process: node.number, from: other.number });
   }
 
-  /** Aims a fault at the process for which most others wait, if faults do that. */
+  /** With `--aim awaited`, redirects a fault to the process that most others are waiting for. */
   #aim(fault: Fault): Fault {
-    const { options: { aims }, bodies } = this.#world;
+    const { options: { aims }, bodies: nodes } = this.#world;
     if (!aims?.includes("awaited") || !("process" in fault)) return fault;
-    const votes = bodies.map(() => 0);
-    for (const { process } of bodies) for (const p of process.group.waitingFor) votes[p]!++;
-    const most = Math.max(...votes);
-    return most === 0 ? fault : { ...fault, process: bodies[votes.indexOf(most)]!.place };
+    const waiters = nodes.map(() => 0);
+    for (const { process } of nodes) for (const p of process.group.waitingFor) waiters[p]!++;
+    const most = Math.max(...waiters);
+    return most === 0 ? fault : { ...fault, process: nodes[waiters.indexOf(most)]!.place };
   }
 
-  /** Strikes again what has just recovered, perhaps in the middle of its repair. */
+  /** May repeat a fault that has just ended, to interrupt the recovery. */
   #relapse(fault: Fault): void {
-    const { options, enter } = this.#world;
+    const { options, enter: schedule } = this.#world;
     const now = this.#world.time.now;
     const end = Math.round(options.faultPeriodMs * 1000);
     const at = now + 1 + this.#random.below(RELAPSE_WITHIN);
     if (at >= end || this.#random.chance(0.5)) return;
     const again = { ...fault, at, end: at + 1 + this.#random.below(end - at) };
-    enter(again.at, { kind: "fault", fault: again });
-    enter(again.end, { kind: "recover", fault: again });
+    schedule(again.at, { kind: "fault", fault: again });
+    schedule(again.end, { kind: "recover", fault: again });
   }
 
-  /** The same fault with the numbers of processes in place of those of machines. */
-  #inNumbers(fault: Fault): Fault {
-    const numberAt = (place: number) => this.#world.places[place]?.number ?? place;
+  /** Translates the slots in a fault to process numbers. */
+  #toProcessNumbers(fault: Fault): Fault {
+    const numberAt = (slot: number) => this.#world.places[slot]?.number ?? slot;
     if ("process" in fault) return { ...fault, process: numberAt(fault.process) };
     const links = fault.links.map(({ from, to }) => ({ from: numberAt(from), to: numberAt(to) }));
     return { ...fault, links };

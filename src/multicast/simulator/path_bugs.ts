@@ -1,8 +1,6 @@
 /**
- * Mistakes in how a group uses a path: small variations of the real protocol. They show what others
- * would notice, and that the checkers do.
- *
- * @module
+ * Planted bugs in how a group uses a network path. Each shows the effect on other traffic, and that
+ * the checkers catch it.
  */
 
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
@@ -10,13 +8,12 @@ import { GroupProcess } from "../protocol/group_process.ts";
 import type { GroupLimits } from "../protocol/limits.ts";
 import type { MakeProcess } from "./path_options.ts";
 
-/** A slightly wrong variation. */
 export interface PathBug {
-  /** Its name on the command line. */
+  /** The value of `--bug`. */
   readonly name: string;
-  /** One sentence without a full stop: the mistake, and what goes wrong. */
+  /** One sentence without a full stop: the bug and its effect. */
   readonly explanation: string;
-  /** What it violates. */
+  /** The property that the bug violates. */
   readonly caughtBy: string;
   readonly makeProcess: MakeProcess;
 }
@@ -25,24 +22,24 @@ const BUGS: readonly PathBug[] = [
   {
     name: "few-at-a-time",
     explanation:
-      "a process never has more than 32 messages on their way, however long that is, so " +
-      "it can't fill a long path",
+      "a process never has more than 32 messages in flight, whatever the delay, so it can't fill " +
+      "a long path",
     caughtBy: "rate",
     makeProcess: withLimits({ aheadLimit: 32 }),
   },
   {
     name: "buffer-overrated",
     explanation:
-      "a process thinks that nothing is between it and the others but buffers of 64 MiB, so " +
-      "it never has less on its way than that, and fills every queue",
+      "a process assumes that only buffers of 64 MiB lie between it and the others, so it keeps " +
+      "at least that much in flight and fills every queue",
     caughtBy: "queue",
     makeProcess: (options, outbox) =>
       withLimits({ sharedBufferBytes: 128 * 1024 * 1024 })({ ...options, isLocal: true }, outbox),
   },
   {
     name: "better-twice",
-    explanation: "a process sends each message twice, in case one is lost, so half of what " +
-      "arrives is worth nothing",
+    explanation:
+      "a process sends each message twice, in case one is lost, so half of the traffic is wasted",
     caughtBy: "repeats",
     makeProcess: (options, outbox) =>
       new GroupProcess(
@@ -57,7 +54,7 @@ const BUGS: readonly PathBug[] = [
   },
 ];
 
-/** The mistakes by name. */
+/** All bugs of `simulate path`, by name. */
 export const PATH_BUGS: ReadonlyMap<string, PathBug> = new Map(
   BUGS.map((bug) => [bug.name, bug]),
 );

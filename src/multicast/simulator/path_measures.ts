@@ -1,8 +1,4 @@
-/**
- * What the flows on a path did, as numbers.
- *
- * @module
- */
+/** Computes the throughput and queueing statistics of a simulated path. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { PathState } from "../../core/protocol/path_state.ts";
@@ -12,33 +8,34 @@ import { type FlowMeter, rateOf } from "./path_meter.ts";
 import type { PathCounts, PathMeasures, PathOptions, PathSecond } from "./path_options.ts";
 
 /** The steady state begins after this share of the time before the cut. */
-const WARM_UP = 1 / 4;
+const WARM_UP_SHARE = 1 / 4;
 
-/** The share of a rate from which on it counts as reached. */
-const REACHED = 0.8;
+/** A rate counts as reached at this share of it. */
+const REACHED_SHARE = 0.8;
 
-/** How often the queue is looked at. */
+/** The interval at which the queue is sampled. */
 export const LOOK_EVERY_MS: Millis = 5;
 
-/** What was noted during a run. */
+/** The raw samples of a run. */
 export interface PathNotes {
   readonly own: FlowMeter;
   readonly other: FlowMeter;
-  /** How long a datagram would have waited in the queue, every {@linkcode LOOK_EVERY_MS}. */
+  /** The queueing delay, sampled every {@linkcode LOOK_EVERY_MS}. */
   readonly waitsMs: readonly Millis[];
-  /** For how long a slow receiver was busy before the cut, and what found no room there. */
+  /**
+   * How long a slow receiver was busy before the cut, and the share of datagrams that it dropped.
+   */
   readonly busyMs: Millis;
   readonly droppedShare: number;
-  /** What the first process said about the path. */
+  /** The first process's own estimate of the path. */
   readonly told: PathState | null;
 }
 
-/** Measures a run. */
-export function measurePath(options: PathOptions, notes: PathNotes): PathMeasures {
+export function measurePath(options: PathOptions, samples: PathNotes): PathMeasures {
   const { bytesPerSecond, lastsMs, cutMs, delayMs } = options;
-  const { own, other, waitsMs, busyMs, droppedShare, told } = notes;
-  const from = WARM_UP * lastsMs;
-  const whileMs = Math.max(100, 2 * delayMs);
+  const { own, other, waitsMs, busyMs, droppedShare, told } = samples;
+  const from = WARM_UP_SHARE * lastsMs;
+  const windowMs = Math.max(100, 2 * delayMs);
   const steady = sortedBetween(waitsMs, from, lastsMs);
   const ownRate = rateOf([own], from, lastsMs);
   const rejoined = lastsMs + cutMs;
@@ -46,19 +43,23 @@ export function measurePath(options: PathOptions, notes: PathNotes): PathMeasure
     used: ownRate / bytesPerSecond,
     bytesPerSecond: rateOf([own], 0, lastsMs),
     usedByOther: rateOf([other], from, lastsMs) / bytesPerSecond,
-    reachedMs: fastAfter([own, other], 0, lastsMs, REACHED * bytesPerSecond, whileMs),
-    queueMs: { median: rank(steady, 0.5), p99: rank(steady, 0.99) },
+    reachedMs: timeToReach([own, other], 0, lastsMs, REACHED_SHARE * bytesPerSecond, windowMs),
+    queueMs: { median: quantile(steady, 0.5), p99: quantile(steady, 0.99) },
     busy: busyMs / lastsMs,
     dropped: droppedShare,
     told,
     repeated: own.repeatedBytes / Math.max(1, own.bytes),
-    recoveredMs: cutMs === 0
-      ? null
-      : fastAfter([own], rejoined, waitsMs.length * LOOK_EVERY_MS, REACHED * ownRate, whileMs),
+    recoveredMs: cutMs === 0 ? null : timeToReach(
+      [own],
+      rejoined,
+      waitsMs.length * LOOK_EVERY_MS,
+      REACHED_SHARE * ownRate,
+      windowMs,
+    ),
   };
 }
 
-/** What happened in each second. */
+/** Returns the statistics of each second. */
 export function secondsOf(
   { bytesPerSecond }: PathOptions,
   { own, other, waitsMs }: PathNotes,
@@ -69,7 +70,7 @@ export function secondsOf(
     return {
       used: rateOf([own], ...span) / bytesPerSecond,
       usedByOther: rateOf([other], ...span) / bytesPerSecond,
-      queueMs: rank(sortedBetween(waitsMs, ...span), 0.5),
+      queueMs: quantile(sortedBetween(waitsMs, ...span), 0.5),
     };
   });
 }
@@ -78,27 +79,31 @@ function sortedBetween(waitsMs: readonly Millis[], from: Millis, to: Millis): Mi
   return waitsMs.slice(from / LOOK_EVERY_MS, to / LOOK_EVERY_MS).sort((a, b) => a - b);
 }
 
-/** The value below which this share of sorted values lies. */
-function rank(sorted: readonly number[], share: number): number {
+/** Returns the nearest-rank quantile. */
+function quantile(sorted: readonly number[], share: number): number {
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0;
 }
 
-/** How long it takes until flows together are at least that fast for a while; Infinity if they never
- * are. */
-function fastAfter(
+/**
+ * Returns how long the flows take to reach a combined rate over a window; Infinity if they never
+ * do.
+ */
+function timeToReach(
   flows: readonly FlowMeter[],
   from: Millis,
   to: Millis,
   bytesPerSecond: number,
-  whileMs: Millis,
+  windowMs: Millis,
 ): Millis {
-  for (let at = from; at + whileMs <= to; at += 10) {
-    if (rateOf(flows, at, at + whileMs) >= bytesPerSecond) return at - from;
+  for (let at = from; at + windowMs <= to; at += 10) {
+    if (rateOf(flows, at, at + windowMs) >= bytesPerSecond) return at - from;
   }
   return Infinity;
 }
 
-/** The counts of a single run. What never happened counts as if it had at the end. */
+/**
+ * Returns the counters of a single run. A rate that was never reached counts as reached at the end.
+ */
 export function countPath(
   faults: FaultCounts,
   measures: PathMeasures,
@@ -108,30 +113,29 @@ export function countPath(
   return {
     ...faults,
     paths: 1,
-    used: tenth(100 * used),
-    usedByOther: tenth(100 * usedByOther),
-    busy: tenth(100 * busy),
-    dropped: tenth(100 * dropped),
-    repeated: tenth(100 * repeated),
+    used: roundToTenth(100 * used),
+    usedByOther: roundToTenth(100 * usedByOther),
+    busy: roundToTenth(100 * busy),
+    dropped: roundToTenth(100 * dropped),
+    repeated: roundToTenth(100 * repeated),
     reachedMs: Math.min(reachedMs, lastsMs),
-    queueMedianMs: tenth(queueMs.median),
-    queueP99Ms: tenth(queueMs.p99),
+    queueMedianMs: roundToTenth(queueMs.median),
+    queueP99Ms: roundToTenth(queueMs.p99),
     cuts: recoveredMs === null ? 0 : 1,
     recoveredMs: Math.min(recoveredMs ?? 0, lastsMs),
   };
 }
 
-/** What a run costs, in words. */
+/** The description of each cost. */
 export const PATH_COSTS: Readonly<Record<string, string>> = {
-  unused: "percent of the rate that nobody used",
+  unused: "percent of the rate left unused",
   reached: "ms until the rate was reached",
-  queue: "ms in the queue, half of the time",
-  "queue-p99": "ms in the queue, a hundredth of the time",
-  repeated: "percent that came for nothing",
+  queue: "ms in the queue, median",
+  "queue-p99": "ms in the queue, 99th percentile",
+  repeated: "percent received twice",
   recovered: "ms from a cut to full speed",
 };
 
-/** The costs of a run. */
 export function costsOfPath(counts: PathCounts): Costs {
   const { used, usedByOther, reachedMs, queueMedianMs, queueP99Ms, repeated } = counts;
   return {
@@ -144,6 +148,6 @@ export function costsOfPath(counts: PathCounts): Costs {
   };
 }
 
-function tenth(value: number): number {
+function roundToTenth(value: number): number {
   return Math.round(10 * value) / 10;
 }

@@ -1,8 +1,6 @@
 /**
- * A process that multicasts as much as it may: the real protocol of a group whose members never
- * change, driven as a host would.
- *
- * @module
+ * A process that multicasts as fast as flow control allows. It runs the real fixed-membership
+ * protocol, driven as a host would drive it.
  */
 
 import type { PathState } from "../../core/protocol/path_state.ts";
@@ -24,25 +22,23 @@ import {
 /** A turn ends after this many multicasts, as in a real host. */
 const MULTICASTS_PER_TURN = 512;
 
-/** A process that has more to do takes its next turn after this. */
+/** The delay before the next turn of a process that has more work. */
 const TURN_MS: Millis = 0.05;
 
-/** Timers fire at whole milliseconds, as the runtime's do. */
+/** Timers have a resolution of one millisecond, as in the runtime. */
 const TIMER_MS: Millis = 1;
 
-/** What a process needs of its world. */
 interface MemberWorld {
   readonly options: PathOptions;
   readonly time: VirtualTime;
   readonly datagrams: SharedDatagrams;
-  /** Distinguishes the datagrams of groups. */
+  /** Distinguishes the datagrams of different groups. */
   readonly run: number;
-  /** When within a millisecond its timers fire. */
+  /** The offset within a millisecond at which the process's timers fire. */
   readonly phaseMs: Millis;
   transmit(to: ProcessId, bytes: Uint8Array): void;
 }
 
-/** A process and its host. */
 export class PathMember {
   readonly #world: MemberWorld;
   readonly #group: GroupProcess;
@@ -50,16 +46,16 @@ export class PathMember {
   readonly #payload: Uint8Array;
   #isDue = false;
   readonly #timer: DeadlineTimer;
-  /** For each process, which of its segments are here. */
-  readonly #here: Uint8Array[];
+  /** For each sender, a flag per segment that has been received. */
+  readonly #received: Uint8Array[];
 
   constructor(self: ProcessId, world: MemberWorld) {
     const { processes: size, order, payloadBytes, maxDatagramBytes } = world.options;
-    const { makeProcess = realProcess } = world.options;
+    const { makeProcess = makeRealProcess } = world.options;
     this.#world = world;
-    this.#timer = new DeadlineTimer(world.time, () => this.#takeTurn(0));
+    this.#timer = new DeadlineTimer(world.time, () => this.#scheduleTurn(0));
     this.#payload = new Uint8Array(payloadBytes);
-    this.#here = Array.from({ length: size }, () => new Uint8Array(2 ** 16));
+    this.#received = Array.from({ length: size }, () => new Uint8Array(2 ** 16));
     const channel = this.#channel = new SimulatedChannel({
       run: world.run,
       members: Array.from({ length: size }, (_, p) => memberAt(p, p)),
@@ -83,15 +79,15 @@ export class PathMember {
       { ...options, largerDatagrams: largerDatagrams(world.options) },
       outbox,
     );
-    this.#takeTurn(0);
+    this.#scheduleTurn(0);
   }
 
-  /** What the protocol says about its path to another process. */
+  /** Returns the protocol's estimate of the path to another process. */
   pathTo(other: ProcessId): PathState | null {
     return this.#group.paths[other] ?? null;
   }
 
-  /** A datagram came. Returns what it was good for. */
+  /** Handles a datagram, and classifies it for the flow meter. */
   receive(bytes: Uint8Array, from: ProcessId): Use {
     const answer = bytes[0] === PROBE_BEGINS ? answerProbe(bytes) : null;
     if (answer !== null) {
@@ -100,38 +96,38 @@ export class PathMember {
     }
     const { frame, reader } = this.#channel;
     if (reader.read(bytes, frame) !== "frame") return "new";
-    const use = this.#useOf(frame);
+    const usage = this.#classify(frame);
     this.#group.receive(frame, this.#world.time.nowMs);
-    this.#takeTurn(0);
-    return use;
+    this.#scheduleTurn(0);
+    return usage;
   }
 
-  #useOf({ kind, from, firstSeq, times }: Frame): Use {
+  #classify({ kind, from, firstSeq, times }: Frame): Use {
     if (times.length === 0) return kind === FrameKind.parity ? "spare" : "new";
     const end = firstSeq + times.length;
-    const here = this.#here[from]!;
-    if (end > here.length) {
-      this.#here[from] = new Uint8Array(Math.max(2 * here.length, end));
-      this.#here[from].set(here);
+    const received = this.#received[from]!;
+    if (end > received.length) {
+      this.#received[from] = new Uint8Array(Math.max(2 * received.length, end));
+      this.#received[from].set(received);
     }
-    let known = 0;
+    let duplicates = 0;
     for (let seq = firstSeq; seq < end; seq++) {
-      known += this.#here[from]![seq]!;
-      this.#here[from]![seq] = 1;
+      duplicates += this.#received[from]![seq]!;
+      this.#received[from]![seq] = 1;
     }
-    return known === times.length ? "repeated" : "new";
+    return duplicates === times.length ? "repeated" : "new";
   }
 
-  #takeTurn(inMs: Millis): void {
+  #scheduleTurn(delayMs: Millis): void {
     if (this.#isDue) return;
     this.#isDue = true;
-    this.#world.time.after(inMs, () => {
+    this.#world.time.after(delayMs, () => {
       this.#isDue = false;
-      this.#turn();
+      this.#runTurn();
     });
   }
 
-  #turn(): void {
+  #runTurn(): void {
     const now = this.#world.time.nowMs;
     const group = this.#group;
     const isDue = group.deadline <= now;
@@ -141,7 +137,7 @@ export class PathMember {
       group.multicast(this.#payload, now);
     }
     if (count > 0 || isDue) group.tick(now);
-    if (group.writable || group.deadline <= now) this.#takeTurn(TURN_MS);
+    if (group.writable || group.deadline <= now) this.#scheduleTurn(TURN_MS);
     else this.#wakeAt(group.deadline);
   }
 
@@ -154,6 +150,6 @@ export class PathMember {
   }
 }
 
-function realProcess(...process: Parameters<MakeProcess>): GroupProcess {
+function makeRealProcess(...process: Parameters<MakeProcess>): GroupProcess {
   return new GroupProcess(...process);
 }

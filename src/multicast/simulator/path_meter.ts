@@ -1,44 +1,37 @@
-/**
- * How fast flows get through a path, over time.
- *
- * @module
- */
+/** Measures the throughput of a flow over time. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** Bytes are counted for each of these spans. */
-const SPAN_MS: Millis = 10;
+/** The width of the buckets in which bytes are counted. */
+const BUCKET_MS: Millis = 10;
 
-/** What a datagram was good for: it brought something, had come before, or would only have made up for
- * others. */
+/** Whether a datagram carried new data, a duplicate, or only FEC parity. */
 export type Use = "new" | "repeated" | "spare";
 
-/** Counts what arrives of a flow. */
 export class FlowMeter {
-  /** What came for the first time, for each span since the start. */
+  /** The new bytes received in each bucket. */
   readonly spans: number[] = [];
-  /** All that came. */
+  /** All bytes received. */
   bytes = 0;
-  /** What had come before. */
+  /** The bytes received as duplicates. */
   repeatedBytes = 0;
 
-  /** Something arrives. */
-  add(now: Millis, bytes: number, use: Use = "new"): void {
+  add(now: Millis, bytes: number, usage: Use = "new"): void {
     this.bytes += bytes;
-    if (use === "repeated") this.repeatedBytes += bytes;
-    const span = Math.floor(now / SPAN_MS);
-    while (this.spans.length <= span) this.spans.push(0);
-    if (use === "new") this.spans[span]! += bytes;
+    if (usage === "repeated") this.repeatedBytes += bytes;
+    const bucket = Math.floor(now / BUCKET_MS);
+    while (this.spans.length <= bucket) this.spans.push(0);
+    if (usage === "new") this.spans[bucket]! += bytes;
   }
 }
 
-/** How much of some flows arrived in a second, without what had come before. */
+/** Returns the combined goodput of the flows, in bytes per second. */
 export function rateOf(flows: readonly FlowMeter[], from: Millis, to: Millis): number {
   let bytes = 0;
-  const first = Math.round(from / SPAN_MS);
-  const end = Math.round(to / SPAN_MS);
-  for (const { spans } of flows) {
-    for (let span = first; span < end; span++) bytes += spans[span] ?? 0;
+  const first = Math.round(from / BUCKET_MS);
+  const end = Math.round(to / BUCKET_MS);
+  for (const { spans: buckets } of flows) {
+    for (let bucket = first; bucket < end; bucket++) bytes += buckets[bucket] ?? 0;
   }
-  return bytes / (end - first) / SPAN_MS * 1000;
+  return bytes / (end - first) / BUCKET_MS * 1000;
 }

@@ -1,8 +1,6 @@
 /**
- * A path and what a group makes of it: its processes multicast as much as they may, over links with
- * a rate and a queue, alone or beside another flow.
- *
- * @module
+ * Simulates how a group uses a network path. Its processes multicast as fast as they can over links
+ * with a rate and a queue, alone or competing with another flow.
  */
 
 import type { PathState } from "../../core/protocol/path_state.ts";
@@ -20,36 +18,37 @@ import { type PathOptions, type PathResult, queueOf } from "./path_options.ts";
 import { ReceiveBuffer } from "./receive_buffer.ts";
 import { SharedDatagrams } from "./simulated_channels.ts";
 
-/** Streams of random numbers. */
+/** Independent random streams. The numbers are part of what a seed means. */
 const STREAM = { links: 1, timers: 2 } as const;
 
 /** How long a run lasts after a cut. */
 const RECOVERY_MS: Millis = 10_000;
 
-/** Runs a simulation to its end. */
+/** Runs a simulation to completion. */
 export function simulatePath(options: PathOptions): PathResult {
   const simulation = new PathSimulation(options);
   simulation.advance(Infinity);
   return simulation.result();
 }
 
-/** A simulation that can be interrupted between two events. */
 export class PathSimulation extends Simulation {
   readonly #options: PathOptions;
   readonly #network: SimulatedNetwork;
   readonly #counts = noFaultCounts();
   readonly #datagrams = new SharedDatagrams();
-  /** What gets from the first process to the second, of the group and of the other flow. */
+  /**
+   * The traffic from the first process to the second: the group's own, and the competing flow's.
+   */
   readonly #own = new FlowMeter();
   readonly #other = new FlowMeter();
   readonly #waitsMs: Millis[] = [];
   readonly #endMs: Millis;
-  /** The second process's, if that is slow. */
+  /** The second process's receive buffer; null unless that process is slow. */
   readonly #buffer: ReceiveBuffer | null;
-  /** For how long that had been busy when the load ended. */
+  /** How long the second process had been busy when the load ended. */
   #busyMs: Millis = 0;
-  /** What the first process said then about the path to the second. */
-  #told: PathState | null = null;
+  /** The first process's estimate of the path to the second when the load ended. */
+  #estimate: PathState | null = null;
 
   constructor(options: PathOptions) {
     super();
@@ -66,17 +65,20 @@ export class PathSimulation extends Simulation {
       counts: this.#counts,
     });
     this.#buffer = busyMs === 0 ? null : new ReceiveBuffer(this.time, busyMs);
-    const [first] = this.#group(1, this.#own);
+    const [first] = this.#createGroup(1, this.#own);
     this.time.at(lastsMs - 1, () => {
-      this.#told = first!.pathTo(1);
+      this.#estimate = first!.pathTo(1);
       this.#busyMs = this.#buffer?.busyMs ?? 0;
     });
-    if (beside === "group") this.#group(2, this.#other);
-    if (beside === "tcp") this.#connect();
-    this.#look();
+    if (beside === "group") this.#createGroup(2, this.#other);
+    if (beside === "tcp") this.#startTcpFlow();
+    this.#sampleQueue();
     if (cutMs > 0) {
-      this.time.at(lastsMs, () => this.#cut((from, to) => this.#network.cut(from, to)));
-      this.time.at(lastsMs + cutMs, () => this.#cut((from, to) => this.#network.join(from, to)));
+      this.time.at(lastsMs, () => this.#forEachCutLink((from, to) => this.#network.cut(from, to)));
+      this.time.at(
+        lastsMs + cutMs,
+        () => this.#forEachCutLink((from, to) => this.#network.join(from, to)),
+      );
     }
   }
 
@@ -84,22 +86,22 @@ export class PathSimulation extends Simulation {
     return this.time.nowMs >= this.#endMs;
   }
 
-  /** What has been measured so far. */
+  /** Returns the measurements so far. */
   result(): PathResult {
     const { nowMs: virtualMs, events, traceHash } = this.time;
-    const notes = {
+    const samples = {
       own: this.#own,
       other: this.#other,
       waitsMs: this.#waitsMs,
       busyMs: this.#busyMs,
       droppedShare: this.#buffer?.droppedShare ?? 0,
-      told: this.#told,
+      told: this.#estimate,
     };
-    const measures = measurePath(this.#options, notes);
+    const measures = measurePath(this.#options, samples);
     const faults = countPath(this.#counts, measures, this.#options);
     return {
       measures,
-      seconds: secondsOf(this.#options, notes),
+      seconds: secondsOf(this.#options, samples),
       faults,
       costs: costsOfPath(faults),
       events,
@@ -108,8 +110,7 @@ export class PathSimulation extends Simulation {
     };
   }
 
-  /** Founds a group. */
-  #group(run: number, meter: FlowMeter): PathMember[] {
+  #createGroup(run: number, meter: FlowMeter): PathMember[] {
     const members: PathMember[] = [];
     const random = streamOf(this.#options, STREAM.timers, run);
     for (let self = 0; self < this.#options.processes; self++) {
@@ -123,8 +124,8 @@ export class PathSimulation extends Simulation {
           transmit: (to, bytes) => {
             const size = bytes.length + HEADER_BYTES;
             const read = () => {
-              const use = members[to]!.receive(bytes, self);
-              if (self === 0 && to === 1) meter.add(this.time.nowMs, size, use);
+              const usage = members[to]!.receive(bytes, self);
+              if (self === 0 && to === 1) meter.add(this.time.nowMs, size, usage);
             };
             const buffer = run === 1 && to === 1 ? this.#buffer : null;
             const arrive = buffer === null ? read : () => buffer.take(bytes.length, read);
@@ -138,7 +139,7 @@ export class PathSimulation extends Simulation {
   }
 
   /** Opens a TCP connection from the first machine to the second. */
-  #connect(): void {
+  #startTcpFlow(): void {
     new TcpFlow({
       time: this.time,
       send: (bytes, arrive) => this.#send(0, 1, bytes, arrive),
@@ -149,21 +150,21 @@ export class PathSimulation extends Simulation {
 
   #send(from: ProcessId, to: ProcessId, bytes: number, arrive: () => void): void {
     const now = Math.round(this.time.nowMs * 1000);
-    const enter = (at: number) => this.time.at(at / 1000, arrive);
-    this.#network.transmit(from, to, now, enter, 0, bytes);
+    const scheduleArrival = (at: number) => this.time.at(at / 1000, arrive);
+    this.#network.transmit(from, to, now, scheduleArrival, 0, bytes);
   }
 
-  #cut(change: (from: ProcessId, to: ProcessId) => void): void {
+  #forEachCutLink(apply: (from: ProcessId, to: ProcessId) => void): void {
     const { processes, isCutOneWay } = this.#options;
     for (let from = 0; from < processes; from++) {
-      for (let to = 0; to < (isCutOneWay ? 1 : processes); to++) change(from, to);
+      for (let to = 0; to < (isCutOneWay ? 1 : processes); to++) apply(from, to);
     }
   }
 
-  /** Looks at the queue, now and then. */
-  #look(): void {
+  /** Samples the queueing delay periodically. */
+  #sampleQueue(): void {
     const now = this.time.nowMs;
     this.#waitsMs.push(this.#network.waitMs(0, 1, Math.round(now * 1000)));
-    this.time.after(LOOK_EVERY_MS, () => this.#look());
+    this.time.after(LOOK_EVERY_MS, () => this.#sampleQueue());
   }
 }

@@ -2,18 +2,18 @@ import type { Order } from "../../core/protocol/process.ts";
 import type { MakeSeal } from "../../simulation/simulator/stranger.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
-/** A slightly wrong variation of a real protocol. */
+/** A planted bug: a variant of a real protocol with one deliberate error. */
 export interface Bug {
-  /** Its name on the command line. */
+  /** The value of `--bug`. */
   readonly name: string;
-  /** The order that it varies. */
+  /** The order that the bug applies to. */
   readonly order: Order;
-  /** One sentence without a full stop: the mistake, and what goes wrong. */
+  /** One sentence without a full stop: the bug and its effect. */
   readonly explanation: string;
-  /** What it violates: a property of the checkers, or `liveness`. */
+  /** The property that the bug violates, or `liveness`. */
   readonly caughtBy: string;
-  /** Makes a process with the mistake. */
+  /** Creates a process that has the bug. */
   readonly makeGroup: MakeGroup;
-  /** The same for what keeps strangers out. */
+  /** Creates the faulty seal, if the bug is in authentication. */
   readonly makeSeal?: MakeSeal;
 }

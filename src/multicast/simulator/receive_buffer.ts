@@ -1,8 +1,4 @@
-/**
- * The socket of a process that takes its time for each datagram.
- *
- * @module
- */
+/** Models the kernel's receive buffer in front of a slow process. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
@@ -10,11 +6,10 @@ import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 /** Linux's `net.core.rmem_default`. */
 const BUFFER_BYTES = 212_992;
 
-/** What Linux adds to a datagram, before and after it rounds up to the next power of two. */
+/** Linux's overhead per datagram, added before and after rounding up to a power of two. */
 const ADDED_BYTES = 384;
 const HEAD_BYTES = 256;
 
-/** Datagrams that wait to be read. */
 export class ReceiveBuffer {
   readonly #time: VirtualTime;
   readonly #busyMs: Millis;
@@ -22,7 +17,7 @@ export class ReceiveBuffer {
   #freeAt: Millis = 0;
   #readCount = 0;
 
-  /** How many found no room. */
+  /** The number of datagrams dropped because the buffer was full. */
   dropped = 0;
 
   /** @param busyMs How long a datagram keeps the process busy. */
@@ -31,17 +26,16 @@ export class ReceiveBuffer {
     this.#busyMs = busyMs;
   }
 
-  /** For how long the process has been busy. */
+  /** The total time that the process has been busy. */
   get busyMs(): Millis {
     return this.#readCount * this.#busyMs;
   }
 
-  /** The share of datagrams that found no room. */
   get droppedShare(): number {
     return this.dropped / Math.max(1, this.dropped + this.#readCount);
   }
 
-  /** A datagram comes, and is read when those before it have been, if there is room for it. */
+  /** Queues a datagram and calls `read` when its turn comes, or drops it if the buffer is full. */
   take(bytes: number, read: () => void): void {
     const size = HEAD_BYTES + 2 ** (32 - Math.clz32(bytes + ADDED_BYTES - 1));
     if (this.#bytes + size > BUFFER_BYTES) {

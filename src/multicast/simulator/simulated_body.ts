@@ -1,8 +1,6 @@
 /**
- * What a simulated world knows about each process besides its own state, and what was wrong there
- * that no history shows.
- *
- * @module
+ * The order simulator's events, its bookkeeping for each process, and checks for defects that a
+ * history doesn't show.
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -12,7 +10,7 @@ import { countDelivered, countMulticast } from "./delivery_log.ts";
 import type { Unfinished } from "./order_simulation_options.ts";
 import type { SimulatedProcess } from "./simulated_process.ts";
 
-/** What can happen, each with its number in trace hashes. */
+/** The code of each kind of event in the trace hash. */
 const EVENT_CODES = {
   arrive: 1,
   served: 2,
@@ -43,7 +41,10 @@ export type Occasion =
   | Refusal
   | { readonly kind: "heal" | "review" };
 
-/** The connection of `process` to `from` is refused, because `from` has died or by a firewall. */
+/**
+ * A refused connection from `process` to `from`, because `from` has exited or a firewall
+ * intervenes.
+ */
 export interface Refusal {
   readonly kind: "death" | "refusal";
   readonly process: ProcessId;
@@ -59,40 +60,43 @@ export interface Packet {
   readonly bytes: Uint8Array;
 }
 
-/** A process and what happens to it. */
+/** A process, with the simulator's bookkeeping about it. */
 export interface Body {
   readonly number: ProcessId;
-  /** Its address. A process that is started again has the same one, unless it moves. */
+  /** Identifies the address. A restarted process gets the same slot, unless it moves. */
   readonly place: number;
   readonly process: SimulatedProcess;
   readonly isSlow: boolean;
   crashed: boolean;
-  /** Its whole machine crashed, so nobody is told. */
+  /** The whole machine crashed, so no connection is reset or refused. */
   vanished: boolean;
-  /** Behind a fault that never heals, so it needn't finish, and doesn't count towards a quorum. */
+  /** Cut off by a permanent fault: it needn't finish, and doesn't count towards a quorum. */
   isStranded: boolean;
-  /** Crashed, stranded, complete, or not in the group any more. */
+  /** Crashed, stranded, complete, or no longer in the group. */
   ended: boolean;
-  /** Nobody answers there any more. */
+  /** The process has exited and no longer answers. */
   gone: boolean;
-  /** Pauses now in effect. */
+  /** The number of overlapping pauses in effect. */
   pauses: number;
-  /** What came while it was paused or busy. */
+  /** The packets that arrived during a pause. */
   waiting: Packet[];
   waitingBytes: number;
   busyUntil: Micros;
-  /** Whether it takes a turn before time goes on. */
+  /** Whether a turn is scheduled for the current instant. */
   isDue: boolean;
-  /** When its timer fires; Infinity if it isn't set. */
+  /** When the timer fires; Infinity if it isn't set. */
   wakesAt: Micros;
 }
 
-/** Whether a process can take part once the network has healed. */
+/** Returns whether a process can take part once the network has healed. */
 export function isReachable({ gone, isStranded }: Body): boolean {
   return !gone && !isStranded;
 }
 
-/** Garbage on the wire, changed payloads, lost messages: what can't happen in any network. */
+/**
+ * Lists the defects at a node that no network fault can explain: malformed datagrams, corrupted
+ * payloads and dropped messages.
+ */
 export function defectsOf({ process, crashed, number: p }: Body): string[] {
   const { malformed, corrupted, dropped, group } = process;
   return [
@@ -107,10 +111,10 @@ export function defectsOf({ process, crashed, number: p }: Body): string[] {
   ];
 }
 
-/** Who left although somebody who stays lacks a message of theirs. */
-export function defectsOfGoodbyes(bodies: readonly Body[]): string[] {
-  const staying = bodies.filter((body) => isReachable(body) && body.process.group.complete);
-  return bodies.flatMap(({ number: p, crashed, process: { group, journal } }) => {
+/** Lists the processes that left before a remaining member had delivered all their messages. */
+export function defectsOfGoodbyes(nodes: readonly Body[]): string[] {
+  const staying = nodes.filter((node) => isReachable(node) && node.process.group.complete);
+  return nodes.flatMap(({ number: p, crashed, process: { group, journal } }) => {
     if (!group.left || crashed) return [];
     const count = countMulticast(journal);
     const other = staying.find(({ process }) => countDelivered(process.journal, p) < count);
@@ -120,8 +124,10 @@ export function defectsOfGoodbyes(bodies: readonly Body[]): string[] {
   });
 }
 
-/** Without those who wait for a dead process, maybe indirectly: if some lack a message of it, and
- * nobody can send it again, everybody waits for them. */
+/**
+ * Removes the processes that wait, directly or indirectly, for a crashed one. If a crashed sender's
+ * message is missing somewhere and can't be retransmitted, the whole group blocks.
+ */
 export function withoutBereaved(
   crashed: ReadonlySet<ProcessId>,
   unfinished: readonly Unfinished[],
@@ -136,8 +142,8 @@ export function withoutBereaved(
   return unfinished.filter(({ process }) => !excused.has(process));
 }
 
-/** Whether a process looks for a group and knows nobody who could still be in it. */
-export function isLost(p: ProcessId, bodies: readonly Body[]): boolean {
-  const { isOutside, waitingFor } = bodies[p]!.process.group;
-  return isOutside && waitingFor.every((other) => !isReachable(bodies[other]!));
+/** Returns whether a process is trying to join, but all its contacts are unreachable. */
+export function isLost(p: ProcessId, nodes: readonly Body[]): boolean {
+  const { isOutside, waitingFor } = nodes[p]!.process.group;
+  return isOutside && waitingFor.every((other) => !isReachable(nodes[other]!));
 }

@@ -1,9 +1,4 @@
-/**
- * How a simulated process's frames and messages about views become datagrams, and datagrams become
- * calls: through the real codecs.
- *
- * @module
- */
+/** Converts a simulated process's frames to and from datagrams, using the real codecs. */
 
 import type { Order, ProcessId } from "../../core/protocol/process.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
@@ -15,42 +10,46 @@ import { type Aim, isTarget } from "./aims.ts";
 import { ByteBlocks } from "../../core/wire/byte_blocks.ts";
 import { ViewDatagrams } from "./view_datagrams.ts";
 
-/** What all processes of a world share, because making it for each would cost more than the rest. */
+/**
+ * Buffers and caches that all processes share, because creating them per process would dominate a
+ * run.
+ */
 export class SharedDatagrams {
   readonly blocks = new ByteBlocks();
   readonly views = new ViewDatagrams();
 }
 
-/** Sends a datagram to a machine. The bytes never change afterwards. */
-export type Transmit = (place: number, bytes: Uint8Array, isTarget: boolean) => void;
+/** Sends a datagram to a slot. The caller never modifies the bytes afterwards. */
+export type Transmit = (slot: number, bytes: Uint8Array, isTarget: boolean) => void;
 
-/** What network interfaces carry: those of an Ethernet, and of many clouds. */
-const USUAL_MTUS = [1500, 9000] as const;
+/** The MTUs of Ethernet and of jumbo frames in many clouds. */
+const COMMON_MTUS = [1500, 9000] as const;
 
-/** Which larger datagrams processes try, if the way between them carries packets of this size: at least
- * those of an Ethernet, though they may vanish. */
+/**
+ * Returns the larger datagram sizes that processes probe on a path with this MTU. Ethernet's size
+ * is always probed, even if the path drops it.
+ */
 export function largerDatagrams(
   { mtuBytes, maxDatagramBytes }: {
     readonly mtuBytes: number;
     readonly maxDatagramBytes: number;
   },
 ): readonly number[] {
-  return USUAL_MTUS.filter((usual) => usual <= Math.max(USUAL_MTUS[0], mtuBytes))
-    .map((usual) => usual - HEADER_BYTES)
+  return COMMON_MTUS.filter((mtu) => mtu <= Math.max(COMMON_MTUS[0], mtuBytes))
+    .map((mtu) => mtu - HEADER_BYTES)
     .filter((bytes) => bytes > maxDatagramBytes);
 }
 
-/** The machine on which a member runs. */
+/** Returns the slot in which a member runs. */
 export function placeOf({ port }: Pick<Member, "port">): number {
   return port - 1;
 }
 
-/** The process with this number, on this machine. */
-export function memberAt(place: number, id: number): Member {
-  return { id, life: 0, name: `p${id}`, host: "10.0.0.1", port: place + 1 };
+/** Returns the member record of process `id` in `slot`. */
+export function memberAt(slot: number, id: number): Member {
+  return { id, life: 0, name: `p${id}`, host: "10.0.0.1", port: slot + 1 };
 }
 
-/** The parts of a channel. */
 interface ChannelOptions {
   readonly run: number;
   readonly members: readonly Member[];
@@ -62,10 +61,10 @@ interface ChannelOptions {
   readonly transmit: Transmit;
 }
 
-/** Frames with one run number at one process. */
+/** Encodes and decodes one process's frames of one run. */
 export class SimulatedChannel implements FrameOutbox {
   readonly #options: ChannelOptions;
-  readonly #places: readonly number[];
+  readonly #slots: readonly number[];
   readonly #writer: DatagramWriter;
   /** The receiver of the frame being written. */
   #to: ProcessId = 0;
@@ -79,20 +78,18 @@ export class SimulatedChannel implements FrameOutbox {
     const { run, members, self, order, maxDatagramBytes } = options;
     this.#options = options;
     this.run = run;
-    this.#places = members.map(placeOf);
+    this.#slots = members.map(placeOf);
     this.#writer = new DatagramWriter(run, maxDatagramBytes);
     this.reader = new DatagramReader(run, self, members.length, highestSegmentKind(order));
     this.frame = new Frame(members.length);
   }
 
-  /** See {@linkcode FrameOutbox.send}. */
   send(to: ProcessId, frame: Frame): void {
     this.#to = to;
     this.#isTarget = isTarget(this.#options.aims, frame, true);
     this.#writer.write(frame, this.#transmitToOne);
   }
 
-  /** See {@linkcode FrameOutbox.multicast}. */
   multicast(frame: Frame): void {
     this.#isTarget = isTarget(this.#options.aims, frame, false);
     this.#writer.write(frame, this.#transmitToAll);
@@ -100,14 +97,14 @@ export class SimulatedChannel implements FrameOutbox {
 
   readonly #transmitToOne = (datagram: Uint8Array): void => {
     const { transmit, datagrams } = this.#options;
-    transmit(this.#places[this.#to]!, datagrams.blocks.copy(datagram), this.#isTarget);
+    transmit(this.#slots[this.#to]!, datagrams.blocks.copy(datagram), this.#isTarget);
   };
 
   readonly #transmitToAll = (datagram: Uint8Array): void => {
     const { self, transmit, datagrams } = this.#options;
     const bytes = datagrams.blocks.copy(datagram);
-    for (let q = 0; q < this.#places.length; q++) {
-      if (q !== self) transmit(this.#places[q]!, bytes, this.#isTarget);
+    for (let q = 0; q < this.#slots.length; q++) {
+      if (q !== self) transmit(this.#slots[q]!, bytes, this.#isTarget);
     }
   };
 }

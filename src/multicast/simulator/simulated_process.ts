@@ -1,8 +1,6 @@
 /**
- * One process of a simulated world: the real protocol, driven as a host would. Its datagrams pass
- * through the real codecs, and events go into a journal, which the checkers judge.
- *
- * @module
+ * One simulated process: the real protocol, driven as a host would drive it. Its datagrams pass
+ * through the real codecs, and its events go into a journal for the checkers.
  */
 
 import { Journal } from "../../core/history/journal.ts";
@@ -37,42 +35,40 @@ import {
 /** The smallest fragment, even if datagrams then exceed their intended size. */
 const FRAGMENT_BYTES_MIN = 64;
 
-/** The number of the only group in a simulated world, and so of its first view's run. */
+/** The ID of the only simulated group, which is also the run number of its first view. */
 export const SIMULATED_RUN = 1;
 
-/** Creates one process's part in the group; a bug creates a variation of it. */
+/** Creates one process's group endpoint. A planted bug supplies a variant. */
 export type MakeGroup = (self: Member, options: ViewOptions, outbox: LastingOutbox) => LastingGroup;
 
-/** What a world learns from its processes, besides datagrams. */
+/** The events that a process reports to the simulation, apart from datagrams. */
 export interface ProcessWatcher {
-  /** A process will notice when one of these ends. */
+  /** The process has opened liveness connections to `members`. */
   connected(process: ProcessId, members: readonly Member[]): void;
-  /** A process has begun a view, or is outside. */
+  /** The process has installed a view or has been excluded. */
   moved(process: ProcessId, news: GroupNews): void;
-  /** A process sends a Paxos message to this address. Returns whether the network gets it. */
-  votes(place: number, message: BallotMessage, bytes: Uint8Array): boolean;
+  /** The process is sending a Paxos message to `slot`. Returns whether to transmit it. */
+  votes(slot: number, message: BallotMessage, bytes: Uint8Array): boolean;
 }
 
-/** The parts of a process. */
 export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly member: Member;
-  /** How many processes the group has at first. */
+  /** The initial size of the group. */
   readonly size: number;
   readonly order: Order;
   readonly payloadBytes: number;
   readonly maxDatagramBytes: number;
-  /** The largest packet that links carry; undefined for any. */
+  /** The largest packet that links carry; undefined if unlimited. */
   readonly mtuBytes?: number;
-  /** How long a member may be silent; Infinity if the members never change. */
+  /** The failure timeout; Infinity if membership is fixed. */
   readonly patienceMs: Millis;
   readonly makeGroup?: MakeGroup | undefined;
   readonly limits: Partial<GroupLimits>;
-  /** Draws the pauses between multicasts. */
+  /** Draws the intervals between multicasts. */
   readonly random: Random;
-  /** Each delivery goes into its trace hash. */
+  /** Each delivery is added to the trace hash. */
   readonly time: VirtualTime;
   readonly aims: readonly Aim[];
-  /** What all processes of a world can share. */
   readonly datagrams: SharedDatagrams;
   readonly transmit: Transmit;
   readonly watcher: ProcessWatcher;
@@ -80,37 +76,37 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly ballots: BallotEvent[];
 }
 
-/** A process and its journal. */
 export class SimulatedProcess implements LastingOutbox {
   readonly #options: SimulatedProcessOptions;
   readonly #self: ProcessId;
-  /** The latest first, to which nearly all frames belong. */
+  /** Newest first, because nearly all frames belong to the newest channel. */
   #channels: readonly SimulatedChannel[] = [];
   readonly #group: LastingGroup;
   readonly #workload: Workload;
-  #inside = false;
-  /** Virtual time at the protocol's latest call. */
+  #isInProtocol = false;
+  /** The virtual time of the latest call into the protocol. */
   #now: Millis = 0;
-  /** How many deliveries came with the group's state and belong to the next view that begins. */
+  /** The number of deliveries restored by state transfer, which count towards the next view. */
   #restored = 0;
 
-  /** What happened here. */
   readonly journal: Journal;
-  /** Whether it wants to leave, or has left. */
+  /** Whether the process is leaving or has left. */
   isLeaving = false;
   /** The first delivery whose payload differs from what its sender multicast; null if none. */
   corrupted: string | null = null;
-  /** The first message without an order that came and was not delivered; null if none. */
+  /** The first best-effort message that arrived but wasn't delivered; null if none. */
   dropped: string | null = null;
-  /** Without an order: the latest message of each process that came, and all that were delivered. */
+  /**
+   * For best-effort multicast: the highest number received from each sender, and all deliveries.
+   */
   readonly #latest: number[];
   readonly #delivered = new Set<string>();
-  /** Invalid datagrams; in a simulated world each is a defect. */
+  /** The number of invalid datagrams. In a simulation, each one is a defect. */
   malformed = 0;
 
   constructor(options: SimulatedProcessOptions) {
     const { member, size, order, maxDatagramBytes, mtuBytes, limits, patienceMs } = options;
-    const makeGroup = options.makeGroup ?? realGroup;
+    const makeGroup = options.makeGroup ?? makeRealGroup;
     this.#options = options;
     this.#self = member.id;
     this.journal = new Journal(member.id);
@@ -122,7 +118,7 @@ export class SimulatedProcess implements LastingOutbox {
       fragmentBytes,
       limits,
       patienceMs,
-      // Where links carry anything, there is nothing to find out.
+      // Without an MTU there is nothing to probe.
       largerDatagrams: mtuBytes === undefined
         ? []
         : largerDatagrams({ mtuBytes, maxDatagramBytes }),
@@ -130,7 +126,7 @@ export class SimulatedProcess implements LastingOutbox {
     this.#workload = new Workload(options, options.random);
   }
 
-  /** The protocol, read-only. */
+  /** A read-only view of the protocol. */
   get group(): Readonly<
     Pick<
       LastingGroup,
@@ -151,49 +147,48 @@ export class SimulatedProcess implements LastingOutbox {
     return this.#group;
   }
 
-  /** Begins the group with these members. */
+  /** Starts the group with these initial members. */
   found(members: readonly Member[]): void {
     this.#group.found(SIMULATED_RUN, members, 0);
   }
 
-  /** Asks these to be let in. */
+  /** Asks `contacts` to admit this process. */
   join(contacts: readonly Member[], now: Millis): void {
     this.#enter(now);
     this.#group.join(contacts);
-    this.#inside = false;
+    this.#isInProtocol = false;
   }
 
-  /** Multicasts nothing more, and leaves when all is delivered. */
+  /** Stops multicasting, and leaves once all messages are delivered. */
   leave(now: Millis): void {
     this.#enter(now);
     this.isLeaving = true;
     this.#group.leave();
-    this.#group.tick(now); // Nothing else may be due here ever again.
-    this.#inside = false;
+    this.#group.tick(now); // No other deadline may ever trigger a tick.
+    this.#isInProtocol = false;
   }
 
-  /** The connection to this member has closed, and a new one was refused. */
+  /** Reports that the connection to `member` closed and a reconnect was refused. */
   suspect(member: Member, now: Millis): void {
     this.#enter(now);
     this.#group.suspect(member);
-    this.#inside = false;
+    this.#isInProtocol = false;
   }
 
-  /** The process of this member is proven dead. */
+  /** Reports proof that `member` has exited. */
   end(member: Member, now: Millis): void {
     this.#enter(now);
     this.#group.end(member);
-    this.#inside = false;
+    this.#isInProtocol = false;
   }
 
-  /** A datagram came. */
   receive(bytes: Uint8Array, now: Millis): void {
     this.#enter(now);
-    const isFine = isViewDatagram(bytes)
+    const isValid = isViewDatagram(bytes)
       ? this.#receiveMessage(bytes, now)
       : this.#receiveFrame(bytes, now);
-    if (!isFine) this.malformed++;
-    this.#inside = false;
+    if (!isValid) this.malformed++;
+    this.#isInProtocol = false;
   }
 
   #receiveMessage(bytes: Uint8Array, now: Millis): boolean {
@@ -206,17 +201,20 @@ export class SimulatedProcess implements LastingOutbox {
   /** Frames of other views are ignored. */
   #receiveFrame(bytes: Uint8Array, now: Millis): boolean {
     for (const { run, reader, frame } of this.#channels) {
-      const reading = reader.read(bytes, frame);
-      if (reading === "other run") continue;
-      if (reading !== "frame" || !this.#group.receiveFrame(run, frame, now)) return false;
-      if (frame.kind === FrameKind.loose) this.#checkLoose(frame);
+      const result = reader.read(bytes, frame);
+      if (result === "other run") continue;
+      if (result !== "frame" || !this.#group.receiveFrame(run, frame, now)) return false;
+      if (frame.kind === FrameKind.loose) this.#checkBestEffort(frame);
       return true;
     }
     return true;
   }
 
-  /** A message that came in one piece has been delivered, unless it was too old to be known as new. */
-  #checkLoose({ from, looseSeq, fragments }: Frame): void {
+  /**
+   * Checks that an unfragmented best-effort message was delivered, unless it was too old for
+   * duplicate detection.
+   */
+  #checkBestEffort({ from, looseSeq, fragments }: Frame): void {
     if (fragments > 1) return;
     const { rememberedLimit = GROUP_LIMITS.rememberedLimit } = this.#options.limits;
     const isOld = looseSeq <= this.#latest[from]! - rememberedLimit;
@@ -225,18 +223,20 @@ export class SimulatedProcess implements LastingOutbox {
     if (!isOld && !this.#delivered.has(name)) this.dropped ??= name;
   }
 
-  /** When something is next due here. */
+  /** The next time at which the protocol or the workload has work. */
   get deadline(): Millis {
     const group = this.#group;
     const { nextAt } = this.#workload;
-    // It has yet to begin its multicasts, or to end them.
+    // The workload has yet to start, or to send its stop marker.
     if (nextAt === Infinity && group.state === "running") return -Infinity;
     const { deadline } = group;
     return deadline <= nextAt || !group.writable ? deadline : nextAt;
   }
 
-  /** Multicasts what is due, and the stop marker after the last message. Returns whether there was
-   * anything. */
+  /**
+   * Multicasts the messages that are due, and the stop marker after the last one. Returns whether
+   * it sent anything.
+   */
   multicastDue(now: Millis): boolean {
     const group = this.#group;
     if (group.state !== "running") return false;
@@ -250,33 +250,32 @@ export class SimulatedProcess implements LastingOutbox {
       group.multicast(makePayload(this.#self, group.multicastCount + 1, payloadBytes), now);
     }
     if (workload.left === 0) group.stop(now);
-    this.#inside = false;
+    this.#isInProtocol = false;
     return workload.left < before || workload.left === 0;
   }
 
-  /** Delivers what may be delivered. */
+  /** Delivers the messages that are ready. */
   advance(now: Millis): void {
     this.#enter(now);
     this.#group.advance(now);
-    this.#inside = false;
+    this.#isInProtocol = false;
   }
 
   /** Ends a turn. */
   tick(now: Millis): void {
     this.#enter(now);
     this.#group.tick(now);
-    this.#inside = false;
+    this.#isInProtocol = false;
   }
 
   #enter(now: Millis): void {
-    assert(!this.#inside, "an outbox doesn't call back into the protocol");
-    this.#inside = true;
+    assert(!this.#isInProtocol, "an outbox doesn't call back into the protocol");
+    this.#isInProtocol = true;
     this.#now = now;
   }
 
   // --- LastingOutbox
 
-  /** @ignore */
   open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox {
     const channel = new SimulatedChannel({ ...this.#options, run, members, self });
     this.#channels = [channel, ...this.#channels];
@@ -284,12 +283,10 @@ export class SimulatedProcess implements LastingOutbox {
     return channel;
   }
 
-  /** @ignore */
   close(run: number): void {
     this.#channels = this.#channels.filter((channel) => channel.run !== run);
   }
 
-  /** @ignore */
   tell(to: Member, message: ViewMessage): void {
     const isTarget = message.news.type === "decided" && this.#options.aims.includes("decisions");
     const { transmit, datagrams, ballots, watcher } = this.#options;
@@ -301,17 +298,14 @@ export class SimulatedProcess implements LastingOutbox {
     transmit(placeOf(to), bytes, isTarget);
   }
 
-  /** @ignore */
   multicasted(seq: number, time: number, sizeBytes: number): void {
     this.journal.multicast(seq, time, this.#now, sizeBytes);
   }
 
-  /** @ignore */
   received(sender: ProcessId, seq: number, time: number): void {
     this.journal.receive(sender, seq, time, this.#now);
   }
 
-  /** @ignore */
   deliver(sender: ProcessId, seq: number, time: number, payload: Uint8Array): void {
     this.journal.deliver(sender, seq, time, this.#now);
     this.#options.time.note(sender * this.#options.size + this.#self);
@@ -323,17 +317,14 @@ export class SimulatedProcess implements LastingOutbox {
     }
   }
 
-  /** @ignore */
   save(): Uint8Array {
     return saveDeliveries(this.journal);
   }
 
-  /** @ignore */
   restore(state: Uint8Array): void {
     this.#restored = restoreDeliveries(this.journal, state);
   }
 
-  /** @ignore */
   news(news: GroupNews): void {
     this.#options.watcher.moved(this.#self, news);
     if (news.type === "outside") {
@@ -354,20 +345,23 @@ export class SimulatedProcess implements LastingOutbox {
   }
 }
 
-function realGroup(...group: Parameters<MakeGroup>): LastingGroup {
+function makeRealGroup(...group: Parameters<MakeGroup>): LastingGroup {
   return new LastingGroup(...group);
 }
 
-/** The largest payload that is cut from `COUNTING`. */
-const CUT_BYTES = 8192;
+/** Payloads up to this size are slices of `BYTE_PATTERN`. */
+const SLICE_BYTES_MAX = 8192;
 
-/** The bytes 0 to 255, again and again. */
-const COUNTING = Uint8Array.from({ length: CUT_BYTES + 256 }, (_, i) => i);
+/** The bytes 0 to 255, repeated. */
+const BYTE_PATTERN = Uint8Array.from({ length: SLICE_BYTES_MAX + 256 }, (_, i) => i);
 
-/** The payload of message `seq` of `sender`: its bytes identify the message and each position. */
+/**
+ * Returns the payload of message `seq` of `sender`. Each byte depends on the message and its
+ * position.
+ */
 function makePayload(sender: ProcessId, seq: number, sizeBytes: number): Uint8Array {
   const first = (sender * 31 + seq * 7) & 0xff;
-  if (sizeBytes <= CUT_BYTES) return COUNTING.subarray(first, first + sizeBytes);
+  if (sizeBytes <= SLICE_BYTES_MAX) return BYTE_PATTERN.subarray(first, first + sizeBytes);
   return Uint8Array.from({ length: sizeBytes }, (_, i) => first + i);
 }
 

@@ -1,8 +1,4 @@
-/**
- * Mistakes in groups that outlive their members, each a small variation of the real protocol.
- *
- * @module
- */
+/** Planted bugs in view-synchronous groups. Each is a small variant of the real protocol. */
 
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { LastingGroup } from "../protocol/views/lasting_group.ts";
@@ -26,22 +22,22 @@ import {
 import type { Bug } from "./planted_bug.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
-/** The mistakes, each with what the real protocol does there and what happens here instead. */
+/** Each comment compares the correct behaviour with the bug. */
 export const VIEW_BUGS: readonly Bug[] = [
   {
-    // right:  on freeze b:  say what is here, and take in nothing more in this view
-    // here:   on freeze b:  say what is here
+    // correct: on freeze b: report the messages held, and accept no more in this view
+    // bug: on freeze b: report the messages held
     name: "ack-after-freeze",
     order: "lamport",
     explanation:
-      "a member goes on acknowledging after it has said what it has, so somebody who is " +
-      "left behind may deliver a message that the others then lack",
+      "a member keeps acknowledging after it has reported which messages it has, so an excluded " +
+      "member may deliver a message that the others never get",
     caughtBy: "views",
     makeGroup: makeRestlessGroup,
   },
   {
-    // right:  of the answers, repeat the accepted proposal with the highest ballot
-    // here:   make a new proposal
+    // correct: repeat the accepted proposal with the highest ballot among the replies
+    // bug: make a new proposal
     name: "proposal-ignored",
     order: "lamport",
     explanation:
@@ -51,8 +47,8 @@ export const VIEW_BUGS: readonly Bug[] = [
     makeGroup: withViewParts({ makeSuccession: (...part) => new StubbornSuccession(...part) }),
   },
   {
-    // right:  an accepted proposal is repeated unchanged
-    // here:   its cut is, but with other members
+    // correct: repeat an accepted proposal unchanged
+    // bug: repeat its cut, but with other members
     name: "proposals-blended",
     order: "lamport",
     explanation:
@@ -62,8 +58,8 @@ export const VIEW_BUGS: readonly Bug[] = [
     makeGroup: withViewParts({ makeSuccession: (...part) => new BlendingSuccession(...part) }),
   },
   {
-    // right:  on frozen b:  count it if b is the current ballot
-    // here:   on frozen b:  count it
+    // correct: on frozen b: count it if b is the current ballot
+    // bug: on frozen b: count it
     name: "stale-promise",
     order: "lamport",
     explanation:
@@ -75,8 +71,8 @@ export const VIEW_BUGS: readonly Bug[] = [
     }),
   },
   {
-    // right:  on accept b:  count it if b is the current ballot
-    // here:   on accept b:  count it
+    // correct: on accept b: count it if b is the current ballot
+    // bug: on accept b: count it
     name: "stale-accept",
     order: "lamport",
     explanation:
@@ -88,24 +84,24 @@ export const VIEW_BUGS: readonly Bug[] = [
     }),
   },
   {
-    // right:  more than half of the view decide
-    // here:   all that can be reached decide
+    // correct: a majority of the view decides
+    // bug: the reachable members decide
     name: "majority-of-answers",
     order: "lamport",
     explanation:
-      "those who can reach each other decide, however few they are, so after a partition " +
+      "the members that can reach each other decide, however few they are, so after a partition " +
       "there are two groups",
     caughtBy: "views",
     makeGroup: withViewParts({ makeSuccession: (...part) => new PresentSuccession(...part) }),
   },
   {
-    // right:  of two members, one goes on alone when the other's process has ended for certain
-    // here:   when it is silent
+    // correct: one of two members continues alone when the other has provably exited
+    // bug: when the other is silent
     name: "silent-is-dead",
     order: "lamport",
     explanation:
-      "a member that can't be heard is taken for dead, so when the link between two members " +
-      "breaks, each goes on alone",
+      "a silent member is treated as dead, so when the link between two members breaks, each " +
+      "continues alone",
     caughtBy: "views",
     makeGroup: withViewParts({
       makeSuccession: (view, self, context, absences) => {
@@ -115,13 +111,13 @@ export const VIEW_BUGS: readonly Bug[] = [
     }),
   },
   {
-    // right:  a refused connection is a suspicion, which only speeds up a majority
-    // here:   it is a proof of death
+    // correct: a refused connection is a suspicion, which only speeds up a majority's decision
+    // bug: it is proof of an exit
     name: "refusal-is-proof",
     order: "lamport",
     explanation:
-      "a refused connection is taken as proof of death, so when a firewall rejects two members' " +
-      "connections to each other, each goes on alone",
+      "a refused connection is treated as proof of death, so when a firewall rejects two " +
+      "members' connections to each other, each continues alone",
     caughtBy: "views",
     makeGroup: (...parts) => {
       const group = new LastingGroup(...parts);
@@ -129,132 +125,134 @@ export const VIEW_BUGS: readonly Bug[] = [
     },
   },
   {
-    // right:  a proposal is decided when a majority of the ended view has accepted it
-    // here:   when a majority of the next view has
+    // correct: a proposal is decided when a majority of the old view has accepted it
+    // bug: when a majority of the next view has
     name: "majority-of-next-view",
     order: "lamport",
     explanation:
-      "those who are to follow decide alone that they do, so after a partition each side " +
-      "goes on with a next view of its own",
+      "the members of the next view decide on it alone, so after a partition each side continues " +
+      "with its own view",
     caughtBy: "views",
     makeGroup: withViewParts({ makeSuccession: (...part) => new FutureSuccession(...part) }),
   },
   {
-    // right:  the cut is the least that anybody has who can go on
-    // here:   the most
+    // correct: the cut is the minimum that the surviving members hold
+    // bug: the maximum
     name: "cut-not-held",
     order: "lamport",
-    explanation: "what a single member has belongs to the ended view, and nobody sends it to the " +
-      "others, so they wait for it forever",
+    explanation:
+      "messages that only one member has count as part of the old view, but are never sent to " +
+      "the others, which wait for them forever",
     caughtBy: "liveness",
     makeGroup: withViewParts({
-      planSuccessor: (view, answers, going, newcomers) =>
-        VIEW_PARTS.planSuccessor(view, answers, going, newcomers, Math.max),
+      planSuccessor: (view, answers, leavers, joiners) =>
+        VIEW_PARTS.planSuccessor(view, answers, leavers, joiners, Math.max),
     }),
   },
   {
-    // right:  deliver what is left of the ended view, then begin the next one
-    // here:   begin the next one
+    // correct: flush the old view, then install the next one
+    // bug: install the next view
     name: "cut-not-delivered",
     order: "lamport",
     explanation:
-      "a member begins the next view without delivering what is left of the last one, so it " +
-      "never delivers what others had delivered before",
+      "a member installs the next view without flushing the old one, so it never delivers " +
+      "messages that others have delivered",
     caughtBy: "views",
     makeGroup: withViewParts({ makeProcess: (...process) => new HastyGroup(...process) }),
   },
   {
-    // right:  what the ended view didn't deliver, its sender multicasts again
-    // here:   its sender waits for it
+    // correct: a sender resends its messages that the old view didn't deliver
+    // bug: the sender waits for them
     name: "rest-forgotten",
     order: "lamport",
     explanation:
-      "nobody multicasts again what the ended view hasn't delivered, so its sender waits for " +
-      "it forever",
+      "messages that the old view didn't deliver are never resent, so their sender waits for " +
+      "them forever",
     caughtBy: "liveness",
     makeGroup: (...group) => withViewParts({ makeProcess: negligentProcesses() })(...group),
   },
   {
-    // right:  what the ended view delivered at its end isn't multicast again
-    // here:   it is
+    // correct: flushed messages aren't resent
+    // bug: they are
     name: "rest-repeated",
     order: "lamport",
     explanation:
-      "what was delivered when a view ended is multicast again in the next one, so the " +
-      "others deliver it twice",
+      "messages that were delivered at the end of a view are resent in the next one, so the " +
+      "other members deliver them twice",
     caughtBy: "integrity",
     makeGroup: withViewParts({ makeProcess: (...process) => new RepetitiveGroup(...process) }),
   },
   {
-    // right:  a message whose last fragment isn't in the view is multicast again as a whole
-    // here:   its first fragments are delivered
+    // correct: a message whose last fragment isn't in the view is resent as a whole
+    // bug: its first fragments are delivered
     name: "half-message",
     order: "lamport",
     explanation:
-      "if only the first fragments of a message belong to the ended view, they are delivered " +
-      "as if they were all of it",
+      "if only the first fragments of a message belong to the old view, they are delivered as if " +
+      "they were the whole message",
     caughtBy: "defect",
     makeGroup: withViewParts({ makeProcess: (...process) => new PatchyGroup(...process) }),
   },
   {
-    // right:  each view has a run number, and frames of others are ignored
-    // here:   all views have the same
+    // correct: each view has a run number, and frames of other runs are ignored
+    // bug: all views have the same run number
     name: "old-frames",
     order: "lamport",
     explanation:
-      "frames don't say to which view they belong, so late ones of the last view are taken " +
-      "for new messages",
+      "frames don't identify their view, so late frames of the previous view are treated as new " +
+      "messages",
     caughtBy: "defect",
     makeGroup: (...group) => new TimelessGroup(...group),
   },
   {
-    // right:  who is started again is somebody new, and has no vote in the old view
-    // here:   it votes like the one before, whose promises it doesn't know
+    // correct: a restarted process is a new member, and has no vote in the old view
+    // bug: it votes as its previous incarnation, whose promises it has forgotten
     name: "vote-after-restart",
     order: "lamport",
     explanation:
-      "a member votes without remembering what it has accepted, like a process that was " +
-      "started again under its old name, so there may be two next views",
+      "a member votes without remembering what it has accepted, like a process that restarted " +
+      "under its old name, so there may be two next views",
     caughtBy: "views",
     makeGroup: withViewParts({
       makeSuccession: (view, self, context, ...rest) => {
-        const forgetful = withOverrides(context, {
-          tell: (to, news) =>
-            context.tell(to, news.type === "frozen" ? { ...news, accepted: null } : news),
+        const forgetfulContext = withOverrides(context, {
+          tell: (to, event) =>
+            context.tell(to, event.type === "frozen" ? { ...event, accepted: null } : event),
         });
-        return new StubbornSuccession(view, self, forgetful, ...rest);
+        return new StubbornSuccession(view, self, forgetfulContext, ...rest);
       },
     }),
   },
   {
-    // right:  who isn't in the next view delivers nothing more
-    // here:   it delivers what it has
+    // correct: a member that isn't in the next view delivers nothing more
+    // bug: it delivers the messages that it holds
     name: "outsider-delivers",
     order: "lamport",
     explanation:
-      "a member that the others have left out delivers the messages that it still has, " +
-      "although they come later in the group, or never",
+      "an excluded member delivers the messages that it still has, although the group delivers " +
+      "them later or never",
     caughtBy: "views",
     makeGroup: makeDefiantGroup,
   },
   {
-    // right:  who comes gets the state with which its view begins
-    // here:   that with which the one before began
+    // correct: a joiner gets the state from the start of its view
+    // bug: from the start of the previous view
     name: "old-state",
     order: "lamport",
-    explanation: "whoever joins gets the group's state as it was one view earlier, so it never " +
-      "delivers what came in between",
+    explanation:
+      "a joiner gets the group's state from one view earlier, so it never delivers the messages " +
+      "in between",
     caughtBy: "views",
     makeGroup: makeOutdatedGroup,
   },
   {
-    // right:  accept a proposal when everything up to its cut is here
-    // here:   accept it at once
+    // correct: accept a proposal once all messages up to its cut have arrived
+    // bug: accept it immediately
     name: "accepted-unseen",
     order: "sequencer",
     explanation:
-      "members accept a cut before they have all that belongs to it, so if those who have " +
-      "it are gone, everybody waits for it forever",
+      "members accept a cut before they have all its messages, so if the members that have them " +
+      "crash, the rest wait forever",
     caughtBy: "liveness",
     makeGroup: withViewParts({
       makeSuccession: (view, self, context, ...rest) =>
@@ -262,22 +260,22 @@ export const VIEW_BUGS: readonly Bug[] = [
     }),
   },
   {
-    // right:  the cut is the most that anybody has who can go on; the others get it
-    // here:   the least
+    // correct: the cut is the maximum that a surviving member holds; the others fetch the rest
+    // bug: the minimum
     name: "sequencer-cut-short",
     order: "sequencer",
     explanation:
-      "only what all have belongs to the ended view, although in this order a message is " +
-      "delivered before all have it, so some have delivered more",
+      "only messages that all members have count as part of the old view, although this order " +
+      "delivers a message before all have it, so some members have delivered more",
     caughtBy: "views",
     makeGroup: withViewParts({
-      planSuccessor: (view, answers, going, newcomers) =>
-        VIEW_PARTS.planSuccessor(view, answers, going, newcomers, Math.min),
+      planSuccessor: (view, answers, leavers, joiners) =>
+        VIEW_PARTS.planSuccessor(view, answers, leavers, joiners, Math.min),
     }),
   },
 ];
 
-/** The real group with some parts of its views replaced. */
+/** Returns a factory for the real group, with some view-change parts replaced. */
 export function withViewParts(parts: Partial<ViewParts>): MakeGroup {
   return (self, options, outbox) =>
     new LastingGroup(self, options, outbox, { ...VIEW_PARTS, ...parts });

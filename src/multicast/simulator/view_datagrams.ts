@@ -1,46 +1,42 @@
 /**
- * Messages about views as datagrams, through the real codec, but each only once: many go to several
- * members, and signs of life are repeated all the time.
- *
- * @module
+ * Encodes and decodes view messages with the real codec, but caches the results: many messages go
+ * to several members, and heartbeats repeat constantly.
  */
 
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { decodeViewMessage, encodeViewMessage } from "../wire/view_messages.ts";
 
-/** A message and its datagram. */
-interface Said {
+interface EncodedMessage {
   readonly message: ViewMessage;
   readonly bytes: Uint8Array;
 }
 
-/** The datagrams of a simulated world. */
 export class ViewDatagrams {
-  /** The latest message about each subject. */
-  readonly #said = new WeakMap<object, Said>();
-  readonly #heard = new WeakMap<Uint8Array, ViewMessage>();
+  /** The latest encoded message for each cache key. */
+  readonly #encoded = new WeakMap<object, EncodedMessage>();
+  readonly #decoded = new WeakMap<Uint8Array, ViewMessage>();
 
   encode(message: ViewMessage): Uint8Array {
-    const subject = subjectOf(message);
-    const before = this.#said.get(subject);
-    if (before !== undefined && isAlike(before.message, message)) return before.bytes;
+    const key = cacheKey(message);
+    const cached = this.#encoded.get(key);
+    if (cached !== undefined && hasSameHeader(cached.message, message)) return cached.bytes;
     const bytes = encodeViewMessage(message);
-    this.#said.set(subject, { message, bytes });
+    this.#encoded.set(key, { message, bytes });
     return bytes;
   }
 
   decode(bytes: Uint8Array): ViewMessage {
-    let message = this.#heard.get(bytes);
+    let message = this.#decoded.get(bytes);
     if (message === undefined) {
       message = decodeViewMessage(bytes);
-      this.#heard.set(bytes, message);
+      this.#decoded.set(bytes, message);
     }
     return message;
   }
 }
 
-/** What never changes, and says with the type all that there is in a message's news. */
-function subjectOf({ from, news }: ViewMessage): object {
+/** Returns an immutable object that, together with the type, determines the message's payload. */
+function cacheKey({ from, news }: ViewMessage): object {
   switch (news.type) {
     case "alive":
       return from;
@@ -53,7 +49,7 @@ function subjectOf({ from, news }: ViewMessage): object {
   }
 }
 
-/** Whether two messages about the same subject are the same. */
-function isAlike(a: ViewMessage, b: ViewMessage): boolean {
+/** Returns whether two messages with the same cache key are equal. */
+function hasSameHeader(a: ViewMessage, b: ViewMessage): boolean {
   return a.group === b.group && a.view === b.view && a.from === b.from;
 }

@@ -1,69 +1,71 @@
-/**
- * Which views the processes of a simulated world are in, and whether enough of them live to go on.
- *
- * @module
- */
+/** Tracks the view of each simulated process, and whether the group still has a quorum. */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import type { GroupNews } from "../protocol/views/lasting_group.ts";
 import type { Member } from "../protocol/views/view.ts";
 
-/** What a process knows of a view that it has begun. */
-type BegunView = Extract<GroupNews, { readonly type: "view" }>;
+type InstalledView = Extract<GroupNews, { readonly type: "view" }>;
 
-/** What became of a member. It has `ended` only if the others can prove that; a member that they
- * merely suspect, or can't work with for good, has `vanished`. */
+/**
+ * What became of a member. It has `ended` only if the others can prove that. A member that they
+ * merely suspect, or that is permanently unreachable, has `vanished`.
+ */
 export type Fate = "lives" | "leaves" | "ended" | "vanished";
 
-/** Whether this many survivors must go on: a majority, or one of two whose partner is proven dead. It
- * doesn't use the protocol's `isQuorum`, or a bug there would lower the expectation too. */
-function mustGoOn(size: number, survivors: number, dead: number): boolean {
+/**
+ * Returns whether the survivors must make progress: they are a majority, or one of two whose
+ * partner is proven dead. This doesn't use the protocol's `isQuorum`, because a bug there would
+ * lower the expectation too.
+ */
+function mustMakeProgress(size: number, survivors: number, dead: number): boolean {
   return 2 * survivors > size || (size === 2 && survivors === 1 && dead === 1);
 }
 
-/** Watches the views of a world. */
 export class ViewWatch {
-  readonly #current = new Map<ProcessId, BegunView>();
-  #newest: BegunView | null = null;
+  readonly #current = new Map<ProcessId, InstalledView>();
+  #newest: InstalledView | null = null;
 
-  /** How often processes were left out that lived. */
+  /** How often a live process was excluded. */
   excluded = 0;
 
-  /** How many views have followed the first. */
+  /** The number of view changes. */
   get changes(): number {
     return (this.#newest?.number ?? 1) - 1;
   }
 
-  /** A process has begun a view, or is outside. Returns whether it is the first in a view that follows
-   * another. */
-  moved(process: ProcessId, news: GroupNews): boolean {
-    if (news.type === "outside") {
+  /**
+   * Records that a process has installed a view or has been excluded. Returns whether it is the
+   * first process to install that view after a view change.
+   */
+  moved(process: ProcessId, event: GroupNews): boolean {
+    if (event.type === "outside") {
       this.#current.delete(process);
       this.excluded++;
     }
-    if (news.type !== "view") return false;
-    this.#current.set(process, news);
-    if (news.number <= (this.#newest?.number ?? 0)) return false;
-    this.#newest = news;
-    return news.number > 1;
+    if (event.type !== "view") return false;
+    this.#current.set(process, event);
+    if (event.number <= (this.#newest?.number ?? 0)) return false;
+    this.#newest = event;
+    return event.number > 1;
   }
 
-  /** Whether these are all in one view. */
-  areTogether(living: readonly ProcessId[]): boolean {
-    return new Set(living.map((p) => this.#current.get(p)?.number)).size <= 1;
+  /** Returns whether these processes are all in the same view. */
+  areTogether(reachable: readonly ProcessId[]): boolean {
+    return new Set(reachable.map((p) => this.#current.get(p)?.number)).size <= 1;
   }
 
   /**
-   * Whether the group can go on, once everybody is heard and all deaths that can be known are.
+   * Returns whether the group can make progress once the network has healed and all detectable
+   * exits are known.
    *
-   * If the newest view was only begun by processes that are dead now, those of the one before have to
-   * decide it again. And whoever wants to leave may leave too few behind.
+   * If the newest view was installed only by processes that have since died, the members of the
+   * previous view have to decide it again. A member that is leaving may also leave too few behind.
    */
   canGoOn(
-    living: readonly ProcessId[],
+    reachable: readonly ProcessId[],
     fateOf: (member: Member, view: readonly Member[]) => Fate,
   ): boolean {
-    const latest = living.reduce<BegunView | null>((best, p) => {
+    const latest = reachable.reduce<InstalledView | null>((best, p) => {
       const view = this.#current.get(p);
       return view !== undefined && view.number > (best?.number ?? 0) ? view : best;
     }, null);
@@ -71,11 +73,11 @@ export class ViewWatch {
     return [latest, this.#newest!].every(({ members }) => {
       const fates = members.map((member) => fateOf(member, members));
       const count = (fate: Fate) => fates.filter((each) => each === fate).length;
-      const lives = count("lives");
-      const leaves = count("leaves");
+      const alive = count("lives");
+      const leaving = count("leaves");
       const ended = count("ended");
-      return mustGoOn(members.length, lives + leaves, ended) &&
-        (lives === 0 || mustGoOn(members.length - leaves, lives, ended));
+      return mustMakeProgress(members.length, alive + leaving, ended) &&
+        (alive === 0 || mustMakeProgress(members.length - leaving, alive, ended));
     });
   }
 }

@@ -1,8 +1,7 @@
 /**
- * Judges a persistent multicast by what was observed: what the coordinator stored, what senders
- * were told, and what is in the participants' logs. `logs.ts` checks the logs, and `td_rule.ts` who gets what.
- *
- * @module
+ * Checks a history of persistent multicast: what the coordinator stored, what it acknowledged to
+ * senders, and what the participants logged. `logs.ts` checks the logs, and `td_rule.ts` checks
+ * which member gets which message.
  */
 
 import type { PersistentHistory } from "../history/persistent_history.ts";
@@ -14,7 +13,7 @@ import { checkGroupTime, checkLeaders } from "./terms.ts";
 import { Timelines } from "../history/timelines.ts";
 import { PERSISTENT_PROPERTIES, type PersistentViolation, violationAt } from "./verdict.ts";
 
-/** Returns at most one violation per property; none if all were kept. */
+/** Returns at most one violation per property. */
 export function judgePersistent(history: PersistentHistory): PersistentViolation[] {
   const timelines = new Timelines(history.events);
   const found = [
@@ -32,36 +31,38 @@ export function judgePersistent(history: PersistentHistory): PersistentViolation
   );
 }
 
-/** Checks the sequence of each timeline: numbers have no gaps, each request is there once, and times match
- * the clock and never go back. */
+/**
+ * Checks the sequence of each timeline: numbers have no gaps, each request is stored once, and
+ * times match the clock and never decrease.
+ */
 function checkSequence(
   { events, members }: PersistentHistory,
   timelines: Timelines,
 ): PersistentViolation | null {
-  const seqOf = new Map<string, number>();
+  const seqByRequest = new Map<string, number>();
   let last = { seq: 0, at: -Infinity };
   for (const [index, event] of events.entries()) {
     if (event.event === "restored") {
       const kept = timelines.at(index).inherited.filter((each) => each.event === "stored");
-      seqOf.clear();
-      for (const { sender, request, seq } of kept) seqOf.set(`${sender} ${request}`, seq);
+      seqByRequest.clear();
+      for (const { sender, request, seq } of kept) seqByRequest.set(`${sender} ${request}`, seq);
       last = kept.at(-1) ?? { seq: 0, at: -Infinity };
     }
     if (event.event === "deleted" && event.hasLostAnswers) {
-      for (const [key, seq] of seqOf) {
-        if (event.first <= seq && seq <= event.last) seqOf.delete(key);
+      for (const [key, seq] of seqByRequest) {
+        if (event.first <= seq && seq <= event.last) seqByRequest.delete(key);
       }
     }
     if (event.event !== "stored") continue;
     const { seq, at, handledAt, sender, request } = event;
     const key = `${sender} ${request}`;
     const name = `message ${seq} of ${members[sender]}`;
-    const otherSeq = seqOf.get(key);
+    const otherSeq = seqByRequest.get(key);
     if (otherSeq !== undefined) {
       const witness = `${name} is also stored as message ${otherSeq}`;
       return { ...violationAt("once", witness, seq), otherSeq };
     }
-    seqOf.set(key, seq);
+    seqByRequest.set(key, seq);
     if (seq !== last.seq + 1) {
       const witness = `${name} follows message ${last.seq}`;
       return { ...violationAt("order", witness, seq), otherSeq: last.seq };
@@ -77,7 +78,7 @@ function checkSequence(
   return null;
 }
 
-/** Checks that senders were told the truth. */
+/** Checks that every acknowledged message is stored under the acknowledged number. */
 function checkDurable(
   { events, members }: PersistentHistory,
   timelines: Timelines,
@@ -89,9 +90,9 @@ function checkDurable(
     if (messages.some((message) => message.sender === member && message.request === request)) {
       continue;
     }
-    const what = messages.length === 0 ? "is not stored" : "is a different one";
+    const problem = messages.length === 0 ? "is not stored" : "is a different one";
     const name = members[member];
-    const witness = `${name} was told that its message is number ${seq}, which ${what}`;
+    const witness = `${name} was told that its message is number ${seq}, which ${problem}`;
     return violationAt("durable", witness, seq);
   }
   return null;

@@ -1,18 +1,17 @@
 /**
- * Checks what participants' logs contain: the store's messages, unchanged, in the order of its timelines
- * and once, with true remarks about what the store has lost.
+ * Checks the participants' logs. A log must contain the store's messages unchanged, once, and in
+ * the order of the store's timelines, with accurate remarks about what the store has lost.
  *
  * A log needs a `restored` remark:
  *
- * - for each of its messages that a restore has lost, before it goes on in another timeline;
+ * - for each of its messages that a restore has lost, before it continues in another timeline;
  * - for each restore that the store has recorded, before the first message stored after that.
  *
- * Both are also due at the end of the run, if the member is online. A restore that is never recorded, and
- * lost nothing that a log has, is unknowable for that log. A message that a restore has lost and the log has
- * marked as lost may come again: its sender may repeat it, or a later backup may bring it back. Only
- * if the store has lost everything, even its name, a `replaced` remark does instead.
- *
- * @module
+ * Both are also due at the end of the run, if the member is online. A participant can't detect a
+ * restore that was never recorded and that lost nothing in its log. A message that a restore has
+ * lost and that the log has marked as lost may appear again: its sender may resend it, or a later
+ * backup may bring it back. A `replaced` remark is accepted instead only if the store has lost
+ * everything, including its name.
  */
 
 import type {
@@ -25,36 +24,36 @@ import type {
 import type { KnownRestore, Timelines } from "../history/timelines.ts";
 import { type PersistentProperty, type PersistentViolation, violationAt } from "./verdict.ts";
 
-/** What is wrong with a log, as the end of a sentence about it, and at which message. */
-interface Flaw {
+/** An error in a log. `problem` completes the sentence "the log of A ...". */
+interface LogError {
   readonly property: PersistentProperty;
   readonly what: string;
   readonly seq: number;
-  /** Left out if it is the latest message that got this number. */
+  /** Defaults to the latest message with number `seq`. */
   readonly message?: Stored;
   readonly otherSeq?: number;
 }
 
-/** One log, line by line. Indexes are those of the history's events. */
-class Log {
+/** Checks one log, line by line. An `index` is a position in the history's events. */
+class LogChecker {
   readonly #timelines: Timelines;
-  /** Its messages in the timeline that it is in. */
-  readonly #line: Stored[] = [];
-  /** All that it ever had, and whether a remark has marked them as lost since. */
+  /** The log's messages in its current timeline. */
+  readonly #messages: Stored[] = [];
+  /** Every message that the log ever had, and whether a remark has since marked it as lost. */
   readonly #isMarked = new Map<Stored, boolean>();
   #store: string | null = null;
-  /** When it first named a store; and when it last got a `restored` remark. */
-  #begunIndex = Infinity;
+  /** When the log first named a store, and when it last got a `restored` remark. */
+  #firstStoreIndex = Infinity;
   #remarkedIndex = -1;
-  /** Whether it has such a remark since it last named a store. */
-  #isRenameDue = false;
+  /** Whether the log has had such a remark since it last named a store. */
+  #mayRenameStore = false;
 
   constructor(timelines: Timelines) {
     this.#timelines = timelines;
   }
 
-  /** It gets a message. */
-  append({ seq, at, sender, text }: Logged, index: number): Flaw | null {
+  /** Checks the next message. */
+  append({ seq, at, sender, text }: Logged, index: number): LogError | null {
     const timelines = this.#timelines;
     const message = timelines.find(index, seq, at, text);
     if (message?.sender !== sender) {
@@ -64,32 +63,35 @@ class Log {
     }
     const isMarked = this.#isMarked.get(message);
     if (isMarked === false) return { property: "once", what: `has message ${seq} twice`, seq };
-    const flaw = this.#leave((earlier) => timelines.precedes(earlier, message), seq, index) ??
-      this.#lacksRemark(timelines.knownBefore(message), seq);
-    this.#line.push(message);
+    const error =
+      this.#switchTimeline((earlier) => timelines.precedes(earlier, message), seq, index) ??
+        this.#checkRestoreRemark(timelines.knownBefore(message), seq);
+    this.#messages.push(message);
     this.#isMarked.set(message, false);
-    return flaw;
+    return error;
   }
 
-  /** It gets a remark.
+  /**
+   * Checks the next remark.
    *
-   * @param deleted The numbers of the messages that were deleted so far. */
-  remark({ remark }: Remarked, index: number, deleted: ReadonlySet<number>): Flaw | null {
-    const seq = this.#line.at(-1)?.seq ?? 0;
+   * @param deleted The numbers of the messages that have been deleted so far.
+   */
+  remark({ remark }: Remarked, index: number, deleted: ReadonlySet<number>): LogError | null {
+    const seq = this.#messages.at(-1)?.seq ?? 0;
     switch (remark.type) {
       case "store": {
         const isRenamed = this.#store !== null && this.#store !== remark.store;
-        const isExplained = this.#isRenameDue;
+        const isExplained = this.#mayRenameStore;
         this.#store = remark.store;
-        this.#begunIndex = Math.min(this.#begunIndex, index);
-        this.#isRenameDue = false;
+        this.#firstStoreIndex = Math.min(this.#firstStoreIndex, index);
+        this.#mayRenameStore = false;
         if (!isRenamed || isExplained) return null;
         return { property: "loss", what: "names another store, but no restore", seq };
       }
       case "restored":
         this.#remarkedIndex = index;
-        this.#isRenameDue = true;
-        for (const message of this.#line) {
+        this.#mayRenameStore = true;
+        for (const message of this.#messages) {
           const isNamed = remark.after < message.seq && message.seq <= remark.upTo;
           if (isNamed && this.#timelines.wasLost(message, index)) this.#isMarked.set(message, true);
         }
@@ -97,35 +99,50 @@ class Log {
         return { property: "loss", what: "records a restore, but there was none", seq };
       case "replaced":
         this.#remarkedIndex = index;
-        this.#isRenameDue = true;
-        for (const message of this.#line) {
+        this.#mayRenameStore = true;
+        for (const message of this.#messages) {
           if (this.#timelines.wasLost(message, index)) this.#isMarked.set(message, true);
         }
         if (this.#timelines.wasEmptied(index)) return null;
         return { property: "loss", what: "takes its own store for another one", seq };
       case "deleted":
-        return this.#skip(remark.first, remark.last, index, deleted);
+        return this.#checkSkipped(remark.first, remark.last, index, deleted);
       case "deregistered":
         return null;
     }
   }
 
-  /** The run is over, and its process is online. */
-  end(index: number): Flaw | null {
+  /** Checks the log at the end of the run, if its process is online. */
+  end(index: number): LogError | null {
     const { messages } = this.#timelines.at(index);
-    const seq = this.#line.at(-1)?.seq ?? 0;
-    return this.#leave((message) => messages.get(message.seq) === message, Infinity, index) ??
-      this.#lacksRemark(this.#timelines.knownAtEnd, seq);
+    const seq = this.#messages.at(-1)?.seq ?? 0;
+    return this.#switchTimeline(
+      (message) => messages.get(message.seq) === message,
+      Infinity,
+      index,
+    ) ??
+      this.#checkRestoreRemark(this.#timelines.knownAtEnd, seq);
   }
 
-  /** Goes on at message `next` of a timeline. Its last messages may be missing there only if they were lost. */
-  #leave(isThere: (message: Stored) => boolean, next: number, index: number): Flaw | null {
-    for (let last; (last = this.#line.at(-1)) !== undefined && !isThere(last); this.#line.pop()) {
+  /**
+   * Switches to the timeline of message `next`. The log's last messages may be absent from that
+   * timeline only if a restore lost them.
+   */
+  #switchTimeline(
+    isInTimeline: (message: Stored) => boolean,
+    next: number,
+    index: number,
+  ): LogError | null {
+    for (
+      let last;
+      (last = this.#messages.at(-1)) !== undefined && !isInTimeline(last);
+      this.#messages.pop()
+    ) {
       const { seq } = last;
       if (!this.#timelines.wasLost(last, index)) {
-        if (next === Infinity) return null; // Its number is stored twice, which is reported there.
-        const what = `has message ${next} after message ${seq}`;
-        return { property: "order", what, seq: next, otherSeq: seq };
+        if (next === Infinity) return null; // The number was stored twice, which `checkSequence` reports.
+        const problem = `has message ${next} after message ${seq}`;
+        return { property: "order", what: problem, seq: next, otherSeq: seq };
       }
       if (this.#isMarked.get(last)) continue;
       return {
@@ -138,20 +155,25 @@ class Log {
     return null;
   }
 
-  #lacksRemark(known: KnownRestore | undefined, seq: number): Flaw | null {
-    if (known === undefined || known.restoredIndex < this.#begunIndex) return null;
+  #checkRestoreRemark(known: KnownRestore | undefined, seq: number): LogError | null {
+    if (known === undefined || known.restoredIndex < this.#firstStoreIndex) return null;
     if (known.restoredIndex < this.#remarkedIndex) return null;
     return { property: "loss", what: "doesn't record a restore that the store knows of", seq };
   }
 
-  #skip(first: number, last: number, index: number, deleted: ReadonlySet<number>): Flaw | null {
+  #checkSkipped(
+    first: number,
+    last: number,
+    index: number,
+    deleted: ReadonlySet<number>,
+  ): LogError | null {
     for (let seq = first; seq <= last; seq++) {
-      const isHad = this.#line.some((message) =>
+      const isLogged = this.#messages.some((message) =>
         message.seq === seq && !this.#timelines.wasLost(message, index)
       );
-      if (deleted.has(seq) && !isHad) continue;
-      const but = isHad ? "has it" : "it wasn't";
-      return { property: "loss", what: `skips message ${seq} as deleted, but ${but}`, seq };
+      if (deleted.has(seq) && !isLogged) continue;
+      const reason = isLogged ? "has it" : "it wasn't";
+      return { property: "loss", what: `skips message ${seq} as deleted, but ${reason}`, seq };
     }
     return null;
   }
@@ -161,19 +183,19 @@ class Log {
 export function checkLogs(history: PersistentHistory, timelines: Timelines): PersistentViolation[] {
   const { events, members, isSettled } = history;
   const found = new Map<PersistentProperty, PersistentViolation>();
-  const logs = members.map(() => new Log(timelines));
+  const logs = members.map(() => new LogChecker(timelines));
   const deleted = new Set<number>();
   /** The members whose latest request brought their first process online. */
   const online = new Set<MemberNumber>();
-  const report = (member: MemberNumber, index: number, flaw: Flaw | null) => {
-    if (flaw === null) return;
-    const message = flaw.message ?? timelines.find(index, flaw.seq);
-    const key = message === undefined ? flaw.seq : timelines.keyOf(message);
-    const witness = `the log of ${members[member]} ${flaw.what}`;
-    const violation = violationAt(flaw.property, witness, key, member);
-    const { otherSeq } = flaw;
+  const report = (member: MemberNumber, index: number, error: LogError | null) => {
+    if (error === null) return;
+    const message = error.message ?? timelines.find(index, error.seq);
+    const key = message === undefined ? error.seq : timelines.keyOf(message);
+    const witness = `the log of ${members[member]} ${error.what}`;
+    const violation = violationAt(error.property, witness, key, member);
+    const { otherSeq } = error;
     found.getOrInsert(
-      flaw.property,
+      error.property,
       otherSeq === undefined ? violation : { ...violation, otherSeq },
     );
   };

@@ -1,27 +1,31 @@
 /**
- * What is true of a member whatever its store has lost: what it has, when it really was a member, and
- * what it is no longer owed. `td_rule.ts` goes by the store's state, and asks here.
+ * The facts about a member that survive any restore: which messages it has, when it really was a
+ * member, and which messages it is no longer owed. `td_rule.ts` follows the store's state and
+ * consults this ledger.
  *
- * A member must get what the td rule promises of everything stored after a restore, even if the backup is
- * older than the member. It must get nothing from a period of deregistration, even if the backup is older
- * than that. These cases are unknowable for a coordinator, and exempt:
+ * A member must get everything stored after a restore that the td rule promises, even if the backup
+ * is older than the member. It must get nothing from a period in which it was deregistered, even if
+ * the backup is older than that. A coordinator can't detect the following cases, so they are
+ * exempt:
  *
- * - **The restore isn't recorded yet**, because no log has shown it. A member that has deregistered since
- *   the backup may then reconnect. One that is newer than the backup is owed only what is stored once the
- *   restore is recorded, and nothing if it has registered again before.
- * - **The member's log lacks the change** that the restore undid, because the answer was lost, its process
- *   crashed, or a process with another log made the change. Then the log that returns first decides.
- * - **After a second restore, the member's log is a prefix of a backup that lacks the member.** It looks like
- *   the log of a member that was removed before that backup.
- * - **A third restore brings back an earlier one**, and the member's log is from another timeline. The
- *   earlier restore may look like the one that lost the member, which then gets the messages from there on.
- *   Or the member is brought back with messages from a deregistration that it has ended since.
- * - **A member that is newer than the backup stays away** for longer than a silent member is waited for.
- *   It is owed only what is stored after its return.
+ * - **The restore isn't recorded yet**, because no log has revealed it. A member that has
+ *   deregistered since the backup may then reconnect. A member that is newer than the backup is
+ *   owed only the messages stored after the restore is recorded, and nothing if it has registered
+ *   again before that.
+ * - **The member's log is missing the change** that the restore undid, because the reply was lost,
+ *   the process crashed, or a process with another log made the change. Then the log that
+ *   reconnects first decides.
+ * - **After a second restore, the member's log is a prefix of a backup without the member.** It
+ *   looks like the log of a member that was removed before that backup.
+ * - **A third restore brings back an earlier one**, and the member's log is from another timeline.
+ *   The earlier restore may look like the one that lost the member, which then gets the messages
+ *   from there on. Or the member is restored with messages from a period of deregistration that
+ *   has since ended.
+ * - **A member that is newer than the backup stays away** for longer than the coordinator waits for
+ *   a silent member. It is owed only the messages stored after its return.
  *
- * A deleted message is no longer owed once a log says that it is skipped, or if a log begins after it.
- *
- * @module
+ * A deleted message is no longer owed once a log records that it was skipped, or if a log starts
+ * after it.
  */
 
 import type {
@@ -33,73 +37,78 @@ import type {
 import type { KnownRestore } from "../history/timelines.ts";
 
 /** The latest request that changed a member or its session. */
-interface Contact {
-  /** The index of its event. */
+interface LastRequest {
+  /** The index of the request's event. */
   readonly index: number;
-  /** The process that asked, by its log. */
+  /** The log of the requesting process. */
   readonly log: MemberNumber;
-  /** The latest restore that the store knew of. */
+  /** The latest restore that the store had recorded. */
   readonly known: KnownRestore | undefined;
 }
 
-/** One member, in all timelines. */
+/** One member, across all timelines. */
 export class MemberLedger {
-  /** In the logs of all its processes. */
+  /** The messages in the logs of all the member's processes. */
   readonly logged = new Set<Stored>();
-  /** What it should have had before a later message, or at the end, but hadn't. */
+  /** The messages that were due before a later message, or at the end, but weren't logged. */
   readonly missed: Stored[] = [];
-  /** What it may get, but is no longer owed. */
+  /** The messages that the member may get, but is no longer owed. */
   readonly waived = new Set<Stored>();
-  /** What was stored while it was no member. Only kept if there are restores. */
+  /** The messages stored while it wasn't a member. Only tracked if the run has restores. */
   readonly outside = new Set<Stored>();
-  /** According to the latest change, even if a restore has undone that. */
+  /** According to the latest change, even if a restore has undone that change. */
   isMember = false;
-  contact: Contact | null = null;
-  /** By log: its last message, or the number of the last one that it doesn't need. */
+  contact: LastRequest | null = null;
+  /** For each log: its last message, or the number of the last message that it doesn't need. */
   readonly ends = new Map<MemberNumber, Stored | number>();
-  /** By log: whether it says that it is a member's. A new one says nothing. */
+  /** For each log: whether it records a membership. A new log has no entry. */
   readonly #claims = new Map<MemberNumber, boolean>();
 
-  /** The same when its process last made a request. A request that is repeated still says that. */
-  readonly #claimsAsked = new Map<MemberNumber, boolean | undefined>();
+  /** `#claims` as of each process's latest request. A retried request still carries that claim. */
+  readonly #claimsAtRequest = new Map<MemberNumber, boolean | undefined>();
 
-  /** The first message that it should have got, but never did. */
+  /** The first message that the member was owed and never got. */
   get missing(): Stored | undefined {
     return this.missed.find((message) => !this.logged.has(message) && !this.waived.has(message));
   }
 
-  /** Whether the latest request of a process may have said that it is a member, or that it isn't. */
+  /** Returns whether the latest request from `log` may have carried the claim `isMember`. */
   mayHaveClaimed(log: MemberNumber, isMember: boolean): boolean {
-    return this.#claims.get(log) === isMember || this.#claimsAsked.get(log) === isMember;
+    return this.#claims.get(log) === isMember || this.#claimsAtRequest.get(log) === isMember;
   }
 
-  /** Whether a log shows the member's true state, because its process made the latest change. */
+  /**
+   * Returns whether a log shows the member's true state, because its process made the latest
+   * change.
+   */
   isKnownTo(log: MemberNumber): boolean {
     return this.contact?.log === log && this.#claims.get(log) === this.isMember &&
-      this.#claimsAsked.get(log) === this.isMember;
+      this.#claimsAtRequest.get(log) === this.isMember;
   }
 
-  /** The process with this log makes a request. */
+  /** Records that the process with this log has sent a request. */
   asked(log: MemberNumber): void {
-    this.#claimsAsked.set(log, this.#claims.get(log));
+    this.#claimsAtRequest.set(log, this.#claims.get(log));
   }
 
-  /** A request was granted. */
-  changed({ event }: MembershipChange, contact: Contact): void {
-    this.contact = contact;
+  /** Records a granted membership change. */
+  changed({ event }: MembershipChange, lastRequest: LastRequest): void {
+    this.contact = lastRequest;
     this.isMember = event !== "deregister";
   }
 
-  /** It is a member, and the store can't know since when. */
+  /** Makes it a member again, in a case where the store can't know since when. */
   revive(): void {
     this.isMember = true;
     for (const message of this.outside) this.waived.add(message);
     this.outside.clear();
   }
 
-  /** One of its logs has a new remark.
+  /**
+   * Records a new remark in one of the member's logs.
    *
-   * @param deleted The messages that were deleted so far. */
+   * @param deleted The messages that have been deleted so far.
+   */
   remarked({ member: log, remark }: Remarked, deleted: ReadonlySet<Stored>): void {
     if (remark.type === "deleted") this.#waive(deleted, remark.first, remark.last);
     if (remark.type === "deregistered") this.#claims.set(log, false);

@@ -1,14 +1,12 @@
 /**
- * The td rule in one timeline of a store, implemented again, from the outside and without regard to speed: for each message
- * and member, whether the member must get it, may get it, or must not.
+ * A reference model of the td rule in one timeline of a store, independent of the protocol and not
+ * optimized. For each message and member, it decides whether the member must, may or must not get
+ * the message.
  *
- * A member that disconnected is offline from then on. One that just stopped is offline since its
- * last heartbeat; but the observer can't always tell when the coordinator could know that, so
- * there are two readings: since the last heartbeat that arrived, or since a later moment when it
- * may still have counted as alive. What both promise is promised, and what both forbid is
- * forbidden.
- *
- * @module
+ * A member that disconnects is offline from then on. A member that just stops is offline since its
+ * last heartbeat. The observer can't always tell when the coordinator noticed that, so the model
+ * uses two bounds: the last heartbeat that arrived, and the latest moment at which the member may
+ * still have counted as alive. A message is promised or forbidden only if both bounds agree.
  */
 
 import type {
@@ -20,36 +18,38 @@ import type {
 } from "../history/persistent_history.ts";
 import type { MemberLedger } from "./member_ledger.ts";
 
-/** Whether a member gets a message. */
+/** Whether a member must, may or must not get a message. */
 export type Right = "must" | "may" | "never";
 
-/** What the rule says about one member at one moment. */
+/** The state of the td rule for one member. */
 export class Membership {
   readonly #tdMs: number;
   readonly #silenceMs: number;
   readonly #giveUpMs: number;
   readonly #stored: ReadonlyMap<number, Stored>;
   readonly #ledger: MemberLedger;
-  /** It gets messages above this number; null if it is no member. */
+  /** The member gets messages above this number; null if it never registered. */
   #from: number | null = null;
-  /** Messages up to here have been looked for. */
-  #lookedUpTo = 0;
-  /** The last message of its membership, once that is over. */
+  /** Messages up to this number have been checked. */
+  #checkedUpTo = 0;
+  /** The last message of the membership, once that has ended. */
   #until = Infinity;
-  /** Where the rule has taken a right away. */
-  #rights = new Map<number, Right>();
+  /** The messages that the rule has downgraded from "must". */
+  #entitlements = new Map<number, Right>();
   #session = "";
-  /** The log of the process that it has now. */
+  /** The log of the member's current process. */
   log: MemberNumber;
   isOnline = false;
-  /** Whether its connection has failed since its last heartbeat. */
+  /** Whether the connection has failed since the last heartbeat. */
   #isLost = false;
-  /** Whether nobody can tell from outside what the coordinator remembers of it after a crash. */
-  #isVague = false;
-  /** The earliest and latest moments since when it may count as offline. */
+  /**
+   * Whether a coordinator crash has made it uncertain what the coordinator remembers of the member.
+   */
+  #isUncertain = false;
+  /** The bounds on the time since which the member may count as offline. */
   #earliest = 0;
   #latest = 0;
-  /** The last heartbeat that a crash of the coordinator doesn't erase. */
+  /** The last heartbeat that survives a coordinator crash. */
   #saved = 0;
 
   constructor(
@@ -66,29 +66,30 @@ export class Membership {
     this.#stored = stored;
   }
 
-  /** Whether the store has it as a member. */
+  /** Whether the store lists the member. */
   get isMember(): boolean {
     return this.#from !== null && this.#until === Infinity;
   }
 
-  /** What it says about a message. */
   right(seq: number): Right {
     if (this.#from === null || seq <= this.#from || seq > this.#until) return "never";
-    return this.#rights.get(seq) ?? "must";
+    return this.#entitlements.get(seq) ?? "must";
   }
 
-  /** It should have everything up to here by now. Logs are in order, so what is missing before a message
-   * won't come any more. */
+  /**
+   * Records the owed messages up to `seq` that aren't logged. Logs are in order, so a gap before a
+   * logged message is never filled.
+   */
   expectUpTo(seq: number): void {
-    while (this.#lookedUpTo < seq) {
-      const next = ++this.#lookedUpTo;
+    while (this.#checkedUpTo < seq) {
+      const next = ++this.#checkedUpTo;
       const message = this.#stored.get(next);
       if (message === undefined || this.#ledger.logged.has(message)) continue;
       if (this.right(next) === "must") this.#ledger.missed.push(message);
     }
   }
 
-  /** Whether a session is its current one. */
+  /** Returns whether `session` is the member's current session. */
   isServing(session: string): boolean {
     return this.isOnline && session === this.#session;
   }
@@ -99,11 +100,11 @@ export class Membership {
       case "register":
         this.#from = event.lastSeq;
         this.#until = Infinity;
-        this.#rights = new Map();
-        return this.#begin(event);
+        this.#entitlements = new Map();
+        return this.#startSession(event);
       case "reconnect":
-        this.#return(event);
-        return this.#begin(event);
+        this.#applyTdRule(event);
+        return this.#startSession(event);
       case "disconnect":
         this.isOnline = false;
         this.#earliest = this.#latest = event.at;
@@ -114,7 +115,7 @@ export class Membership {
       case "readmitted":
         this.#from = event.after;
         this.#until = Infinity;
-        this.#rights = new Map();
+        this.#entitlements = new Map();
         this.#earliest = this.#latest = event.since;
         return;
       case "removed":
@@ -124,7 +125,7 @@ export class Membership {
         return;
       case "alive":
         if (!this.isServing(event.session)) return;
-        this.#isLost = this.#isVague = false;
+        this.#isLost = this.#isUncertain = false;
         this.#earliest = this.#latest = event.at;
         if (!event.isUnsaved) this.#saved = event.at;
         return;
@@ -137,72 +138,72 @@ export class Membership {
     }
   }
 
-  /** Whether the coordinator has reason to think that it is alive, beyond doubt. */
+  /** Returns whether the coordinator certainly considers the member alive. */
   #isSurelyAlive(at: number): boolean {
     const isHeard = at - this.#latest <= this.#silenceMs;
-    return this.isOnline && !this.#isLost && !this.#isVague && isHeard;
+    return this.isOnline && !this.#isLost && !this.#isUncertain && isHeard;
   }
 
   #restart(at: number, sleptMs: number | null): void {
     if (sleptMs !== null && sleptMs > this.#silenceMs / 2 && this.#isSurelyAlive(at - sleptMs)) {
-      // The coordinator notices that it couldn't hear anybody for so long.
+      // The coordinator notices that it was asleep, and doesn't count that time as silence.
       this.#earliest = this.#latest = at;
       return;
     }
-    this.#isVague = true;
-    // A crash may have made the coordinator forget that it had failed to reach it.
+    this.#isUncertain = true;
+    // A crash may have made the coordinator forget that the connection had failed.
     if (sleptMs === null) this.#isLost = false;
-    // It was online as far as the coordinator knew, which may not have noticed its death yet. And a
-    // clock that was set back shows that much less time since the last heartbeat.
+    // The coordinator considered the member online, and may not have noticed its death yet. A clock
+    // that was set back also shortens the apparent time since the last heartbeat.
     this.#latest = at;
     this.#earliest = Math.min(this.#earliest, this.#saved, at);
   }
 
-  /** Whether a process takes the place of a living one without having been told to. */
+  /** Returns whether a process replaces a live one without asking to take over. */
   isIntruder(event: PersistentEvent): boolean {
     if (event.event !== "register" && event.event !== "reconnect") return false;
     const { member, log = member, takeOver = true, at } = event;
     return !takeOver && log !== this.log && this.#isSurelyAlive(at);
   }
 
-  /** Whether it is given up though it was heard not long ago. */
+  /** Returns whether the coordinator gives up on the member too soon after a heartbeat. */
   isGivenUpEarly(event: PersistentEvent): boolean {
     return event.event === "givenUp" && this.isOnline && event.at - this.#earliest < this.#giveUpMs;
   }
 
-  /** Whether its process is told that its session is over, though it isn't. */
+  /** Returns whether the coordinator ends a session that is still current. */
   isDismissedWrongly(event: PersistentEvent): boolean {
     return event.event === "dismissed" && this.isServing(event.session);
   }
 
-  /** Whether a request is from a process that had been replaced. */
+  /** Returns whether a request comes from a process that had been replaced. */
   isFromReplaced(event: PersistentEvent): boolean {
     const isRequest = event.event === "stored" || event.event === "disconnect" ||
       event.event === "deregister";
     return isRequest && event.session !== undefined && event.session !== this.#session;
   }
 
-  #begin({ request, at, member, log = member }: MembershipChange): void {
+  #startSession({ request, at, member, log = member }: MembershipChange): void {
     this.log = log;
     this.isOnline = true;
-    this.#isLost = this.#isVague = false;
+    this.#isLost = this.#isUncertain = false;
     this.#session = request;
     this.#earliest = this.#latest = this.#saved = at;
   }
 
-  /** It returns after an absence. */
-  #return({ at, lastSeq }: MembershipChange): void {
+  /** Applies the td rule to a member that reconnects. */
+  #applyTdRule({ at, lastSeq }: MembershipChange): void {
     if (this.#isSurelyAlive(at)) return;
     const isMaybeAlive = this.isOnline && !this.#isLost && at - this.#latest <= this.#silenceMs;
     const longest = at - this.#earliest;
     const shortest = isMaybeAlive ? 0 : at - this.#latest;
     if (longest <= this.#tdMs) return;
-    const right = shortest > this.#tdMs ? "never" : "may";
+    const entitlement = shortest > this.#tdMs ? "never" : "may";
     for (let seq = this.#from! + 1; seq <= lastSeq; seq++) {
       const message = this.#stored.get(seq)!;
       const isOld = message.at < at - this.#tdMs;
-      if (isOld && !this.#ledger.logged.has(message) && this.#rights.get(seq) !== "never") {
-        this.#rights.set(seq, right);
+      if (isOld && !this.#ledger.logged.has(message) && this.#entitlements.get(seq) !== "never") {
+        this.#entitlements.set(seq, entitlement);
       }
     }
   }

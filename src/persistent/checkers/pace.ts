@@ -1,8 +1,4 @@
-/**
- * Whether anybody waited for longer than the run explains.
- *
- * @module
- */
+/** Checks that no wait was longer than the run's delays and faults explain. */
 
 import type { Awaited, PersistentHistory, Wait } from "../history/persistent_history.ts";
 import type { PersistentViolation } from "./verdict.ts";
@@ -11,15 +7,15 @@ const AWAITED: Readonly<Record<Exclude<Awaited, "pause">, string>> = {
   message: "the next message",
   connection: "the next attempt to connect to it",
   answer: "an answer",
-  sign: "a sign of life to arrive",
-  notice: "the coordinator to give up a dead connection",
+  sign: "a heartbeat to arrive",
+  notice: "the coordinator to close a dead connection",
 };
 
-/** Returns the worst of them; null if there was none. */
+/** Returns the worst violation, or null. */
 export function checkPace({ waits = [], members }: PersistentHistory): PersistentViolation | null {
   const [worst] = waits
-    .filter((wait) => excessOf(wait) > 0)
-    .sort((one, other) => excessOf(other) - excessOf(one));
+    .filter((wait) => excessMs(wait) > 0)
+    .sort((a, b) => excessMs(b) - excessMs(a));
   if (worst === undefined) return null;
   const { what, member, at, tookMs, boundMs } = worst;
   const took = `${Math.round(tookMs)} ms`;
@@ -31,7 +27,7 @@ export function checkPace({ waits = [], members }: PersistentHistory): Persisten
   return { property: "pace", witness, place: { message: null, processes: [member], at } };
 }
 
-/** By how much a wait was too long, or a pause too short. */
-function excessOf({ what, tookMs, boundMs }: Wait): number {
+/** Returns by how much a wait was too long, or a retry delay too short. */
+function excessMs({ what, tookMs, boundMs }: Wait): number {
   return what === "pause" ? boundMs - tookMs : tookMs - boundMs;
 }

@@ -1,36 +1,34 @@
 /**
- * A participant's requests take effect in its own order or not at all, and a refused one never does.
- * That holds across its restarts, and the coordinator's.
- *
- * @module
+ * Checks that a participant's requests take effect in the order sent or not at all, and that a
+ * refused request never does. This must hold across restarts of the participant and the
+ * coordinator.
  */
 
 import type { MemberNumber, PersistentHistory } from "../history/persistent_history.ts";
 import { type PersistentViolation, violationAt } from "./verdict.ts";
 
-/** A request that a participant has sent. */
-interface Asked {
-  /** Its process, by the log. */
+interface SentRequest {
+  /** The log of the sending process. */
   readonly log: MemberNumber;
-  /** A later request has a higher one. */
+  /** Increases with each request. */
   readonly position: number;
   isRefused: boolean;
 }
 
-/** Returns the first request that took effect too late; null if there was none. */
+/** Returns the first request that took effect too late, or null. */
 export function checkRequestOrder(
   { events, members }: PersistentHistory,
 ): PersistentViolation | null {
-  const asked = new Map<string, Asked>();
-  /** By log: the position of the latest request that was granted or refused. */
+  const sent = new Map<string, SentRequest>();
+  /** For each log: the position of the latest request that was granted or refused. */
   const decided = members.map(() => -1);
   for (const event of events) {
     if (!("request" in event) || event.event === "acknowledged") continue;
     if (event.event === "asked") {
-      asked.set(event.request, { log: event.member, position: asked.size, isRefused: false });
+      sent.set(event.request, { log: event.member, position: sent.size, isRefused: false });
       continue;
     }
-    const request = asked.get(event.request);
+    const request = sent.get(event.request);
     if (request === undefined) continue; // Not from a participant.
     const { log, position } = request;
     if (event.event === "refused") request.isRefused = true;

@@ -1,9 +1,7 @@
 /**
- * Checks who gets which messages, and who may act for a member. `membership.ts` has the td rule for one
- * timeline of the store. `member_ledger.ts` has what a restore doesn't change, and lists what it makes
- * unknowable.
- *
- * @module
+ * Checks which member gets which messages, and which process may act for a member. `membership.ts`
+ * models the td rule in one timeline of the store. `member_ledger.ts` tracks the facts that survive
+ * a restore, and lists the cases that a coordinator can't detect.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -20,8 +18,11 @@ import { Membership } from "./membership.ts";
 import type { KnownRestore, Timeline, Timelines } from "../history/timelines.ts";
 import { type PersistentProperty, type PersistentViolation, violationAt } from "./verdict.ts";
 
-/** Checks that nobody gets what is forbidden, and that everybody gets what is promised: before anything
- * later, and at the end if online then. Returns at most one violation per property. */
+/**
+ * Checks that no member gets a forbidden message, and that each member gets every promised one:
+ * before any later message, and by the end of the run if it is online then. Returns at most one
+ * violation per property.
+ */
 export function checkTdRule(
   history: PersistentHistory,
   timelines: Timelines,
@@ -31,29 +32,29 @@ export function checkTdRule(
   return checker.finish();
 }
 
-/** Follows a history. Indexes are those of its events. */
+/** Replays a history. An `index` is a position in the history's events. */
 class TdChecker {
   readonly #history: PersistentHistory;
   readonly #timelines: Timelines;
   readonly #ledgers: readonly MemberLedger[];
-  /** The members as each timeline has them so far. */
+  /** The state of each member in each timeline so far. */
   readonly #memberships = new Map<Timeline, readonly Membership[]>();
   readonly #deleted = new Set<Stored>();
-  readonly #found = new Map<PersistentProperty, PersistentViolation>();
+  readonly #violations = new Map<PersistentProperty, PersistentViolation>();
   #timeline!: Timeline;
-  /** The restores that the current timeline knows of, oldest first. */
+  /** The restores that are recorded in the current timeline, oldest first. */
   #known: KnownRestore[] = [];
-  /** Members that the current timeline didn't inherit, and that haven't come back since. */
+  /** The members that the current timeline didn't inherit, and that haven't reconnected since. */
   #forgotten = new Set<MemberNumber>();
 
-  /** The lowest time that a coordinator's clock has shown at a start. */
+  /** The lowest clock reading at any start of a coordinator. */
   #earliestStart: Millis = Infinity;
 
   constructor(history: PersistentHistory, timelines: Timelines) {
     this.#history = history;
     this.#timelines = timelines;
     this.#ledgers = history.members.map(() => new MemberLedger());
-    this.#enter(timelines.at(0));
+    this.#enterTimeline(timelines.at(0));
   }
 
   get #current(): readonly Membership[] {
@@ -63,11 +64,11 @@ class TdChecker {
   observe(event: PersistentEvent, index: number): void {
     switch (event.event) {
       case "restored":
-        this.#leave(index);
-        this.#enter(this.#timelines.at(index));
-        return this.#noteRecord(event);
+        this.#leaveTimeline(index);
+        this.#enterTimeline(this.#timelines.at(index));
+        return this.#onRestoreRecorded(event);
       case "renamed":
-        return this.#noteRecord(event);
+        return this.#onRestoreRecorded(event);
       case "restart":
         this.#earliestStart = Math.min(this.#earliestStart, event.at);
         for (const membership of this.#current) membership.observe(event);
@@ -78,7 +79,7 @@ class TdChecker {
         }
         return;
       case "taken":
-        return this.#taken(
+        return this.#onTaken(
           event.member,
           event.seq,
           this.#timelines.find(index, event.seq, event.at),
@@ -86,7 +87,7 @@ class TdChecker {
       case "logged": {
         const message = this.#timelines.find(index, event.seq, event.at, event.text);
         // `logs.ts` reports a message that differs from the stored one.
-        return this.#logged(event.member, message ?? this.#timeline.messages.get(event.seq));
+        return this.#onLogged(event.member, message ?? this.#timeline.messages.get(event.seq));
       }
       case "remarked":
         return this.#ledgers[this.#ownerOf(event.member)]!.remarked(event, this.#deleted);
@@ -94,7 +95,7 @@ class TdChecker {
         return this.#ledgers[this.#ownerOf(event.member)]!.asked(event.member);
       case "refused":
       case "acknowledged":
-        return; // They change nothing that a member is owed.
+        return; // These don't change what a member is owed.
       default:
         return this.#observeMember(event, "member" in event ? event.member : event.sender, index);
     }
@@ -111,7 +112,7 @@ class TdChecker {
       const describe = (name: string) => `${name} is online and never got message ${missing.seq}`;
       this.#report("promised", member, missing, describe);
     }
-    return [...this.#found.values()];
+    return [...this.#violations.values()];
   }
 
   #ownerOf(log: MemberNumber): MemberNumber {
@@ -125,10 +126,13 @@ class TdChecker {
     describe: (name: string) => string,
   ): void {
     const witness = describe(this.#history.members[member]!);
-    this.#found.getOrInsert(property, violationAt(property, witness, this.#keyOf(message), member));
+    this.#violations.getOrInsert(
+      property,
+      violationAt(property, witness, this.#keyOf(message), member),
+    );
   }
 
-  /** A number stands for that message of the current timeline. */
+  /** A number refers to that message in the current timeline. */
   #keyOf(message: Stored | number): string {
     const stored = typeof message === "number" ? this.#timeline.messages.get(message) : message;
     return stored === undefined ? String(message) : this.#timelines.keyOf(stored);
@@ -136,7 +140,7 @@ class TdChecker {
 
   // --- deliveries
 
-  /** A member as the latest timeline with this message has it. */
+  /** Returns a member's state in the latest timeline that contains `message`. */
   #membershipFor(log: MemberNumber, message: Stored | undefined): Membership {
     const isCurrent = message === undefined || this.#timeline.messages.get(message.seq) === message;
     const timeline = isCurrent
@@ -147,13 +151,13 @@ class TdChecker {
     return this.#memberships.get(timeline ?? this.#timeline)![this.#ownerOf(log)]!;
   }
 
-  #taken(log: MemberNumber, seq: number, message: Stored | undefined): void {
+  #onTaken(log: MemberNumber, seq: number, message: Stored | undefined): void {
     const membership = this.#membershipFor(log, message);
-    // One that has been replaced may still be reading what it was sent before.
+    // A replaced process may still be reading messages that were sent to it earlier.
     if (membership.log !== log) return;
-    const isOutside = message !== undefined &&
+    const wasAbsent = message !== undefined &&
       this.#ledgers[this.#ownerOf(log)]!.outside.has(message);
-    if (membership.right(seq) !== "never" && !isOutside) return;
+    if (membership.right(seq) !== "never" && !wasAbsent) return;
     this.#report(
       "forbidden",
       log,
@@ -162,7 +166,7 @@ class TdChecker {
     );
   }
 
-  #logged(log: MemberNumber, message: Stored | undefined): void {
+  #onLogged(log: MemberNumber, message: Stored | undefined): void {
     if (message === undefined) return;
     const ledger = this.#ledgers[this.#ownerOf(log)]!;
     ledger.logged.add(message);
@@ -176,8 +180,8 @@ class TdChecker {
   #observeMember(event: PersistentEvent, member: MemberNumber, index: number): void {
     const membership = this.#current[member]!;
     const ledger = this.#ledgers[member]!;
-    const misplaced = misplacement(event, membership, this.#history.members[member]!);
-    if (misplaced !== null) this.#report("place", member, latestIn(event), () => misplaced);
+    const problem = describeSessionViolation(event, membership, this.#history.members[member]!);
+    if (problem !== null) this.#report("place", member, latestSeq(event), () => problem);
     membership.observe(event);
     switch (event.event) {
       case "stored":
@@ -185,25 +189,27 @@ class TdChecker {
         for (const { isMember, outside } of this.#ledgers) if (!isMember) outside.add(event);
         return;
       case "alive":
-        // Its process still has the session that the backup has.
+        // The member's process still has the session that is in the backup.
         if (!ledger.isMember && membership.isServing(event.session)) ledger.revive();
         return;
       case "readmitted":
       case "removed":
-        return this.#reconciled(event, index);
+        return this.#onReconciled(event, index);
       case "register":
       case "reconnect":
       case "disconnect":
       case "deregister":
-        if (membership.isOnline) this.#returned(event, index);
+        if (membership.isOnline) this.#onSessionStart(event, index);
         return ledger.changed(event, { index, log: membership.log, known: this.#known.at(-1) });
     }
   }
 
   // --- restores
 
-  /** What a member had no claim to in one timeline, it has none to in another. */
-  #leave(index: number): void {
+  /**
+   * Leaves the current timeline. A message that a member wasn't owed here isn't owed in any other.
+   */
+  #leaveTimeline(index: number): void {
     for (const [seq, message] of this.#timeline.messages) {
       if (this.#timelines.indexOf(message) > index) continue;
       for (const [member, membership] of this.#current.entries()) {
@@ -215,8 +221,8 @@ class TdChecker {
     }
   }
 
-  /** Begins with the members that a timeline inherits. */
-  #enter(timeline: Timeline): void {
+  /** Enters a timeline, with the members that it inherits. */
+  #enterTimeline(timeline: Timeline): void {
     const memberships = this.#ledgers.map((ledger, member) =>
       new Membership(this.#history, timeline.messages, member, ledger)
     );
@@ -224,17 +230,19 @@ class TdChecker {
       if (event.event === "restart") {
         for (const membership of memberships) membership.observe(event);
       } else if ("member" in event) {
-        // The backup may lack any heartbeat.
+        // Any heartbeat may be missing from the backup.
         const inherited = event.event === "alive" ? { ...event, isUnsaved: true } : event;
         memberships[event.member]!.observe(inherited);
       }
     }
-    // It may also include later starts, at which a clock was set back.
+    // The backup may also include later starts, at which a clock was set back.
     for (const membership of memberships) {
       membership.observe({ event: "restart", at: this.#earliestStart });
     }
     for (const [member, ledger] of this.#ledgers.entries()) {
-      if (ledger.isMember && memberships[member]!.isMember) this.#allowReturned(ledger, timeline);
+      if (ledger.isMember && memberships[member]!.isMember) {
+        this.#allowRestoredMessages(ledger, timeline);
+      }
     }
     this.#timeline = timeline;
     this.#memberships.set(timeline, memberships);
@@ -244,8 +252,11 @@ class TdChecker {
     );
   }
 
-  /** A member that has registered again may get what a restore brings back with its earlier membership. */
-  #allowReturned(ledger: MemberLedger, { messages, restores }: Timeline): void {
+  /**
+   * A member that has registered again may get the messages that a restore brings back along with
+   * its earlier membership.
+   */
+  #allowRestoredMessages(ledger: MemberLedger, { messages, restores }: Timeline): void {
     for (const message of messages.values()) {
       if (this.#timelines.wasLost(message, restores.at(-1)!) && ledger.outside.delete(message)) {
         ledger.waived.add(message);
@@ -253,27 +264,29 @@ class TdChecker {
     }
   }
 
-  #noteRecord(event: PersistentEvent): void {
+  #onRestoreRecorded(event: PersistentEvent): void {
     const known = this.#timelines.recordedBy(event);
     if (known !== undefined) this.#known.push(known);
     else if (event.event === "renamed") {
       const witness = "the store was renamed, but there was no restore";
       const place = { message: null, processes: [], at: null };
-      this.#found.getOrInsert("loss", { property: "loss", witness, place });
+      this.#violations.getOrInsert("loss", { property: "loss", witness, place });
     }
   }
 
-  /** The first restore since a member's latest request, if it is recorded, and the log of this process
-   * shows what the member is. */
-  #knowableTo(member: MemberNumber, log: MemberNumber): KnownRestore | undefined {
+  /**
+   * Returns the first restore since the member's latest request, provided that it is recorded and
+   * that `log` shows the member's true state.
+   */
+  #findDetectableRestore(member: MemberNumber, log: MemberNumber): KnownRestore | undefined {
     const ledger = this.#ledgers[member]!;
     if (!ledger.isKnownTo(log)) return undefined;
     const first = this.#timeline.restores.find((index) => index > ledger.contact!.index);
     return this.#known.find(({ restoredIndex }) => restoredIndex === first);
   }
 
-  /** The coordinator has readmitted or removed a member, as a log says. */
-  #reconciled(event: Reconciled, index: number): void {
+  /** Checks a readmission or removal that the coordinator made because of a participant's log. */
+  #onReconciled(event: Reconciled, index: number): void {
     const { member, log, lastSeq } = event;
     const ledger = this.#ledgers[member]!;
     const isReadmitted = event.event === "readmitted";
@@ -281,7 +294,7 @@ class TdChecker {
       this.#report("loss", member, lastSeq, (name) => `${name} was ${event.event} without cause`);
     }
     if (!isReadmitted) return void (ledger.isMember = false);
-    const kept = new Set(this.#keptFor(member, log, index));
+    const kept = new Set(this.#retainedFor(member, log, index));
     for (const message of this.#storedBefore(index)) {
       if (!kept.has(message)) ledger.waived.add(message);
     }
@@ -290,14 +303,17 @@ class TdChecker {
     if (earlier !== undefined && earlier !== contact!.known) ledger.revive();
   }
 
-  /** A session begins. The store may have been wrong about the member until now. */
-  #returned({ event, member, log = member, at }: MembershipChange, index: number): void {
+  /**
+   * Handles the start of a session. Until now, the store's record of the member may have been
+   * outdated.
+   */
+  #onSessionStart({ event, member, log = member, at }: MembershipChange, index: number): void {
     const ledger = this.#ledgers[member]!;
-    if (!ledger.isMember && event === "reconnect" && !this.#knowableTo(member, log)) {
+    if (!ledger.isMember && event === "reconnect" && !this.#findDetectableRestore(member, log)) {
       ledger.revive();
     }
     if (!this.#forgotten.delete(member)) return;
-    const owed = this.#keptFor(member, log, index).find((message) =>
+    const owed = this.#retainedFor(member, log, index).find((message) =>
       message.at >= at - this.#history.tdMs && !this.#deleted.has(message) &&
       !ledger.logged.has(message)
     );
@@ -310,10 +326,13 @@ class TdChecker {
     );
   }
 
-  /** The messages that the store must have kept for a member that it has forgotten, as far as td reaches. */
-  #keptFor(member: MemberNumber, log: MemberNumber, index: number): Stored[] {
+  /**
+   * Returns the messages that the store must have kept for a member that it has forgotten. The
+   * caller applies td.
+   */
+  #retainedFor(member: MemberNumber, log: MemberNumber, index: number): Stored[] {
     const { isMember, ends } = this.#ledgers[member]!;
-    const known = isMember ? this.#knowableTo(member, log) : undefined;
+    const known = isMember ? this.#findDetectableRestore(member, log) : undefined;
     if (known === undefined) return [];
     const backup = this.#timelines.at(known.restoredIndex).inherited.filter((event) =>
       event.event === "stored"
@@ -325,7 +344,7 @@ class TdChecker {
     const { tdMs, giveUpMs = tdMs } = this.#history;
     const kept = this.#storedBefore(index)
       .filter((message) => this.#timelines.indexOf(message) > known.knownIndex);
-    const isTooLate = kept.length > 0 && kept.at(-1)!.at - this.#timeOf(known) > giveUpMs;
+    const isTooLate = kept.length > 0 && kept.at(-1)!.at - this.#recordedAt(known) > giveUpMs;
     return isTooLate ? [] : kept;
   }
 
@@ -334,8 +353,8 @@ class TdChecker {
       .filter((message) => this.#timelines.indexOf(message) < index);
   }
 
-  /** When a restore was recorded, on the coordinator's clock. */
-  #timeOf({ knownIndex }: KnownRestore): Millis {
+  /** Returns when a restore was recorded, by the coordinator's clock. */
+  #recordedAt({ knownIndex }: KnownRestore): Millis {
     for (const event of this.#history.events.slice(knownIndex)) {
       if (event.event === "renamed" || event.event === "restart") return event.at;
     }
@@ -343,22 +362,31 @@ class TdChecker {
   }
 }
 
-/** Describes how the wrong process acts for a member, or the right one is kept from it; null if neither. */
-function misplacement(event: PersistentEvent, membership: Membership, name: string): string | null {
+/**
+ * Describes how a replaced process acts for a member, or the current one is prevented from acting.
+ * Returns null if neither is the case.
+ */
+function describeSessionViolation(
+  event: PersistentEvent,
+  membership: Membership,
+  name: string,
+): string | null {
   if (membership.isFromReplaced(event)) {
     const what = event.event === "stored" ? `message ${event.seq}` : `its ${event.event}`;
     return `a process of ${name} that had been replaced was granted ${what}`;
   }
-  if (membership.isGivenUpEarly(event)) return `${name} was given up although it had been heard`;
+  if (membership.isGivenUpEarly(event)) {
+    return `the coordinator gave up on ${name} despite a recent heartbeat`;
+  }
   if (membership.isDismissedWrongly(event)) {
-    return `${name} was told that its session is over, which it wasn't`;
+    return `${name} was told that its session had ended, but it hadn't`;
   }
   if (!membership.isIntruder(event)) return null;
   return `another process took the place of ${name}, which was alive`;
 }
 
-/** The latest message when a request was granted. */
-function latestIn(event: PersistentEvent): number {
+/** Returns the number of the latest message at the time of a request. */
+function latestSeq(event: PersistentEvent): number {
   if ("lastSeq" in event) return event.lastSeq;
   return "seq" in event ? event.seq : 0;
 }

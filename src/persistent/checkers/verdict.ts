@@ -1,26 +1,26 @@
-/**
- * What a persistent multicast promises, and how a violation is reported.
- *
- * @module
- */
+/** The guarantees of persistent multicast, and the format of a violation. */
 
 import type { BreachPlace } from "../../core/history/breach_place.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 
-/** What a persistent multicast promises.
+/**
+ * The checked properties.
  *
- * - `durable`: what was acknowledged to a sender stays stored, unless the store is restored or messages are deleted.
+ * - `durable`: an acknowledged message stays stored, unless the store is restored or messages are
+ *   deleted.
  * - `once`: no request is stored twice, and no message is in a log twice.
- * - `order`: all logs follow the one sequence and say what was sent; its times never go back.
- * - `forbidden`: nobody gets what was sent before it registered, after it deregistered, or what the
- *   td rule withholds.
- * - `fifo`: a participant's requests take effect in its own order or not at all, and a refused one never.
- * - `loss`: logs record what restores and deletions have lost, and no loss that didn't happen.
- * - `place`: only the latest process of a member acts for it.
- * - `pace`: nobody waits for longer than the run's network, disks and faults explain.
- * - `promised`: members have all that the td rule promises.
- * - `leader`: a coordinator answers nothing that it was asked after another one had taken over.
- * - `time`: a new leader continues the time of the one that it has heard.
+ * - `order`: all logs follow one sequence with the payloads that were sent, and its times never
+ *   decrease.
+ * - `forbidden`: no member gets a message from before it registered or after it deregistered, or
+ *   one that the td rule withholds.
+ * - `fifo`: a participant's requests take effect in the order sent or not at all, and a refused
+ *   request never does.
+ * - `loss`: logs record the losses from restores and deletions, and no loss that didn't happen.
+ * - `place`: only a member's latest process acts for it.
+ * - `pace`: no wait is longer than the run's network, disks and faults explain.
+ * - `promised`: members get every message that the td rule promises.
+ * - `leader`: a coordinator doesn't reply to requests that arrive after another has taken over.
+ * - `time`: a new leader continues the group time that it last heard.
  */
 export const PERSISTENT_PROPERTIES = [
   "durable",
@@ -36,23 +36,23 @@ export const PERSISTENT_PROPERTIES = [
   "time",
 ] as const;
 
-/** What a persistent multicast promises. */
 export type PersistentProperty = (typeof PERSISTENT_PROPERTIES)[number];
 
-/** A violation. */
 export interface PersistentViolation {
   readonly property: PersistentProperty;
   /** One sentence without a full stop. */
   readonly witness: string;
-  /** Where it can be seen. */
+  /** Where a report should highlight the violation. */
   readonly place: BreachPlace;
   /** The second message that the witness names, if any. */
   readonly otherSeq?: number;
 }
 
-/** A violation that shows at a message: in a member's log, or where it is stored.
+/**
+ * Creates a violation that concerns a message, in a member's log or in the store.
  *
- * @param message Its number; or its key, if a restore may have reused that. */
+ * @param message The message's number, or its key if a restore may have reused the number.
+ */
 export function violationAt(
   property: PersistentProperty,
   witness: string,

@@ -1,12 +1,8 @@
-/**
- * What happened in a persistent multicast, as seen by an observer outside all processes.
- *
- * @module
- */
+/** The history of a persistent multicast run, as recorded by an observer outside all processes. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** A member, as its index in the run's list. */
+/** A member's index in the run's list of members. */
 export type MemberNumber = number;
 
 /** The coordinator made a message durable. */
@@ -14,35 +10,35 @@ export interface Stored {
   readonly event: "stored";
   readonly seq: number;
   readonly sender: MemberNumber;
-  /** The request that asked for it. */
+  /** The ID of the request that sent the message. */
   readonly request: string;
-  /** The session that it belonged to, if it said so. */
+  /** The session that the request named, if any. */
   readonly session?: string | undefined;
   readonly text: string;
-  /** The time it was given. */
+  /** The timestamp assigned to the message. */
   readonly at: Millis;
   /** The coordinator's clock when the request was handled. */
   readonly handledAt: Millis;
 }
 
-/** A request to change the membership was granted and made durable. */
+/** A membership change was granted and made durable. */
 export interface MembershipChange {
   readonly event: "register" | "reconnect" | "disconnect" | "deregister";
   readonly member: MemberNumber;
   readonly request: string;
-  /** The process that asked, by its log; left out if it is the only one of this member. */
+  /** The log of the requesting process; omitted if the member has only one process. */
   readonly log?: MemberNumber;
-  /** Whether it may take the place of a living process. */
+  /** Whether the request may replace a live process. */
   readonly takeOver?: boolean;
-  /** The session that it belonged to, if it said so and didn't begin one. */
+  /** The session that the request named, unless it started a new one. */
   readonly session?: string | undefined;
-  /** The number of the latest message handled before it. */
+  /** The number of the latest message handled before the request. */
   readonly lastSeq: number;
   /** The coordinator's clock when the request was handled. */
   readonly at: Millis;
 }
 
-/** A message is in a participant's log to stay. */
+/** A message became durable in a participant's log. */
 export interface Logged {
   readonly event: "logged";
   readonly member: MemberNumber;
@@ -52,22 +48,30 @@ export interface Logged {
   readonly text: string;
 }
 
-/** The store went back to an earlier state. A `restart` follows before anything else is granted. */
+/**
+ * The store was restored to an earlier state. A `restart` follows before any further request is
+ * granted.
+ */
 export interface Restored {
   readonly event: "restored";
-  /** The latest change that this state includes: a grant, `givenUp` or an earlier restore. Null if the
-   * state is that of the new store. An earlier restore may have lost it. */
+  /**
+   * The latest change that the restored state includes: a grant, `givenUp` or an earlier restore.
+   * Null for an empty store. An earlier restore may have lost this change.
+   */
   readonly last: PersistentEvent | null;
-  /** Whether the next coordinator can know of it without any member's log. */
+  /** Whether the next coordinator can detect the restore without any member's log. */
   readonly isRecorded: boolean;
 }
 
-/** Messages were deleted from the store, but not by its coordinator. Their numbers aren't reused. */
+/** An operator deleted messages from the store. Their numbers aren't reused. */
 export interface Deleted {
   readonly event: "deleted";
   readonly first: number;
   readonly last: number;
-  /** The answers to their requests are gone too, so a request that is repeated may be stored again. */
+  /**
+   * Whether the stored replies to their requests were lost too, so that a retry may be stored
+   * again.
+   */
   readonly hasLostAnswers?: boolean;
 }
 
@@ -76,24 +80,23 @@ export interface Deleted {
 export type Reconciled =
   & { readonly member: MemberNumber; readonly log: MemberNumber; readonly lastSeq: number }
   & (
-    /** It is an offline member again since this time, and needs the messages above `after`. */
+    /** The member is offline since `since`, and needs the messages above `after`. */
     | { readonly event: "readmitted"; readonly after: number; readonly since: Millis }
     | { readonly event: "removed" }
   );
 
-/** A line that isn't a message is in a participant's log to stay. */
+/** A remark, which is a line other than a message, became durable in a participant's log. */
 export interface Remarked {
   readonly event: "remarked";
   readonly member: MemberNumber;
   readonly remark:
-    /** It is a member of the store with this name, and goes on above `after`. */
+    /** The participant is a member of the named store, and continues above `after`. */
     | { readonly type: "store"; readonly store: string; readonly after: number }
     | { readonly type: "deregistered" | "replaced" }
     | { readonly type: "restored"; readonly after: number; readonly upTo: number }
     | { readonly type: "deleted"; readonly first: number; readonly last: number };
 }
 
-/** Something that happened. */
 export type PersistentEvent =
   | Stored
   | MembershipChange
@@ -101,15 +104,17 @@ export type PersistentEvent =
   | Deleted
   | Reconciled
   | Remarked
-  /** The coordinator noticed a restore and gave the store a new name, at this time of its clock. */
+  /** The coordinator detected a restore and renamed the store, at `at` by its clock. */
   | { readonly event: "renamed"; readonly at: Millis }
-  /** A participant's process sends a new request. It has one at a time. */
+  /** A participant's process sent a new request. It has at most one outstanding. */
   | { readonly event: "asked"; readonly member: MemberNumber; readonly request: string }
-  /** It was told that the request is refused. */
+  /** The process received a refusal of its request. */
   | { readonly event: "refused"; readonly member: MemberNumber; readonly request: string }
-  /** A member's heartbeat reached the coordinator. `session` is the request that began the session
-   * it was given in, `at` a time of the coordinator's clock. After a crash the coordinator may have
-   * forgotten it if `isUnsaved`. */
+  /**
+   * A member's heartbeat reached the coordinator. `session` is the ID of the request that started
+   * the session, and `at` is by the coordinator's clock. If `isUnsaved`, a crash may have made the
+   * coordinator forget the heartbeat.
+   */
   | {
     readonly event: "alive";
     readonly member: MemberNumber;
@@ -117,26 +122,31 @@ export type PersistentEvent =
     readonly at: Millis;
     readonly isUnsaved: boolean;
   }
-  /** The coordinator gave up a member that had been silent for too long: from now on it is
-   * offline. */
+  /** The coordinator marked a member offline because it had been silent for too long. */
   | { readonly event: "givenUp"; readonly member: MemberNumber; readonly at: Millis }
-  /** The coordinator learned that a member's delivery connection has ended, or can't be made. */
+  /** The coordinator learned that a member's delivery connection has ended or can't be opened. */
   | { readonly event: "lost"; readonly member: MemberNumber; readonly session: string }
-  /** The coordinator told a process that its session is over: it was replaced, or isn't online any
-   * more. */
+  /**
+   * The coordinator notified a process that its session has ended, because the process was replaced
+   * or is no longer online.
+   */
   | { readonly event: "dismissed"; readonly member: MemberNumber; readonly session: string }
-  /** The coordinator restarted after a crash, or woke up after so much sleep, at this time of its
-   * clock. */
+  /**
+   * The coordinator restarted after a crash, or woke up after sleeping for `sleptMs`. `at` is by
+   * its clock.
+   */
   | { readonly event: "restart"; readonly at: Millis; readonly sleptMs?: Millis }
-  /** A sender was told that its message is stored. */
+  /** A sender received the acknowledgement that its message is stored. */
   | {
     readonly event: "acknowledged";
     readonly member: MemberNumber;
     readonly request: string;
     readonly seq: number;
   }
-  /** A participant took a message, to write it to its log. Its time tells it from others that got the
-   * same number after a restore. */
+  /**
+   * A participant accepted a message for writing to its log. `at` distinguishes it from other
+   * messages that got the same number after a restore.
+   */
   | {
     readonly event: "taken";
     readonly member: MemberNumber;
@@ -145,55 +155,57 @@ export type PersistentEvent =
   }
   | Logged;
 
-/** What somebody waited for: a message, an answer, a heartbeat, that the coordinator notices a dead
- * connection (`notice`), or its next attempt to connect, which shouldn't come too soon either
- * (`pause`). */
+/**
+ * The subject of a wait: a message, a reply (`answer`), a heartbeat (`sign`), the detection of a
+ * dead connection (`notice`), or the next connection attempt, which must come neither too late
+ * (`connection`) nor too soon (`pause`).
+ */
 export type Awaited = "message" | "answer" | "sign" | "notice" | "connection" | "pause";
 
-/** How long somebody waited for something, not counting faults and the time to recover from them. */
+/** The duration of a wait, excluding faults and the time to recover from them. */
 export interface Wait {
   readonly what: Awaited;
   readonly member: MemberNumber;
-  /** When it was over, on the observer's clock. */
+  /** When the wait ended, by the observer's clock. */
   readonly at: Millis;
   readonly tookMs: Millis;
-  /** The longest that it can take in this run; for a pause, the shortest. */
+  /** The longest allowed duration in this run; for `pause`, the shortest. */
   readonly boundMs: Millis;
 }
 
-/** A coordinator's time as the leader of a replicated store. Times are on the observer's clock. */
+/** A coordinator's term as the leader of a replicated store. Times are by the observer's clock. */
 export interface TermRecord {
   /** The coordinator, counted from 1. */
   readonly leader: number;
-  /** When its first entry was stored: then all earlier terms were over. */
+  /** When the term's first entry was stored, which ended all earlier terms. */
   readonly storedAt: Millis;
-  /** How far the group's time was ahead of the observer's clock in it. */
+  /** How far the group's time was ahead of the observer's clock during the term. */
   readonly aheadMs: Millis;
-  /** The term whose time its leader had heard last, as its index among the terms, and how long that
-   * answer took; null if it had heard none. A leader hears its own term at once. */
+  /**
+   * The index of the term whose time the leader had last heard, and the round trip of that reply;
+   * null if it had heard no term. A leader hears its own term with no delay.
+   */
   readonly heard: { readonly term: number; readonly roundTripMs: Millis } | null;
-  /** What it answered that had arrived last; null if it answered nothing. */
+  /** The latest-arriving request that the leader replied to; null if it replied to nothing. */
   readonly answered: { readonly what: "request" | "status"; readonly arrivedAt: Millis } | null;
 }
 
-/** A run. */
 export interface PersistentHistory {
-  /** The names of the members, and then those of further processes with their IDs. Each has a log of its
-   * own. */
+  /** The names of the members, followed by those of duplicate processes. Each has its own log. */
   readonly members: readonly string[];
-  /** For each of these names, the number of the member; left out if all are members. */
+  /** The member number behind each of these names; omitted if there are no duplicates. */
   readonly owners?: readonly MemberNumber[];
-  /** The longest waits, as compared with their bounds: at most one of each kind. */
+  /** For each kind of wait, the worst one relative to its bound. */
   readonly waits?: readonly Wait[];
   readonly tdMs: Millis;
   /** A member that sent a heartbeat within this time may count as alive. */
   readonly silenceMs: Millis;
-  /** Nobody is given up who has been silent for less than this. */
+  /** The coordinator must not give up on a member that has been silent for less than this. */
   readonly giveUpMs?: Millis;
   /** In chronological order. */
   readonly events: readonly PersistentEvent[];
-  /** In the order of their first entries; left out if one coordinator has a file. */
+  /** In the order of their first entries; omitted for a single coordinator with a file. */
   readonly terms?: readonly TermRecord[];
-  /** Whether everything had healed at the end, with time enough for everything. */
+  /** Whether all faults had healed by the end, with enough time to recover. */
   readonly isSettled: boolean;
 }

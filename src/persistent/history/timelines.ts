@@ -1,32 +1,33 @@
 /**
- * The timelines of a store. Each restore begins a new one, which inherits the beginning of an earlier one
- * and gives the later numbers to other messages. So checkers identify a message by its `stored` event.
- *
- * @module
+ * The timelines of a store. Each restore starts a new timeline, which inherits a prefix of an
+ * earlier one and reuses the later numbers for other messages. Checkers therefore identify a
+ * message by its `stored` event.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { PersistentEvent, Restored, Stored } from "./persistent_history.ts";
 
-/** The store from its creation or a restore to the next restore. */
+/** The life of the store from its creation or a restore until the next restore. */
 export interface Timeline {
   /** The events that led to the restored state, oldest first. */
   readonly inherited: readonly PersistentEvent[];
-  /** The indexes of the restores among those events, and of the one that began this timeline. */
+  /**
+   * The indexes of the restores among those events, and of the restore that started this timeline.
+   */
   readonly restores: readonly number[];
-  /** Inherited and new messages. Of two with the same number, the first counts. */
+  /** Inherited and new messages, by number. If two have the same number, the first one wins. */
   readonly messages: ReadonlyMap<number, Stored>;
 }
 
-/** A restore that the store knows of. Indexes are those of the history's events. */
+/** A restore that the store has recorded. Indexes are positions in the history's events. */
 export interface KnownRestore {
   readonly restoredIndex: number;
-  /** When it was recorded: at once, or when a member's log showed it. */
+  /** When the restore was recorded: immediately, or once a member's log revealed it. */
   readonly knownIndex: number;
 }
 
-interface OpenTimeline extends Timeline {
-  /** The index of its first event. */
+interface MutableTimeline extends Timeline {
+  /** The index of the timeline's first event. */
   readonly begin: number;
   readonly messages: Map<number, Stored>;
 }
@@ -35,21 +36,26 @@ interface OpenTimeline extends Timeline {
 interface Origin {
   readonly index: number;
   readonly timeline: Timeline;
-  /** The latest restore that the store knew of. */
+  /** The latest restore that the store had recorded. */
   readonly known: KnownRestore | undefined;
-  /** The index of the first restore that lost it. */
+  /** The index of the first restore that lost the message. */
   lostIndex: number;
 }
 
 /** All timelines of a history. */
 export class Timelines {
   readonly #events: readonly PersistentEvent[];
-  readonly #all: OpenTimeline[] = [{ begin: 0, inherited: [], restores: [], messages: new Map() }];
+  readonly #all: MutableTimeline[] = [{
+    begin: 0,
+    inherited: [],
+    restores: [],
+    messages: new Map(),
+  }];
   readonly #origins = new Map<Stored, Origin>();
   readonly #bySeq = new Map<number, Stored[]>();
-  /** By the event that recorded them. */
+  /** By the event that recorded the restore. */
   readonly #known = new Map<PersistentEvent, KnownRestore>();
-  /** The latest restore that the store knows of at the end. */
+  /** The latest restore that the store has recorded at the end of the run. */
   readonly knownAtEnd: KnownRestore | undefined;
 
   constructor(events: readonly PersistentEvent[]) {
@@ -72,14 +78,14 @@ export class Timelines {
     this.knownAtEnd = known;
   }
 
-  /** Whether the store has lost everything before this event, and perhaps its name too. */
+  /** Returns whether the store lost everything, possibly including its name, before this event. */
   wasEmptied(index: number): boolean {
-    return this.#all.slice(1).some(({ begin, inherited }) =>
-      begin < index && inherited.length === 0
+    return this.#all.slice(1).some(({ begin: startIndex, inherited }) =>
+      startIndex < index && inherited.length === 0
     );
   }
 
-  #restore({ last }: Restored, begin: number): Timeline {
+  #restore({ last }: Restored, startIndex: number): Timeline {
     const end = last === null ? -1 : this.#events.indexOf(last);
     if (last !== null && end < 0) throw new RangeError("A backup ends with an unknown event");
     const source = this.#at(Math.max(0, end));
@@ -90,10 +96,15 @@ export class Timelines {
     }
     for (const [message, origin] of this.#origins) {
       if (messages.get(message.seq) !== message) {
-        origin.lostIndex = Math.min(origin.lostIndex, begin);
+        origin.lostIndex = Math.min(origin.lostIndex, startIndex);
       }
     }
-    this.#all.push({ begin, inherited, restores: [...source.restores, begin], messages });
+    this.#all.push({
+      begin: startIndex,
+      inherited,
+      restores: [...source.restores, startIndex],
+      messages,
+    });
     return this.#all.at(-1)!;
   }
 
@@ -102,21 +113,23 @@ export class Timelines {
     return this.#all[1]?.begin ?? Infinity;
   }
 
-  /** The timeline that is current at an event. */
+  /** Returns the timeline that is current at an event. */
   at(index: number): Timeline {
     return this.#at(index);
   }
 
-  #at(index: number): OpenTimeline {
-    return this.#all.findLast(({ begin }) => begin <= index)!;
+  #at(index: number): MutableTimeline {
+    return this.#all.findLast(({ begin: startIndex }) => startIndex <= index)!;
   }
 
-  /** All messages that ever had a number, oldest first. */
+  /** Returns all messages that ever had number `seq`, oldest first. */
   numbered(seq: number): readonly Stored[] {
     return this.#bySeq.get(seq) ?? [];
   }
 
-  /** The message that a participant has at an event: of those that match, the latest stored before. */
+  /**
+   * Finds the message that a participant has at an event: the latest matching one stored before it.
+   */
   find(index: number, seq: number, at?: Millis, text?: string): Stored | undefined {
     const matching = this.numbered(seq).filter((message) =>
       (at ?? message.at) === message.at && (text ?? message.text) === message.text
@@ -124,43 +137,49 @@ export class Timelines {
     return matching.findLast((message) => this.indexOf(message) < index) ?? matching[0];
   }
 
-  /** Identifies a message in a report: its number, and how many earlier messages had it, if any did. */
+  /**
+   * Returns a message's key in reports: its number, plus the count of earlier messages with that
+   * number, if any.
+   */
   keyOf(message: Stored): string {
     const earlier = this.numbered(message.seq).indexOf(message);
     return earlier === 0 ? String(message.seq) : `${message.seq}/${earlier}`;
   }
 
-  /** The index of the event that stored a message. */
+  /** Returns the index of the event that stored a message. */
   indexOf(message: Stored): number {
     return this.#origins.get(message)!.index;
   }
 
-  /** The timeline in which a message was stored. */
+  /** Returns the timeline in which a message was stored. */
   timelineOf(message: Stored): Timeline {
     return this.#origins.get(message)!.timeline;
   }
 
-  /** Whether the store had one message when it stored the other. */
-  precedes(one: Stored, other: Stored): boolean {
-    return one.seq < other.seq && this.timelineOf(other).messages.get(one.seq) === one;
+  /** Returns whether the store contained `earlier` when it stored `later`. */
+  precedes(earlier: Stored, later: Stored): boolean {
+    return earlier.seq < later.seq && this.timelineOf(later).messages.get(earlier.seq) === earlier;
   }
 
-  /** Whether a restore before an event has lost a message. A later one may have brought it back. */
+  /**
+   * Returns whether a restore before event `index` lost the message. A later restore may have
+   * brought it back.
+   */
   wasLost(message: Stored, index: number): boolean {
     return this.#origins.get(message)!.lostIndex < index;
   }
 
-  /** The latest restore that the store knew of when it stored a message. */
+  /** Returns the latest restore that the store had recorded when it stored the message. */
   knownBefore(message: Stored): KnownRestore | undefined {
     return this.#origins.get(message)!.known;
   }
 
-  /** The restore that an event has recorded, if any. */
+  /** Returns the restore that an event recorded, if any. */
   recordedBy(event: PersistentEvent): KnownRestore | undefined {
     return this.#known.get(event);
   }
 
-  /** The restores that a timeline knows of from its backup, oldest first. */
+  /** Returns the recorded restores that a timeline inherits from its backup, oldest first. */
   knownIn({ inherited }: Timeline): KnownRestore[] {
     return inherited.flatMap((event) => this.#known.get(event) ?? []);
   }

@@ -1,8 +1,4 @@
-/**
- * How the coordinator's machine calls a participant's.
- *
- * @module
- */
+/** Opens a delivery connection from the coordinator's machine to a participant's. */
 
 import type { Address } from "../../core/protocol/address.ts";
 import type { Refusal } from "./firewalls.ts";
@@ -17,7 +13,10 @@ import {
 
 export type { Refusal };
 
-/** Makes a delivery connection. Whether anybody listens shows when the first words arrive. */
+/**
+ * Opens a delivery connection. Whether a process is listening only shows when the first message
+ * arrives.
+ */
 export function callParticipant(
   world: PersistentWorld,
   coordinator: number,
@@ -27,14 +26,14 @@ export function callParticipant(
 ): DeliveryConnection {
   let callee: ConnectionEnd<Delivery> | null = null;
   const machine = world.machineAt(address);
-  const way = {
+  const route = {
     machine: machine.number,
     coordinator,
     isFromCoordinator: true,
     onBreak: (isSilent: boolean) => world.watch.broken(machine.number, isSilent),
     onRejected: () => onRefused("blocked"),
   };
-  const connection: DeliveryConnection = new SimulatedConnection(world.net, way, end, {
+  const connection: DeliveryConnection = new SimulatedConnection(world.net, route, end, {
     receive: (message) => {
       const block = callee === null ? machine.blockAt(address.host) : null;
       if (block === "drop") return;

@@ -1,8 +1,6 @@
 /**
- * The coordinators' side of a simulated world, as participants and faults meet it: one coordinator with
- * a file, or several on servers.
- *
- * @module
+ * The coordinator side of the simulation, as participants and faults see it: one coordinator with a
+ * file, or several on a replicated store.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -11,36 +9,42 @@ import type { MemberView } from "../protocol/coordinator.ts";
 import type { Request } from "../protocol/messages.ts";
 import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
 
-/** The coordinators, and their store. */
+/** The coordinators and their store. */
 export interface Coordination {
-  /** How the members are seen by whoever leads; null if nobody does. */
+  /** The leader's view of the members; null if there is no leader. */
   readonly members: MemberView[] | null;
-  /** The number of delivery connections that are kept open. */
+  /** The number of open delivery connections. */
   readonly openLinks: number;
-  /** What is still wrong among the coordinators; null if nothing is. */
+  /** Why the coordinators haven't settled yet; null if they have. */
   readonly unsettled: string | null;
-  /** Who has led, if they take turns. */
+  /** The terms so far, if the coordinators are replicated. */
   readonly terms?: readonly TermRecord[];
 
   /** Starts all processes. */
   start(): void;
-  /** A participant calls a coordinator; null if nobody listens there. */
+  /** Accepts a participant's connection. Returns null if that coordinator isn't running. */
   accept(coordinator: number, connection: RequestConnection): ConnectionEnd<Request> | null;
-  /** A participant asks a coordinator for the status. There may be no answer. */
+  /** Asks a coordinator for the status. There may be no reply. */
   status(coordinator: number, onAnswer: (members: readonly MemberView[]) => void): void;
 
-  /** A coordinator crashes, now or at one of its next steps. */
+  /** Crashes a coordinator, now or at one of its next steps. */
   crash(): void;
-  /** One stands still for a while. */
+  /** Pauses a coordinator for a while. */
   sleep(): void;
-  /** The store takes nothing for a while. */
+  /** Makes writes to the store fail for a while. */
   failStore(): void;
-  /** Chooses a coordinator for a fault of the network. */
+  /** Chooses a coordinator as the target of a network fault. */
   pick(): number;
-  /** A firewall in front of a coordinator rejects connections until then, perhaps also to its store. */
+  /**
+   * Called when a firewall rejects a coordinator's connections until `until`, possibly including
+   * the one to its store.
+   */
   rejected?(coordinator: number, until: Millis): void;
-  /** A coordinator's machine has a new address. Participants know it by a name, other coordinators don't. */
+  /**
+   * Called when a coordinator's machine gets a new address. Participants reach it by name, but
+   * other coordinators use the address.
+   */
   moved?(coordinator: number): void;
-  /** Faults are over. */
+  /** Ends the fault period. */
   heal(): void;
 }

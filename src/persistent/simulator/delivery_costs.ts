@@ -1,8 +1,6 @@
 /**
- * What the deliveries of a run cost: how long they took as compared with what its network and disks
- * explain, and how much was sent for them.
- *
- * @module
+ * The costs of a run's deliveries: their latency relative to the network and disk delays, and the
+ * traffic that they needed.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -11,54 +9,53 @@ import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 import type { PersistentSimulationOptions } from "./persistent_simulation_options.ts";
 
-/** Collects the costs of a run. */
 export class DeliveryCosts {
   readonly #time: VirtualTime;
-  /** How long a message takes on average from the coordinator into a log. */
-  readonly #explainedMs: Millis;
+  /** The expected mean time from the coordinator into a log. */
+  readonly #expectedMs: Millis;
   /** When each message was stored, by its number. */
   readonly #storedAt: Millis[] = [0];
   readonly #deliveries: Millis[] = [];
   readonly #returns: Millis[] = [];
   readonly #restarts: Millis[] = [];
-  /** Who is catching up: since when, and up to which message. */
+  /** The members that are catching up: since when, and up to which message. */
   readonly #returning = new Map<MemberNumber, { readonly at: Millis; readonly lastSeq: number }>();
   #restartedAt: Millis | null = null;
   #logged = 0;
-  /** Messages sent to members; one that went to three counts three times. */
+  /** The messages sent to members, counted once per recipient. */
   sent = 0;
-  /** Attempts to connect. */
+  /** The number of connection attempts. */
   dials = 0;
 
   constructor(options: PersistentSimulationOptions, time: VirtualTime) {
     const { faults, syncMaxMs, pushPauseMs } = options;
     this.#time = time;
-    this.#explainedMs = 1 + faults.delayMeanMs + syncMaxMs / 2 + pushPauseMs;
+    this.#expectedMs = 1 + faults.delayMeanMs + syncMaxMs / 2 + pushPauseMs;
   }
 
-  /** The coordinator has started again. */
+  /** Records a restart of the coordinator. */
   restarted(): void {
     this.#restartedAt = this.#time.nowMs;
   }
 
-  /** The store went back to a state with this last message. */
+  /** Records a restore to a state that ends with message `lastSeq`. */
   restored(lastSeq: number): void {
     this.#storedAt.splice(lastSeq + 1);
     this.#returning.clear();
   }
 
-  /** A member came back when this was the latest message. */
+  /** Records that a member reconnected when the latest message was `lastSeq`. */
   returned(member: MemberNumber, lastSeq: number): void {
     this.#returning.set(member, { at: this.#time.nowMs, lastSeq });
   }
 
-  /** Messages up to this number are on the coordinator's disk. */
+  /** Records that the messages up to `seq` are on the coordinator's disk. */
   stored(seq: number): void {
     const { nowMs } = this.#time;
     while (this.#storedAt.length <= seq) this.#storedAt.push(nowMs);
   }
 
-  /** A message is in a member's log, which has been undisturbed since `calmAt`. */
+  /** Records that a member logged a message. The member has been free of faults since `calmAt`. */
   logged(member: MemberNumber, seq: number, calmAt: Millis): void {
     const { nowMs } = this.#time;
     const storedAt = this.#storedAt[seq] ?? nowMs;
@@ -74,13 +71,12 @@ export class DeliveryCosts {
     this.#returning.delete(member);
   }
 
-  /** All of them. */
   get costs(): Costs {
     const costs: Record<string, number> = {};
-    const add = (name: string, values: Millis[], share: number) => {
+    const add = (name: string, values: Millis[], quantile: number) => {
       if (values.length === 0) return;
-      values.sort((one, other) => one - other);
-      costs[name] = values[Math.floor(share * (values.length - 1))]! / this.#explainedMs;
+      values.sort((a, b) => a - b);
+      costs[name] = values[Math.floor(quantile * (values.length - 1))]! / this.#expectedMs;
     };
     add("delivery", this.#deliveries, 0.5);
     add("slowDelivery", this.#deliveries, 0.95);

@@ -1,47 +1,50 @@
 /**
- * Firewalls between participants and coordinators, and changes of their addresses. Both end the
- * connections that they affect, where a cut only delays them.
- *
- * @module
+ * Firewalls between participants and coordinators, and address changes. Both break the connections
+ * that they affect, whereas a cut only delays them.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 
-/** A participant's machine, as its number. The other end of each connection is a coordinator's. */
+/** Identifies a participant's machine. The other end of every connection is a coordinator. */
 export type MachineNumber = number;
 
-/** A participant's machine, and a coordinator's. */
+/** The two machines that a connection joins. */
 export interface Ends {
   readonly machine: MachineNumber;
   readonly coordinator: number;
 }
 
-/** Who calls whom. */
+/** The endpoints of a connection, and which of them opened it. */
 export interface Way extends Ends {
   readonly isFromCoordinator: boolean;
-  /** It breaks; `isSilent` if neither side is told. */
+  /** Called when the connection breaks; `isSilent` if neither side is notified. */
   readonly onBreak?: (isSilent: boolean) => void;
-  /** A firewall rejects it. */
+  /** Called when a firewall rejects the connection. */
   readonly onRejected?: () => void;
 }
 
-/** What happens to packets that don't get through: a TCP reset comes back, or nothing. */
+/** What happens to blocked packets: they get a TCP reset, or are dropped silently. */
 export type Block = "reject" | "drop";
 
-/** Why a connection is refused. The coordinator's machine sees the same in both cases.
+/**
+ * Why a connection is refused. The coordinator can't tell the two cases apart.
  *
- * - `absent`: the process with that session is gone.
- * - `blocked`: a firewall rejects the connection, or another machine has the address now. */
+ * - `absent`: the process with that session has exited.
+ * - `blocked`: a firewall rejects the connection, or another machine now has the address.
+ */
 export type Refusal = "absent" | "blocked";
 
-/** A participant's machine, or a coordinator's. */
+/** A participant's or a coordinator's machine. */
 export type Site = { readonly machine: MachineNumber } | { readonly coordinator: number };
 
 /** A firewall in front of a machine. */
 export interface Firewall {
   readonly site: Site;
-  /** The connections that it blocks, by who opens them. Blocking only one kind is a one-way fault. */
+  /**
+   * Which connections are blocked, by the side that opens them. Blocking only one kind is a one-way
+   * fault.
+   */
   readonly blocksFromCoordinator: boolean;
   readonly blocksToCoordinator: boolean;
   readonly block: Block;
@@ -52,14 +55,14 @@ export interface Firewall {
 export class Firewalls {
   readonly #time: VirtualTime;
   readonly #firewalls: Firewall[] = [];
-  /** Each change of an address, in order. */
+  /** The address changes, in order. */
   readonly #moves: Site[] = [];
 
   constructor(time: VirtualTime) {
     this.#time = time;
   }
 
-  /** Counts the changes of addresses. A connection remembers it from when it was opened. */
+  /** The number of address changes so far. A connection stores it when it is opened. */
   get epoch(): number {
     return this.#moves.length;
   }
@@ -68,31 +71,33 @@ export class Firewalls {
     this.#firewalls.push(firewall);
   }
 
-  /** A machine gets a new address, so nothing arrives on the connections that it has. */
+  /** Gives a machine a new address, which silently breaks its existing connections. */
   move(site: Site): void {
     this.#moves.push(site);
   }
 
-  /** What happens now to a packet of a connection that was opened in this epoch; null if it passes. */
-  blockOf(way: Way, epoch: number = this.epoch): Block | null {
+  /**
+   * Returns how a packet is blocked on a connection that was opened in `epoch`; null if it passes.
+   */
+  blockOf(route: Way, epoch: number = this.epoch): Block | null {
     for (let move = epoch; move < this.#moves.length; move++) {
-      if (isEnd(this.#moves[move]!, way)) return "drop";
+      if (isEndpoint(this.#moves[move]!, route)) return "drop";
     }
     for (
       const { site, blocksFromCoordinator, blocksToCoordinator, block, until } of this.#firewalls
     ) {
-      const isAimed = way.isFromCoordinator ? blocksFromCoordinator : blocksToCoordinator;
-      if (isAimed && this.#time.nowMs < until && isEnd(site, way)) return block;
+      const isMatch = route.isFromCoordinator ? blocksFromCoordinator : blocksToCoordinator;
+      if (isMatch && this.#time.nowMs < until && isEndpoint(site, route)) return block;
     }
     return null;
   }
 
-  /** Whether a coordinator accepts connections from the others. */
+  /** Returns whether a coordinator accepts connections from the other coordinators. */
   isOpen(coordinator: number): boolean {
     return this.blockOf({ machine: -1, coordinator, isFromCoordinator: false }) === null;
   }
 }
 
-function isEnd(site: Site, { machine, coordinator }: Ends): boolean {
+function isEndpoint(site: Site, { machine, coordinator }: Ends): boolean {
   return "machine" in site ? site.machine === machine : site.coordinator === coordinator;
 }

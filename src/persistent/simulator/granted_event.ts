@@ -1,8 +1,4 @@
-/**
- * What the observer notes when the coordinator grants a request.
- *
- * @module
- */
+/** Builds the history events for requests that the coordinator grants. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type {
@@ -15,17 +11,19 @@ import { isStart, type MemberId, type Message, type Request } from "../protocol/
 import { textOf } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 
-/** How it was granted. */
 interface Grant {
-  /** What was stored; null for a change of the membership. */
+  /** The stored message; null for a membership change. */
   readonly message: Message | null;
-  /** The latest message before. */
+  /** The number of the latest message before the request. */
   readonly lastSeq: number;
-  /** What the coordinator's clock should show. */
+  /** The expected reading of the coordinator's clock. */
   readonly at: Millis;
 }
 
-/** The event of a granted request. Null for a move, which changes nothing that a member is owed. */
+/**
+ * Returns the event for a granted request; null for a move, which doesn't change what a member is
+ * owed.
+ */
 export function grantedEvent(
   world: PersistentWorld,
   request: Request,
@@ -36,9 +34,9 @@ export function grantedEvent(
   const { request: name } = request;
   if (request.type === "msend") {
     const text = textOf(request.payload);
-    const { seq, at: given } = message!;
+    const { seq, at: assignedAt } = message!;
     const stored = { event: "stored", seq, sender: member, request: name, text } as const;
-    return { ...stored, session: request.session, at: given, handledAt: at };
+    return { ...stored, session: request.session, at: assignedAt, handledAt: at };
   }
   const change: MembershipChange = { event: request.type, member, request: name, lastSeq, at };
   if (!("address" in request)) return { ...change, session: request.session };
@@ -47,22 +45,26 @@ export function grantedEvent(
   return log === member ? { ...change, takeOver } : { ...change, takeOver, log };
 }
 
-/** A member's record is replaced or removed. */
-interface Save {
+/** The replacement or removal of a member's record. */
+interface RecordChange {
   readonly id: MemberId;
   readonly record: MemberRecord | null;
-  /** The latest message. */
+  /** The number of the latest message. */
   readonly lastSeq: number;
 }
 
-/** The event of a change that the request in hand didn't ask for; null if it did. */
+/** Returns the event for a change that the current request didn't ask for; null if it did. */
 export function reconciledEvent(
   world: PersistentWorld,
   request: Request,
-  { id, record, lastSeq }: Save,
+  { id, record, lastSeq }: RecordChange,
 ): Reconciled | null {
   if (!isStart(request) || record?.state === "online") return null;
-  const who = { member: world.numberOf(id), log: world.machineAt(request.address).number, lastSeq };
-  if (record === null) return { event: "removed", ...who };
-  return { event: "readmitted", ...who, after: record.cursor, since: record.offlineSince! };
+  const subject = {
+    member: world.numberOf(id),
+    log: world.machineAt(request.address).number,
+    lastSeq,
+  };
+  if (record === null) return { event: "removed", ...subject };
+  return { event: "readmitted", ...subject, after: record.cursor, since: record.offlineSince! };
 }

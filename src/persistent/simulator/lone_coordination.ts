@@ -1,8 +1,4 @@
-/**
- * One coordinator with a file, and when its faults begin and end.
- *
- * @module
- */
+/** A single coordinator with a file, and the scheduling of its faults. */
 
 import type { Random } from "../../core/protocol/random.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
@@ -15,19 +11,20 @@ import { COORDINATOR_STEPS, SimulatedCoordinator } from "./simulated_coordinator
 /** A coordinator crashes within this many steps. */
 export const CRASH_STEPS = 12;
 
-/** The coordinator. */
 export class LoneCoordination implements Coordination {
   readonly unsettled = null;
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #coordinator: SimulatedCoordinator;
 
-  /** @param faults Decides on faults.
-   * @param own Decides on what the coordinator's machine does. */
-  constructor(world: PersistentWorld, faults: Random, own: Random) {
+  /**
+   * @param faultRandom Draws the faults.
+   * @param machineRandom Draws the behaviour of the coordinator's machine.
+   */
+  constructor(world: PersistentWorld, faultRandom: Random, machineRandom: Random) {
     this.#world = world;
-    this.#random = faults;
-    this.#coordinator = new SimulatedCoordinator(world, own, world.options.makers!);
+    this.#random = faultRandom;
+    this.#coordinator = new SimulatedCoordinator(world, machineRandom, world.options.makers!);
     this.#coordinator.onCrash = () => this.#restart();
   }
 
@@ -53,7 +50,7 @@ export class LoneCoordination implements Coordination {
     if (members !== null) onAnswer(members);
   }
 
-  /** Between a random two of its steps, or at a moment that matters. */
+  /** Crashes the coordinator after a random number of steps, or at a specific kind of step. */
   crash(): void {
     const random = this.#random;
     if (random.chance(0.5)) this.#coordinator.crashAfter(random.below(CRASH_STEPS), null);

@@ -1,11 +1,9 @@
 /**
- * Watches how long members wait for what they are owed, from outside: by what gets into logs and onto
- * the network.
+ * Measures how long members wait for the messages that they are owed. It observes from outside,
+ * through the logs and the network.
  *
- * What is broken owes nothing. Once it is mended there is a time to recover, and after that the usual
- * bounds hold.
- *
- * @module
+ * No bound applies during a fault. After the fault there is a recovery time, and then the normal
+ * bounds apply again.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -20,44 +18,44 @@ import { PersistentBounds } from "./persistent_bounds.ts";
 import type { PersistentSimulationOptions } from "./persistent_simulation_options.ts";
 import type { SimulatedInternet } from "./simulated_connection.ts";
 
-/** What is known of a participant's process. */
-interface Watched {
+/** The tracked state of a participant's process. */
+interface TrackedProcess {
   readonly number: MemberNumber;
-  /** The member that it stands for. */
+  /** The member that the process acts for. */
   readonly owner: MemberNumber;
-  /** How many faults hold it up now. */
+  /** The number of faults that currently affect the process. */
   troubles: number;
-  /** From then on the usual bounds hold. */
+  /** The normal bounds apply from this time on. */
   calmAt: Millis;
-  /** Its session, if the coordinator serves it. */
+  /** The process's session, if the coordinator is serving it. */
   session: string | null;
-  /** Since when its delivery connection may be dead without anybody having been told; null if it
-   * isn't. */
+  /** Since when the delivery connection may be half-open; null if it isn't. */
   deadSince: Millis | null;
-  /** Its log has everything up to here. */
+  /** The log is complete up to this message. */
   logged: number;
-  /** Since when it has been owed the next message; null if it has all. */
+  /** Since when the next message has been owed; null if the log is up to date. */
   owedSince: Millis | null;
-  /** Attempts to connect that failed since the last that didn't. */
+  /** The number of consecutive failed connection attempts. */
   failures: number;
-  /** Whether the coordinator must have counted them too: it doesn't if its store fails. */
+  /**
+   * Whether the coordinator must have counted those failures too. It doesn't while its store fails.
+   */
   isCounted: boolean;
-  /** When its last heartbeat arrived on its connection; null if there is none. */
+  /** When the last heartbeat arrived on the current connection; null if none has. */
   heardAt: Millis | null;
-  /** Since when the next attempt is due; null if none is. */
+  /** Since when the next connection attempt has been pending; null if none is. */
   redialSince: Millis | null;
 }
 
-/** Watches all members of a run. */
 export class MemberWatch {
   readonly costs: DeliveryCosts;
   readonly #net: SimulatedInternet;
   readonly #bounds: PersistentBounds;
-  readonly #all: Watched[] = [];
+  readonly #processes: TrackedProcess[] = [];
   readonly #worst = new Map<Awaited, Wait & { readonly excessMs: Millis }>();
   #lastSeq = 0;
-  /** How many faults hold up all processes now. */
-  #troublesOfAll = 0;
+  /** The number of faults that currently affect all processes. */
+  #globalFaults = 0;
 
   constructor(options: PersistentSimulationOptions, net: SimulatedInternet) {
     this.#net = net;
@@ -65,24 +63,24 @@ export class MemberWatch {
     this.costs = new DeliveryCosts(options, net.time);
   }
 
-  /** The longest wait of each kind, as compared with its bound. */
+  /** For each kind of wait, the worst one relative to its bound. */
   get waits(): Wait[] {
     return [...this.#worst.values()].map(({ excessMs: _, ...wait }) => wait);
   }
 
-  /** There is another process, which stands for this member. */
+  /** Starts tracking a new process that acts for member `owner`. */
   add(owner: MemberNumber): void {
-    this.#all.push({
-      number: this.#all.length,
+    this.#processes.push({
+      number: this.#processes.length,
       owner,
-      troubles: this.#troublesOfAll,
+      troubles: this.#globalFaults,
       calmAt: 0,
       session: null,
       deadSince: null,
       logged: 0,
       owedSince: null,
       failures: 0,
-      isCounted: this.#troublesOfAll === 0,
+      isCounted: this.#globalFaults === 0,
       heardAt: null,
       redialSince: null,
     });
@@ -90,192 +88,203 @@ export class MemberWatch {
 
   // --- faults
 
-  /** Something begins to hold up a process, or all if it is null. */
+  /** Records the start of a fault that affects one process, or all if `number` is null. */
   hold(number: MemberNumber | null): void {
-    if (number === null) this.#troublesOfAll++;
-    for (const watched of this.#these(number)) {
-      watched.troubles++;
+    if (number === null) this.#globalFaults++;
+    for (const tracked of this.#select(number)) {
+      tracked.troubles++;
       if (number === null) {
-        watched.redialSince = null;
-        watched.isCounted = false;
+        tracked.redialSince = null;
+        tracked.isCounted = false;
       }
     }
   }
 
-  /** It is over. */
+  /** Records the end of such a fault. */
   release(number: MemberNumber | null): void {
-    if (number === null) this.#troublesOfAll--;
-    for (const watched of this.#these(number)) {
-      watched.troubles--;
-      // Who has slept begins to listen anew.
-      if (number === null && watched.deadSince !== null) watched.deadSince = this.#net.time.nowMs;
-      this.#recover(watched, this.#bounds.retryMs(watched.failures));
+    if (number === null) this.#globalFaults--;
+    for (const tracked of this.#select(number)) {
+      tracked.troubles--;
+      // A coordinator that was asleep restarts its silence timers.
+      if (number === null && tracked.deadSince !== null) tracked.deadSince = this.#net.time.nowMs;
+      this.#allowRecovery(tracked, this.#bounds.retryMs(tracked.failures));
     }
   }
 
-  /** A delivery connection has ended; if `isSilent`, nobody is told. */
+  /** Records that a delivery connection broke; `isSilent` if neither side is notified. */
   broken(number: MemberNumber, isSilent: boolean): void {
-    const watched = this.#all[number]!;
-    if (isSilent) watched.deadSince ??= this.#net.time.nowMs;
-    watched.heardAt = null;
-    this.#recover(watched, this.#bounds.noticeMs);
+    const tracked = this.#processes[number]!;
+    if (isSilent) tracked.deadSince ??= this.#net.time.nowMs;
+    tracked.heardAt = null;
+    this.#allowRecovery(tracked, this.#bounds.noticeMs);
   }
 
-  #these(number: MemberNumber | null): readonly Watched[] {
-    return number === null ? this.#all : [this.#all[number]!];
+  #select(number: MemberNumber | null): readonly TrackedProcess[] {
+    return number === null ? this.#processes : [this.#processes[number]!];
   }
 
-  /** It may take so long until the coordinator tries to connect. */
-  #recover(watched: Watched, untilDialedMs: Millis): void {
+  /**
+   * Suspends the bounds until the coordinator, which redials within `untilDialedMs`, can have
+   * reconnected.
+   */
+  #allowRecovery(tracked: TrackedProcess, untilDialedMs: Millis): void {
     const { longestMs, time } = this.#net;
-    const silentMs = watched.deadSince === null ? 0 : this.#bounds.silentMs;
+    const silentMs = tracked.deadSince === null ? 0 : this.#bounds.silentMs;
     const recoveryMs = untilDialedMs + silentMs + this.#bounds.connectionMs(longestMs);
-    watched.calmAt = Math.max(watched.calmAt, time.nowMs + recoveryMs);
+    tracked.calmAt = Math.max(tracked.calmAt, time.nowMs + recoveryMs);
   }
 
-  /** The coordinator has started again, and knows nothing of its attempts. */
+  /** Records a restart of the coordinator, which resets its retry counters. */
   restarted(): void {
     this.costs.restarted();
-    for (const watched of this.#all) watched.failures = 0;
+    for (const tracked of this.#processes) tracked.failures = 0;
   }
 
-  /** The store went back to a state with this last message. It may not know any current session. */
+  /**
+   * Records a restore to a state that ends with message `lastSeq`. All current sessions may be
+   * lost.
+   */
   restored(lastSeq: number): void {
     this.#lastSeq = lastSeq;
     this.costs.restored(lastSeq);
-    for (const watched of this.#all) {
-      this.#ended(watched.owner);
-      watched.logged = 0;
+    for (const tracked of this.#processes) {
+      this.#endSessions(tracked.owner);
+      tracked.logged = 0;
     }
   }
 
   // --- sessions
 
-  /** This is on the coordinator's disk. */
+  /** Records events that have reached the coordinator's disk. */
   granted(events: readonly PersistentEvent[]): void {
     for (const event of events) {
       if (event.event === "stored") this.#stored(event.seq);
       else if (event.event === "register" || event.event === "reconnect") {
-        this.#began(event.log ?? event.member, event.request);
-      } else if ("member" in event) this.#ended(event.member);
+        this.#startSession(event.log ?? event.member, event.request);
+      } else if ("member" in event) this.#endSessions(event.member);
     }
   }
 
-  /** A session was granted and made durable. */
-  #began(number: MemberNumber, session: string): void {
-    const watched = this.#all[number]!;
-    this.#ended(watched.owner);
-    watched.session = session;
-    watched.deadSince = null;
-    watched.failures = 0;
+  /** Records a session that was granted and made durable. */
+  #startSession(number: MemberNumber, session: string): void {
+    const tracked = this.#processes[number]!;
+    this.#endSessions(tracked.owner);
+    tracked.session = session;
+    tracked.deadSince = null;
+    tracked.failures = 0;
     this.costs.returned(number, this.#lastSeq);
-    this.#recover(watched, 0);
+    this.#allowRecovery(tracked, 0);
   }
 
-  /** A member has no session any more. */
-  #ended(owner: MemberNumber): void {
-    for (const watched of this.#all) {
-      if (watched.owner !== owner) continue;
-      watched.session =
-        watched.owedSince =
-        watched.redialSince =
-        watched.heardAt =
+  /** Records that a member no longer has a session. */
+  #endSessions(owner: MemberNumber): void {
+    for (const tracked of this.#processes) {
+      if (tracked.owner !== owner) continue;
+      tracked.session =
+        tracked.owedSince =
+        tracked.redialSince =
+        tracked.heardAt =
           null;
     }
   }
 
-  #serving(session: string): Watched | undefined {
-    return this.#all.find((watched) => watched.session === session);
+  #findBySession(session: string): TrackedProcess | undefined {
+    return this.#processes.find((tracked) => tracked.session === session);
   }
 
   // --- delivery connections
 
-  /** The coordinator connects. */
+  /** Records a connection attempt by the coordinator. */
   dialed(session: string): void {
     this.costs.dials++;
-    const watched = this.#serving(session);
-    if (watched === undefined || watched.redialSince === null) return;
-    const boundMs = this.#bounds.retryMs(watched.failures);
-    this.#judge("connection", watched, watched.redialSince, boundMs);
-    const pauseMs = this.#bounds.pauseMs(watched.failures);
-    if (watched.isCounted) this.#judge("pause", watched, watched.redialSince, pauseMs);
-    watched.redialSince = null;
+    const tracked = this.#findBySession(session);
+    if (tracked === undefined || tracked.redialSince === null) return;
+    const boundMs = this.#bounds.retryMs(tracked.failures);
+    this.#recordWait("connection", tracked, tracked.redialSince, boundMs);
+    const pauseMs = this.#bounds.pauseMs(tracked.failures);
+    if (tracked.isCounted) this.#recordWait("pause", tracked, tracked.redialSince, pauseMs);
+    tracked.redialSince = null;
   }
 
-  /** An attempt has failed, or a connection has ended, and the coordinator knows. */
+  /** Records that the coordinator has noticed a failed attempt or a closed connection. */
   unconnected(session: string, isSilent = false): void {
-    const watched = this.#serving(session);
-    if (watched === undefined) return;
-    watched.failures++;
-    if (!isSilent) watched.heardAt = null;
-    if (watched.deadSince !== null) {
-      this.#judge("notice", watched, watched.deadSince, this.#bounds.silentMs);
-      watched.deadSince = null;
+    const tracked = this.#findBySession(session);
+    if (tracked === undefined) return;
+    tracked.failures++;
+    if (!isSilent) tracked.heardAt = null;
+    if (tracked.deadSince !== null) {
+      this.#recordWait("notice", tracked, tracked.deadSince, this.#bounds.silentMs);
+      tracked.deadSince = null;
     }
-    watched.redialSince = this.#net.time.nowMs;
-    this.#recover(watched, this.#bounds.retryMs(watched.failures));
+    tracked.redialSince = this.#net.time.nowMs;
+    this.#allowRecovery(tracked, this.#bounds.retryMs(tracked.failures));
   }
 
-  /** A delivery connection is up; the process has everything up to `logged`. */
+  /** Records a new delivery connection to a process whose log is complete up to `logged`. */
   connected(session: string, logged: number): void {
-    const watched = this.#serving(session);
-    if (watched === undefined) return;
-    watched.failures = 0;
-    watched.isCounted = this.#troublesOfAll === 0;
-    watched.deadSince = null;
-    watched.redialSince = null;
-    this.#proceed(watched, logged);
+    const tracked = this.#findBySession(session);
+    if (tracked === undefined) return;
+    tracked.failures = 0;
+    tracked.isCounted = this.#globalFaults === 0;
+    tracked.deadSince = null;
+    tracked.redialSince = null;
+    this.#advanceLog(tracked, logged);
   }
 
-  /** A process sends a heartbeat. */
+  /** Records a heartbeat from a process. */
   heard(session: string): void {
-    const watched = this.#serving(session);
-    if (watched === undefined) return;
-    const { heardAt, calmAt } = watched;
-    watched.heardAt = this.#net.time.nowMs;
-    watched.deadSince = null;
+    const tracked = this.#findBySession(session);
+    if (tracked === undefined) return;
+    const { heardAt, calmAt } = tracked;
+    tracked.heardAt = this.#net.time.nowMs;
+    tracked.deadSince = null;
     if (heardAt === null || heardAt < calmAt) return;
-    this.#judge("sign", watched, heardAt, this.#bounds.signMs(this.#net.longestMs));
+    this.#recordWait("sign", tracked, heardAt, this.#bounds.signMs(this.#net.longestMs));
   }
 
   // --- messages
 
-  /** Messages up to this number are on the coordinator's disk. */
+  /** Records that the messages up to `seq` are on the coordinator's disk. */
   #stored(seq: number): void {
     this.#lastSeq = Math.max(this.#lastSeq, seq);
     this.costs.stored(seq);
-    for (const watched of this.#all) {
-      if (watched.session !== null) watched.owedSince ??= this.#net.time.nowMs;
+    for (const tracked of this.#processes) {
+      if (tracked.session !== null) tracked.owedSince ??= this.#net.time.nowMs;
     }
   }
 
-  /** A message is in a log. */
+  /** Records a logged message. */
   logged(number: MemberNumber, seq: number): void {
-    const watched = this.#all[number]!;
-    if (watched.owedSince !== null) {
-      const since = Math.max(watched.owedSince, watched.calmAt);
-      this.#judge("message", watched, since, this.#bounds.messageMs(this.#net.longestMs));
+    const tracked = this.#processes[number]!;
+    if (tracked.owedSince !== null) {
+      const since = Math.max(tracked.owedSince, tracked.calmAt);
+      this.#recordWait("message", tracked, since, this.#bounds.messageMs(this.#net.longestMs));
     }
-    this.costs.logged(number, seq, watched.troubles === 0 ? watched.calmAt : Infinity);
-    this.#proceed(watched, seq);
+    this.costs.logged(number, seq, tracked.troubles === 0 ? tracked.calmAt : Infinity);
+    this.#advanceLog(tracked, seq);
   }
 
-  /** An answer came, or should have come, to a request that was sent at this time. */
+  /** Records the end of the wait for a reply to a request that was sent at `since`. */
   answered(number: MemberNumber, since: Millis): void {
-    const watched = this.#all[number]!;
-    if (since < watched.calmAt) return;
-    this.#judge("answer", watched, since, this.#bounds.answerMs(this.#net.longestMs));
+    const tracked = this.#processes[number]!;
+    if (since < tracked.calmAt) return;
+    this.#recordWait("answer", tracked, since, this.#bounds.answerMs(this.#net.longestMs));
   }
 
-  #proceed(watched: Watched, logged: number): void {
-    watched.logged = Math.max(watched.logged, logged);
-    const isOwed = watched.session !== null && watched.logged < this.#lastSeq;
-    watched.owedSince = isOwed ? this.#net.time.nowMs : null;
+  #advanceLog(tracked: TrackedProcess, logged: number): void {
+    tracked.logged = Math.max(tracked.logged, logged);
+    const isOwed = tracked.session !== null && tracked.logged < this.#lastSeq;
+    tracked.owedSince = isOwed ? this.#net.time.nowMs : null;
   }
 
-  /** Notes a wait that has ended now, if it was the longest. */
-  #judge(what: Awaited, { number, troubles }: Watched, since: Millis, boundMs: Millis): void {
-    if (troubles > 0) return;
+  /** Records a wait that ends now, if it is the worst of its kind. */
+  #recordWait(
+    what: Awaited,
+    { number, troubles: activeFaults }: TrackedProcess,
+    since: Millis,
+    boundMs: Millis,
+  ): void {
+    if (activeFaults > 0) return;
     const at = this.#net.time.nowMs;
     const tookMs = at - since;
     const worst = this.#worst.get(what);

@@ -1,8 +1,6 @@
 /**
- * A participant's disk, with its log: messages and remarks become durable in order, a little after they
- * are written, and a crash may cut the log between any two lines that aren't durable yet.
- *
- * @module
+ * A participant's disk with its log. Messages and remarks become durable in order, shortly after
+ * they are written, and a crash may truncate the log at any line that isn't durable yet.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -13,14 +11,13 @@ import { applyRemark, type LogState, type Remark } from "../protocol/log_state.t
 import { textOf } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 
-/** A line of a log. */
 type Line = Message | Remark;
 
-/** Outlives the processes that write to it. */
+/** The disk outlives the processes that write to it. */
 export class ParticipantDisk {
-  /** What a process finds when it starts. */
+  /** The state that a process finds when it starts. */
   durable: LogState = { store: null, logged: 0, isMember: false };
-  /** The log with all that was written, durable or not. */
+  /** The state after all writes, durable or not. */
   written: LogState = this.durable;
   readonly #world: PersistentWorld;
   readonly #random: Random;
@@ -28,14 +25,14 @@ export class ParticipantDisk {
   readonly #onSynced: () => void;
   /** Written, but not yet durable. */
   #unsynced: Line[] = [];
-  /** Who waits, and for how many of those lines. */
+  /** The pending flush: its callback, and how many lines it still waits for. */
   #flush: { left: number; readonly then: () => void } | null = null;
-  /** Whether some lines are being made durable, or the process hasn't been told yet. */
+  /** Whether a sync is in progress, or the process hasn't handled its completion yet. */
   #isBusy = false;
   #failsUntil: Millis = 0;
   #crashes = 0;
 
-  /** @param onSynced More lines are durable. The next ones wait for `proceed`. */
+  /** @param onSynced Called when more lines are durable. The next sync waits for `proceed`. */
   constructor(
     world: PersistentWorld,
     random: Random,
@@ -48,12 +45,12 @@ export class ParticipantDisk {
     this.#onSynced = onSynced;
   }
 
-  /** Whether a crash could lose something. */
+  /** Whether a crash could lose lines. */
   get isBehind(): boolean {
     return this.#unsynced.length > 0;
   }
 
-  /** Nothing becomes durable before then. */
+  /** Delays all syncs until `until`. */
   fail(until: Millis): void {
     this.#failsUntil = Math.max(this.#failsUntil, until);
   }
@@ -65,13 +62,13 @@ export class ParticipantDisk {
     this.#sync();
   }
 
-  /** Does something once all that was written so far is durable. One caller at a time. */
-  flush(then: () => void): void {
-    if (this.isBehind) this.#flush = { left: this.#unsynced.length, then };
-    else then();
+  /** Calls `onDurable` once all lines written so far are durable. Only one flush may be pending. */
+  flush(onDurable: () => void): void {
+    if (this.isBehind) this.#flush = { left: this.#unsynced.length, then: onDurable };
+    else onDurable();
   }
 
-  /** The process has been told what is durable. */
+  /** Starts the next sync, after the process has handled the previous one. */
   proceed(): void {
     this.#isBusy = false;
     this.#sync();
@@ -81,7 +78,7 @@ export class ParticipantDisk {
     flush.then();
   }
 
-  /** The process dies. Part of what it has written may have become durable. */
+  /** Simulates a crash. A random prefix of the unsynced lines survives. */
   crash(): void {
     this.#crashes++;
     this.#makeDurable(this.#random.below(this.#unsynced.length + 1));
@@ -91,7 +88,7 @@ export class ParticipantDisk {
     this.#isBusy = false;
   }
 
-  /** Makes durable what was written, all pending at a time. */
+  /** Syncs all pending lines in one batch. */
   #sync(): void {
     const count = this.#unsynced.length;
     if (this.#isBusy || count === 0) return;

@@ -1,8 +1,6 @@
 /**
- * Deliberate mistakes in persistent multicast: small variations of the real protocol, each wrong in
- * one way. Most exist in real programs.
- *
- * @module
+ * Planted bugs in persistent multicast: variants of the real protocol that each differ in one
+ * detail. Most of them occur in real programs.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -25,11 +23,11 @@ import { REPLICATION_BUGS } from "./replication/replication_bugs.ts";
 
 export type { PersistentBug };
 
-/** The mistakes, each with what the real protocol does at that point and what happens here. */
+/** Each comment compares the correct behaviour with the bug. */
 const BUGS: readonly PersistentBug[] = [
   {
-    // right:  commit; acknowledge
-    // here:   acknowledge; commit with the next batch, which may never come
+    // correct: commit; acknowledge
+    // bug: acknowledge; commit with the next batch, which may never come
     name: "ack-before-commit",
     explanation:
       "the coordinator acknowledges requests before they are on disk, so a crash loses messages " +
@@ -45,20 +43,20 @@ const BUGS: readonly PersistentBug[] = [
     }),
   },
   {
-    // right:  a returning member gets what it missed; then it is live
-    // here:   it is live at once; what it missed is sent a little later
+    // correct: a reconnecting member gets the messages that it missed, and then live ones
+    // bug: it gets live messages immediately, and the missed ones a little later
     name: "online-before-replay",
     explanation:
-      "a member that comes back is online before it has been sent what it missed, so new " +
-      "messages overtake older ones",
+      "a member that reconnects is online before it has been sent the messages that it missed, " +
+      "so new messages overtake older ones",
     caughtBy: "order",
-    makers: amongNaive(
-      withParts({ makeLink: (...link) => new EagerLink(...link) }).makeCoordinator,
+    makers: withTrustingParticipants(
+      withParts({ makeLink: (...link) => new LiveFirstLink(...link) }).makeCoordinator,
     ),
   },
   {
-    // right:  arrival - since <= td;  m.at >= arrival - td
-    // here:   the same, in whole seconds
+    // correct: arrival - since <= td; m.at >= arrival - td
+    // bug: the same, in whole seconds
     name: "seconds-instead-of-milliseconds",
     explanation:
       "times are compared in whole seconds, so members get messages that are up to a second too " +
@@ -67,8 +65,8 @@ const BUGS: readonly PersistentBug[] = [
     makers: withParts({ cursorAfterReturn: cursorInSeconds }),
   },
   {
-    // right:  a message already in the log is not written again
-    // here:   whatever comes is written
+    // correct: a message that is already in the log isn't written again
+    // bug: every received message is written
     name: "dedup-forgotten",
     explanation:
       "participants don't check whether a message is already in their log, so a message whose " +
@@ -76,22 +74,22 @@ const BUGS: readonly PersistentBug[] = [
     caughtBy: "once",
     makers: {
       ...REAL_PROTOCOLS,
-      makeParticipant: (...words) => new ForgetfulParticipant(...words),
+      makeParticipant: (...args) => new NoDedupParticipant(...args),
     },
   },
   {
-    // right:  write m to the log; make it durable; acknowledge m
-    // here:   acknowledge m; write it to the log
+    // correct: write m to the log; make it durable; acknowledge m
+    // bug: acknowledge m; write it to the log
     name: "ack-before-log",
     explanation:
-      "participants acknowledge messages before these are in their log, so a crash loses " +
-      "messages that the coordinator won't send again",
+      "participants acknowledge messages before logging them, so a crash loses messages that the " +
+      "coordinator won't send again",
     caughtBy: "promised",
-    makers: { ...REAL_PROTOCOLS, makeParticipant: (...words) => new HastyParticipant(...words) },
+    makers: { ...REAL_PROTOCOLS, makeParticipant: (...args) => new EarlyAckParticipant(...args) },
   },
   {
-    // right:  a request already granted gets the same answer, and nothing else happens
-    // here:   it is granted again
+    // correct: a retry of a granted request gets the same reply, and has no other effect
+    // bug: it is granted again
     name: "retry-stored-twice",
     explanation:
       "the coordinator doesn't recognize a repeated request, so a message whose acknowledgement " +
@@ -100,8 +98,8 @@ const BUGS: readonly PersistentBug[] = [
     makers: withLog(() => ({ seqOfRequest: () => undefined })),
   },
   {
-    // right:  offline for longer than td: what was sent in the last td
-    // here:   offline for longer than td: the last td messages, one for each second of td
+    // correct: offline for longer than td: deliver the messages sent in the last td
+    // bug: offline for longer than td: deliver one message for each second of td
     name: "td-as-count",
     explanation:
       "td is used as a number of messages, so a member that was away for longer gets one message " +
@@ -110,26 +108,26 @@ const BUGS: readonly PersistentBug[] = [
     makers: withParts({ cursorAfterReturn: cursorByCount }),
   },
   {
-    // right:  a returning member gets its messages where it listens now
-    // here:   it gets them where it first listened
+    // correct: connect to the member's current address
+    // bug: connect to its first address
     name: "replay-to-old-port",
     explanation:
-      "the coordinator always connects to the port that a member had at first, so a member that " +
-      "comes back on another port gets nothing",
+      "the coordinator always connects to a member's first port, so a member that reconnects on " +
+      "another port gets nothing",
     caughtBy: "promised",
-    makers: { ...REAL_PROTOCOLS, makeCoordinator: callOldPorts },
+    makers: { ...REAL_PROTOCOLS, makeCoordinator: makeFirstAddressCoordinator },
   },
   {
-    // right:  a message goes to everybody online
-    // here:   a message goes to everybody online but its sender
+    // correct: a message goes to all online members
+    // bug: to all except its sender
     name: "sender-left-out",
     explanation: "messages aren't delivered to their senders, so the logs differ",
     caughtBy: "promised",
-    makers: amongNaive((...coordinator) => new ShyCoordinator(...coordinator)),
+    makers: withTrustingParticipants((...coordinator) => new SkipSenderCoordinator(...coordinator)),
   },
   {
-    // right:  after a restart, time goes on from the latest time in the store
-    // here:   after a restart, time is what the machine says
+    // correct: after a restart, time continues from the latest time in the store
+    // bug: after a restart, time is the machine's clock
     name: "clock-goes-back",
     explanation:
       "a restarted coordinator trusts the machine's clock, which may have been set back, so " +
@@ -138,22 +136,25 @@ const BUGS: readonly PersistentBug[] = [
     makers: withLog(() => ({ lastAt: 0 })),
   },
   {
-    // right:  on a new connection, say what is in the log
-    // here:   say what was received, though some of it is still being written
+    // correct: on a new connection, report the last logged message
+    // bug: report the last received message, which may still be being written
     name: "received-taken-for-logged",
     explanation:
-      "when its connection is made anew, a participant reports messages as logged that are still " +
-      "being written, so a crash loses them",
+      "on a new connection, a participant reports messages as logged that are still being " +
+      "written, so a crash loses them",
     caughtBy: "promised",
-    makers: { ...REAL_PROTOCOLS, makeParticipant: (...words) => new SanguineParticipant(...words) },
+    makers: {
+      ...REAL_PROTOCOLS,
+      makeParticipant: (...args) => new OverreportingParticipant(...args),
+    },
   },
   {
-    // right:  answers are kept for longer than any retries
-    // here:   they are kept for as long as the messages that they are about
+    // correct: replies are kept for longer than any retry
+    // bug: they are kept only as long as their messages
     name: "answers-pruned-with-messages",
     explanation:
-      "the coordinator forgets its answers with the messages that they are about, so a message " +
-      "that everybody has is multicast again if its sender asks again",
+      "the coordinator prunes its replies along with their messages, so a message that all " +
+      "members have is multicast again if its sender retries",
     caughtBy: "once",
     makers: withLog((log) => ({
       prune: (upTo) => {
@@ -163,31 +164,31 @@ const BUGS: readonly PersistentBug[] = [
     })),
   },
   {
-    // right:  an acknowledgement frees all that was sent up to there
-    // here:   it frees the oldest page, if it ends exactly there
+    // correct: an acknowledgement frees all pages up to its number
+    // bug: it frees only the oldest page, and only if that ends exactly there
     name: "window-freed-by-page",
     explanation:
       "an acknowledgement that covers several pages at once frees no room in a member's window, so " +
       "sooner or later the member gets nothing more",
     caughtBy: "promised",
-    makers: withParts({ makeLink: (...link) => new PedanticLink(...link) }),
+    makers: withParts({ makeLink: (...link) => new PerPageAckLink(...link) }),
   },
   {
-    // right:  a connection without heartbeats is closed and reopened
-    // here:   it is kept until the network says that it has ended
+    // correct: a connection without heartbeats is closed and reopened
+    // bug: it is kept until the network reports that it has ended
     name: "silent-connection-kept",
     explanation:
-      "the coordinator never gives up a connection that is silent, so a member whose connection has " +
-      "died without a word gets nothing more",
+      "the coordinator never closes a silent connection, so a member whose connection is " +
+      "half-open gets nothing more",
     caughtBy: "promised",
     makers: {
       ...REAL_PROTOCOLS,
-      makeCoordinator: (...coordinator) => new PatientCoordinator(...coordinator),
+      makeCoordinator: (...coordinator) => new NoTimeoutCoordinator(...coordinator),
     },
   },
   {
-    // right:  only the local kernel proves that a process has exited
-    // here:   a refused connection does
+    // correct: only the local kernel can prove that a process has exited
+    // bug: a refused connection counts as proof
     name: "refusal-taken-for-exit",
     explanation:
       "the coordinator takes a refused connection as proof that a participant has exited, so one " +
@@ -196,18 +197,18 @@ const BUGS: readonly PersistentBug[] = [
     makers: { ...REAL_PROTOCOLS, isProofOfExit: () => true },
   },
   {
-    // right:  a participant that the coordinator doesn't reach tells it its current address
-    // here:   it waits
+    // correct: a participant that the coordinator can't reach sends it its current address
+    // bug: it waits
     name: "new-address-untold",
     explanation:
-      "a participant whose machine gets a new address doesn't tell the coordinator, so it stays " +
-      "online and gets nothing more",
+      "a participant whose machine gets a new address doesn't notify the coordinator, so it " +
+      "stays online and gets nothing more",
     caughtBy: "promised",
-    makers: { ...REAL_PROTOCOLS, makeParticipant: (...words) => new UnmovingParticipant(...words) },
+    makers: { ...REAL_PROTOCOLS, makeParticipant: (...args) => new NoMoveParticipant(...args) },
   },
 ];
 
-/** The mistakes in persistent multicast, by name. */
+/** All bugs of `simulate persistent`, by name. */
 export const PERSISTENT_BUGS: ReadonlyMap<string, PersistentBug> = new Map(
   [...BUGS, ...RECOVERY_BUGS, ...REPLICATION_BUGS].map((bug) => [bug.name, bug]),
 );
@@ -216,7 +217,7 @@ export const PERSISTENT_BUGS: ReadonlyMap<string, PersistentBug> = new Map(
 
 type MakeCoordinator = PersistentMakers["makeCoordinator"];
 
-/** The real protocol, except for the coordinator's log. */
+/** Returns the real protocol, with some methods of the coordinator's log replaced. */
 function withLog(change: (log: MessageLog) => Partial<MessageLog>): PersistentMakers {
   return {
     ...REAL_PROTOCOLS,
@@ -225,30 +226,32 @@ function withLog(change: (log: MessageLog) => Partial<MessageLog>): PersistentMa
   };
 }
 
-/** A mistaken coordinator among participants that believe everything it says: a real one closes a
- * connection on which messages are missing. */
-function amongNaive(makeCoordinator: MakeCoordinator): PersistentMakers {
-  return { makeCoordinator, makeParticipant: (...words) => new NaiveParticipant(...words) };
+/**
+ * Pairs a faulty coordinator with participants that trust it. A real participant would close a
+ * connection that skips messages.
+ */
+function withTrustingParticipants(makeCoordinator: MakeCoordinator): PersistentMakers {
+  return { makeCoordinator, makeParticipant: (...args) => new TrustingParticipant(...args) };
 }
 
-/** Logs whatever comes, but nothing twice. */
-class NaiveParticipant extends Participant {
-  readonly #taken = new Set<number>();
+/** Logs every message once, in whatever order it arrives. */
+class TrustingParticipant extends Participant {
+  readonly #seen = new Set<number>();
 
   override deliver(link: number, messages: readonly Message[]): readonly Message[] {
-    // Pretends nothing was missing, so that acknowledgements go on.
+    // Pretends that nothing was missing, so that acknowledgements continue.
     super.deliver(link, [{ ...messages[0]!, seq: 1 }, ...messages]);
-    const fresh = messages.filter(({ seq }) => !this.#taken.has(seq));
-    for (const { seq } of fresh) this.#taken.add(seq);
+    const fresh = messages.filter(({ seq }) => !this.#seen.has(seq));
+    for (const { seq } of fresh) this.#seen.add(seq);
     return fresh;
   }
 }
 
-// --- the mistaken parts
+// --- the faulty parts
 
 /** Sends live messages first, and missed ones later. */
-class EagerLink extends DeliveryLink {
-  /** Begins at the end of the sequence when created. */
+class LiveFirstLink extends DeliveryLink {
+  /** Starts at the end of the sequence. */
   #live: DeliveryLink | null = null;
   #missed: readonly Message[] = [];
 
@@ -273,25 +276,25 @@ class EagerLink extends DeliveryLink {
   }
 }
 
-function cursorInSeconds(back: Return, log: Pick<MessageLog, "firstSince">): number {
+function cursorInSeconds(reconnect: Return, log: Pick<MessageLog, "firstSince">): number {
   const inSeconds = (ms: Millis) => Math.floor(ms / 1000);
-  const arrival = inSeconds(back.arrival);
-  const td = inSeconds(back.tdMs);
-  const oldest = arrival - inSeconds(back.since) <= td ? 0 : (arrival - td) * 1000;
-  return Math.max(back.cursor, log.firstSince(oldest) - 1);
+  const arrival = inSeconds(reconnect.arrival);
+  const td = inSeconds(reconnect.tdMs);
+  const oldest = arrival - inSeconds(reconnect.since) <= td ? 0 : (arrival - td) * 1000;
+  return Math.max(reconnect.cursor, log.firstSince(oldest) - 1);
 }
 
-function cursorByCount(back: Return, log: Pick<MessageLog, "firstSince">): number {
-  const { cursor, since, arrival, tdMs } = back;
+function cursorByCount(reconnect: Return, log: Pick<MessageLog, "firstSince">): number {
+  const { cursor, since, arrival, tdMs } = reconnect;
   if (arrival - since <= tdMs) return cursor;
   const lastSeq = log.firstSince(Infinity) - 1;
   return Math.max(cursor, lastSeq - Math.ceil(tdMs / 1000));
 }
 
-class ForgetfulParticipant extends Participant {
-  override open(link: number, words: OpenWords, now: Millis): OpenAnswer {
-    const answer = super.open(link, words, now);
-    return answer.type === "opened" ? { ...answer, logged: words.after } : answer;
+class NoDedupParticipant extends Participant {
+  override open(link: number, args: OpenWords, now: Millis): OpenAnswer {
+    const answer = super.open(link, args, now);
+    return answer.type === "opened" ? { ...answer, logged: args.after } : answer;
   }
 
   override deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
@@ -299,7 +302,7 @@ class ForgetfulParticipant extends Participant {
   }
 }
 
-class HastyParticipant extends Participant {
+class EarlyAckParticipant extends Participant {
   override deliver(link: number, messages: readonly Message[]): readonly Message[] | null {
     const fresh = super.deliver(link, messages);
     if (fresh !== null) this.logged(messages.at(-1)!.seq);
@@ -307,18 +310,18 @@ class HastyParticipant extends Participant {
   }
 }
 
-class UnmovingParticipant extends Participant {
+class NoMoveParticipant extends Participant {
   override move(): null {
     return null;
   }
 }
 
-/** Hopes that what it has received will be written. */
-class SanguineParticipant extends Participant {
+/** Reports received messages as logged. */
+class OverreportingParticipant extends Participant {
   #last = 0;
 
-  override open(...words: Parameters<Participant["open"]>): OpenAnswer {
-    const answer = super.open(...words);
+  override open(...args: Parameters<Participant["open"]>): OpenAnswer {
+    const answer = super.open(...args);
     if (answer.type !== "opened" || answer.update.remarks.some(({ type }) => type === "store")) {
       return answer;
     }
@@ -333,8 +336,8 @@ class SanguineParticipant extends Participant {
   }
 }
 
-/** Expects an acknowledgement of each page. */
-class PedanticLink extends DeliveryLink {
+/** Expects a separate acknowledgement for each page. */
+class PerPageAckLink extends DeliveryLink {
   readonly #ends: number[] = [];
 
   override next(source: Source, window: Window): readonly Message[] | null {
@@ -344,7 +347,7 @@ class PedanticLink extends DeliveryLink {
   }
 
   override acknowledge(seq: number, lastSeq: number): boolean {
-    // What an earlier connection has brought was never in this window.
+    // Messages from an earlier connection were never in this window.
     const isEarlier = seq > this.sent;
     if (!isEarlier && seq !== this.#ends[0]) return true;
     this.#ends.shift();
@@ -352,13 +355,13 @@ class PedanticLink extends DeliveryLink {
   }
 }
 
-/** Takes every connection for alive that hasn't ended. */
-class PatientCoordinator extends Coordinator {
+/** Treats every open connection as alive. */
+class NoTimeoutCoordinator extends Coordinator {
   readonly #open = new Set<number>();
 
-  override linkOpened(...[link, ...words]: Parameters<Coordinator["linkOpened"]>): void {
+  override linkOpened(...[link, ...args]: Parameters<Coordinator["linkOpened"]>): void {
     this.#open.add(link);
-    super.linkOpened(link, ...words);
+    super.linkOpened(link, ...args);
   }
 
   override tick(now: Millis): void {
@@ -367,16 +370,18 @@ class PatientCoordinator extends Coordinator {
   }
 }
 
-/** Calls members where they first listened. */
-function callOldPorts(...[options, outbox, now]: Parameters<MakeCoordinator>): Coordinator {
+/** Connects to each member's first address. */
+function makeFirstAddressCoordinator(
+  ...[options, outbox, now]: Parameters<MakeCoordinator>
+): Coordinator {
   const addresses = new Map<MemberId, Address>();
   const connect: typeof outbox.connect = (id, address, ...rest) =>
     outbox.connect(id, addresses.getOrInsert(id, address), ...rest);
   return new Coordinator(options, { ...outbox, connect }, now);
 }
 
-/** Knows who is at the other end of each link, and withholds their own messages. */
-class ShyCoordinator extends Coordinator {
+/** Withholds each member's own messages from it. */
+class SkipSenderCoordinator extends Coordinator {
   readonly #ids: Map<number, MemberId>;
 
   constructor(...[options, outbox, now]: Parameters<MakeCoordinator>) {

@@ -1,11 +1,9 @@
 /**
- * A persistent multicast in a simulated world: the same coordinator and participants that run on
- * sockets, in virtual time, under faults, all drawn from one seed.
+ * Simulates persistent multicast. The coordinator and participants that run on sockets run here in
+ * virtual time, under faults that are all drawn from one seed.
  *
- * During the fault period, no log may contain anything wrong (safety). Then everything heals, and
- * within a time limit all online members must have everything (liveness).
- *
- * @module
+ * During the fault period, no log may contain an incorrect entry (safety). Then all faults heal,
+ * and all online members must catch up within a time limit (liveness).
  */
 
 import type { PersistentEvent, PersistentHistory } from "../history/persistent_history.ts";
@@ -35,7 +33,7 @@ import type { Costs } from "../../simulation/simulator/costs.ts";
 import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";
 import { streamOf } from "../../simulation/simulator/streams.ts";
 
-/** Separate streams of random numbers, so that draws stay independent. */
+/** Independent random streams. The numbers are part of what a seed means. */
 const STREAM = { network: 1, workload: 3, coordinator: 4, participant: 5 } as const;
 
 /** A participant crashes within this many steps. */
@@ -44,17 +42,20 @@ const PARTICIPANT_CRASH_STEPS = 6;
 /** The share of firewalls and address changes that hit a coordinator. */
 const COORDINATOR_SHARE = 0.3;
 
-/** The longest time until a coordinator's name has its new address. */
+/** The longest time until a coordinator's DNS name resolves to its new address. */
 const NAME_UPDATE_MAX_MS: Millis = 2000;
 
-/** How often to check, after healing, whether all is done. */
+/** How often to check, after healing, whether the run has settled. */
 const CHECK_MS: Millis = 100;
 
-/** More than there are members, and kinds of events: so one number tells the events apart. */
-const MEMBERS = 1024;
-const EVENTS = 32;
+/**
+ * Upper bounds on members and kinds of events, used to pack an event into one number for the trace
+ * hash.
+ */
+const MEMBERS_MAX = 1024;
+const EVENT_KINDS_MAX = 32;
 
-const EVENT_NUMBER: Readonly<Record<PersistentEvent["event"], number>> = {
+const EVENT_CODES: Readonly<Record<PersistentEvent["event"], number>> = {
   stored: 1,
   register: 2,
   reconnect: 3,
@@ -78,35 +79,33 @@ const EVENT_NUMBER: Readonly<Record<PersistentEvent["event"], number>> = {
   refused: 21,
 };
 
-/** The outcome of a run. */
 export interface PersistentSimulationResult extends WorldResult {
   readonly history: PersistentHistory;
   readonly faults: PersistentFaultCounts;
-  /** When each event in the history was seen, in virtual time. */
+  /** The virtual time of each event in the history. */
   readonly seenAt: readonly Millis[];
-  /** Why it didn't settle in time after everything had healed; null if it did. */
+  /** Why the run didn't settle in time after healing; null if it did. */
   readonly unsettled: string | null;
-  /** Messages stored, and how often one was logged. */
+  /** The number of messages stored, and of messages logged by all participants together. */
   readonly stored: number;
   readonly logged: number;
   readonly costs: Costs;
 }
 
-/** The world shared by its processes. */
 export class PersistentSimulation extends WorldSimulation<PersistentSimulationOptions>
   implements PersistentWorld {
   readonly counts = noPersistentFaultCounts();
   readonly net: SimulatedInternet;
   readonly watch: MemberWatch;
   readonly coordination: Coordination;
-  /** The participants; behind them, further processes with their IDs. Each has a user. */
+  /** The members' first processes, followed by their duplicates. Each has a user. */
   readonly #participants: SimulatedParticipant[] = [];
   readonly #users: SimulatedUser[] = [];
   readonly #byHost = new Map<string, SimulatedParticipant>();
-  /** What happened, and when. */
+  /** The history, and the time of each event. */
   readonly #events: PersistentEvent[] = [];
   readonly #seenAt: Millis[] = [];
-  /** What was undone before taking effect. */
+  /** The events whose batch was rolled back. */
   readonly #undone = new Set<PersistentEvent>();
   readonly #numbers = new Map<MemberId, number>();
   #unsettled: string | null = null;
@@ -126,8 +125,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const Coordination = options.servers === undefined ? LoneCoordination : ReplicatedCoordination;
     this.coordination = new Coordination(this, this.random, random);
     for (let p = 0; p < participants; p++) {
-      this.#numbers.set(nameOf(p), p);
-      this.#addParticipant(nameOf(p), p);
+      this.#numbers.set(memberName(p), p);
+      this.#addParticipant(memberName(p), p);
     }
     this.coordination.start();
     for (const user of this.#users) user.start();
@@ -149,7 +148,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     this.#events.push(event);
     this.#seenAt.push(this.time.nowMs);
     const { member = 0, seq = 0 } = event as { readonly member?: number; readonly seq?: number };
-    this.time.note((seq * MEMBERS + member) * EVENTS + EVENT_NUMBER[event.event]);
+    this.time.note((seq * MEMBERS_MAX + member) * EVENT_KINDS_MAX + EVENT_CODES[event.event]);
   }
 
   undo(events: readonly PersistentEvent[]): void {
@@ -172,22 +171,22 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     { number, coordinator, id }: ParticipantMachine,
     onAnswer: (member: MemberView | undefined) => void,
   ): void {
-    const ends = { machine: number, coordinator, isFromCoordinator: false };
-    if (this.net.firewalls.blockOf(ends) !== null) return;
+    const endpoints = { machine: number, coordinator, isFromCoordinator: false };
+    if (this.net.firewalls.blockOf(endpoints) !== null) return;
     const answer = (members: readonly MemberView[]) => {
       const member = members.find((member) => member.id === id);
-      this.time.at(this.net.arrivalMs(ends, false), () => onAnswer(member));
+      this.time.at(this.net.arrivalMs(endpoints, false), () => onAnswer(member));
     };
     const ask = () => this.coordination.status(coordinator, answer);
-    this.time.at(this.net.arrivalMs(ends, true), ask);
+    this.time.at(this.net.arrivalMs(endpoints, true), ask);
   }
 
-  /** The outcome, once it is over. */
+  /** Returns the result of the finished run. */
   result(): PersistentSimulationResult {
     const { tdMs, signOfLifeMs = USUAL_SIGN_MS } = this.options;
-    const isDone = (_: unknown, i: number) => !this.#undone.has(this.#events[i]!);
-    const events = this.#undone.size === 0 ? this.#events : this.#events.filter(isDone);
-    const seenAt = this.#undone.size === 0 ? this.#seenAt : this.#seenAt.filter(isDone);
+    const isCommitted = (_: unknown, i: number) => !this.#undone.has(this.#events[i]!);
+    const events = this.#undone.size === 0 ? this.#events : this.#events.filter(isCommitted);
+    const seenAt = this.#undone.size === 0 ? this.#seenAt : this.#seenAt.filter(isCommitted);
     let stored = 0;
     let logged = 0;
     for (const { event } of events) {
@@ -213,15 +212,15 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       unsettled: this.#unsettled,
       stored,
       logged,
-      // The usual costs are those of a file.
+      // The baseline costs only apply to a single coordinator with a file.
       costs: terms === undefined ? this.watch.costs.costs : {},
     };
   }
 
-  /** Starts a process for a member, on a machine of its own. */
+  /** Starts a process for a member, on a new machine. */
   #addParticipant(host: string, member: number): SimulatedUser {
     const number = this.#participants.length;
-    const machine = { host, number, id: nameOf(member), member };
+    const machine = { host, number, id: memberName(member), member };
     const participant = new SimulatedParticipant(
       this,
       streamOf(this.options, STREAM.participant, number),
@@ -249,11 +248,11 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const { faults } = this.options;
     this.schedule(faults.coordinatorCrashes, () => this.coordination.crash());
     this.schedule(faults.coordinatorSleeps, () => this.coordination.sleep());
-    this.schedule(faults.participantCrashes, () => this.#crashSome());
-    this.schedule(faults.pauses, () => this.#pauseSome());
-    this.schedule(faults.cuts, () => this.#cutSome());
-    this.schedule(faults.diskFailures, () => this.#failSomeDisk());
-    this.schedule(faults.twins, () => this.#startTwin());
+    this.schedule(faults.participantCrashes, () => this.#crashParticipant());
+    this.schedule(faults.pauses, () => this.#pauseParticipant());
+    this.schedule(faults.cuts, () => this.#cutParticipant());
+    this.schedule(faults.diskFailures, () => this.#failDisk());
+    this.schedule(faults.twins, () => this.#startDuplicate());
     this.schedule(faults.storeFailures, () => this.coordination.failStore());
     this.schedule(faults.firewalls, () => this.#addFirewall());
     this.schedule(faults.addressChanges, () => this.#changeAddress());
@@ -263,20 +262,20 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     return Math.min(this.options.faultPeriodMs, this.time.nowMs + this.random.between(0, maxMs));
   }
 
-  /** After a restart there may soon be another crash, of whoever takes part in the recovery. */
+  /** After a restart, may crash another process that takes part in the recovery. */
   #relapse(): void {
     const { relapseRate } = this.options.faults;
     if (relapseRate === 0 || this.isHealed || !this.random.chance(relapseRate)) return;
     if (this.random.chance(0.5)) this.coordination.crash();
-    else this.#crashSome();
+    else this.#crashParticipant();
   }
 
-  #some(): SimulatedParticipant {
+  #pickParticipant(): SimulatedParticipant {
     return this.#participants[this.random.below(this.#participants.length)]!;
   }
 
-  /** Holds a participant up until then, or all if `number` is null. */
-  #holdUntil(number: number | null, end: Millis, kind: "clog" | "store"): void {
+  /** Records a fault that affects a participant until `end`, or all of them if `number` is null. */
+  #recordFault(number: number | null, end: Millis, kind: "clog" | "store"): void {
     this.watch.hold(number);
     this.spans.begin(kind, number);
     this.time.at(end, () => {
@@ -285,8 +284,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     });
   }
 
-  #cutSome(): void {
-    const { number } = this.#some();
+  #cutParticipant(): void {
+    const { number } = this.#pickParticipant();
     const isBothWays = this.random.chance(0.5);
     const isOutward = this.random.chance(0.5);
     const end = this.endOf(this.options.faults.cutMaxMs);
@@ -295,22 +294,22 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       toCoordinator: isBothWays || isOutward,
       fromCoordinator: isBothWays || !isOutward,
     }, end);
-    this.#holdUntil(number, end, "clog");
+    this.#recordFault(number, end, "clog");
   }
 
-  #someSite(): Site {
+  #pickSite(): Site {
     return this.random.chance(COORDINATOR_SHARE)
       ? { coordinator: this.coordination.pick() }
-      : { machine: this.#some().number };
+      : { machine: this.#pickParticipant().number };
   }
 
-  #someBlock(): Block {
+  #pickBlockMode(): Block {
     return this.random.chance(this.options.faults.rejectRate) ? "reject" : "drop";
   }
 
   #addFirewall(): void {
-    const site = this.#someSite();
-    const block = this.#someBlock();
+    const site = this.#pickSite();
+    const block = this.#pickBlockMode();
     const isBothWays = this.random.chance(0.4);
     const isFromCoordinator = this.random.chance(0.6);
     const until = this.endOf(this.options.faults.firewallMaxMs);
@@ -324,15 +323,15 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       block,
       until,
     });
-    this.#holdUntil("machine" in site ? site.machine : null, until, "clog");
+    this.#recordFault("machine" in site ? site.machine : null, until, "clog");
     if ("coordinator" in site && block === "reject") {
       this.coordination.rejected?.(site.coordinator, until);
     }
   }
 
   #changeAddress(): void {
-    const site = this.#someSite();
-    const block = this.#someBlock();
+    const site = this.#pickSite();
+    const block = this.#pickBlockMode();
     this.counts.addressChanges++;
     this.net.firewalls.move(site);
     if ("machine" in site) {
@@ -341,7 +340,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       this.#byHost.set(participant.hostName, participant);
       return;
     }
-    // Until its name is updated, participants call the old address.
+    // Participants use the old address until the DNS name is updated.
     const until = this.endOf(NAME_UPDATE_MAX_MS);
     this.net.firewalls.add({
       site,
@@ -350,22 +349,22 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       block,
       until,
     });
-    this.#holdUntil(null, until, "clog");
+    this.#recordFault(null, until, "clog");
     this.coordination.moved?.(site.coordinator);
   }
 
-  #failSomeDisk(): void {
-    const participant = this.#some();
+  #failDisk(): void {
+    const participant = this.#pickParticipant();
     const end = this.endOf(this.options.faults.diskFailureMaxMs);
     this.counts.diskFailures++;
     participant.failDisk(end, this.options.faults.relapseRate > 0);
-    this.#holdUntil(participant.number, end, "store");
+    this.#recordFault(participant.number, end, "store");
   }
 
-  /** A second process of a member, as when a command was started twice. */
-  #startTwin(): void {
+  /** Starts a duplicate process for a member, as when a command is run twice. */
+  #startDuplicate(): void {
     const member = this.random.below(this.options.participants);
-    const host = `${nameOf(member)}/2`;
+    const host = `${memberName(member)}/2`;
     if (this.#participants.some((other) => other.host === host)) return;
     this.counts.twins++;
     this.#users[member]!.rivalled();
@@ -382,21 +381,21 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     });
   }
 
-  /** Starts a process that has crashed: after this time, but no later than everything heals. */
+  /** Restarts a crashed process after `delayMs`, but no later than the end of the fault period. */
   #startLater(delayMs: Millis, start: () => void): void {
     const healsInMs = this.options.faultPeriodMs - this.time.nowMs;
     this.time.after(Math.min(delayMs, Math.max(0, healsInMs)), start);
   }
 
-  /** At once, or between getting a message and acknowledging it. */
-  #crashSome(): void {
-    const participant = this.#some();
+  /** Crashes a participant immediately, or between receiving a message and acknowledging it. */
+  #crashParticipant(): void {
+    const participant = this.#pickParticipant();
     if (this.random.chance(0.5)) this.#crash(participant.number);
     else participant.crashAfter(this.random.below(PARTICIPANT_CRASH_STEPS));
   }
 
-  /** Whether this is a further process of a member. */
-  #isTwin(p: number): boolean {
+  /** Returns whether process `p` is a member's duplicate. */
+  #isDuplicate(p: number): boolean {
     return p >= this.options.participants;
   }
 
@@ -414,7 +413,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const participant = this.#participants[p]!;
     const { downMaxMs } = this.options.faults;
     this.#startLater(this.random.between(0, downMaxMs), () => {
-      if (this.isHealed && this.#isTwin(p)) return;
+      if (this.isHealed && this.#isDuplicate(p)) return;
       participant.start();
       this.spans.up(p);
       if (this.isHealed) participant.heal();
@@ -423,8 +422,8 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     });
   }
 
-  #pauseSome(): void {
-    const participant = this.#some();
+  #pauseParticipant(): void {
+    const participant = this.#pickParticipant();
     const p = participant.number;
     participant.pause();
     if (participant.isPaused) this.spans.begin("pause", p);
@@ -434,14 +433,14 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     });
   }
 
-  // --- the end
+  // --- healing
 
   #heal(): void {
     this.isHealed = true;
     this.coordination.heal();
     this.net.heal();
     for (const [p, participant] of this.#participants.entries()) {
-      if (this.#isTwin(p)) {
+      if (this.#isDuplicate(p)) {
         this.#stop(p);
         continue;
       }
@@ -450,18 +449,18 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       participant.heal();
     }
     const users = this.#users.slice(0, this.options.participants);
-    const backInMs = Math.max(...users.map((user) => user.heal()));
-    const endMs = this.time.nowMs + backInMs + this.options.livenessMs;
-    const look = () => {
-      this.#unsettled = this.#whatIsLeft();
+    const resumeMs = Math.max(...users.map((user) => user.heal()));
+    const endMs = this.time.nowMs + resumeMs + this.options.livenessMs;
+    const check = () => {
+      this.#unsettled = this.#findUnsettled();
       if (this.#unsettled === null || this.time.nowMs >= endMs) this.end();
-      else this.time.after(CHECK_MS, look);
+      else this.time.after(CHECK_MS, check);
     };
-    this.time.after(CHECK_MS, look);
+    this.time.after(CHECK_MS, check);
   }
 
-  /** Why the run can't end yet, or null. */
-  #whatIsLeft(): string | null {
+  /** Returns why the run can't end yet, or null. */
+  #findUnsettled(): string | null {
     const { members, unsettled } = this.coordination;
     if (unsettled !== null) return unsettled;
     if (members === null) return "the coordinator is down";
@@ -477,11 +476,11 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     }
     const connected = members.filter(({ connected }) => connected).length;
     const left = this.coordination.openLinks - connected;
-    return left === 0 ? null : `${left} delivery connections are open that serve nobody`;
+    return left === 0 ? null : `${left} delivery connections are open without a member`;
   }
 }
 
-function nameOf(p: number): MemberId {
+function memberName(p: number): MemberId {
   return p < 26 ? String.fromCharCode(65 + p) : `P${p}`;
 }
 

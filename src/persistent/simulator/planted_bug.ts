@@ -1,15 +1,15 @@
 import type { PersistentMakers } from "./persistent_simulation_options.ts";
 
-/** A small, wrong variation of the real protocol. */
+/** A planted bug: a variant of the real protocol with one deliberate error. */
 export interface PersistentBug {
-  /** Its name on the command line. */
+  /** The value of `--bug`. */
   readonly name: string;
-  /** One sentence without a full stop: what the mistake is, and what goes wrong. */
+  /** One sentence without a full stop: the bug and its effect. */
   readonly explanation: string;
-  /** The property it violates, or `liveness`. */
+  /** The property that the bug violates, or `liveness`. */
   readonly caughtBy: string;
-  /** Makes processes with the mistake. */
+  /** Creates the processes that have the bug. */
   readonly makers: PersistentMakers;
-  /** Whether it can only be made with a store on servers. */
+  /** Whether the bug needs a replicated store. */
   readonly needsServers?: true;
 }

@@ -1,8 +1,4 @@
-/**
- * Deliberate bugs in the handling of late requests, restores and deleted messages.
- *
- * @module
- */
+/** Planted bugs in the handling of late requests, restores and deleted messages. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { DeliveryLink } from "../protocol/delivery_link.ts";
@@ -19,21 +15,21 @@ import {
   withParts,
 } from "./persistent_simulation_options.ts";
 
-/** The bugs, each with what the real protocol does at that point and what happens here. */
+/** Each comment compares the correct behaviour with the bug. */
 export const RECOVERY_BUGS: readonly PersistentBug[] = [
   {
-    // right:  a request without the member's current fencing token is refused
-    // here:   it is carried out
+    // correct: a request without the member's current fencing token is refused
+    // bug: it is executed
     name: "no-fencing",
     explanation:
-      "the coordinator carries out every request that arrives, so one that was given up takes effect " +
+      "the coordinator executes every request that arrives, so an abandoned request takes effect " +
       "after later ones",
     caughtBy: "fifo",
     makers: withParts({ makeTokens: (epoch) => new IgnoredTokens(epoch) }),
   },
   {
-    // right:  a token contains the ID of the coordinator's run
-    // here:   it is only a counter for each member, which starts again with each run
+    // correct: a token contains the ID of the coordinator's run
+    // bug: it is only a per-member counter, which restarts with each run
     name: "tokens-repeat-after-restart",
     explanation:
       "a restarted coordinator issues the same fencing tokens again, so a late request from before the " +
@@ -42,41 +38,42 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
     makers: withParts({ makeTokens: (epoch) => new CountedTokens(epoch) }),
   },
   {
-    // right:  the epochs of a log and a store show where they diverge
-    // here:   only the log's last message is compared with the store's
+    // correct: the epochs of a log and a store show where they diverge
+    // bug: only the log's last message is compared with the store's
     name: "no-epochs",
     explanation:
-      "a restore is only detected by comparing the last message of a log with the store, so a member " +
-      "whose last message was pruned isn't told, and misses the messages that reuse its numbers",
+      "a restore is only detected by comparing the last message of a log with the store, so a " +
+      "member whose last message was pruned isn't notified, and misses the messages that reuse " +
+      "its numbers",
     caughtBy: "loss",
     makers: withHistory((history) => ({ ...history, epochs: [] })),
   },
   {
-    // right:  after a restore, a log goes on where it agrees with the store
-    // here:   it goes on at the cursor that the backup has
+    // correct: after a restore, a log continues from the last point where it agrees with the store
+    // bug: it continues from the cursor in the backup
     name: "restore-replays-from-cursor",
     explanation:
-      "a participant takes a restored store for a new one and goes on at the backup's cursor, so it " +
-      "logs messages twice",
+      "a participant treats a restored store as a new one and continues from the backup's " +
+      "cursor, so it logs messages twice",
     caughtBy: "once",
     makers: {
       ...REAL_PROTOCOLS,
-      makeParticipant: (...words) => new RewindingParticipant(...words),
+      makeParticipant: (...args) => new RewindingParticipant(...args),
     },
   },
   {
-    // right:  a member that the backup lacks is readmitted from the restore on
-    // here:   it registers again
+    // correct: a member that is missing from the backup is readmitted as of the restore
+    // bug: it registers again
     name: "no-readmission",
     explanation:
-      "a member that joined after the backup must register again, so it misses what was sent since " +
-      "the restore",
+      "a member that joined after the backup must register again, so it misses the messages sent " +
+      "since the restore",
     caughtBy: "promised",
     makers: ignoringLogs(({ isMember }) => isMember),
   },
   {
-    // right:  a member whose log says that it has deregistered since the backup is removed again
-    // here:   it stays
+    // correct: a member whose log shows a deregistration since the backup is removed again
+    // bug: it stays
     name: "revived-member-kept",
     explanation:
       "a member that deregistered after the backup stays in the restored store, so it gets messages " +
@@ -85,8 +82,8 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
     makers: ignoringLogs(({ isMember }) => !isMember),
   },
   {
-    // right:  a member whose next messages were deleted skips them
-    // here:   it waits for them
+    // correct: a member whose next messages were deleted skips them
+    // bug: it waits for them
     name: "gap-stalls-member",
     explanation:
       "the coordinator waits for messages that were deleted from its store, so a member that needs " +
@@ -95,8 +92,8 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
     makers: withParts({ makeLink: (...link) => new StallingLink(...link) }),
   },
   {
-    // right:  participants are told which messages were deleted
-    // here:   they only skip them
+    // correct: the coordinator reports deleted messages to participants
+    // bug: participants skip them silently
     name: "gap-skipped-silently",
     explanation:
       "a member skips messages that were deleted from the store, and its log doesn't record the loss",
@@ -105,7 +102,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
   },
 ];
 
-/** The real protocol, except for the history that logs are compared with. */
+/** Returns the real protocol, but changes the history that logs are compared with. */
 function withHistory(change: (history: History) => History): PersistentMakers {
   class PartialRecovery extends Recovery {
     override get timeline(): Timeline {
@@ -116,7 +113,9 @@ function withHistory(change: (history: History) => History): PersistentMakers {
   return withParts({ makeRecovery: (...parameters) => new PartialRecovery(...parameters) });
 }
 
-/** The real protocol, except that some logs don't correct a restored store's members. */
+/**
+ * Returns the real protocol, but the matching logs don't correct the members of a restored store.
+ */
 function ignoringLogs(isIgnored: (position: LogPosition) => boolean): PersistentMakers {
   class TrustingRecovery extends Recovery {
     override restoreAfter(
@@ -164,8 +163,8 @@ class RewindingParticipant extends Participant {
     return super.answered(reply.type === "ok" && reply.history ? this.#strip(reply) : reply);
   }
 
-  override open(link: number, words: OpenWords, now: Millis): OpenAnswer {
-    return super.open(link, this.#strip(words), now);
+  override open(link: number, args: OpenWords, now: Millis): OpenAnswer {
+    return super.open(link, this.#strip(args), now);
   }
 
   #strip<T extends Timeline>(timeline: T): T {

@@ -1,10 +1,8 @@
 /**
- * A connection like TCP's: in order, without loss, until it is closed or breaks. What was sent
- * before closing still arrives; a break loses what is in flight, and both sides notice sooner or
- * later, or never: then the connection is half-open. While a way is cut, everything on it waits, as
- * what TCP repeats until it gets through.
- *
- * @module
+ * A TCP-like connection: ordered and lossless until it is closed or breaks. Data sent before a
+ * close still arrives. A break loses the data in flight, and both sides notice either eventually or
+ * never (half-open). While a path is cut, its data waits, as if TCP retransmitted it until it got
+ * through.
  */
 
 import type { LinkEnd, Message, Reply, Request } from "../protocol/messages.ts";
@@ -16,34 +14,36 @@ import { type Ends, Firewalls, type MachineNumber, type Way } from "./firewalls.
 import type { PersistentFaultCounts, PersistentFaults } from "./persistent_simulation_options.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 
-/** How long it may take to notice a broken connection. */
+/** The longest time to notice a broken connection. */
 export const NOTICE_MAX_MS: Millis = 200;
 
-/** What happens to one side of a connection. Nothing follows `closed`, or its own closing of the
- * connection. */
+/**
+ * The callbacks of one side of a connection. There are no calls after `closed`, or after that side
+ * has closed the connection.
+ */
 export interface ConnectionEnd<In> {
   receive(message: In): void;
   closed(): void;
 }
 
-/** What the coordinator says on a delivery connection. */
+/** The coordinator's messages on a delivery connection. */
 export type Delivery =
   | ({ readonly type: "open" } & OpenWords)
   | { readonly type: "deliver"; readonly messages: readonly Message[] }
   | { readonly type: "end"; readonly why: LinkEnd };
 
-/** What a participant says on it. */
+/** The participant's messages on a delivery connection. */
 export type DeliveryAnswer =
   | {
     readonly type: "opened";
     readonly logged: number;
-    /** When that message was sent, if the log has it. */
+    /** The timestamp of message `logged`, if the log has it. */
     readonly at?: Millis | undefined;
     /** Where the log ends, if that contradicts the store's history. */
     readonly diverged?: LogPosition;
   }
   | { readonly type: "logged"; readonly seq: number }
-  /** This session isn't expected here. */
+  /** The participant doesn't expect this session. */
   | { readonly type: "refused" };
 
 /** A connection from the coordinator to a participant. */
@@ -52,20 +52,20 @@ export type DeliveryConnection = SimulatedConnection<DeliveryAnswer, Delivery>;
 /** A connection from a participant to the coordinator. */
 export type RequestConnection = SimulatedConnection<Reply, Request>;
 
-/** In which directions nothing gets through between the coordinator and a participant. */
+/** The directions that are cut between the coordinator and a participant. */
 export interface Cut {
   readonly toCoordinator: boolean;
   readonly fromCoordinator: boolean;
 }
 
-/** Makes the connections. */
+/** The delays and faults that all connections share. */
 export class SimulatedInternet {
   readonly time: VirtualTime;
   readonly counts: PersistentFaultCounts;
   readonly firewalls: Firewalls;
-  /** The longest that a message has taken, not counting cuts. */
+  /** The longest one-way delay so far, excluding cuts. */
   longestMs: Millis = 0;
-  /** Until when each way is cut, by the machine at its end. */
+  /** Until when each direction is cut, by participant machine. */
   readonly #toCoordinator: Millis[] = [];
   readonly #fromCoordinator: Millis[] = [];
   /** Until when each coordinator is cut off from all participants. */
@@ -86,23 +86,23 @@ export class SimulatedInternet {
     this.counts = counts;
   }
 
-  /** Nothing breaks from now on. */
+  /** Stops breaking connections. */
   heal(): void {
     this.#faults = { ...this.#faults, breakRate: 0 };
   }
 
-  /** Cuts the ways to and from a machine until then. */
+  /** Cuts the given directions of a machine's path until `until`. */
   cut(machine: MachineNumber, { toCoordinator, fromCoordinator }: Cut, until: Millis): void {
     if (toCoordinator) this.#toCoordinator[machine] = until;
     if (fromCoordinator) this.#fromCoordinator[machine] = until;
   }
 
-  /** Cuts a coordinator off from all participants until then. */
+  /** Cuts a coordinator off from all participants until `until`. */
   cutOff(coordinator: number, until: Millis): void {
     this.#coordinators[coordinator] = until;
   }
 
-  /** When the next message arrives that is sent now. */
+  /** Draws the arrival time of a message that is sent now. */
   arrivalMs({ machine, coordinator }: Ends, isToCoordinator: boolean): Millis {
     const delayMs = this.#delayMs();
     if (delayMs > this.longestMs) this.longestMs = delayMs;
@@ -117,95 +117,95 @@ export class SimulatedInternet {
     return delayMinMs + this.#random.exponential(delayMeanMs - delayMinMs);
   }
 
-  /** Whether neither side is told of a break. */
+  /** Draws whether a break goes unnoticed by both sides. */
   isSilentBreak(): boolean {
     const { silentBreakRate } = this.#faults;
     return silentBreakRate > 0 && this.#random.chance(silentBreakRate);
   }
 
-  /** How long until the connection breaks, if it does this time. */
+  /** Draws whether this send breaks the connection, and after how long; null if it doesn't. */
   breaksAfterMs(): Millis | null {
     const { breakRate } = this.#faults;
     if (breakRate === 0 || !this.#random.chance(breakRate)) return null;
     return this.#random.between(0, 2 * this.#faults.delayMeanMs + 1);
   }
 
-  /** When a side notices that its connection broke. */
+  /** Draws how long a side takes to notice a break. */
   noticeMs(): Millis {
     return this.#random.between(0, NOTICE_MAX_MS);
   }
 }
 
-/** One side's state, and what is in flight to it. */
+/** The state of one side. */
 interface Side<In> {
   readonly end: ConnectionEnd<In>;
   readonly isCoordinator: boolean;
-  /** Its next message won't arrive before this. */
+  /** The earliest arrival of this side's next message, which keeps the order. */
   nextMs: Millis;
   isOver: boolean;
 }
 
-/** A connection between a caller and a callee. */
+/** A connection between a caller (the side that opened it) and a callee. */
 export class SimulatedConnection<ToCaller, ToCallee> {
   readonly #net: SimulatedInternet;
   readonly #caller: Side<ToCaller>;
   readonly #callee: Side<ToCallee>;
-  readonly #way: Way;
+  readonly #route: Way;
   readonly #epoch: number;
   #isBroken = false;
 
   constructor(
     net: SimulatedInternet,
-    way: Way,
+    route: Way,
     caller: ConnectionEnd<ToCaller>,
     callee: ConnectionEnd<ToCallee>,
   ) {
     this.#net = net;
-    this.#way = way;
+    this.#route = route;
     this.#epoch = net.firewalls.epoch;
-    const { isFromCoordinator } = way;
+    const { isFromCoordinator } = route;
     this.#caller = { end: caller, isCoordinator: isFromCoordinator, nextMs: 0, isOver: false };
     this.#callee = { end: callee, isCoordinator: !isFromCoordinator, nextMs: 0, isOver: false };
   }
 
-  /** Whether nothing gets through any more, even if nobody has noticed. */
+  /** Whether the connection is broken, even if neither side has noticed. */
   get isBroken(): boolean {
     return this.#isBroken;
   }
 
-  /** The caller says something. */
+  /** Sends a message from the caller. */
   call(message: ToCallee): void {
     this.#send(this.#caller, this.#callee, message);
   }
 
-  /** The callee says something. */
+  /** Sends a message from the callee. */
   answer(message: ToCaller): void {
     this.#send(this.#callee, this.#caller, message);
   }
 
-  /** The caller, or its machine, closes it. */
+  /** Closes the connection from the caller's side. */
   hangUp(): void {
     this.#close(this.#caller, this.#callee);
   }
 
-  /** The caller is done with it, and so is the callee. */
+  /** Closes the caller's side without notifying the callee, which is already done. */
   leave(): void {
     this.#caller.isOver = true;
   }
 
-  /** The callee, or its machine, closes it. */
+  /** Closes the connection from the callee's side. */
   end(): void {
     this.#close(this.#callee, this.#caller);
   }
 
-  /** Loses what is in flight. */
+  /** Breaks the connection, losing the messages in flight. */
   break(): void {
     if (!this.#isBroken) this.#break(this.#net.isSilentBreak());
   }
 
   #break(isSilent: boolean): void {
     this.#isBroken = true;
-    this.#way.onBreak?.(isSilent);
+    this.#route.onBreak?.(isSilent);
     if (isSilent) {
       this.#net.counts.halfOpen++;
       return;
@@ -231,15 +231,15 @@ export class SimulatedConnection<ToCaller, ToCallee> {
     this.#arrive(to, () => this.#finish(to));
   }
 
-  #arrive(to: Side<unknown>, what: () => void): void {
+  #arrive(to: Side<unknown>, action: () => void): void {
     const { time, firewalls } = this.#net;
-    const block = this.#isBroken ? null : firewalls.blockOf(this.#way, this.#epoch);
-    if (block === "reject") this.#way.onRejected?.();
+    const block = this.#isBroken ? null : firewalls.blockOf(this.#route, this.#epoch);
+    if (block === "reject") this.#route.onRejected?.();
     if (block !== null) return this.#break(block === "drop");
-    const arrivalMs = this.#net.arrivalMs(this.#way, to.isCoordinator);
+    const arrivalMs = this.#net.arrivalMs(this.#route, to.isCoordinator);
     to.nextMs = Math.max(to.nextMs, arrivalMs);
     time.at(to.nextMs, () => {
-      if (!this.#isBroken && !to.isOver) what();
+      if (!this.#isBroken && !to.isOver) action();
     });
   }
 

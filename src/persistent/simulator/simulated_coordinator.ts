@@ -1,8 +1,6 @@
 /**
- * The coordinator's machine: its process, which may crash at any step and is restarted, its clock,
- * and its store, which survives.
- *
- * @module
+ * The coordinator's machine: its clock, its durable store, and its process, which may crash at any
+ * step and is restarted.
  */
 
 import type { PersistentEvent } from "../history/persistent_history.ts";
@@ -27,29 +25,27 @@ import { StoreOperator } from "./store_operator.ts";
 /** The longest turn of the event loop. */
 const TURN_MAX_MS: Millis = 1;
 
-/** How soon after a store failure the state of members is stored again, in the usual times between two
- * heartbeats. */
-const CATCH_UP_SIGNS = 1.1;
+/** How soon after a store failure the members' state is stored again, in heartbeat intervals. */
+const CATCH_UP_HEARTBEATS = 1.1;
 
-/** Steps of a turn, before each of which it may crash. */
+/** The steps of a turn before which the process may crash. */
 export const COORDINATOR_STEPS = ["commit", "committed", "reply", "connect", "deliver"] as const;
 
-/** A step before which it may crash. */
 export type CoordinatorStep = (typeof COORDINATOR_STEPS)[number];
 
 /** A process from its start to its crash. */
 interface Incarnation {
   readonly core: Coordinator;
-  /** When it started, in virtual time and on the machine's clock. */
+  /** The start time, in virtual time and by the machine's clock. */
   readonly startedAtMs: Millis;
   readonly wallMs: Millis;
-  /** What the observer expects its clock to have shown then. */
+  /** The expected reading of the coordinator's clock at the start. */
   readonly clockMs: Millis;
   readonly connections: Map<number, RequestConnection>;
   readonly links: SimulatedLinks;
-  /** What the open batch will have done once durable. */
+  /** The events that take effect when the open batch is committed. */
   batch: PersistentEvent[];
-  /** Heartbeats that a crash makes it forget. */
+  /** The heartbeats that a crash would make the coordinator forget. */
   signs: { isUnsaved: boolean }[];
   /** When the store last failed. */
   failedAtMs: Millis;
@@ -57,31 +53,30 @@ interface Incarnation {
   readonly timer: DeadlineTimer;
 }
 
-/** The coordinator's machine. */
 export class SimulatedCoordinator implements CoordinatorOutbox {
   readonly store = new SimulatedStore("store");
   readonly operator: StoreOperator;
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #makers: PersistentMakers;
-  /** How far the machine's clock is ahead. */
+  /** The offset of the machine's clock. */
   #wallAheadMs: Millis;
-  /** The process; null while it is down. */
+  /** Null while the process is down. */
   #process: Incarnation | null = null;
-  /** Of which steps how many more come before the process crashes; null if it won't. */
-  #fuse: { readonly step: CoordinatorStep | null; left: number } | null = null;
-  /** Whether members can't expect anything of it. */
-  #isAway = false;
-  /** Whether it is looking after its members, unasked. */
+  /** A planned crash, after `left` more steps of kind `step`, or of any kind if that is null. */
+  #plannedCrash: { readonly step: CoordinatorStep | null; left: number } | null = null;
+  /** Whether the coordinator is down or asleep. */
+  #isUnavailable = false;
+  /** Whether the coordinator is in its periodic tick. */
   #isTicking = false;
-  /** The request that it is handling, if any. */
+  /** The request being handled, if any. */
   #request: Request | null = null;
   #isDead = false;
   /** Paused while the machine sleeps. */
   #gate = new PauseGate();
   #asleepSince: Millis = 0;
-  #numbers = 0;
-  /** What happens when it crashes. */
+  #lastId = 0;
+  /** Called after a crash. */
   onCrash: () => void = () => {};
 
   constructor(world: PersistentWorld, random: Random, makers: PersistentMakers) {
@@ -91,9 +86,9 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#wallAheadMs = 1_000_000 + random.below(1_000_000);
     this.store.host = {
       beforeCommit: () => this.#step("commit"),
-      committed: () => this.#committed(),
-      failed: () => this.#failed(),
-      saved: (id, record) => this.#saved(id, record),
+      committed: () => this.#onCommitted(),
+      failed: () => this.#onCommitFailed(),
+      saved: (id, record) => this.#onSaved(id, record),
       renamed: () => this.#observe({ event: "renamed", at: this.clockMs }),
     };
     this.operator = new StoreOperator(world, random, this.store);
@@ -104,17 +99,16 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     return this.#process?.core.members(this.#hostNow()) ?? null;
   }
 
-  /** The number of delivery connections that it keeps open. */
+  /** The number of open delivery connections. */
   get openLinks(): number {
     return this.#process?.links.open ?? 0;
   }
 
-  /** Whether its machine is awake. */
   get isAwake(): boolean {
     return !this.#gate.isPaused;
   }
 
-  /** What its clock should show. */
+  /** The expected reading of the coordinator's clock. */
   get clockMs(): Millis {
     const { startedAtMs, clockMs } = this.#process!;
     return Math.floor(clockMs + this.#world.time.nowMs - startedAtMs);
@@ -122,29 +116,29 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   // --- the process
 
-  /** Starts the process. The machine's clock may have been set meanwhile. */
+  /** Starts the process, after stepping the machine's clock by `clockStepMs`. */
   start(clockStepMs: Millis): void {
     const { time, options } = this.#world;
     if (clockStepMs !== 0) this.#world.counts.clockSteps++;
     this.#wallAheadMs += clockStepMs;
     this.#isDead = false;
-    const isFirst = this.#numbers === 0;
+    const isFirst = this.#lastId === 0;
     const wallMs = time.nowMs + this.#wallAheadMs;
     this.operator.work(wallMs);
     const clockMs = Math.max(wallMs, this.store.latestTime);
-    const dialed: (() => void)[] = [];
+    const pendingDials: (() => void)[] = [];
     const outbox: CoordinatorOutbox = {
-      reply: (...words) => this.reply(...words),
-      deliver: (...words) => this.deliver(...words),
-      closeLink: (...words) => this.closeLink(...words),
-      connect: (...words) => {
-        if (this.#process === null) dialed.push(() => this.connect(...words));
-        else this.connect(...words);
+      reply: (...args) => this.reply(...args),
+      deliver: (...args) => this.deliver(...args),
+      closeLink: (...args) => this.closeLink(...args),
+      connect: (...args) => {
+        if (this.#process === null) pendingDials.push(() => this.connect(...args));
+        else this.connect(...args);
       },
     };
     const { tdMs, windowMessages, pushPauseMs } = options;
     const limits = limitsOf(options);
-    const epoch = `run-${this.#numbers}`;
+    const epoch = `run-${this.#lastId}`;
     const coordinatorOptions = {
       tdMs,
       windowMessages,
@@ -167,52 +161,56 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       timer: new DeadlineTimer(time, () => this.#onDeadline(incarnation)),
     };
     this.#process = incarnation;
-    this.#numbers++;
+    this.#lastId++;
     if (!isFirst) {
       this.#world.observe({ event: "restart", at: this.clockMs });
       this.#world.watch.restarted();
-      this.#isBack();
+      this.#markAvailable();
     }
-    for (const dial of dialed) dial();
+    for (const dial of pendingDials) dial();
     this.#endTurnSoon();
   }
 
-  /** Crashes it after so many more steps of this kind, or of any; or after a while if there are
-   * fewer. */
+  /**
+   * Crashes the process after `steps` more steps of kind `step` (any kind if null), or after a
+   * timeout if it takes fewer.
+   */
   crashAfter(steps: number, step: CoordinatorStep | null): void {
-    if (this.#process === null || this.#fuse !== null) return;
-    this.#fuse = { step, left: steps };
+    if (this.#process === null || this.#plannedCrash !== null) return;
+    this.#plannedCrash = { step, left: steps };
     const incarnation = this.#process;
     if (steps === 0 && step === null) this.crash();
-    else this.#world.time.after(500, () => this.#crashLate(incarnation));
+    else this.#world.time.after(500, () => this.#crashOnTimeout(incarnation));
   }
 
-  #crashLate(incarnation: Incarnation): void {
-    if (this.#process === incarnation && this.#fuse !== null) this.crash();
+  #crashOnTimeout(incarnation: Incarnation): void {
+    if (this.#process === incarnation && this.#plannedCrash !== null) this.crash();
   }
 
-  /** From now on it doesn't crash. */
+  /** Cancels a planned crash. */
   heal(): void {
-    this.#fuse = null;
+    this.#plannedCrash = null;
   }
 
-  /** Nobody can expect anything of it for now. */
-  #leave(): void {
-    if (!this.#isAway) this.#world.watch.hold(null);
-    this.#isAway = true;
+  /** Suspends the latency bounds while the coordinator is unavailable. */
+  #markUnavailable(): void {
+    if (!this.#isUnavailable) this.#world.watch.hold(null);
+    this.#isUnavailable = true;
   }
 
-  #isBack(): void {
-    if (this.#isAway) this.#world.watch.release(null);
-    this.#isAway = false;
+  #markAvailable(): void {
+    if (this.#isUnavailable) this.#world.watch.release(null);
+    this.#isUnavailable = false;
   }
 
-  /** One of the steps where it may crash. Returns whether it survives. */
+  /** A point at which the process may crash. Returns whether it survives. */
   #step(step: CoordinatorStep): boolean {
-    const fuse = this.#fuse;
-    if (this.#isDead || fuse === null) return !this.#isDead;
-    if (fuse.step !== null && fuse.step !== step || fuse.left-- > 0) return true;
-    // Nothing it does from now on has any effect; its parts are removed after the turn.
+    const plannedCrash = this.#plannedCrash;
+    if (this.#isDead || plannedCrash === null) return !this.#isDead;
+    if (plannedCrash.step !== null && plannedCrash.step !== step || plannedCrash.left-- > 0) {
+      return true;
+    }
+    // Nothing that the process does from now on has any effect. It is torn down after the turn.
     this.#isDead = true;
     this.#world.time.after(0, () => this.crash());
     return false;
@@ -226,11 +224,11 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#process = null;
     this.#isDead = true;
     this.#gate = new PauseGate();
-    this.#fuse = null;
-    this.#leave();
+    this.#plannedCrash = null;
+    this.#markUnavailable();
     this.store.rollBack();
     this.#world.undo(incarnation.batch);
-    for (const sign of incarnation.signs) sign.isUnsaved = true;
+    for (const heartbeat of incarnation.signs) heartbeat.isUnsaved = true;
     const isClean = this.#random.chance(0.5);
     for (const connection of incarnation.connections.values()) {
       if (isClean) connection.end();
@@ -240,25 +238,25 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.onCrash();
   }
 
-  /** The machine's clock as a process sees it, which doesn't notice changes. */
+  /** The machine's clock as the process sees it. Clock steps only apply at the next start. */
   #hostNow(): Millis {
     const { startedAtMs, wallMs } = this.#process!;
     return wallMs + this.#world.time.nowMs - startedAtMs;
   }
 
-  /** The machine falls asleep, unless the process is down. Returns whether it does. */
+  /** Suspends the machine. Returns false if it is already asleep or the process is down. */
   sleep(): boolean {
     if (this.#process === null || !this.#gate.pause()) return false;
     this.#world.counts.coordinatorSleeps++;
     this.#asleepSince = this.#world.time.nowMs;
-    this.#leave();
+    this.#markUnavailable();
     return true;
   }
 
-  /** It wakes up. For members that is as if the process had been started again. */
+  /** Resumes the machine. To members, this looks like a restart. */
   wake(): void {
     if (this.isAwake) return;
-    this.#isBack();
+    this.#markAvailable();
     const sleptMs = this.#world.time.nowMs - this.#asleepSince;
     this.#world.observe({ event: "restart", at: this.clockMs, sleptMs });
     this.#gate.resume();
@@ -266,7 +264,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   // --- turns
 
-  /** Handles an input at once, and ends the turn soon. */
+  /** Handles an input immediately, and ends the turn soon. */
   #input(incarnation: Incarnation, handle: (core: Coordinator, now: Millis) => void): void {
     if (this.#process !== incarnation || this.#isDead) return;
     handle(incarnation.core, this.#hostNow());
@@ -292,15 +290,15 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       this.#isTicking = false;
     }
     core.endTurn(now);
-    if (incarnation.signs.length > 0) this.#saveSigns(incarnation);
+    if (incarnation.signs.length > 0) this.#saveHeartbeats(incarnation);
     incarnation.timer.fireBy(this.#world.time.nowMs + Math.max(core.deadline - now, 0.001));
   }
 
-  /** Heartbeats are on disk, unless the store fails or has failed just now. */
-  #saveSigns(incarnation: Incarnation): void {
+  /** Marks the heartbeats as saved, unless the store is failing or has just failed. */
+  #saveHeartbeats(incarnation: Incarnation): void {
     const { time, options: { signOfLifeMs = USUAL_SIGN_MS } } = this.#world;
     const sinceFailureMs = time.nowMs - incarnation.failedAtMs;
-    if (this.#isDead || sinceFailureMs <= CATCH_UP_SIGNS * signOfLifeMs) return;
+    if (this.#isDead || sinceFailureMs <= CATCH_UP_HEARTBEATS * signOfLifeMs) return;
     incarnation.signs = [];
   }
 
@@ -310,7 +308,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     });
   }
 
-  #committed(): void {
+  #onCommitted(): void {
     const { batch } = this.#process!;
     if (batch.length > 0) {
       this.#world.watch.granted(batch);
@@ -320,8 +318,8 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#step("committed");
   }
 
-  /** Notes the changes of a member that it didn't ask for. */
-  #saved(id: MemberId, record: MemberRecord | null): void {
+  /** Records changes to a member that it didn't request. */
+  #onSaved(id: MemberId, record: MemberRecord | null): void {
     if (this.#request !== null) {
       const { lastSeq } = this.store;
       const event = reconciledEvent(this.#world, this.#request, { id, record, lastSeq });
@@ -331,7 +329,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     }
   }
 
-  #failed(): void {
+  #onCommitFailed(): void {
     this.#world.counts.failedCommits++;
     this.#process!.failedAtMs = this.#world.time.nowMs;
     this.#world.undo(this.#process!.batch);
@@ -340,11 +338,11 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   // --- requests
 
-  /** A participant calls. */
+  /** Accepts a participant's connection. Returns null if the process is down. */
   accept(connection: RequestConnection): ConnectionEnd<Request> | null {
     const incarnation = this.#process;
     if (incarnation === null) return null;
-    const number = ++this.#numbers;
+    const number = ++this.#lastId;
     return {
       receive: (request) => {
         // An idle connection is reset when it is used after a crash.
@@ -374,7 +372,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     if (event !== null) this.#observe(event);
   }
 
-  /** Notes what counts once the open batch is durable. */
+  /** Records an event that takes effect once the open batch is durable. */
   #observe(event: PersistentEvent): void {
     this.#world.observe(event);
     this.#process!.batch.push(event);
@@ -382,7 +380,6 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   // --- outbox
 
-  /** Answers a request. */
   reply(connection: number, reply: Reply): void {
     if (!this.#step("reply")) return;
     const { connections } = this.#process!;
@@ -390,7 +387,6 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     connections.delete(connection);
   }
 
-  /** Calls a participant. */
   connect(
     id: MemberId,
     address: Address,
@@ -400,8 +396,8 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   ): void {
     if (!this.#step("connect")) return;
     this.#world.watch.dialed(session);
-    const words = { ...timeline, id, session, after };
-    this.#process!.links.connect(++this.#numbers, address, words);
+    const args = { ...timeline, id, session, after };
+    this.#process!.links.connect(++this.#lastId, address, args);
   }
 
   #makeLinks(owner: () => Incarnation): SimulatedLinks {
@@ -410,7 +406,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       awake: (action) => this.#gate.run(action),
       heard: (served, answer) =>
         this.#input(owner(), (core, now) => {
-          if (answer.type === "opened") return this.#opened(served, answer, now);
+          if (answer.type === "opened") return this.#onOpened(served, answer, now);
           this.#observeAlive(served.id, served.session);
           core.acknowledged(served.link, answer.seq, now);
         }),
@@ -427,8 +423,11 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     });
   }
 
-  /** A connection that the coordinator closes at once, because of a restore, counts as a failed attempt. */
-  #opened(
+  /**
+   * If the coordinator closes the connection immediately because of a restore, the attempt counts
+   * as failed.
+   */
+  #onOpened(
     { link, id, session }: ServedLink,
     { logged, at, diverged }: Extract<DeliveryAnswer, { type: "opened" }>,
     now: Millis,
@@ -440,7 +439,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#world.watch.connected(session, logged);
   }
 
-  /** A member's connection has ended, or couldn't be made. */
+  /** Records that a member's connection has ended or couldn't be opened. */
   #observeLost({ id, session }: ServedLink): void {
     this.#world.watch.unconnected(session);
     this.#world.observe({ event: "lost", member: this.#world.numberOf(id), session });
@@ -449,20 +448,24 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   /** A heartbeat counts as soon as it arrives. */
   #observeAlive(id: MemberId, session: string): void {
     const member = this.#world.numberOf(id);
-    const sign = { event: "alive" as const, member, session, at: this.clockMs, isUnsaved: false };
-    this.#world.observe(sign);
+    const heartbeat = {
+      event: "alive" as const,
+      member,
+      session,
+      at: this.clockMs,
+      isUnsaved: false,
+    };
+    this.#world.observe(heartbeat);
     this.#world.watch.heard(session);
-    this.#process!.signs.push(sign);
+    this.#process!.signs.push(heartbeat);
   }
 
-  /** Sends messages. */
   deliver(link: number, messages: readonly Message[]): void {
     if (!this.#step("deliver")) return;
     this.#world.watch.costs.sent += messages.length;
     this.#process!.links.deliver(link, messages);
   }
 
-  /** Ends a delivery connection. */
   closeLink(link: number, why: LinkEnd): void {
     if (!this.#step("deliver")) return;
     const served = this.#process!.links.close(link, why);

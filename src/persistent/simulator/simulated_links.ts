@@ -1,8 +1,4 @@
-/**
- * The delivery connections of a coordinator's process, as its host keeps them.
- *
- * @module
- */
+/** The host side of a coordinator's delivery connections. */
 
 import type { Address } from "../../core/protocol/address.ts";
 import type { LinkEnd, MemberId, Message } from "../protocol/messages.ts";
@@ -12,59 +8,61 @@ import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type { ConnectionEnd, DeliveryAnswer, DeliveryConnection } from "./simulated_connection.ts";
 
-/** When to give up an attempt to connect, in the usual times between two heartbeats. */
-const CONNECT_TIMEOUT_SIGNS = 5;
+/** The connect timeout, in heartbeat intervals. */
+const CONNECT_TIMEOUT_HEARTBEATS = 5;
 
-/** A delivery connection, and whom it serves. */
+/** A delivery connection, with its member and session. */
 export interface ServedLink {
   readonly link: number;
   readonly id: MemberId;
   readonly session: string;
 }
 
-/** The process that has the connections. */
+/** The process that owns the connections. */
 export interface LinksHost {
-  /** The number of its machine. */
+  /** The number of the coordinator's machine. */
   readonly coordinator: number;
-  /** Does something as soon as the process runs. */
+  /** Runs `action` as soon as the process isn't paused. */
   awake(action: () => void): void;
-  /** The participant has answered, or acknowledges. */
+  /** Called when the participant accepts the connection or sends an acknowledgement. */
   heard(served: ServedLink, answer: Exclude<DeliveryAnswer, { type: "refused" }>): void;
-  /** The connection couldn't be made; `isGone` if its process is known to have exited. */
+  /**
+   * Called when the connection couldn't be opened; `isGone` if the participant is known to have
+   * exited.
+   */
   failed(served: ServedLink, isGone: boolean): void;
-  /** It has ended. */
+  /** Called when an open connection has ended. */
   closed(served: ServedLink): void;
 }
 
-interface KeptLink extends ServedLink {
+interface LinkState extends ServedLink {
   readonly connection: DeliveryConnection;
-  /** Whether the participant has answered. */
+  /** Whether the participant has replied. */
   isOpened: boolean;
 }
 
-/** The connections. */
 export class SimulatedLinks {
   readonly #world: PersistentWorld;
   readonly #host: LinksHost;
-  readonly #links = new Map<number, KeptLink>();
+  readonly #links = new Map<number, LinkState>();
 
   constructor(world: PersistentWorld, host: LinksHost) {
     this.#world = world;
     this.#host = host;
   }
 
-  /** How many are open. */
+  /** The number of open connections. */
   get open(): number {
     return this.#links.values().filter(({ isOpened }) => isOpened).toArray().length;
   }
 
-  /** Whether a connection is open, or being opened. */
+  /** Returns whether a connection is open or being opened. */
   has(link: number): boolean {
     return this.#links.has(link);
   }
 
-  /** Calls a participant. */
-  connect(link: number, address: Address, words: OpenWords): void {
+  /** Connects to a participant. */
+  connect(link: number, address: Address, open: OpenWords): void {
     const host = this.#host;
     let isDecided = false;
     let isGone = false;
@@ -75,27 +73,27 @@ export class SimulatedLinks {
     const end: ConnectionEnd<DeliveryAnswer> = {
       receive: (answer) =>
         host.awake(() => {
-          if (!this.#links.has(link)) return; // Given up, or closed.
+          if (!this.#links.has(link)) return; // Timed out or closed.
           if (answer.type === "refused") return void (isGone = true);
           served.isOpened = isDecided = true;
           host.heard(served, answer);
         }),
       closed: () =>
         host.awake(() => {
-          if (!this.#links.delete(link)) return; // Given up, or closed.
+          if (!this.#links.delete(link)) return; // Timed out or closed.
           if (isDecided) host.closed(served);
           else fail();
         }),
     };
-    // A real host asks the kernel, which is never wrong.
+    // A real host asks the kernel, whose answer is reliable.
     const { isProofOfExit = (refusal) => refusal === "absent" } = this.#world.options.makers!;
     const onRefused = (refusal: Refusal) => isGone = isProofOfExit(refusal);
     const connection = callParticipant(this.#world, host.coordinator, address, end, onRefused);
-    const served = { link, id: words.id, session: words.session, connection, isOpened: false };
+    const served = { link, id: open.id, session: open.session, connection, isOpened: false };
     this.#links.set(link, served);
-    connection.call({ type: "open", ...words });
+    connection.call({ type: "open", ...open });
     const { signOfLifeMs = USUAL_SIGN_MS } = this.#world.options;
-    this.#world.time.after(CONNECT_TIMEOUT_SIGNS * signOfLifeMs, () =>
+    this.#world.time.after(CONNECT_TIMEOUT_HEARTBEATS * signOfLifeMs, () =>
       host.awake(() => {
         if (isDecided) return;
         connection.hangUp();
@@ -104,12 +102,11 @@ export class SimulatedLinks {
       }));
   }
 
-  /** Sends messages. */
   deliver(link: number, messages: readonly Message[]): void {
     this.#links.get(link)?.connection.call({ type: "deliver", messages });
   }
 
-  /** Says why, and ends a connection. Returns it, unless it had ended before. */
+  /** Sends the reason and closes a connection. Returns the link, unless it was already closed. */
   close(link: number, why: LinkEnd): ServedLink | undefined {
     const served = this.#links.get(link);
     this.#links.delete(link);
@@ -118,7 +115,7 @@ export class SimulatedLinks {
     return served;
   }
 
-  /** Ends all without a word. Unless that `isClean`, what is in flight is lost. */
+  /** Closes all connections without a reason. Unless `isClean`, messages in flight are lost. */
   end(isClean: boolean): void {
     for (const { connection } of this.#links.values()) {
       if (isClean) connection.hangUp();

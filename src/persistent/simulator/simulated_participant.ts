@@ -1,8 +1,6 @@
 /**
- * A participant's machine: its process, which may pause, crash and be restarted, its requests, and
- * its log, which survives.
- *
- * @module
+ * A participant's machine: its durable log, and its process, which may pause, crash and be
+ * restarted.
  */
 
 import type { MemberNumber } from "../history/persistent_history.ts";
@@ -21,19 +19,21 @@ import type { PersistentWorld } from "./persistent_world.ts";
 import type { ConnectionEnd, Delivery, DeliveryConnection } from "./simulated_connection.ts";
 import { SimulatedRequests } from "./simulated_requests.ts";
 
-const PORTS = 5;
+const PORTS_PER_MACHINE = 5;
 
-/** How soon a participant crashes that has a new connection while its disk fails. */
-const ORDEAL_MAX_MS: Millis = 50;
+/** The longest delay of the crash that follows a reconnect during a disk failure. */
+const FOLLOW_UP_CRASH_MAX_MS: Millis = 50;
 
-/** An online participant without a delivery connection asks the coordinator how it stands, after so many
- * of the usual times between two heartbeats. */
-const INQUIRY_SIGNS = 5;
+/**
+ * How often an online participant without a delivery connection asks for its status, in heartbeat
+ * intervals.
+ */
+const STATUS_CHECK_HEARTBEATS = 5;
 
 /** A process from its start to its crash. */
 interface Incarnation {
   readonly core: Participant;
-  /** Where it listens, if it does. */
+  /** The address at which the process listens, if it does. */
   address: Address;
   readonly links: Map<number, DeliveryConnection>;
   readonly requests: SimulatedRequests;
@@ -41,27 +41,24 @@ interface Incarnation {
   readonly gate: PauseGate;
 }
 
-/** A process and its place in the world. */
+/** The identity of a participant's machine. */
 export interface Machine {
-  /** Where it is reached. */
   readonly host: string;
-  /** Counts all machines of participants, and with them the logs. */
+  /** The index among all participant machines, which also identifies the log. */
   readonly number: MemberNumber;
-  /** The member that it stands for. */
+  /** The member that the machine acts for. */
   readonly id: MemberId;
   readonly member: MemberNumber;
 }
 
-/** The outcome of a command. */
 export type Outcome = "ok" | "refused" | "unanswered";
 
-/** A participant's machine. */
 export class SimulatedParticipant implements Machine {
   readonly host: string;
   readonly number: MemberNumber;
   readonly id: MemberId;
   readonly member: MemberNumber;
-  /** The coordinator that it asks; each machine begins with another one. */
+  /** The coordinator that requests go to. The machines start with different ones. */
   coordinator: number;
   readonly #world: PersistentWorld;
   readonly #random: Random;
@@ -69,21 +66,20 @@ export class SimulatedParticipant implements Machine {
   #process: Incarnation | null = null;
   #requests = 0;
   #links = 0;
-  /** The usual time between two heartbeats. */
-  readonly #signMs: Millis;
-  /** What a connection to each of its earlier addresses meets. */
+  readonly #heartbeatMs: Millis;
+  /** How connections to each of the machine's earlier addresses are blocked. */
   readonly #oldHosts = new Map<string, Block>();
-  /** Whether it has moved, and no coordinator has reached it since. */
+  /** Whether the machine has moved, and no coordinator has reached it since. */
   #isUnreached = false;
-  /** It takes the place of any other process. */
-  #isInsistent = false;
-  /** What it suffers next while its disk fails. */
-  #ordeal: "reset" | "crash" | null = null;
-  /** How many more steps before it crashes; null if it won't. */
+  /** Whether requests always ask to take over from another process. */
+  #alwaysTakesOver = false;
+  /** The next fault to inject during a disk failure. */
+  #followUpFault: "reset" | "crash" | null = null;
+  /** The number of steps before a planned crash; null if none is planned. */
   #stepsLeft: number | null = null;
-  /** How to crash it. */
+  /** Called when a planned crash is due. */
   onFuse: () => void = () => {};
-  /** It is offline without having asked for that. */
+  /** Called when the participant finds itself offline without having asked to be. */
   onFallen: () => void = () => {};
 
   constructor(
@@ -98,22 +94,22 @@ export class SimulatedParticipant implements Machine {
     this.id = id;
     this.member = member;
     this.coordinator = number % (world.options.coordinators ?? 1);
-    this.#disk = new ParticipantDisk(world, random, number, () => this.#synced());
-    this.#signMs = world.options.signOfLifeMs ?? USUAL_SIGN_MS;
+    this.#disk = new ParticipantDisk(world, random, number, () => this.#onSynced());
+    this.#heartbeatMs = world.options.signOfLifeMs ?? USUAL_SIGN_MS;
   }
 
-  /** Its state in its own view; null while its process is down. */
+  /** The participant's own view of its state; null while the process is down. */
   get state(): ParticipantState | null {
     return this.#process?.core.state ?? null;
   }
 
-  /** Its host, as an address may have it. */
+  /** The current host name, in a form that is valid in an address. */
   get hostName(): string {
     const name = this.host.replace("/", "-");
     return this.#oldHosts.size === 0 ? name : `${name}.${this.#oldHosts.size}`;
   }
 
-  /** Its machine gets a new address. Connections to the old one meet this block. */
+  /** Gives the machine a new address. Connections to the old one are blocked by `block`. */
   move(block: Block): void {
     this.#oldHosts.set(this.hostName, block);
     if (this.#isUnreached) return;
@@ -122,38 +118,41 @@ export class SimulatedParticipant implements Machine {
     this.#world.spans.begin("clog", this.number);
   }
 
-  /** What a connection to one of its hosts meets; null if that is the current one. */
   blockAt(host: string): Block | null {
     return this.#oldHosts.get(host) ?? null;
   }
 
-  /** Whether its process is paused. */
   get isPaused(): boolean {
     return this.#process?.gate.isPaused ?? false;
   }
 
-  /** Whether its log has lines that aren't durable yet. */
+  /** Whether the log has lines that aren't durable yet. */
   get isWriting(): boolean {
     return this.#disk.isBehind;
   }
 
-  /** Faults are over. */
+  /** Ends the fault period. */
   heal(): void {
-    this.#isInsistent = true;
+    this.#alwaysTakesOver = true;
     this.#stepsLeft = null;
-    this.#ordeal = null;
+    this.#followUpFault = null;
   }
 
-  /** Its disk is full until then.
+  /**
+   * Makes the disk fail until `until`.
    *
-   * @param isOrdeal Its delivery connection is reset as soon as a message waits to be written; and once
-   * there is another connection, it crashes. What wasn't written must come again. */
-  failDisk(until: Millis, isOrdeal: boolean): void {
+   * @param withFollowUps Whether to reset the delivery connection as soon as a message waits to be
+   * written, and to crash the process once it has a new connection. The unwritten messages must
+   * then be redelivered.
+   */
+  failDisk(until: Millis, withFollowUps: boolean): void {
     this.#disk.fail(until);
-    if (isOrdeal) this.#ordeal = "reset";
+    if (withFollowUps) this.#followUpFault = "reset";
   }
 
-  /** Crashes it after so many more steps between getting a message and acknowledging it. */
+  /**
+   * Crashes the process after `steps` more steps between receiving a message and acknowledging it.
+   */
   crashAfter(steps: number): void {
     if (this.#process !== null) this.#stepsLeft ??= steps;
   }
@@ -177,14 +176,16 @@ export class SimulatedParticipant implements Machine {
       address: { host: this.hostName, port: 0 },
       links: new Map(),
       requests: new SimulatedRequests(this.#world, this.#random, this, asProcess),
-      timer: new DeadlineTimer(this.#world.time, () => gate.run(() => this.#wake(incarnation))),
+      timer: new DeadlineTimer(
+        this.#world.time,
+        () => gate.run(() => this.#acknowledgeSoon(incarnation)),
+      ),
       gate,
     };
     this.#process = incarnation;
-    this.#lookAfter(incarnation);
+    this.#scheduleStatusCheck(incarnation);
   }
 
-  /** Kills the process. */
   crash(): void {
     const incarnation = this.#process;
     if (incarnation === null) return;
@@ -193,7 +194,7 @@ export class SimulatedParticipant implements Machine {
     incarnation.gate.crash();
     this.#process = null;
     this.#stepsLeft = null;
-    this.#ordeal = null;
+    this.#followUpFault = null;
     this.#disk.crash();
     const isClean = this.#random.chance(0.5);
     for (const link of incarnation.links.values()) {
@@ -203,14 +204,12 @@ export class SimulatedParticipant implements Machine {
     incarnation.requests.crash();
   }
 
-  /** Pauses the process. */
   pause(): void {
     if (!this.#process?.gate.pause()) return;
     this.#world.counts.paused++;
     this.#world.watch.hold(this.number);
   }
 
-  /** Resumes it. */
   resume(): void {
     if (!this.#process?.gate.isPaused) return;
     this.#world.watch.release(this.number);
@@ -219,12 +218,12 @@ export class SimulatedParticipant implements Machine {
 
   // --- commands
 
-  /** Why a command would be refused. */
+  /** Returns why a command would be refused, or null. */
   refusal(command: CommandName): string | null {
     return this.#process === null ? "down" : this.#process.core.refusal(command);
   }
 
-  /** Gives a command that isn't refused, and reports its outcome. A crash ends it without one. */
+  /** Runs a command and reports its outcome. After a crash, `onOutcome` isn't called. */
   command(name: CommandName, payload: Uint8Array, onOutcome: (outcome: Outcome) => void): void {
     const incarnation = this.#process!;
     incarnation.gate.run(() => {
@@ -235,7 +234,7 @@ export class SimulatedParticipant implements Machine {
       );
       this.#world.observe({ event: "asked", member: this.number, request: request.request });
       const onAnswer = (reply: Reply | null) =>
-        this.#answered(incarnation, request, reply, onOutcome);
+        this.#onReply(incarnation, request, reply, onOutcome);
       incarnation.requests.send(request, onAnswer);
     });
   }
@@ -243,15 +242,18 @@ export class SimulatedParticipant implements Machine {
   #makeCommand(incarnation: Incarnation, name: CommandName, payload: Uint8Array): Command {
     if (name === "msend") return { type: name, payload };
     if (name === "disconnect" || name === "deregister") return { type: name };
-    // Often the same port again.
-    const port = this.number * PORTS + 1 +
-      this.#random.below(this.#random.chance(0.5) ? 1 : PORTS);
+    // Often reuse the same port.
+    const port = this.number * PORTS_PER_MACHINE + 1 +
+      this.#random.below(this.#random.chance(0.5) ? 1 : PORTS_PER_MACHINE);
     const address = incarnation.address = { host: this.hostName, port };
-    return { type: name, address, takeOver: this.#isInsistent || this.#random.chance(0.5) };
+    return { type: name, address, takeOver: this.#alwaysTakesOver || this.#random.chance(0.5) };
   }
 
-  /** Null: the request was given up. A change of the membership is over once the log has it. */
-  #answered(
+  /**
+   * Handles a reply, or null if the request was abandoned. A membership change is complete once it
+   * is in the log.
+   */
+  #onReply(
     { core }: Incarnation,
     { type, request }: Request,
     reply: Reply | null,
@@ -271,34 +273,39 @@ export class SimulatedParticipant implements Machine {
     onOutcome("ok");
   }
 
-  // --- how it stands
+  // --- status checks
 
-  /** Now and then, sees to it that it doesn't wait in vain for the coordinator. */
-  #lookAfter(incarnation: Incarnation): void {
-    this.#world.time.after(INQUIRY_SIGNS * this.#signMs, () => {
+  /**
+   * Checks the status periodically, so that the participant doesn't wait forever for a coordinator
+   * that won't connect.
+   */
+  #scheduleStatusCheck(incarnation: Incarnation): void {
+    this.#world.time.after(STATUS_CHECK_HEARTBEATS * this.#heartbeatMs, () => {
       if (this.#process !== incarnation) return;
-      incarnation.gate.run(() => this.#inquire(incarnation));
-      this.#lookAfter(incarnation);
+      incarnation.gate.run(() => this.#checkStatus(incarnation));
+      this.#scheduleStatusCheck(incarnation);
     });
   }
 
-  #inquire(incarnation: Incarnation): void {
+  #checkStatus(incarnation: Incarnation): void {
     const { core, links } = incarnation;
     if (core.state !== "online" || links.values().some((link) => !link.isBroken)) return;
-    // Its host closes a connection on which the coordinator's heartbeats have stopped.
+    // A real host closes a connection on which the coordinator's heartbeats have stopped.
     for (const link of links.keys()) this.#drop(incarnation, link);
     const { changes } = core;
     this.#world.inquire(this, (member) =>
       incarnation.gate.run(() => {
         core.told(core.standingOf(member), changes);
         if (core.state !== "online") this.onFallen();
-        else if (core.changes === changes) this.#tellAddress(incarnation, member!.address);
+        else if (core.changes === changes) this.#reportAddress(incarnation, member!.address);
       }));
   }
 
-  /** Listens at its machine's address, and tells the coordinator if that knows another. The next inquiry
-   * repeats it. */
-  #tellAddress(incarnation: Incarnation, known: Address): void {
+  /**
+   * Listens at the machine's current address, and notifies the coordinator if it has a different
+   * one. The next status check retries.
+   */
+  #reportAddress(incarnation: Incarnation, known: Address): void {
     const { core } = incarnation;
     const { changes } = core;
     incarnation.address = { host: this.hostName, port: incarnation.address.port };
@@ -314,7 +321,6 @@ export class SimulatedParticipant implements Machine {
 
   // --- deliveries
 
-  /** The coordinator calls; null if nobody listens there. */
   accept({ host, port }: Address, connection: DeliveryConnection): ConnectionEnd<Delivery> | null {
     const incarnation = this.#process;
     if (!incarnation?.core.isListening) return null;
@@ -355,7 +361,7 @@ export class SimulatedParticipant implements Machine {
         const { written } = this.#disk;
         const at = written.logged === logged ? written.at : undefined;
         links.get(link)?.answer({ type: "opened", logged, at });
-        this.#endOrdeal(incarnation);
+        this.#injectCrash(incarnation);
         return incarnation.timer.fireBy(incarnation.core.deadline);
       }
       case "deliver": {
@@ -365,10 +371,10 @@ export class SimulatedParticipant implements Machine {
           this.#world.observe({ event: "taken", member: this.number, seq, at });
         }
         this.#disk.write(fresh);
-        // There is nothing new to say yet, unless it is mistaken.
+        // Only a participant with a planted bug has anything to acknowledge yet.
         this.#acknowledge(incarnation);
         this.#step();
-        return this.#beginOrdeal(incarnation, link);
+        return this.#injectReset(incarnation, link);
       }
       case "end": {
         const wasOnline = core.state === "online";
@@ -385,37 +391,37 @@ export class SimulatedParticipant implements Machine {
     incarnation.core.linkClosed(link, null);
   }
 
-  #beginOrdeal(incarnation: Incarnation, link: number): void {
-    if (this.#ordeal !== "reset" || !this.#disk.isBehind) return;
-    this.#ordeal = "crash";
+  #injectReset(incarnation: Incarnation, link: number): void {
+    if (this.#followUpFault !== "reset" || !this.#disk.isBehind) return;
+    this.#followUpFault = "crash";
     this.#drop(incarnation, link);
   }
 
-  #endOrdeal(incarnation: Incarnation): void {
-    if (this.#ordeal !== "crash") return;
-    this.#ordeal = null;
+  #injectCrash(incarnation: Incarnation): void {
+    if (this.#followUpFault !== "crash") return;
+    this.#followUpFault = null;
     if (!this.#disk.isBehind) return;
-    this.#world.time.after(this.#random.between(0, ORDEAL_MAX_MS), () => {
+    this.#world.time.after(this.#random.between(0, FOLLOW_UP_CRASH_MAX_MS), () => {
       if (this.#process === incarnation) this.onFuse();
     });
   }
 
   // --- acknowledgements
 
-  /** More lines are in the log to stay. */
-  #synced(): void {
+  /** Called when more lines are durable. */
+  #onSynced(): void {
     const incarnation = this.#process!;
     this.#step();
     incarnation.gate.run(() => {
       const { durable, written } = this.#disk;
       if (durable.store === written.store) incarnation.core.logged(durable.logged);
-      this.#wake(incarnation);
+      this.#acknowledgeSoon(incarnation);
       this.#disk.proceed();
     });
   }
 
-  /** Acknowledges, if due, a little later: it may crash in the meantime. */
-  #wake(incarnation: Incarnation): void {
+  /** Sends a due acknowledgement, now or slightly later, which leaves room for a crash. */
+  #acknowledgeSoon(incarnation: Incarnation): void {
     if (this.#random.chance(0.5)) return this.#acknowledge(incarnation);
     this.#world.time.after(1, () => incarnation.gate.run(() => this.#acknowledge(incarnation)));
   }

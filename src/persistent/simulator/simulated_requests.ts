@@ -1,11 +1,9 @@
 /**
- * The requests of a participant's process, sent as its host sends them: `msend` on a kept connection,
- * each other request on its own, and every connection with its own fencing token.
+ * Sends a participant's requests as its host does: `msend` on a persistent connection, every other
+ * request on a new one, and each connection with its own fencing token.
  *
- * The network or a proxy may hold a request up, and deliver it long after the process has given it up
- * or has crashed.
- *
- * @module
+ * The network or a proxy may delay a request, and deliver it long after the process has abandoned
+ * it or has crashed.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -21,29 +19,31 @@ import {
   SimulatedConnection,
 } from "./simulated_connection.ts";
 
-/** A request is retried if there is no answer within one heartbeat interval; and this often, unless a
- * pause of the process makes it fewer. */
+/**
+ * The number of attempts, each with a timeout of one heartbeat interval. A paused process makes
+ * fewer.
+ */
 const ATTEMPTS = 8;
-/** Pause between attempts, as a share of that interval. */
+/** The delay between attempts, in heartbeat intervals. */
 const RETRY_SHARE = 0.1;
 
-/** For how many of these intervals a request that was granted may arrive again. */
+/** How long a granted request may arrive again, in heartbeat intervals. */
 export const REQUEST_SIGNS: number = ATTEMPTS * (1 + RETRY_SHARE) + 2;
 
-/** Times are rounded to this. */
+/** The resolution of virtual time. */
 const MICRO_MS: Millis = 0.001;
 
-/** For a connection on which nobody waits for an answer. */
-const NOBODY: ConnectionEnd<Reply> = { receive: () => {}, closed: () => {} };
+/** The caller's side of a connection whose reply is ignored. */
+const IGNORE_REPLY: ConnectionEnd<Reply> = { receive: () => {}, closed: () => {} };
 
 /** The machine that sends the requests. */
 export interface Requester {
   readonly number: MemberNumber;
-  /** The coordinator that it asks. */
+  /** The coordinator that requests go to. */
   coordinator: number;
 }
 
-/** A connection and its token. */
+/** A connection and its fencing token. */
 interface Channel {
   readonly connection: RequestConnection;
   readonly coordinator: number;
@@ -51,21 +51,21 @@ interface Channel {
 }
 
 /** A request, from its first attempt to its outcome. */
-interface Pending {
+interface PendingRequest {
   readonly request: Request;
-  /** No attempt begins after this time. */
+  /** No attempt starts after this time. */
   giveUpAt: Millis;
   readonly onAnswer: (reply: Reply | null) => void;
 }
 
-/** A request that was sent once, and waits for its answer. */
+/** One attempt that waits for its reply. */
 interface Exchange {
-  readonly pending: Pending;
+  readonly pending: PendingRequest;
   readonly channel: Channel;
-  /** With the token. */
+  /** The request with its token. */
   readonly sent: Request;
   readonly sentAt: Millis;
-  /** Whether it has neither arrived nor been held up. */
+  /** Whether the request has neither arrived nor been delayed. */
   isInFlight: boolean;
 }
 
@@ -75,15 +75,14 @@ export class SimulatedRequests {
   readonly #random: Random;
   readonly #machine: Requester;
   readonly #asProcess: (action: () => void) => void;
-  /** The heartbeat interval. */
-  readonly #signMs: Millis;
-  /** The connection for `msend`; null if the next one opens it. */
-  #kept: Channel | null = null;
+  readonly #heartbeatMs: Millis;
+  /** The persistent connection for `msend`; null until the next `msend` opens it. */
+  #persistent: Channel | null = null;
   #exchange: Exchange | null = null;
-  /** Whether a timer runs for the exchange, or for an earlier one. */
-  #isAwaiting = false;
+  /** Whether the timeout timer is running, for this exchange or an earlier one. */
+  #isTimerSet = false;
 
-  /** @param asProcess Does something once the process isn't paused; never if it has crashed. */
+  /** @param asProcess Runs an action once the process isn't paused; never, if it has crashed. */
   constructor(
     world: PersistentWorld,
     random: Random,
@@ -94,25 +93,28 @@ export class SimulatedRequests {
     this.#random = random;
     this.#machine = machine;
     this.#asProcess = asProcess;
-    this.#signMs = world.options.signOfLifeMs ?? USUAL_SIGN_MS;
+    this.#heartbeatMs = world.options.signOfLifeMs ?? USUAL_SIGN_MS;
   }
 
-  /** Sends a request until it is answered, or given up: then the reply is null. One at a time. */
+  /**
+   * Sends a request, with retries. The reply is null if all attempts fail. Only one request may be
+   * outstanding.
+   */
   send(request: Request, onAnswer: (reply: Reply | null) => void): void {
     if (request.type !== "msend") {
       // The next message must not overtake this request, so it needs a new token.
-      this.#kept?.connection.leave();
-      this.#kept = null;
+      this.#persistent?.connection.leave();
+      this.#persistent = null;
     }
-    const giveUpAt = this.#world.time.nowMs + ATTEMPTS * (1 + RETRY_SHARE) * this.#signMs;
-    this.#attempt({ request, giveUpAt, onAnswer }, this.#kept);
+    const giveUpAt = this.#world.time.nowMs + ATTEMPTS * (1 + RETRY_SHARE) * this.#heartbeatMs;
+    this.#attempt({ request, giveUpAt, onAnswer }, this.#persistent);
   }
 
-  /** Sends a request on one connection, beside the others. There may be no answer. */
+  /** Sends a request once, on a separate connection. There may be no reply. */
   sendOnce(request: Request, onAnswer: (reply: Reply) => void): void {
     const fence = new ConnectionFence();
     const connection = this.#connect(this.#machine.coordinator, {
-      ...NOBODY,
+      ...IGNORE_REPLY,
       receive: (reply) =>
         this.#asProcess(() => {
           if (fence.mustRepeat(reply)) return connection.call(fence.stamp(request));
@@ -123,30 +125,29 @@ export class SimulatedRequests {
     connection.call(fence.stamp(request));
   }
 
-  /** The process dies. */
   crash(): void {
     if (this.#exchange !== null) this.#abandon(this.#exchange);
   }
 
   // --- attempts
 
-  /** Sends a request on a connection, or on a new one. */
-  #attempt(pending: Pending, open: Channel | null): void {
+  /** Sends a request on the channel `open`, or on a new one if that is null. */
+  #attempt(pending: PendingRequest, open: Channel | null): void {
     const { time, options: { faults: { lateRate } } } = this.#world;
     if (time.nowMs > pending.giveUpAt) {
-      this.#kept = null;
+      this.#persistent = null;
       return pending.onAnswer(null);
     }
     const channel = open ?? this.#open();
-    if (pending.request.type === "msend") this.#kept = channel;
+    if (pending.request.type === "msend") this.#persistent = channel;
     const sent = channel.fence.stamp(pending.request);
     const exchange = { pending, channel, sent, sentAt: time.nowMs, isInFlight: true };
     this.#exchange = exchange;
     if (lateRate > 0 && time.nowMs < this.#faultsEndAt && this.#random.chance(lateRate)) {
-      this.#holdUp(exchange);
+      this.#delay(exchange);
       this.#world.counts.broken++;
       channel.connection.break();
-      // Its user may lose patience, as with Ctrl-C.
+      // The user may abort, as with Ctrl-C.
       if (this.#random.chance(0.5)) pending.giveUpAt = time.nowMs;
     } else channel.connection.call(sent);
     this.#awaitAnswer();
@@ -158,7 +159,7 @@ export class SimulatedRequests {
       receive: (reply) => this.#asProcess(() => this.#receive(channel, reply)),
       closed: () =>
         this.#asProcess(() => {
-          if (this.#kept === channel) this.#kept = null;
+          if (this.#persistent === channel) this.#persistent = null;
           if (this.#exchange?.channel === channel) this.#retry(this.#exchange);
         }),
     };
@@ -171,49 +172,49 @@ export class SimulatedRequests {
 
   #receive(channel: Channel, reply: Reply): void {
     const exchange = this.#exchange;
-    if (exchange?.channel !== channel) return; // Given up.
+    if (exchange?.channel !== channel) return; // The attempt was abandoned.
     this.#exchange = null;
     this.#world.watch.answered(this.#machine.number, exchange.sentAt);
     if (channel.fence.mustRepeat(reply)) return this.#attempt(exchange.pending, channel);
-    if (channel !== this.#kept) channel.connection.leave();
+    if (channel !== this.#persistent) channel.connection.leave();
     const { repeatRate } = this.#world.options.faults;
     if (reply.type === "ok" && this.#random.chance(repeatRate)) this.#repeat(exchange);
     exchange.pending.onAnswer(reply);
   }
 
-  /** Retries a request that has no answer in time. One timer serves all exchanges. */
+  /** Retries a request that times out. One timer serves all exchanges. */
   #awaitAnswer(): void {
-    if (this.#isAwaiting) return;
-    this.#isAwaiting = true;
+    if (this.#isTimerSet) return;
+    this.#isTimerSet = true;
     const { time, watch } = this.#world;
-    time.at(this.#exchange!.sentAt + this.#signMs, () =>
+    time.at(this.#exchange!.sentAt + this.#heartbeatMs, () =>
       this.#asProcess(() => {
-        this.#isAwaiting = false;
+        this.#isTimerSet = false;
         const exchange = this.#exchange;
         if (exchange === null) return;
         const { sentAt, channel } = exchange;
-        if (time.nowMs - sentAt < this.#signMs - MICRO_MS) return this.#awaitAnswer();
+        if (time.nowMs - sentAt < this.#heartbeatMs - MICRO_MS) return this.#awaitAnswer();
         if (!channel.connection.isBroken) watch.answered(this.#machine.number, sentAt);
         this.#retry(exchange);
       }));
   }
 
-  /** Tries the next coordinator, after a pause. */
+  /** Tries the next coordinator, after a delay. */
   #retry(exchange: Exchange): void {
     const { time, options: { coordinators = 1 } } = this.#world;
     this.#abandon(exchange);
     this.#machine.coordinator = (this.#machine.coordinator + 1) % coordinators;
     const next = () => this.#attempt(exchange.pending, null);
-    time.after(RETRY_SHARE * this.#signMs, () => this.#asProcess(next));
+    time.after(RETRY_SHARE * this.#heartbeatMs, () => this.#asProcess(next));
   }
 
-  /** Ends an exchange without an answer. A request that is in flight is lost, or arrives late. */
+  /** Ends an exchange without a reply. A request in flight is lost, or arrives late. */
   #abandon(exchange: Exchange): void {
     const { time, options: { faults: { lateRate } } } = this.#world;
-    this.#exchange = this.#kept = null;
+    this.#exchange = this.#persistent = null;
     exchange.channel.connection.break();
     const mayBeLate = exchange.isInFlight && lateRate > 0 && time.nowMs < this.#faultsEndAt;
-    if (mayBeLate && this.#random.chance(0.5)) this.#holdUp(exchange);
+    if (mayBeLate && this.#random.chance(0.5)) this.#delay(exchange);
   }
 
   // --- faults
@@ -222,34 +223,36 @@ export class SimulatedRequests {
     return this.#world.options.faultPeriodMs;
   }
 
-  /** Delivers a request at any later time before the faults end. */
-  #holdUp(exchange: Exchange): void {
+  /** Delivers a request at a random later time in the fault period. */
+  #delay(exchange: Exchange): void {
     const { time, counts, options: { faults } } = this.#world;
     exchange.isInFlight = false;
     const longestMs = Math.min(faults.lateMaxMs, this.#faultsEndAt - time.nowMs);
     time.after(this.#random.between(0, longestMs), () => {
       counts.lateRequests++;
-      this.#connect(exchange.channel.coordinator, NOBODY).call(exchange.sent);
+      this.#connect(exchange.channel.coordinator, IGNORE_REPLY).call(exchange.sent);
     });
   }
 
   /** Delivers a request again, some time after it was granted. */
   #repeat({ sent }: Exchange): void {
-    this.#world.time.after(this.#random.between(0, this.#signMs), () => {
+    this.#world.time.after(this.#random.between(0, this.#heartbeatMs), () => {
       this.#world.counts.repeated++;
-      this.#connect(this.#machine.coordinator, NOBODY).call(sent);
+      this.#connect(this.#machine.coordinator, IGNORE_REPLY).call(sent);
     });
   }
 
-  /** Whether anybody listens shows when the first request arrives. */
+  /**
+   * Opens a connection. Whether a process is listening only shows when the first request arrives.
+   */
   #connect(
     coordinator: number,
     end: ConnectionEnd<Reply>,
     onArrival?: () => void,
   ): RequestConnection {
     let callee: ConnectionEnd<Request> | null = null;
-    const way = { machine: this.#machine.number, coordinator, isFromCoordinator: false };
-    const connection: RequestConnection = new SimulatedConnection(this.#world.net, way, end, {
+    const route = { machine: this.#machine.number, coordinator, isFromCoordinator: false };
+    const connection: RequestConnection = new SimulatedConnection(this.#world.net, route, end, {
       receive: (request) => {
         onArrival?.();
         callee ??= this.#world.coordination.accept(coordinator, connection);

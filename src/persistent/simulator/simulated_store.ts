@@ -10,28 +10,28 @@ import type { MemberId, Message } from "../protocol/messages.ts";
 import { type Deletion, recordDeletion, type StoreHistory } from "../protocol/store_history.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** The store's host, before and after a commit. */
+/** The hooks that the store calls around a commit. */
 export interface StoreHost {
-  /** Whether the process is still alive when a commit begins. If not, it doesn't happen. */
+  /** Returns whether the process is still alive. If not, the commit doesn't happen. */
   beforeCommit(): boolean;
   /** The batch is durable. */
   committed(): void;
   /** The batch could not be committed. */
   failed(): void;
-  /** The open batch replaces a member's record, or removes it. */
+  /** The open batch replaces or removes a member's record. */
   saved(id: MemberId, record: MemberRecord | null): void;
-  /** It gives the store a new name. */
+  /** The open batch renames the store. */
   renamed(): void;
 }
 
-/** A store open to inspection. */
+/** An in-memory store that reports its changes. */
 export class SimulatedStore extends MemoryMessageLog {
   host: StoreHost | null = null;
-  /** The messages that it behaves as if it didn't have. */
+  /** The ranges of messages that the store treats as missing. */
   deletions: readonly Deletion[] = [];
   #granted: { readonly message: Message | null } | null = null;
 
-  /** Returns what was added since the last call: a message, another answer, or nothing. */
+  /** Returns the grant since the last call, if any. Its message is null for a membership change. */
   takeGranted(): { readonly message: Message | null } | null {
     const granted = this.#granted;
     this.#granted = null;
@@ -75,7 +75,7 @@ export class SimulatedStore extends MemoryMessageLog {
     return this.#nextKept(super.firstSince(at));
   }
 
-  /** The lowest number from this one on that isn't deleted. */
+  /** Returns the lowest number from `seq` on that isn't deleted. */
   #nextKept(seq: number): number {
     const deletion = this.deletions.find(({ first, last }) => first <= seq && seq <= last);
     return deletion === undefined ? seq : this.#nextKept(deletion.last + 1);
@@ -86,7 +86,7 @@ export class SimulatedStore extends MemoryMessageLog {
     this.deletions = other.deletions;
   }
 
-  /** Loses messages while no coordinator runs, and records that, as a repair does. */
+  /** Deletes messages while no coordinator runs, and records the deletion as a repair would. */
   delete(deletion: Deletion): void {
     this.deletions = [...this.deletions, deletion];
     this.edit(() => recordDeletion(this, deletion));
@@ -113,7 +113,7 @@ export class SimulatedStore extends MemoryMessageLog {
     this.host?.committed();
   }
 
-  /** The latest time of anything stored. */
+  /** The latest timestamp in the store. */
   get latestTime(): Millis {
     const times = [...this.members()].map(({ offlineSince }) => offlineSince ?? 0);
     return Math.max(this.lastAt, ...times);

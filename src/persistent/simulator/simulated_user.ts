@@ -1,8 +1,4 @@
-/**
- * The user of a participant: registers, sends, leaves, and returns after about td.
- *
- * @module
- */
+/** The user of a participant, who registers, sends, disconnects, and reconnects after about td. */
 
 import type { CommandName } from "../protocol/participant_states.ts";
 import type { Millis } from "../../core/protocol/process.ts";
@@ -11,112 +7,111 @@ import { payloadOf } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type { Outcome, SimulatedParticipant } from "./simulated_participant.ts";
 
-/** The longest pause after a refusal or no answer. */
-const PATIENCE_MS: Millis = 500;
+/** The longest delay before retrying after a refusal or a timeout. */
+const RETRY_MAX_MS: Millis = 500;
 
-/** Gives commands to one participant. */
 export class SimulatedUser {
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #participant: SimulatedParticipant;
-  /** Messages still to be sent. */
-  #left: number;
+  /** The number of messages still to send. */
+  #remaining: number;
   #sent = 0;
   /** Whether a command still awaits its outcome. */
   #isWaiting = false;
-  /** A new plan replaces the old one. */
-  #plan = 0;
+  /** Identifies the latest scheduled command, which cancels earlier ones. */
+  #generation = 0;
   /** Whether the outcome of a command is unknown, and none has been granted since. */
   #isInDoubt = false;
   #isHealed = false;
-  /** Whether it asks to come back rather than to be a new member; changes when that is refused. */
-  #isReturning = false;
-  /** Whether another process has had its ID, and may have left it a member. */
-  #hasTwin = false;
+  /** Whether to use `join` rather than `register`. A refusal toggles it. */
+  #prefersJoin = false;
+  /** Whether another process has used the same ID, and may have left it registered. */
+  #hasDuplicate = false;
 
   constructor(world: PersistentWorld, random: Random, participant: SimulatedParticipant) {
     this.#world = world;
     this.#random = random;
     this.#participant = participant;
-    this.#left = world.options.messages;
+    this.#remaining = world.options.messages;
   }
 
-  /** Begins. */
   start(): void {
-    this.#next(this.#pauseMs());
+    this.#scheduleCommand(this.#pauseMs());
   }
 
-  /** The participant's process was restarted. */
+  /** Called when the participant's process has restarted. */
   restarted(): void {
     this.#isWaiting = false;
-    this.#next(this.#pauseMs());
+    this.#scheduleCommand(this.#pauseMs());
   }
 
-  /** The participant is offline without having been told to. */
+  /** Called when the participant has gone offline without a command. */
   fallen(): void {
-    if (!this.#isWaiting) this.#next(this.#random.between(0, PATIENCE_MS));
+    if (!this.#isWaiting) this.#scheduleCommand(this.#random.between(0, RETRY_MAX_MS));
   }
 
-  /** Another process begins to use the ID. */
+  /** Called when another process starts using the same ID. */
   rivalled(): void {
-    this.#hasTwin = true;
+    this.#hasDuplicate = true;
   }
 
-  /** Faults are over: makes sure it is online, or isn't a member (never was or no longer is), and
-   * is done. One more message, if it has any left, shows that all is well again. Returns how long it
-   * takes to begin with that. */
+  /**
+   * Ends the fault period. The user now only tries to get online, unless deregistered, and sends at
+   * most one more message to show that the group works again. Returns the delay before it starts.
+   */
   heal(): Millis {
     this.#isHealed = true;
-    this.#left = Math.min(this.#left, 1);
+    this.#remaining = Math.min(this.#remaining, 1);
     if (this.#isWaiting) return 0;
     const delayMs = this.#random.between(0, 2 * this.#world.options.tdMs);
-    this.#next(delayMs);
+    this.#scheduleCommand(delayMs);
     return delayMs;
   }
 
-  /** Whether it has nothing more to do. */
+  /** Whether the user has nothing more to do. */
   get isDone(): boolean {
     const { state } = this.#participant;
     if (!this.#isHealed || this.#isWaiting) return false;
-    return (state === "online" && this.#left === 0) ||
-      (state === "deregistered" && !this.#isInDoubt && !this.#hasTwin);
+    return (state === "online" && this.#remaining === 0) ||
+      (state === "deregistered" && !this.#isInDoubt && !this.#hasDuplicate);
   }
 
-  #next(delayMs: Millis): void {
-    const plan = ++this.#plan;
+  #scheduleCommand(delayMs: Millis): void {
+    const generation = ++this.#generation;
     const { time, options } = this.#world;
     const { gridMs } = options;
     const atMs = time.nowMs + delayMs;
     const onGrid = gridMs > 0 ? Math.ceil(atMs / gridMs) * gridMs : atMs;
     time.at(onGrid, () => {
-      if (plan === this.#plan) this.#act();
+      if (generation === this.#generation) this.#runCommand();
     });
   }
 
-  #act(): void {
+  #runCommand(): void {
     if (this.#isWaiting || this.isDone) return;
-    const command = this.#choose();
+    const command = this.#chooseCommand();
     if (command === null) return;
     this.#isWaiting = true;
-    const payload = command === "msend" ? this.#payload() : new Uint8Array();
-    this.#participant.command(command, payload, (outcome) => this.#react(command, outcome));
+    const nextPayload = command === "msend" ? this.#nextPayload() : new Uint8Array();
+    this.#participant.command(command, nextPayload, (outcome) => this.#onOutcome(command, outcome));
   }
 
-  #choose(): CommandName | null {
+  #chooseCommand(): CommandName | null {
     const { disconnectRate, deregisterRate } = this.#world.options;
     switch (this.#participant.state) {
       case "unregistered":
       case "deregistered":
-        return this.#isReturning ? "join" : "register";
+        return this.#prefersJoin ? "join" : "register";
       case "offline": {
         if (this.#isHealed) return "reconnect";
-        // It may not end the other process.
-        if (this.#hasTwin && this.#random.chance(0.2)) return "deregister";
+        // This must not deregister the other process.
+        if (this.#hasDuplicate && this.#random.chance(0.2)) return "deregister";
         if (!this.#random.chance(deregisterRate)) return "reconnect";
         return this.#random.chance(0.5) ? "register" : "deregister";
       }
       case "online": {
-        if (this.#left === 0) return null;
+        if (this.#remaining === 0) return null;
         if (this.#isHealed) return "msend";
         if (this.#random.chance(deregisterRate)) return "deregister";
         return this.#random.chance(disconnectRate) ? "disconnect" : "msend";
@@ -126,35 +121,38 @@ export class SimulatedUser {
     }
   }
 
-  #payload(): Uint8Array {
-    this.#left--;
+  #nextPayload(): Uint8Array {
+    this.#remaining--;
     const text = `${this.#participant.host}:${++this.#sent}`;
     const { payloadBytes } = this.#world.options;
     const length = Math.max(text.length, this.#random.below(payloadBytes + 1));
     return payloadOf(text.padEnd(length, "."));
   }
 
-  #react(command: CommandName, outcome: Outcome): void {
+  #onOutcome(command: CommandName, outcome: Outcome): void {
     this.#isWaiting = false;
     if (outcome !== "refused") this.#isInDoubt = outcome === "unanswered";
-    if (outcome === "refused") this.#isReturning = !this.#isReturning;
-    if (outcome !== "ok") return this.#next(this.#random.between(0, PATIENCE_MS));
-    if (this.#isHealed) return this.#next(this.#pauseMs());
-    if (command === "disconnect") return this.#next(this.#absenceMs());
-    // A deregistration must last for a restore to undo it.
+    if (outcome === "refused") this.#prefersJoin = !this.#prefersJoin;
+    if (outcome !== "ok") return this.#scheduleCommand(this.#random.between(0, RETRY_MAX_MS));
+    if (this.#isHealed) return this.#scheduleCommand(this.#pauseMs());
+    if (command === "disconnect") return this.#scheduleCommand(this.#absenceMs());
+    // A deregistration must last a while for a restore to undo it.
     const { faults, faultPeriodMs } = this.#world.options;
     const staysAway = command === "deregister" && faults.restores > 0 && this.#random.chance(0.7);
-    this.#next(staysAway ? this.#random.between(0, faultPeriodMs / 2) : this.#pauseMs());
+    this.#scheduleCommand(staysAway ? this.#random.between(0, faultPeriodMs / 2) : this.#pauseMs());
   }
 
   #pauseMs(): Millis {
-    if (this.#isHealed) return this.#random.between(0, PATIENCE_MS);
+    if (this.#isHealed) return this.#random.between(0, RETRY_MAX_MS);
     const { intervalMinMs, intervalMaxMs } = this.#world.options;
     return this.#random.between(intervalMinMs, intervalMaxMs);
   }
 
-  /** Chosen so that the coordinator sees td, or a millisecond less or more, on a network without
-   * tails: the next request, which first asks for a token, will take three times as long as the answer. */
+  /**
+   * Draws an absence that the coordinator often measures as td, or a millisecond less or more, if
+   * delays are constant. The reply takes one trip, and the next request three, because it first
+   * asks for a token.
+   */
   #absenceMs(): Millis {
     const { tdMs } = this.#world.options;
     const { delayMinMs } = this.#world.options.faults;

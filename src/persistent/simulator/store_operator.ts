@@ -1,8 +1,6 @@
 /**
- * The operator of a lone coordinator's store: makes backups while the coordinator runs, and restores
- * one or deletes messages while it is down.
- *
- * @module
+ * The operator of a single coordinator's store. It makes backups while the coordinator runs, and
+ * restores one or deletes messages while the coordinator is down.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -12,7 +10,7 @@ import { recordRestore } from "../protocol/store_history.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import { SimulatedStore } from "./simulated_store.ts";
 
-/** The share of restores that use the backup of an earlier restore again. */
+/** The share of restores that reuse the backup of an earlier restore. */
 const REUSE_SHARE = 0.3;
 
 /** A copy of the store, and the latest change in it. */
@@ -21,16 +19,15 @@ interface Backup {
   last: PersistentEvent | null;
 }
 
-/** The operator. */
 export class StoreOperator {
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #store: SimulatedStore;
   /** The latest change that the store has made durable. */
   #last: PersistentEvent | null = null;
-  /** Backups that are made after the next commit. */
+  /** The backups to make after the next commit. */
   #dueBackups: Backup[] = [];
-  /** What is done before the coordinator starts again, at that time of its machine's clock. */
+  /** The jobs to run before the coordinator restarts. Each gets the machine's clock reading. */
   #jobs: ((now: Millis) => void)[] = [];
   #restores = 0;
 
@@ -63,13 +60,16 @@ export class StoreOperator {
     for (const at of drawTimes(faults.deletions)) schedule(at, () => this.#delete());
   }
 
-  /** The store has made a batch durable, with these changes. */
+  /** Called when the store has committed a batch with these changes. */
   committed(changes: readonly PersistentEvent[]): void {
     this.#last = changes.at(-1) ?? this.#last;
     if (this.#dueBackups.length > 0) this.#makeBackups();
   }
 
-  /** The coordinator is down, and about to start at this time of its machine's clock. */
+  /**
+   * Runs the pending jobs. The coordinator is down, and about to start at `now` by its machine's
+   * clock.
+   */
   work(now: Millis): void {
     this.#makeBackups();
     for (const job of this.#jobs.splice(0)) job(now);
@@ -96,7 +96,8 @@ export class StoreOperator {
     const after = store.lastSeq;
     const isRecorded = this.#random.chance(faults.recordedRestoreRate);
     if (isRecorded) {
-      // A backup only knows where it ends. A marker beside the store also knows how much was lost.
+      // A backup only shows where it ends. A marker file next to the store also shows how much was
+      // lost.
       const upTo = this.#random.chance(0.5) ? after : Math.max(after, lastSeqBefore);
       const name = `restored-${++this.#restores}`;
       store.edit(() =>
@@ -120,7 +121,7 @@ export class StoreOperator {
     const store = this.#store;
     const oldest = store.firstSince(-Infinity);
     const newest = store.lastSeq;
-    if (oldest > newest) return; // Nobody needs any message, so all were pruned.
+    if (oldest > newest) return; // All messages were pruned, because no member needs them.
     const kind = random.below(3);
     const first = kind === 1 ? oldest + random.below(newest - oldest + 1) : oldest;
     const last = kind === 2 ? newest : first + random.below(newest - first + 1);

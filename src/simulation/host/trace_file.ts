@@ -1,10 +1,8 @@
 /**
- * The file of a simulated run that can be repeated without its seed.
+ * The file format of a saved run, which can be replayed without its seed.
  *
- * All options are in it, also those that have their defaults, so it doesn't matter if a later
- * version has other ones, or if its seeds mean something else.
- *
- * @module
+ * The file has all options, including those with default values, so a later version can replay it
+ * even if its defaults or the meaning of its seeds have changed.
  */
 
 import { replaceDurably } from "../../core/host/durable_file.ts";
@@ -24,12 +22,12 @@ import {
 
 const FORMAT = 1;
 
-/** Runs with hundreds of nodes take a tenth of this. */
-const LONGEST_FILE_BYTES = 16 * 2 ** 20;
+/** Runs with hundreds of nodes need a tenth of this. */
+const MAX_FILE_BYTES = 16 * 2 ** 20;
 
 const KIND = "simulated run";
 
-/** Every such file begins so, whatever its format. */
+/** Every saved run starts with this text, whatever its format version. */
 export const TRACE_BEGINNING = `{\n  "mpcomm": "${KIND}",`;
 
 /** The links between the regions of a topology. */
@@ -38,23 +36,20 @@ export interface SavedTopology {
   readonly links: readonly DirectedLink[];
 }
 
-/** A run in a file. */
 export interface SavedRun {
-  /** The version that saved it. */
+  /** The version of mpcomm that saved the run. */
   readonly version: string;
-  /** What follows `mpcomm simulate`. */
+  /** The subcommand of `mpcomm simulate`. */
   readonly protocol: string;
   readonly seed: number;
-  /** The options of a command line, such as `--loss=10%`. */
+  /** Command-line options, such as `--loss=10%`. */
   readonly options: readonly string[];
   readonly topology: SavedTopology | null;
-  /** What it violated. */
   readonly violations: readonly { readonly property: string; readonly witness: string }[];
-  /** Covers all that happened. */
   readonly traceHash: string;
-  /** The hashes so far, each time that so many events had happened, with blanks in between. */
+  /** The trace hash after each `every` events, separated by spaces. */
   readonly marks: { readonly every: number; readonly hashes: string };
-  /** In which state the generator of each stream of random numbers began. */
+  /** The initial generator state of each random stream. */
   readonly streams: Readonly<Record<string, string>>;
 }
 
@@ -69,7 +64,7 @@ const CONTENTS = record<SavedRun>({
   options: array(text(1, 1000), 1000),
   topology: nullable(record<SavedTopology>({
     name: text(1, 10_000),
-    links: someOf(record<DirectedLink>({
+    links: nonEmptyArray(record<DirectedLink>({
       from: text(1, 1000),
       to: text(1, 1000),
       spec: record<DirectedLink["spec"]>({
@@ -93,12 +88,12 @@ const CONTENTS = record<SavedRun>({
 });
 
 /**
- * Reads a run.
+ * Reads a saved run.
  *
- * @throws {Error} in one line that names the file and what is wrong with it.
+ * @throws {Error} with a one-line message that names the file and the problem.
  */
 export async function readRun(path: string): Promise<SavedRun> {
-  const text = await readTextFile(path, LONGEST_FILE_BYTES);
+  const text = await readTextFile(path, MAX_FILE_BYTES);
   try {
     return parseRun(text);
   } catch (error) {
@@ -106,9 +101,11 @@ export async function readRun(path: string): Promise<SavedRun> {
   }
 }
 
-/** Reads a run from the text of its file.
+/**
+ * Parses a saved run.
  *
- * @throws {Error} saying in one line what is wrong. */
+ * @throws {Error} with a one-line message.
+ */
 export function parseRun(text: string): SavedRun {
   let contents: unknown;
   try {
@@ -130,20 +127,19 @@ export function parseRun(text: string): SavedRun {
   }
 }
 
-/** The text of a run's file. */
 export function formatRun(run: SavedRun): string {
   return `${JSON.stringify({ mpcomm: KIND, format: FORMAT, ...run }, null, 2)}\n`;
 }
 
 /**
- * Writes a run. Whatever ends the program or the machine, the file is the older one or complete.
+ * Writes a run atomically: after a crash, the file is either the old one or complete.
  *
- * @throws {Error} naming the file, if that isn't possible.
+ * @throws {Error} naming the file, if it can't be written.
  */
 export async function writeRun(path: string, run: SavedRun): Promise<void> {
   const text = formatRun(run);
   try {
-    // A link stays one.
+    // Replace the target of a symbolic link, not the link.
     const target = await Deno.realPath(path).catch(() => path);
     const info = await Deno.stat(target).catch(() => null);
     // Devices and pipes have nothing to lose, and must not be replaced.
@@ -158,7 +154,7 @@ async function replace(path: string, text: string): Promise<void> {
   try {
     replaceDurably(path, text, { isOnlyWriter: true });
   } catch (error) {
-    // A file can be writable in a folder that isn't.
+    // A file can be writable even if its folder isn't.
     if (!(error instanceof Deno.errors.PermissionDenied)) throw error;
     await overwrite(path, () => Deno.writeTextFile(path, text));
   }
@@ -171,8 +167,8 @@ function matching(pattern: RegExp, expected: string): Check<string> {
   };
 }
 
-/** At least one, and no more than there are links between a few hundred regions. */
-function someOf<T>(check: Check<T>): Check<readonly T[]> {
+/** Checks a non-empty array, with room for the links between a few hundred regions. */
+function nonEmptyArray<T>(check: Check<T>): Check<readonly T[]> {
   const all = array(check, 100_000);
   return (value, field) => {
     if (Array.isArray(value) && value.length === 0) throw wrong(field, "an array that isn't empty");
@@ -180,7 +176,7 @@ function someOf<T>(check: Check<T>): Check<readonly T[]> {
   };
 }
 
-/** An object with any names, whose values pass a check. */
+/** Checks an object with arbitrary keys. */
 function mapOf<T>(check: Check<T>): Check<Readonly<Record<string, T>>> {
   return (value, field) => {
     if (typeof value !== "object" || value === null) throw wrong(field, "a map");

@@ -1,56 +1,51 @@
-/**
- * Links that take only so much: a rate, a queue in front of it, and a largest packet.
- *
- * @module
- */
+/** Links with limited capacity: a rate, a drop-tail queue, and an MTU. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Micros } from "./virtual_time.ts";
 
-/** What IPv6 and UDP add to each datagram. */
+/** The IPv6 and UDP headers of a datagram. */
 export const HEADER_BYTES = 48;
 
-/** How much a link takes. */
 export interface Capacity {
-  /** Packets leave one after another, each after the time that its bytes take. */
+  /** The rate at which packets are serialized onto the link. */
   readonly bytesPerSecond: number;
-  /** What waits for that; packets that don't fit are lost. */
+  /** The size of the queue. Packets that don't fit are dropped. */
   readonly queueBytes: number;
-  /** The largest packet, with its headers; larger ones vanish in silence. */
+  /** The largest packet, including headers. Larger ones are dropped silently. */
   readonly mtuBytes: number;
-  /** When that begins, because packets take another way from then on; from the start if omitted. */
+  /** When the MTU starts to apply, as after a route change; from the start if omitted. */
   readonly mtuFromMs?: Millis;
 }
 
 /** The queues of all links. */
 export class Bottlenecks {
   readonly #capacity: Capacity;
-  /** When the last packet in the queue of each link has left. */
+  /** For each link, when the last queued packet will have left. */
   readonly #freeAt: Float64Array;
 
-  /** For so many links, which are all alike. */
+  /** Creates `links` links with the same capacity. */
   constructor(links: number, capacity: Capacity) {
     this.#capacity = capacity;
     this.#freeAt = new Float64Array(links);
   }
 
-  /** Whether packets of this size vanish now. */
+  /** Returns whether a packet of this size exceeds the current MTU. */
   swallows(bytes: number, now: Micros): boolean {
     const { mtuBytes, mtuFromMs = 0 } = this.#capacity;
     return bytes > mtuBytes && now >= mtuFromMs * 1000;
   }
 
-  /** When a packet that comes now has left; null if there is no room for it. */
+  /** Queues a packet. Returns when it leaves the queue, or null if the queue is full. */
   pass(link: number, now: Micros, bytes: number): Micros | null {
     const { bytesPerSecond, queueBytes } = this.#capacity;
-    const waits = Math.max(0, this.#freeAt[link]! - now);
-    const queued = waits === 0 ? 0 : waits * bytesPerSecond / 1e6;
+    const wait = Math.max(0, this.#freeAt[link]! - now);
+    const queued = wait === 0 ? 0 : wait * bytesPerSecond / 1e6;
     if (queued > 0 && queued + bytes > queueBytes) return null;
-    const freeAt = this.#freeAt[link] = now + waits + bytes * 1e6 / bytesPerSecond;
+    const freeAt = this.#freeAt[link] = now + wait + bytes * 1e6 / bytesPerSecond;
     return Math.ceil(freeAt);
   }
 
-  /** How long a packet would wait now. */
+  /** Returns the current queueing delay. */
   waitMs(link: number, now: Micros): Millis {
     return Math.max(0, this.#freeAt[link]! - now) / 1000;
   }

@@ -1,12 +1,12 @@
 /**
- * What a run cost: how long things took, and how much traffic they made.
+ * The costs of a run: its latencies and its traffic.
  *
- * One run says little, since each has a network of its own. So campaigns compare the costs of all
- * their runs with the usual ones.
- *
- * @module
+ * A single run means little, because each has its own network. Campaigns therefore compare the
+ * costs of all their runs with a baseline.
  */
 
-/** One number for each kind of cost that a run had, such as its median time of delivery in
- * milliseconds. Less is better. What didn't happen in a run, such as a repair, is left out. */
+/**
+ * One number for each kind of cost, such as the median delivery time in milliseconds. Lower is
+ * better. A cost is omitted if the run had no such event, such as a repair.
+ */
 export type Costs = Readonly<Record<string, number>>;

@@ -1,38 +1,33 @@
-/**
- * How much TCP has in flight: CUBIC, after RFC 9438, in segments.
- *
- * @module
- */
+/** The CUBIC congestion window of TCP (RFC 9438), in segments. */
 
-/** The window before anything is known (RFC 6928). */
-const INITIAL = 10;
+/** The initial window (RFC 6928). */
+const INITIAL_WINDOW = 10;
 
 /** C in the RFC: how steeply the window grows. */
 const STEEPNESS = 0.4;
 
-/** β in the RFC: what a loss leaves of the window. */
+/** β in the RFC: the multiplicative decrease. */
 const DECREASE = 0.7;
 
-/** α in the RFC: what a round trip adds to the window of a connection like Reno's. */
+/** α in the RFC: the additive increase per round trip in the Reno-friendly region. */
 const RENO_INCREASE = 3 * (1 - DECREASE) / (1 + DECREASE);
 
-/** A stretch without loss, after slow start. */
+/** A congestion avoidance stage: the time between two losses, after slow start. */
 interface Epoch {
   readonly beganAt: number;
-  /** K in the RFC: when the window is back where it was before the loss, in seconds. */
+  /** K in the RFC: the time to regain the window before the loss, in seconds. */
   readonly backAfter: number;
 }
 
-/** The window of one connection. */
 export class CubicWindow {
-  #segments = INITIAL;
-  #slowStartEnd = Infinity;
+  #segments = INITIAL_WINDOW;
+  #slowStartThreshold = Infinity;
   /** The window before the latest loss. */
-  #before = 0;
+  #priorWindow = 0;
   /** The plateau of the curve, W_max in the RFC. */
   #plateau = 0;
   #epoch: Epoch | null = null;
-  /** What Reno's window would be. */
+  /** W_est in the RFC: the window that Reno would have. */
   #reno = 0;
 
   /** How many segments may be in flight. */
@@ -40,26 +35,26 @@ export class CubicWindow {
     return Math.max(1, Math.floor(this.#segments));
   }
 
-  /** Whether the window doubles in each round trip. */
+  /** Whether the connection is in slow start. */
   get isStarting(): boolean {
-    return this.#segments < this.#slowStartEnd;
+    return this.#segments < this.#slowStartThreshold;
   }
 
-  /** Ends that, before anything is lost. */
+  /** Leaves slow start without a loss. */
   endStart(): void {
-    this.#slowStartEnd = this.#segments;
+    this.#slowStartThreshold = this.#segments;
   }
 
-  /** A segment has been acknowledged. Times are in seconds. */
+  /** Handles an acknowledged segment. Times are in seconds. */
   acknowledged(now: number, roundTrip: number): void {
     if (this.isStarting) {
       this.#segments++;
       return;
     }
-    const epoch = this.#epoch ??= this.#begin(now);
+    const epoch = this.#epoch ??= this.#startEpoch(now);
     const curve = (at: number) => STEEPNESS * (at - epoch.backAfter) ** 3 + this.#plateau;
     const elapsed = now - epoch.beganAt;
-    this.#reno += (this.#reno < this.#before ? RENO_INCREASE : 1) / this.#segments;
+    this.#reno += (this.#reno < this.#priorWindow ? RENO_INCREASE : 1) / this.#segments;
     if (curve(elapsed) < this.#reno) {
       this.#segments = Math.max(this.#segments, this.#reno);
       return;
@@ -68,31 +63,34 @@ export class CubicWindow {
     this.#segments += Math.max(0, target - this.#segments) / this.#segments;
   }
 
-  /** Something was lost, for the first time in a round trip. */
+  /** Handles the first loss in a round trip. */
   lost(): void {
-    this.#before = this.#segments;
-    // Whoever loses before it is back leaves room for others.
-    const isBack = this.#segments >= this.#plateau;
-    this.#plateau = isBack ? this.#segments : this.#segments * (1 + DECREASE) / 2;
-    this.#segments = this.#slowStartEnd = Math.max(2, this.#segments * DECREASE);
+    this.#priorWindow = this.#segments;
+    // Fast convergence: after a loss below the plateau, yield bandwidth to other flows.
+    const hasReachedPlateau = this.#segments >= this.#plateau;
+    this.#plateau = hasReachedPlateau ? this.#segments : this.#segments * (1 + DECREASE) / 2;
+    this.#segments = this.#slowStartThreshold = Math.max(2, this.#segments * DECREASE);
     this.#epoch = null;
   }
 
-  /** Nothing has been acknowledged for long. */
+  /** Handles a retransmission timeout. */
   timedOut(): void {
     this.lost();
     this.#plateau = 0;
     this.#segments = 1;
   }
 
-  #begin(beganAt: number): Epoch {
+  #startEpoch(startedAt: number): Epoch {
     this.#reno = this.#segments;
     this.#plateau = Math.max(this.#plateau, this.#segments);
-    return { beganAt, backAfter: cubeRoot((this.#plateau - this.#segments) / STEEPNESS) };
+    return {
+      beganAt: startedAt,
+      backAfter: cubeRoot((this.#plateau - this.#segments) / STEEPNESS),
+    };
   }
 }
 
-/** By Newton's method, since `Math.cbrt` may differ between engines. */
+/** Uses Newton's method, because `Math.cbrt` may differ between engines. */
 function cubeRoot(value: number): number {
   if (value === 0) return 0;
   let root = Math.max(1, value);

@@ -1,8 +1,5 @@
 /**
- * When processes pause and crash, and links are clogged and cut: drawn from the seed before the run
- * begins.
- *
- * @module
+ * Draws the schedule of pauses, crashes, clogs and partitions from the seed, before the run starts.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -16,7 +13,7 @@ export interface Link {
   readonly to: ProcessId;
 }
 
-/** Something that begins, and ends unless permanent. */
+/** A fault from `at` until `end`, which is Infinity if the fault is permanent. */
 export type Fault =
   & { readonly at: Micros; readonly end: Micros }
   & (
@@ -29,8 +26,10 @@ export type Fault =
     }
   );
 
-/** Draws the faults of a run. All begin within `periodMs` and end by its end, except crashes, which
- * are permanent. */
+/**
+ * Draws the faults of a run. All start and end within `periodMs`, except crashes, which are
+ * permanent.
+ */
 export function scheduleFaults(
   faults: Faults,
   size: number,
@@ -64,7 +63,10 @@ export function scheduleFaults(
   return scheduled;
 }
 
-/** The links between two processes that can't reach each other, both ways or one. Needs two. */
+/**
+ * Draws the links between two processes that can't reach each other, in one or both directions.
+ * `size` must be at least 2.
+ */
 export function drawBrokenPair(size: number, random: Random): Link[] {
   const from = random.below(size);
   const to = (from + 1 + random.below(size - 1)) % size;
@@ -72,7 +74,7 @@ export function drawBrokenPair(size: number, random: Random): Link[] {
   return [{ from, to }, ...(isBothWays ? [{ from: to, to: from }] : [])];
 }
 
-/** Some of the processes 0 to `size - 1`, each at most once. */
+/** Draws `count` distinct processes from 0 to `size - 1`. */
 export function chooseSome(size: number, count: number, random: Random): ProcessId[] {
   const processes = Array.from({ length: size }, (_, p) => p);
   for (let i = 0; i < count; i++) {
@@ -82,7 +84,9 @@ export function chooseSome(size: number, count: number, random: Random): Process
   return processes.slice(0, count);
 }
 
-/** The links between two random sides of `size` processes, which are at least two. */
+/**
+ * Draws a partition into two sides, and returns the links that it cuts. `size` must be at least 2.
+ */
 export function cutLinks(mode: PartitionMode, size: number, random: Random): Link[] {
   const count = mode === "isolate" ? 1 : 1 + random.below(size - 1);
   const side = new Set(chooseSome(size, count, random));

@@ -1,8 +1,6 @@
 /**
- * Records when faults begin and end in a simulated world. Nothing here changes the world or its
- * trace hash.
- *
- * @module
+ * Records when faults start and end, for reports. Recording affects neither the run nor its trace
+ * hash.
  */
 
 import type { FaultKind, FaultSpan } from "../../core/history/network_trace.ts";
@@ -10,18 +8,16 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Link } from "./fault_schedule.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 
-/** Why no process runs. */
-const ABSENCES = ["late", "crash", "leave"] as const;
+/** The faults during which no process runs. */
+const DOWNTIME_KINDS = ["late", "crash", "leave"] as const;
 
-/** At most this many are kept, more than anybody looks at. */
+/** Limits memory; reports show far fewer. */
 const SPANS_MAX = 10_000;
 
-/** Records faults. */
 export class FaultSpans {
   readonly #time: VirtualTime;
   readonly #spans: { -readonly [Key in keyof FaultSpan]: FaultSpan[Key] }[] = [];
 
-  /** Starts without faults. */
   constructor(time: VirtualTime) {
     this.#time = time;
   }
@@ -31,33 +27,33 @@ export class FaultSpans {
     return this.#spans;
   }
 
-  /** Records the start of a fault, unless already active. */
+  /** Records the start of a fault, unless it is already active. */
   begin(kind: FaultKind, process: ProcessId | null): void {
-    if (this.#open(kind, process) === undefined) this.#add(kind, process, [], null);
+    if (this.#findActive(kind, process) === undefined) this.#add(kind, process, [], null);
   }
 
-  /** Records its end. */
+  /** Records the end of a fault, if it is active. */
   end(kind: FaultKind, process: ProcessId | null): void {
-    const span = this.#open(kind, process);
+    const span = this.#findActive(kind, process);
     if (span !== undefined) span.end = this.#time.nowMs;
   }
 
-  /** A process has started. */
+  /** Records that a process has started, which ends its downtime. */
   up(process: ProcessId): void {
-    for (const kind of ABSENCES) this.end(kind, process);
+    for (const kind of DOWNTIME_KINDS) this.end(kind, process);
   }
 
-  /** Links are cut or clogged until then. */
+  /** Records that links are cut or clogged from now until `end`. */
   ofLinks(kind: "cut" | "clog", links: readonly Link[], end: Millis): void {
     this.#add(kind, null, links, end);
   }
 
-  /** Records an instant fault. */
+  /** Records an instantaneous fault. */
   note(kind: FaultKind, process: ProcessId | null): void {
     this.#add(kind, process, [], this.#time.nowMs);
   }
 
-  #open(kind: FaultKind, process: ProcessId | null) {
+  #findActive(kind: FaultKind, process: ProcessId | null) {
     return this.#spans.findLast((span) =>
       span.kind === kind && span.process === process && span.end === null
     );

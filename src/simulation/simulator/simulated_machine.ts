@@ -1,8 +1,6 @@
 /**
- * A machine of a simulated world: a clock, and a process that can pause, crash and restart. The
- * machine calls the process as a real host would: with input as it arrives, and at its deadlines.
- *
- * @module
+ * A simulated machine: a clock, and a process that can pause, crash and restart. The machine calls
+ * the process as a real host would: with input as it arrives, and at its deadlines.
  */
 
 import { BrokenInvariant } from "../../core/protocol/assert.ts";
@@ -14,13 +12,13 @@ import type { VirtualTime } from "./virtual_time.ts";
 /** A process whose timer fires more often than this in a millisecond is busy-waiting. */
 const TICKS_PER_MS_MAX = 100;
 
-/** The clock of a machine, with a rate and an offset of its own. */
+/** A machine's clock, with its own rate and offset. */
 export class MachineClock {
   readonly #time: VirtualTime;
   readonly #rate: number;
   #offsetMs: Millis;
-  /** Since when it has stood still; null if it runs. */
-  #stoodSince: Millis | null = null;
+  /** Since when the clock has been stopped; null while it runs. */
+  #stoppedSince: Millis | null = null;
 
   constructor(time: VirtualTime, rate: number, offsetMs: Millis) {
     this.#time = time;
@@ -28,43 +26,40 @@ export class MachineClock {
     this.#offsetMs = offsetMs;
   }
 
-  /** What it shows. */
   get now(): Millis {
-    return this.#offsetMs + (this.#stoodSince ?? this.#time.nowMs) * this.#rate;
+    return this.#offsetMs + (this.#stoppedSince ?? this.#time.nowMs) * this.#rate;
   }
 
-  /** Whether it stands still, because the machine sleeps. */
+  /** Whether the clock is stopped, because the machine is asleep. */
   get standsStill(): boolean {
-    return this.#stoodSince !== null;
+    return this.#stoppedSince !== null;
   }
 
-  /** The machine falls asleep. */
   stop(): void {
-    this.#stoodSince ??= this.#time.nowMs;
+    this.#stoppedSince ??= this.#time.nowMs;
   }
 
-  /** The machine is awake again. Returns how much the clock has missed. */
+  /** Restarts the clock. Returns how much time it has missed. */
   goOn(): Millis {
-    const missedMs = (this.#time.nowMs - (this.#stoodSince ?? this.#time.nowMs)) * this.#rate;
+    const missedMs = (this.#time.nowMs - (this.#stoppedSince ?? this.#time.nowMs)) * this.#rate;
     this.#offsetMs -= missedMs;
-    this.#stoodSince = null;
+    this.#stoppedSince = null;
     return missedMs;
   }
 
-  /** The true time at which it shows this, unless the machine sleeps before. */
-  trueTime(shown: Millis): Millis {
-    return (shown - this.#offsetMs) / this.#rate;
+  /** Returns the virtual time at which the clock reads `reading`, unless it stops before. */
+  trueTime(reading: Millis): Millis {
+    return (reading - this.#offsetMs) / this.#rate;
   }
 
-  /** Runs `action` when it shows this, or `lateMs` later. */
-  at(shown: Millis, lateMs: Millis, action: () => void): void {
-    // The extra microsecond offsets rounding between the two clocks.
-    const atMs = Math.max(this.#time.nowMs, this.trueTime(shown)) + lateMs + 0.001;
+  /** Runs `action` `lateMs` after the clock reads `reading`. */
+  at(reading: Millis, lateMs: Millis, action: () => void): void {
+    // The extra microsecond compensates for rounding between the two clocks.
+    const atMs = Math.max(this.#time.nowMs, this.trueTime(reading)) + lateMs + 0.001;
     this.#time.at(atMs, action);
   }
 }
 
-/** What a machine needs of its world. */
 interface MachineWorld {
   readonly options: {
     readonly faults: {
@@ -77,22 +72,22 @@ interface MachineWorld {
   readonly time: VirtualTime;
   readonly counts: { crashed: number; left: number; overflowed: number };
   readonly spans: FaultSpans;
-  /** A process has been started on a machine. */
+  /** Called when a process has started on a machine. */
   begun(process: ProcessId): void;
   /** Reports an error that the history doesn't show. */
-  defect(what: string): void;
+  defect(description: string): void;
 }
 
-/** A process, as long as it runs. */
+/** A running process. */
 export interface MachineProcess<Node> {
   /** The real protocol. */
   readonly node: Node;
-  /** The deadline for which a timer is set, by the machine's clock; Infinity if none is. */
+  /** The deadline of the current timer, by the machine's clock; Infinity if no timer is set. */
   tickAt: Millis;
   isLeaving: boolean;
 }
 
-/** A node as its host calls it. */
+/** The part of a protocol node that the machine drives. */
 interface Tickable {
   readonly deadline: Millis;
   tick(now: Millis): void;
@@ -108,12 +103,12 @@ export class SimulatedMachine<
   readonly clock: MachineClock;
   protected readonly world: World;
   protected readonly random: Random;
-  /** The running process; null if there is none. */
+  /** The running process; null while the machine is down. */
   protected process: Process | null = null;
   protected isInTurn = false;
-  /** How many overlapping pauses hold the process. */
+  /** The number of overlapping pauses in effect. */
   #pauses = 0;
-  /** Input that arrived during a pause, in its order. */
+  /** The input that arrived during a pause, in order. */
   #waiting: (() => void)[] = [];
   #waitingBytes = 0;
   /** How often the timer has fired since `#ticksSince`, within a millisecond. */
@@ -127,23 +122,21 @@ export class SimulatedMachine<
     this.clock = new MachineClock(world.time, rate, Math.floor(random.between(0, 1e6)));
   }
 
-  /** Whether a process runs and isn't leaving. */
+  /** Whether a process is running and isn't leaving. */
   get isUp(): boolean {
     return this.process !== null && !this.process.isLeaving;
   }
 
-  /** Whether the machine's process is paused. */
   get isPaused(): boolean {
     return this.#pauses > 0;
   }
 
-  /** Pauses the process. */
   pause(): void {
     this.#pauses++;
     this.world.spans.begin("pause", this.self);
   }
 
-  /** Ends one pause; the process continues when no other one holds it. */
+  /** Ends one pause. The process continues when the last one has ended. */
   resume(): void {
     if (this.#pauses === 0 || --this.#pauses > 0) return;
     this.world.spans.end("pause", this.self);
@@ -157,17 +150,17 @@ export class SimulatedMachine<
     this.resume();
   }
 
-  /** The process catches up after a pause. */
+  /** Lets the process catch up after a pause. */
   protected goOn(): void {
     // Timers may fire before or after the waiting input is read.
     if (this.random.chance(0.5)) this.#tick();
     while (this.#waiting.length > 0 && !this.isPaused) this.#waiting.shift()!();
     if (this.#waiting.length === 0) this.#waitingBytes = 0;
-    if (this.process !== null) this.process.tickAt = Infinity; // Its timer may have fired in vain.
+    if (this.process !== null) this.process.tickAt = Infinity; // The timer may have fired during the pause.
     this.setTimer();
   }
 
-  /** Registers a process that has just been started. */
+  /** Registers a process that has just started. */
   protected began(process: Process): void {
     this.process = process;
     this.#ticks = 0;
@@ -175,7 +168,7 @@ export class SimulatedMachine<
     this.world.begun(this.self);
   }
 
-  /** Removes the process, and the input that waits for it. */
+  /** Removes the process and its queued input. */
   protected ended(why: "crash" | "leave"): void {
     this.world.counts[why === "crash" ? "crashed" : "left"]++;
     this.world.spans.begin(why, this.self);
@@ -186,7 +179,10 @@ export class SimulatedMachine<
     this.#waitingBytes = 0;
   }
 
-  /** Whether the process can read a datagram of this size, now or after its pause. */
+  /**
+   * Returns whether the process can receive a datagram of this size. During a pause, this reserves
+   * buffer space.
+   */
   protected hasRoom(bytes: number): boolean {
     if (!this.isPaused) return true;
     const { bufferBytes } = this.world.options.faults;
@@ -196,17 +192,17 @@ export class SimulatedMachine<
     return !isFull;
   }
 
-  /** Passes an input to the process, or keeps it until the pause is over. */
+  /** Passes an input to the process, or queues it until the pause is over. */
   protected enter(input: (node: Node, now: Millis) => void): void {
     const { process } = this;
     if (process === null) return;
-    const turn = () => {
+    const runTurn = () => {
       if (this.process !== process) return;
-      this.#turn(() => input(process.node, this.clock.now));
+      this.#runTurn(() => input(process.node, this.clock.now));
       this.setTimer();
     };
-    if (this.isPaused) this.#waiting.push(turn);
-    else turn();
+    if (this.isPaused) this.#waiting.push(runTurn);
+    else runTurn();
   }
 
   /** Sets a timer for the process's deadline. */
@@ -225,8 +221,10 @@ export class SimulatedMachine<
     });
   }
 
-  /** Whether a deadline needs a new timer although one is set. An early timer does no harm: the
-   * deadline is read again then. */
+  /**
+   * Returns whether a deadline needs a new timer although one is set. An early timer is harmless,
+   * because the deadline is read again when it fires.
+   */
   protected needsTimer(deadline: Millis, tickAt: Millis): boolean {
     return deadline < tickAt;
   }
@@ -242,10 +240,10 @@ export class SimulatedMachine<
     }
     if (++this.#ticks > TICKS_PER_MS_MAX) return this.world.defect(`node ${this.self} spins`);
     const { now } = this.clock;
-    if (process.node.deadline <= now) this.#turn(() => process.node.tick(now));
+    if (process.node.deadline <= now) this.#runTurn(() => process.node.tick(now));
   }
 
-  #turn(work: () => void): void {
+  #runTurn(work: () => void): void {
     this.isInTurn = true;
     try {
       work();

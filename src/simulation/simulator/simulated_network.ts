@@ -1,8 +1,4 @@
-/**
- * The network of a simulated world: whether and when datagrams arrive, and who is notified.
- *
- * @module
- */
+/** A simulated datagram network: decides whether and when each datagram arrives. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
@@ -12,41 +8,43 @@ import { type FaultCounts, type Faults, REORDER_MS } from "./faults.ts";
 import { Stranger, type StrangerOptions } from "./stranger.ts";
 import type { Micros } from "./virtual_time.ts";
 
-/** A link of a topology. Faults are added to its own behavior. */
+/** A link of a topology. The run's faults apply on top of the link's own behaviour. */
 export interface SimulatedLink {
   /** The one-way delay is uniform in `delayMs ± jitterMs`. */
   readonly delayMs: Millis;
   readonly jitterMs: Millis;
-  /** Probabilities, like those of the faults, until the network heals. */
+  /** Probabilities that apply until the network heals, like those of the faults. */
   readonly lossRate: number;
   readonly duplicateRate: number;
   readonly reorderRate: number;
 }
 
-/** The link from one process to another. It must be the same each time. */
+/** Returns the link from one process to another. The result must be the same on every call. */
 export type SimulatedLinks = (from: ProcessId, to: ProcessId) => SimulatedLink;
 
-/** Options of a network. */
 export interface SimulatedNetworkOptions {
   /** The number of processes. */
   readonly size: number;
   readonly faults: Faults;
-  /** The links of a topology; null for links without effects of their own. */
+  /** The links of a topology; null if links add no delay or faults. */
   readonly links: SimulatedLinks | null;
-  /** How much each link takes; without limits if omitted. */
+  /** The capacity of each link; unlimited if omitted. */
   readonly capacity?: Capacity | undefined;
   /** The random stream reserved for links. */
   readonly random: Random;
   /** Counts faults as they occur. */
   readonly counts: FaultCounts;
-  /** What the stranger is like, if the faults have one. */
+  /** The options of the attacker, if the faults include one. */
   readonly stranger?: StrangerOptions;
 }
 
-/** A datagram's fate in transit: `cut` by a partition, `lost`, passed on, or passed on twice. */
+/**
+ * The outcome of sending a datagram: `cut` by a partition, `lost`, `passed`, or duplicated
+ * (`doubled`).
+ */
 export type Passage = "cut" | "lost" | "passed" | "doubled";
 
-/** Links between all processes. */
+/** The links between all pairs of processes. */
 export class SimulatedNetwork {
   readonly #options: SimulatedNetworkOptions;
   readonly #size: number;
@@ -54,17 +52,17 @@ export class SimulatedNetwork {
   readonly #tailMs: Millis;
   /** The link from p to q is at `p * size + q`; null without a topology. */
   readonly #links: readonly SimulatedLink[] | null;
-  /** How many partitions cut the way from p to q, at the same index. */
+  /** The number of partitions that cut each link, with the same index. */
   readonly #cuts: Uint8Array;
-  /** When that link's clog ends. */
+  /** When each link's clog ends. */
   readonly #cloggedUntil: Float64Array;
-  /** Null if links take everything. */
+  /** Null if capacity is unlimited. */
   readonly #bottlenecks: Bottlenecks | null;
-  readonly #stranger: Stranger | null;
+  readonly #attacker: Stranger | null;
   #healed = false;
 
   constructor(options: SimulatedNetworkOptions) {
-    const { size, faults, links, capacity, random, stranger } = options;
+    const { size, faults, links, capacity, random, stranger: attacker } = options;
     this.#options = options;
     this.#size = size;
     this.#random = random;
@@ -76,38 +74,40 @@ export class SimulatedNetwork {
     this.#cuts = new Uint8Array(size * size);
     this.#cloggedUntil = new Float64Array(size * size);
     this.#bottlenecks = capacity === undefined ? null : new Bottlenecks(size * size, capacity);
-    this.#stranger = stranger === undefined || faults.strangerRate === 0
+    this.#attacker = attacker === undefined || faults.strangerRate === 0
       ? null
-      : new Stranger(size, faults.strangerRate, stranger);
+      : new Stranger(size, faults.strangerRate, attacker);
   }
 
-  /** A process has been started on a machine, which must be known before it sends. */
+  /** Registers a process that has started on a machine. Must be called before the process sends. */
   begun(process: ProcessId): void {
-    this.#stranger?.begun(process);
+    this.#attacker?.begun(process);
   }
 
-  /** Decides and returns the fate of a datagram sent now: `arrive` is called with the arrival time
-   * of each copy, and not at all if it is lost.
+  /**
+   * Sends a datagram and returns the outcome. Calls `arrive` with the arrival time of each copy,
+   * and not at all if the datagram is lost.
    *
-   * @param aimedRate The probability that a fault aimed at it strikes.
-   * @param bytes Its size with all headers, if links have limits. */
+   * @param targetedLossRate An additional loss probability from a targeted fault.
+   * @param bytes The size including all headers, if capacity is limited.
+   */
   transmit(
     from: ProcessId,
     to: ProcessId,
     now: Micros,
     arrive: (at: Micros, isDuplicate: boolean) => void,
-    aimedRate = 0,
+    targetedLossRate = 0,
     bytes = 0,
   ): Passage {
     const link = from * this.#size + to;
     const { faults, counts } = this.#options;
-    const own = this.#links?.[link];
-    if (this.#stranger?.sees(from, to, now / 1000)) counts.forged++;
+    const topologyLink = this.#links?.[link];
+    if (this.#attacker?.sees(from, to, now / 1000)) counts.forged++;
     if (this.#cuts[link]! > 0) {
       counts.cut++;
       return "cut";
     }
-    if (this.#strikes(faults.lossRate, own?.lossRate) || this.#strikes(aimedRate)) {
+    if (this.#occurs(faults.lossRate, topologyLink?.lossRate) || this.#occurs(targetedLossRate)) {
       counts.lost++;
       return "lost";
     }
@@ -115,29 +115,28 @@ export class SimulatedNetwork {
       counts.swallowed++;
       return "lost";
     }
-    const leaves = this.#bottlenecks === null ? now : this.#bottlenecks.pass(link, now, bytes);
-    if (leaves === null) {
+    const departure = this.#bottlenecks === null ? now : this.#bottlenecks.pass(link, now, bytes);
+    if (departure === null) {
       counts.overflowed++;
       return "lost";
     }
-    arrive(this.#arrival(link, own, leaves), false);
-    if (!this.#strikes(faults.duplicateRate, own?.duplicateRate)) return "passed";
+    arrive(this.#arrival(link, topologyLink, departure), false);
+    if (!this.#occurs(faults.duplicateRate, topologyLink?.duplicateRate)) return "passed";
     counts.duplicated++;
-    arrive(this.#arrival(link, own, leaves), true);
+    arrive(this.#arrival(link, topologyLink, departure), true);
     return "doubled";
   }
 
-  /** How long a datagram from p to q would wait now until its turn comes. */
+  /** Returns the current queueing delay of a link. */
   waitMs(from: ProcessId, to: ProcessId, now: Micros): Millis {
     return this.#bottlenecks?.waitMs(from * this.#size + to, now) ?? 0;
   }
 
-  /** Blocks p to q until joined as often as it was cut. */
+  /** Cuts a link. It stays cut until `join` has been called as often as `cut`. */
   cut(from: ProcessId, to: ProcessId): void {
     this.#cuts[from * this.#size + to]! += 1;
   }
 
-  /** Whether nothing passes from p to q. */
   isCut(from: ProcessId, to: ProcessId): boolean {
     return this.#cuts[from * this.#size + to]! > 0;
   }
@@ -147,50 +146,57 @@ export class SimulatedNetwork {
     this.#cuts[from * this.#size + to]! -= 1;
   }
 
-  /** Delays datagrams from p to q until after `until`. */
+  /** Delays the datagrams on a link until after `until`. */
   clog(from: ProcessId, to: ProcessId, until: Micros): void {
     const link = from * this.#size + to;
     this.#cloggedUntil[link] = Math.max(this.#cloggedUntil[link]!, until);
   }
 
-  /** From now on nothing is lost, duplicated, held back or clogged. Whoever made a cut must undo
-   * it. */
+  /**
+   * Stops all loss, duplication, reordering and clogs. Cuts remain until the caller undoes them.
+   */
   heal(): void {
     this.#healed = true;
     this.#cloggedUntil.fill(0);
   }
 
-  #arrival(link: number, own: SimulatedLink | undefined, now: Micros): Micros {
-    const delayMs = this.#delayMs(own);
+  #arrival(link: number, topologyLink: SimulatedLink | undefined, now: Micros): Micros {
+    const delayMs = this.#delayMs(topologyLink);
     const start = this.#cloggedUntil[link]!;
     if (start > now) this.#options.counts.clogged++;
     return Math.max(now, start) + Math.max(1, Math.round(delayMs * 1000));
   }
 
-  #delayMs(own: SimulatedLink | undefined): Millis {
+  #delayMs(topologyLink: SimulatedLink | undefined): Millis {
     const { delayMinMs, reorderRate } = this.#options.faults;
     let delayMs = delayMinMs;
-    if (own !== undefined) {
-      delayMs += Math.max(0, this.#random.between(-own.jitterMs, own.jitterMs) + own.delayMs);
+    if (topologyLink !== undefined) {
+      delayMs += Math.max(
+        0,
+        this.#random.between(-topologyLink.jitterMs, topologyLink.jitterMs) + topologyLink.delayMs,
+      );
     }
     if (this.#tailMs > 0) delayMs += this.#random.exponential(this.#tailMs);
-    if (this.#strikes(reorderRate, own?.reorderRate)) {
+    if (this.#occurs(reorderRate, topologyLink?.reorderRate)) {
       delayMs += this.#random.between(0, REORDER_MS);
     }
     return delayMs;
   }
 
-  /** Whether a fault occurs, for either of two reasons. Impossible ones draw no number. */
-  #strikes(rate: number, ownRate = 0): boolean {
-    if (this.#healed || (rate === 0 && ownRate === 0)) return false;
-    return this.#random.chance(rate + ownRate - rate * ownRate);
+  /**
+   * Draws whether a fault occurs, for either of two independent causes. Draws no number if both
+   * rates are zero.
+   */
+  #occurs(rate: number, linkRate = 0): boolean {
+    if (this.#healed || (rate === 0 && linkRate === 0)) return false;
+    return this.#random.chance(rate + linkRate - rate * linkRate);
   }
 }
 
 /** Detects datagrams that arrive after one sent later over the same link. */
 export class ArrivalOrder {
   readonly #size: number;
-  /** The number of the latest datagram that has arrived on each link. */
+  /** The highest datagram number that has arrived on each link. */
   readonly #latest: Float64Array;
   #sent = 0;
 
@@ -219,7 +225,7 @@ export class ArrivalOrder {
   }
 }
 
-/** A datagram that is put on the network. */
+/** A datagram as it is put on the network. */
 export interface SentDatagram {
   /** Counted from 1. */
   readonly number: number;
@@ -229,21 +235,23 @@ export interface SentDatagram {
   readonly passage: Passage;
 }
 
-/** The end of a copy that passed the network: read by its receiver, beyond a full buffer, or at a
- * crashed process. */
+/**
+ * The outcome of a copy that crossed the network: read by its receiver (`arrived`), dropped by a
+ * full buffer (`overflowed`), or sent to a crashed process (`unheard`).
+ */
 export type CopyFate = "arrived" | "overflowed" | "unheard";
 
 /** Observes all events as they happen. Times are virtual, in milliseconds. */
 export interface NetworkObserver {
-  /** A datagram is sent. */
   sent(datagram: SentDatagram, now: Millis): void;
-  /** The end of a copy of datagram `number`: the original, or the network's duplicate. Datagrams
-   * cut or lost have no copies, and some copies outlast the run. */
+  /**
+   * Reports the outcome of a copy of datagram `number`: the original, or the network's duplicate.
+   * Cut and lost datagrams have no copies, and some copies are still in flight when the run ends.
+   */
   settled(number: number, isDuplicate: boolean, fate: CopyFate, now: Millis): void;
-  /** A process becomes slow until the end of the fault period. */
+  /** Reports that a process is slow until `end`. */
   slowed(process: ProcessId, end: Millis): void;
-  /** A fault begins. */
+  /** Reports the start of a fault. */
   struck(fault: Fault): void;
-  /** The network heals. */
   healed(now: Millis): void;
 }

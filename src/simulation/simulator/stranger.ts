@@ -1,14 +1,12 @@
 /**
- * A stranger on the network of a closed group: it sees datagrams, changes, repeats, returns and
- * redirects them, and invents some, but has no secret.
+ * An attacker on the network of an authenticated group. It sees datagrams, and modifies, replays,
+ * reflects, redirects and invents them, but doesn't have the secret.
  *
- * Nothing of that may get in, so it changes nothing in the run, and the protocols needn't know of it.
- * Each process has its real seal. What the stranger sees is sealed and opened as on a socket, while the
- * protocols go on with the datagrams that the simulated network brings. Most of those are never written, so
- * a number stands for what is in them, which doesn't matter to a seal. Whatever gets in, or teaches the
- * stranger something, is a defect.
- *
- * @module
+ * None of these datagrams may be accepted, so the attacker changes nothing in the run, and the
+ * protocols needn't know about it. Each process has its real seal. The datagrams that the attacker
+ * sees are sealed and opened as on a socket, while the protocols continue with the datagrams of the
+ * simulated network. Most of those are never encoded, so a counter stands in for their contents,
+ * which don't matter to a seal. An accepted forgery or a reused nonce is a defect.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -21,204 +19,208 @@ import {
   SESSION_BYTES,
 } from "../../core/wire/sealing/datagram_seal.ts";
 
-/** Makes the seal of a process; a planted mistake makes a wrong one. */
+/** Creates the seal of a process. A planted bug supplies a faulty one. */
 export type MakeSeal = (
   options: DatagramSealOptions<number>,
-  place: number,
+  slot: number,
 ) => DatagramSeal<number>;
 
-/** A mistake in closing a group, for all protocols that send datagrams. */
+/** A planted bug in datagram authentication, for all protocols that send datagrams. */
 export interface SealBug {
-  /** Its name on the command line. */
+  /** The value of `--bug`. */
   readonly name: string;
-  /** One sentence without a full stop: the mistake, and what goes wrong. */
+  /** One sentence without a full stop: the bug and its effect. */
   readonly explanation: string;
   readonly makeSeal: MakeSeal;
 }
 
-/** The mistakes, each with what the real seal does there and what happens here instead. */
+/** Each comment compares the correct behaviour with the bug. */
 export const SEAL_BUGS: readonly SealBug[] = [
   {
-    // right:  each process draws a session, from which its key follows
-    // here:   a process that is started again on a machine has the session of the one before
+    // correct: each process draws a session, from which its key is derived
+    // bug: a restarted process reuses the session of its predecessor on the machine
     name: "nonce-again",
     explanation:
-      "a process that is started again has the same key and counts its datagrams from 1, " +
-      "so two of them are sealed alike, and a stranger learns about both",
-    makeSeal: (options, place) =>
-      new DatagramSeal({ ...options, session: new Uint8Array(SESSION_BYTES).fill(place + 1) }),
+      "a restarted process has the same key and counts its datagrams from 1, so two datagrams " +
+      "are sealed with the same nonce, and an attacker learns about both",
+    makeSeal: (options, slot) =>
+      new DatagramSeal({ ...options, session: new Uint8Array(SESSION_BYTES).fill(slot + 1) }),
   },
   {
-    // right:  a datagram counts once its sender has shown that it is there now
-    // here:   a datagram counts if its number is new
+    // correct: accept a datagram once its sender has proven that it is live
+    // bug: accept a datagram if its number is new
     name: "replay-across-runs",
     explanation:
-      "datagrams aren't refused because their sender has ended, so a stranger can repeat " +
-      "to a new process what an earlier one was sent",
+      "datagrams of a sender that has exited are still accepted, so an attacker can replay to a " +
+      "new process the datagrams that were sent to an earlier one",
     makeSeal: (options) => new DatagramSeal(options, { ...SEAL_RULES, meetsSenders: false }),
   },
   {
-    // right:  a process knows its own datagrams
-    // here:   whoever has the secret may have sent them
+    // correct: a process recognizes and rejects its own datagrams
+    // bug: it accepts them, because any holder of the secret might have sent them
     name: "reflection",
     explanation:
-      "a process takes its own datagrams for those of another one, so a stranger can send " +
-      "them back to it",
+      "a process accepts its own datagrams as another's, so an attacker can reflect them back to " +
+      "it",
     makeSeal: (options) => new DatagramSeal(options, { ...SEAL_RULES, knowsItself: false }),
   },
 ];
 
-/** The stream from which swarms draw whether there is a stranger, so that nothing else depends on it. */
+/**
+ * A separate stream for the swarm's choice of an attacker, so that other draws don't depend on it.
+ */
 const STREAM = 23;
 
-/** Whether a stranger comes into a run of a swarm, and how much it sees. */
+/** Draws the share of datagrams that an attacker sees in a swarm run; 0 for no attacker. */
 export function drawStrangerRate(seed: number): number {
   const random = new Random([seed, STREAM]);
   return random.chance(0.2) ? (1 + random.below(100)) / 1000 : 0;
 }
 
-/** A sealed datagram. */
-interface Seen {
+/** A sealed datagram that the attacker has captured. */
+interface CapturedDatagram {
   readonly datagram: Uint8Array;
   readonly from: number;
   readonly to: number;
-  /** What had happened before. */
+  /** The value of the event counter at the capture. */
   readonly at: number;
 }
 
-/** Where the receiver's session is, behind the sender's and the number. */
-const RECEIVER_AT = 2 + SESSION_BYTES + 6;
+/** The offset of the receiver's session, after the sender's session and the datagram number. */
+const RECEIVER_OFFSET = 2 + SESSION_BYTES + 6;
 
 /** How many datagrams the stranger remembers. */
-const MEMORY = 200;
+const CAPTURED_MAX = 200;
 
-/** What it does to a datagram. */
-const TRICKS = ["change", "cut", "repeat", "return", "redirect", "invent"] as const;
+const ATTACKS = ["change", "cut", "repeat", "return", "redirect", "invent"] as const;
 
-/** What a world decides about its stranger. */
 export interface StrangerOptions {
-  /** A stream of its own. */
+  /** A stream that only the attacker uses. */
   readonly random: Random;
   readonly makeSeal?: MakeSeal | undefined;
-  /** Called when something got in. */
-  readonly onDefect: (what: string) => void;
+  /** Called when an attack succeeds. */
+  readonly onDefect: (description: string) => void;
 }
 
-/** The stranger, and the seals of the group. */
+/** The attacker, and the seals of the group. */
 export class Stranger {
   readonly #options: StrangerOptions;
   readonly #rate: number;
   readonly #secret: Uint8Array;
   readonly #seals: (DatagramSeal<number> | null)[];
-  readonly #seen: Seen[] = [];
-  /** What was sealed with each session and number, to notice when one comes twice. */
-  readonly #numbers = new Map<string, Uint8Array>();
-  /** What is under way: it arrives at once, one after another. */
-  #underWay: Seen[] = [];
+  readonly #captured: CapturedDatagram[] = [];
+  /** The datagram sealed with each session and number, to detect nonce reuse. */
+  readonly #byNonce = new Map<string, Uint8Array>();
+  /** The datagrams in flight. They arrive in order, without delay. */
+  #inFlight: CapturedDatagram[] = [];
   #nowMs: Millis = 0;
 
-  /** Counts what happens, and when the latest process began on each machine. */
-  #happened = 0;
-  readonly #begunAt: number[];
+  /** An event counter, and its value when the latest process started on each machine. */
+  #eventCount = 0;
+  readonly #startedAt: number[];
 
-  /** @param rate The share of datagrams that it sees, and then does something with one of them. */
-  constructor(places: number, rate: number, options: StrangerOptions) {
+  /** @param rate The share of datagrams that the attacker sees. Each triggers one attack. */
+  constructor(slots: number, rate: number, options: StrangerOptions) {
     this.#options = options;
     this.#rate = rate;
     this.#secret = this.#drawBytes(32);
-    this.#seals = new Array(places).fill(null);
-    this.#begunAt = new Array(places).fill(0);
+    this.#seals = new Array(slots).fill(null);
+    this.#startedAt = new Array(slots).fill(0);
   }
 
-  /** A process has been started on a machine. */
-  begun(place: number): void {
-    this.#begunAt[place] = ++this.#happened;
+  /** Creates the seal of a process that has started on a machine. */
+  begun(slot: number): void {
+    this.#startedAt[slot] = ++this.#eventCount;
     const makeSeal = this.#options.makeSeal ?? ((options) => new DatagramSeal(options));
-    this.#seals[place] = makeSeal({
+    this.#seals[slot] = makeSeal({
       secret: this.#secret,
       session: this.#drawBytes(SESSION_BYTES),
       keyOf: String,
-      send: (datagram, to) => this.#send(datagram, place, to),
-    }, place);
+      send: (datagram, to) => this.#send(datagram, slot, to),
+    }, slot);
   }
 
-  /** A process sends a datagram. Returns whether the stranger did something. */
+  /** Called for each datagram that a process sends. Returns whether it triggered an attack. */
   sees(from: number, to: number, nowMs: Millis): boolean {
     const { random } = this.#options;
     if (from === to || !random.chance(this.#rate)) return false;
     this.#nowMs = nowMs;
-    const text = new TextEncoder().encode(`datagram ${this.#happened}`);
+    const text = new TextEncoder().encode(`datagram ${this.#eventCount}`);
     const datagram = this.#seals[from]!.seal(text, to, nowMs, random.chance(0.5));
     if (datagram !== null) this.#send(datagram, from, to);
-    this.#settle();
-    this.#play();
+    this.#deliverInFlight();
+    this.#attack();
     return true;
   }
 
   #send(datagram: Uint8Array, from: number, to: number): void {
-    const seen = { datagram, from, to, at: ++this.#happened };
-    this.#underWay.push(seen);
-    const number = datagram.subarray(2, RECEIVER_AT).toHex();
-    const before = this.#numbers.get(number);
+    const captured = { datagram, from, to, at: ++this.#eventCount };
+    this.#inFlight.push(captured);
+    const number = datagram.subarray(2, RECEIVER_OFFSET).toHex();
+    const before = this.#byNonce.get(number);
     if (before !== undefined && before.toHex() !== datagram.toHex()) {
       this.#options.onDefect("two datagrams were sealed with the same key and number");
     }
-    this.#numbers.set(number, datagram);
-    this.#seen.push(seen);
-    if (this.#seen.length > MEMORY) this.#seen.shift();
+    this.#byNonce.set(number, datagram);
+    this.#captured.push(captured);
+    if (this.#captured.length > CAPTURED_MAX) this.#captured.shift();
   }
 
-  /** Brings what processes send. Who looks into a mirror gets its own datagrams in place of others. */
-  #settle(mirrored: number | null = null): void {
-    for (let i = 0; i < this.#underWay.length; i++) {
-      const { datagram, from, to } = this.#underWay[i]!;
-      if (from === mirrored) this.#slip(datagram, from, to, "return");
+  /**
+   * Delivers the datagrams in flight. Those of process `mirrored` are reflected back to it instead.
+   */
+  #deliverInFlight(mirrored: number | null = null): void {
+    for (let i = 0; i < this.#inFlight.length; i++) {
+      const { datagram, from, to } = this.#inFlight[i]!;
+      if (from === mirrored) this.#inject(datagram, from, to, "return");
       else this.#seals[to]?.receive(datagram, from, this.#nowMs);
     }
-    this.#underWay = [];
+    this.#inFlight = [];
   }
 
-  /** Tries to get a datagram into a process. */
-  #slip(datagram: Uint8Array, into: number, from: number, trick: string): void {
+  /** Tries to get a process to accept a datagram. */
+  #inject(datagram: Uint8Array, into: number, from: number, attack: string): void {
     const result = this.#seals[into]?.receive(datagram, from, this.#nowMs);
     if (!(result instanceof Uint8Array)) return;
-    this.#options.onDefect(`a stranger got a datagram into process ${into} (${trick})`);
+    this.#options.onDefect(`an attacker got a datagram into process ${into} (${attack})`);
   }
 
-  /** Does something with a datagram that it has seen, now or earlier. */
-  #play(): void {
+  /** Attacks with a random captured datagram. */
+  #attack(): void {
     const { random } = this.#options;
-    const places = this.#seals.length;
-    const seen = this.#seen[random.below(this.#seen.length)]!;
-    const { datagram, from, to } = seen;
-    const trick = TRICKS[random.below(TRICKS.length)]!;
-    const forged = this.#forge(datagram, trick);
-    const target = trick === "return" ? from : trick === "redirect" ? random.below(places) : to;
-    if (forged !== datagram || !this.#isMeantFor(target, seen)) {
-      this.#slip(forged, target, random.below(places), trick);
+    const slots = this.#seals.length;
+    const captured = this.#captured[random.below(this.#captured.length)]!;
+    const { datagram, from, to } = captured;
+    const attack = ATTACKS[random.below(ATTACKS.length)]!;
+    const forged = this.#forge(datagram, attack);
+    const target = attack === "return" ? from : attack === "redirect" ? random.below(slots) : to;
+    if (forged !== datagram || !this.#isMeantFor(target, captured)) {
+      this.#inject(forged, target, random.below(slots), attack);
     }
-    this.#settle(trick === "return" ? target : null);
+    this.#deliverInFlight(attack === "return" ? target : null);
   }
 
-  /** Whether this process may get that datagram: it was for all, and this one was there. To hold a datagram
-   * back is within the power of any network. */
-  #isMeantFor(place: number, { datagram, from, at }: Seen): boolean {
-    const isForAll = datagram.subarray(RECEIVER_AT, RECEIVER_AT + SESSION_BYTES).every((byte) =>
-      byte === 0
-    );
-    return isForAll && place !== from && this.#begunAt[place]! < at;
+  /**
+   * Returns whether a process may legitimately accept a datagram: it was for all members, and the
+   * process was already running. Any network can delay a datagram.
+   */
+  #isMeantFor(slot: number, { datagram, from, at }: CapturedDatagram): boolean {
+    const isForAll = datagram.subarray(RECEIVER_OFFSET, RECEIVER_OFFSET + SESSION_BYTES).every((
+      byte,
+    ) => byte === 0);
+    return isForAll && slot !== from && this.#startedAt[slot]! < at;
   }
 
-  #forge(datagram: Uint8Array, trick: typeof TRICKS[number]): Uint8Array {
+  #forge(datagram: Uint8Array, attack: typeof ATTACKS[number]): Uint8Array {
     const { random } = this.#options;
-    if (trick === "change") {
+    if (attack === "change") {
       const at = random.below(datagram.length);
       return datagram.with(at, datagram[at]! ^ (1 << random.below(8)));
     }
-    if (trick === "cut") return datagram.subarray(0, random.below(datagram.length));
-    if (trick !== "invent") return datagram;
+    if (attack === "cut") return datagram.subarray(0, random.below(datagram.length));
+    if (attack !== "invent") return datagram;
     const invented = this.#drawBytes(SEALED_EXTRA_BYTES + random.below(100));
-    // It looks right as far as anybody can see.
+    // Copy the plaintext header, so that the forgery looks valid.
     invented.set(datagram.subarray(0, random.below(SEALED_EXTRA_BYTES)));
     return invented;
   }

@@ -1,26 +1,23 @@
 /**
- * The streams of random numbers in a simulated run: one for each purpose, so that drawing from one
- * doesn't change what the others yield.
- *
- * @module
+ * The random streams of a simulated run. Each purpose has its own, so that drawing from one doesn't
+ * affect the others.
  */
 
 import { Random } from "../../core/protocol/random.ts";
 
-/** Where a run's random numbers come from, if not from its seed. */
+/** A source of random streams that replaces the seed. */
 export interface Draws {
-  /** The stream with these labels. */
   stream(labels: readonly number[]): Random;
 }
 
-/** The options of a run that decide its random numbers. */
+/** The options that determine a run's random numbers. */
 export interface Seeded {
   readonly seed: number;
-  /** Records the numbers, or repeats recorded ones; undefined for those of the seed. */
+  /** Records or replays the streams. If undefined, they are derived from the seed. */
   readonly draws?: Draws;
 }
 
-/** The stream of a run with these labels. */
+/** Returns the run's random stream with these labels. */
 export function streamOf({ seed, draws }: Seeded, ...labels: readonly number[]): Random {
   return draws?.stream(labels) ?? new Random([seed, ...labels]);
 }

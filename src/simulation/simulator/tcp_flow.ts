@@ -1,17 +1,14 @@
 /**
- * A model of a TCP connection that always has something to send: for what others do to it, and it
- * to them. It has CUBIC's window, SACK without limits, losses found by time as in RACK (RFC 8985),
- * timeouts (RFC 6298), and a slow start that ends when the round trip grows, as in Linux. It doesn't
- * pace.
- *
- * @module
+ * A model of a bulk TCP connection, as competing traffic. It has CUBIC's window, unlimited SACK,
+ * time-based loss detection as in RACK (RFC 8985), retransmission timeouts (RFC 6298), and a slow
+ * start that ends when the round trip grows, as in Linux. It doesn't pace.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { CubicWindow } from "./cubic_window.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 
-/** A segment with all headers, and an acknowledgement: an Ethernet's MTU, and IPv6. */
+/** The sizes of a segment and of an acknowledgement with all headers, for Ethernet and IPv6. */
 export const SEGMENT_BYTES = 1500;
 const ACKNOWLEDGEMENT_BYTES = 72;
 
@@ -19,17 +16,19 @@ const ACKNOWLEDGEMENT_BYTES = 72;
 const TIMEOUT_MIN_MS: Millis = 200;
 const TIMEOUT_MAX_MS: Millis = 120_000;
 
-/** Slow start ends when the round trip has grown by an eighth, within these bounds, as so many
- * answers show (HyStart; Ha and Rhee 2011). */
+/**
+ * Slow start ends when this many samples show that the round trip has grown by an eighth, within
+ * these bounds (HyStart; Ha and Rhee 2011).
+ */
 const GROWTH = 1 / 8;
 const GROWTH_MIN_MS: Millis = 4;
 const GROWTH_MAX_MS: Millis = 16;
-const ANSWERS = 8;
+const RTT_SAMPLES_MIN = 8;
 
-/** The way of a packet to the other end: `arrive` is called when it gets there. */
+/** Sends a packet to the other end, and calls `arrive` when it gets there. */
 export type Send = (bytes: number, arrive: () => void) => void;
 
-/** A copy of a segment, as it came. */
+/** A received copy of a segment. */
 interface Arrival {
   readonly segment: number;
   readonly sentAt: Millis;
@@ -40,36 +39,39 @@ export class TcpFlow {
   readonly #time: VirtualTime;
   readonly #send: Send;
   readonly #answer: Send;
-  /** Called when a segment comes for the first time. */
+  /** Called when a segment arrives for the first time. */
   readonly #onSegment: () => void;
   readonly #window = new CubicWindow();
 
-  // The receiver.
-  readonly #got = new Set<number>();
-  /** All copies in their order; an acknowledgement says how many there are. */
+  // The receiver's state: the segments received.
+  readonly #received = new Set<number>();
+  /** All copies in order of arrival. An acknowledgement carries their number. */
   readonly #arrivals: Arrival[] = [];
 
-  // The sender.
-  #known = 0;
+  // The sender's state: the number of arrivals acknowledged, and the next new segment.
+  #acknowledged = 0;
   #next = 0;
-  /** When the segments in flight were sent, in this order. */
-  readonly #flight = new Map<number, Millis>();
+  /** The send time of each segment in flight, in the order of sending. */
+  readonly #inFlight = new Map<number, Millis>();
   readonly #lost = new Set<number>();
-  /** When the latest segment that has arrived was sent. */
+  /** The send time of the most recently sent segment that has been acknowledged. */
   #latestSentAt: Millis = -Infinity;
-  /** When the window became smaller; losses before that belong together. */
+  /**
+   * When the window was last reduced. Losses of segments sent before then are the same congestion
+   * event.
+   */
   #reducedAt: Millis = -Infinity;
-  #shortestMs: Millis = Infinity;
-  /** In slow start: when the latest round trip began, its answers, and the shortest of them. */
+  #minRttMs: Millis = Infinity;
+  /** In slow start: when the current round began, and the number and minimum of its RTT samples. */
   #roundAt: Millis = 0;
-  #answers = 0;
-  #shortestInRoundMs: Millis = Infinity;
+  #samplesInRound = 0;
+  #minRttInRoundMs: Millis = Infinity;
   #smoothedMs: Millis = 0;
   #variationMs: Millis = 0;
   #timeoutMs: Millis = 1000;
   #timeoutAt: Millis = Infinity;
 
-  /** Begins to send at once. */
+  /** Starts sending immediately. */
   constructor(
     { time, send, answer, onSegment }: {
       readonly time: VirtualTime;
@@ -82,54 +84,56 @@ export class TcpFlow {
     this.#send = send;
     this.#answer = answer;
     this.#onSegment = onSegment;
-    this.#fill();
+    this.#fillWindow();
   }
 
-  #fill(): void {
-    while (this.#flight.size < this.#window.segments) {
+  #fillWindow(): void {
+    while (this.#inFlight.size < this.#window.segments) {
       const [lost] = this.#lost;
       const segment = lost ?? this.#next++;
       this.#lost.delete(segment);
       const sentAt = this.#time.nowMs;
-      this.#flight.set(segment, sentAt);
+      this.#inFlight.set(segment, sentAt);
       this.#send(SEGMENT_BYTES, () => this.#receive({ segment, sentAt }));
     }
     if (this.#timeoutAt === Infinity) this.#restartTimer();
   }
 
   #receive(arrival: Arrival): void {
-    if (!this.#got.has(arrival.segment)) this.#onSegment();
-    this.#got.add(arrival.segment);
+    if (!this.#received.has(arrival.segment)) this.#onSegment();
+    this.#received.add(arrival.segment);
     const count = this.#arrivals.push(arrival);
-    this.#answer(ACKNOWLEDGEMENT_BYTES, () => this.#learn(count));
+    this.#answer(ACKNOWLEDGEMENT_BYTES, () => this.#onAcknowledgement(count));
   }
 
-  /** So many copies have arrived. */
-  #learn(count: number): void {
-    if (count <= this.#known) return; // It was overtaken.
+  /** Handles an acknowledgement of `count` arrivals. */
+  #onAcknowledgement(count: number): void {
+    if (count <= this.#acknowledged) return; // A later acknowledgement overtook this one.
     const now = this.#time.nowMs;
     const { sentAt } = this.#arrivals[count - 1]!;
-    this.#measure(now - sentAt);
-    if (this.#window.isStarting) this.#watchStart(sentAt);
-    for (; this.#known < count; this.#known++) this.#confirm(this.#arrivals[this.#known]!, now);
+    this.#sampleRtt(now - sentAt);
+    if (this.#window.isStarting) this.#checkSlowStart(sentAt);
+    for (; this.#acknowledged < count; this.#acknowledged++) {
+      this.#confirm(this.#arrivals[this.#acknowledged]!, now);
+    }
     this.#restartTimer();
     this.#findLosses();
-    this.#fill();
+    this.#fillWindow();
   }
 
   #confirm({ segment, sentAt }: Arrival, now: Millis): void {
     this.#latestSentAt = Math.max(this.#latestSentAt, sentAt);
     this.#lost.delete(segment);
-    if (!this.#flight.delete(segment) || sentAt <= this.#reducedAt) return;
+    if (!this.#inFlight.delete(segment) || sentAt <= this.#reducedAt) return;
     this.#window.acknowledged(now / 1000, this.#smoothedMs / 1000);
   }
 
-  /** What was sent clearly before something that has arrived is lost. */
+  /** Declares segments lost that were sent clearly before an acknowledged one. */
   #findLosses(): void {
-    const patienceMs = this.#shortestMs / 4;
-    for (const [segment, sentAt] of this.#flight) {
-      if (sentAt + patienceMs >= this.#latestSentAt) return;
-      this.#flight.delete(segment);
+    const reorderWindowMs = this.#minRttMs / 4;
+    for (const [segment, sentAt] of this.#inFlight) {
+      if (sentAt + reorderWindowMs >= this.#latestSentAt) return;
+      this.#inFlight.delete(segment);
       this.#lost.add(segment);
       if (sentAt <= this.#reducedAt) continue;
       this.#reducedAt = this.#time.nowMs;
@@ -137,31 +141,31 @@ export class TcpFlow {
     }
   }
 
-  #measure(ms: Millis): void {
-    this.#shortestMs = Math.min(this.#shortestMs, ms);
+  #sampleRtt(rttMs: Millis): void {
+    this.#minRttMs = Math.min(this.#minRttMs, rttMs);
     const isFirst = this.#smoothedMs === 0;
     this.#variationMs = isFirst
-      ? ms / 2
-      : this.#variationMs * 3 / 4 + Math.abs(this.#smoothedMs - ms) / 4;
-    this.#smoothedMs = isFirst ? ms : this.#smoothedMs * 7 / 8 + ms / 8;
+      ? rttMs / 2
+      : this.#variationMs * 3 / 4 + Math.abs(this.#smoothedMs - rttMs) / 4;
+    this.#smoothedMs = isFirst ? rttMs : this.#smoothedMs * 7 / 8 + rttMs / 8;
     this.#timeoutMs = Math.max(TIMEOUT_MIN_MS, this.#smoothedMs + 4 * this.#variationMs);
   }
 
   /** Ends slow start when a queue builds up. */
-  #watchStart(sentAt: Millis): void {
+  #checkSlowStart(sentAt: Millis): void {
     const now = this.#time.nowMs;
     if (sentAt >= this.#roundAt) {
       this.#roundAt = now;
-      this.#answers = 0;
-      this.#shortestInRoundMs = Infinity;
+      this.#samplesInRound = 0;
+      this.#minRttInRoundMs = Infinity;
     }
-    this.#shortestInRoundMs = Math.min(this.#shortestInRoundMs, now - sentAt);
+    this.#minRttInRoundMs = Math.min(this.#minRttInRoundMs, now - sentAt);
     const growthMs = Math.min(
-      Math.max(GROWTH_MIN_MS, this.#shortestMs * GROWTH),
+      Math.max(GROWTH_MIN_MS, this.#minRttMs * GROWTH),
       GROWTH_MAX_MS,
     );
-    const hasGrown = this.#shortestInRoundMs > this.#shortestMs + growthMs;
-    if (++this.#answers >= ANSWERS && hasGrown) this.#window.endStart();
+    const hasGrown = this.#minRttInRoundMs > this.#minRttMs + growthMs;
+    if (++this.#samplesInRound >= RTT_SAMPLES_MIN && hasGrown) this.#window.endStart();
   }
 
   #restartTimer(): void {
@@ -172,17 +176,17 @@ export class TcpFlow {
 
   #setTimer(): void {
     // Virtual time is in whole microseconds, and the timer mustn't fire early.
-    this.#time.at(this.#timeoutAt + 0.001, () => this.#ring());
+    this.#time.at(this.#timeoutAt + 0.001, () => this.#onTimer());
   }
 
-  #ring(): void {
+  #onTimer(): void {
     if (this.#time.nowMs < this.#timeoutAt) return this.#setTimer();
     this.#timeoutAt = Infinity;
     this.#timeoutMs = Math.min(TIMEOUT_MAX_MS, 2 * this.#timeoutMs);
-    for (const segment of this.#flight.keys()) this.#lost.add(segment);
-    this.#flight.clear();
+    for (const segment of this.#inFlight.keys()) this.#lost.add(segment);
+    this.#inFlight.clear();
     this.#reducedAt = this.#time.nowMs;
     this.#window.timedOut();
-    this.#fill();
+    this.#fillWindow();
   }
 }

@@ -1,13 +1,10 @@
 /**
- * A fingerprint of everything that happens in a run: two runs with the same hash did the same.
+ * A fingerprint of all events in a run: two runs with the same hash behaved identically.
  *
  * It mixes 32-bit words as MurmurHash3 does (Austin Appleby, public domain), in two lanes with
- * different constants. Integer arithmetic alone: the same on every machine.
- *
- * @module
+ * different constants. It uses only integer arithmetic, so it is the same on every machine.
  */
 
-/** A hash that grows word by word. */
 export class TraceHash {
   #a = 0x9747b28c | 0;
   #b = 0x3c6ef372 | 0;

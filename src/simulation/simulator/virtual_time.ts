@@ -1,8 +1,4 @@
-/**
- * Virtual time: the next action runs at once, and the clock jumps to its time.
- *
- * @module
- */
+/** Virtual time: instead of waiting for the next action, the clock jumps to its time. */
 
 import { DueQueue } from "../../core/protocol/due_queue.ts";
 import type { Millis } from "../../core/protocol/process.ts";
@@ -34,12 +30,12 @@ export class VirtualTime {
     return this.#deferred.length > 0 ? this.#now : this.#queue.nextDue;
   }
 
-  /** Actions run. */
+  /** The number of actions run so far. */
   get events(): number {
     return this.#events;
   }
 
-  /** Covers all actions and notes. */
+  /** The hash of all action times and noted values. */
   get traceHash(): string {
     return this.#hash.hex;
   }
@@ -49,7 +45,7 @@ export class VirtualTime {
     this.#queue.push(this.#now + Math.max(0, Math.round(delayMs * 1000)), action);
   }
 
-  /** Runs an action at a time, or now if past. */
+  /** Runs an action at `timeMs`, or now if that is in the past. */
   at(timeMs: Millis, action: () => void): void {
     this.after(timeMs - this.nowMs, action);
   }
@@ -65,12 +61,12 @@ export class VirtualTime {
     this.#deferred.push(action);
   }
 
-  /** Adds a number to the trace. */
+  /** Adds a number to the trace hash. */
   note(value: number): void {
     this.#hash.add(value);
   }
 
-  /** Runs the next action. Returns false if there is none. */
+  /** Runs the next action. Returns false if no action is scheduled. */
   step(): boolean {
     const { nextDue } = this.#queue;
     const isDeferred = this.#deferred.length > 0 && nextDue > this.#now;

@@ -1,10 +1,9 @@
 /**
- * Changes an object at one point: a protocol for a deliberate mistake, or a plan for a saved run.
- *
- * @module
+ * Overrides single members of an object, such as a protocol for a planted bug, or a plan for a
+ * saved run.
  */
 
-/** Behaves like `original`, except for these members. */
+/** Returns a proxy that behaves like `original`, except for `members`. */
 export function withOverrides<Part extends object>(original: Part, members: Partial<Part>): Part {
   return new Proxy(original, {
     get(_, name) {

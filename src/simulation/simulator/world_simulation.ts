@@ -1,8 +1,6 @@
 /**
- * What simulations have in common: faults strike during a first period; then everything heals, and
- * the run must come to an end.
- *
- * @module
+ * The base of simulations with a fault period: faults occur at first, then everything heals, and
+ * the run must finish.
  */
 
 import type { FaultSpan } from "../../core/history/network_trace.ts";
@@ -12,9 +10,11 @@ import { FaultSpans } from "./fault_spans.ts";
 import { Simulation } from "./simulation.ts";
 import { streamOf } from "./streams.ts";
 
-/** The random stream from which faults are drawn. Each simulation has further streams under other
- * numbers, so that drawing from one doesn't change what the others yield. */
-const FAULTS = 2;
+/**
+ * The random stream for faults. Each simulation has further streams under other numbers, so that
+ * drawing from one doesn't affect the others.
+ */
+const FAULT_STREAM = 2;
 
 /** More events than this in a virtual second mean that time has stopped advancing. */
 const EVENTS_PER_SECOND_MAX = 2_000_000;
@@ -22,11 +22,11 @@ const EVENTS_PER_SECOND_MAX = 2_000_000;
 /** The options that every simulation has. */
 interface WorldOptions {
   readonly seed: number;
-  /** Faults strike during this period; then everything heals. */
+  /** Faults occur during this period; then everything heals. */
   readonly faultPeriodMs: Millis;
 }
 
-/** An event as it is reported when it happens: its time is now. */
+/** An event without its timestamp, which the recorder adds. */
 export type Untimed<Event> = Event extends unknown ? Omit<Event, "at"> : never;
 
 /** The part of a result that every simulation has. */
@@ -36,7 +36,7 @@ export interface WorldResult {
   readonly events: number;
   readonly virtualMs: Millis;
   readonly traceHash: string;
-  /** A defect that no history shows; null if none. */
+  /** An error that the history doesn't show; null if there was none. */
   readonly defect: string | null;
 }
 
@@ -45,32 +45,31 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
   readonly options: Options;
   readonly spans = new FaultSpans(this.time);
   protected readonly random: Random;
-  /** Whether the faults are over. */
+  /** Whether the fault period is over. */
   protected isHealed = false;
   protected isOver = false;
   #defect: string | null = null;
-  /** When the current virtual second began, and how many events had happened before it. */
+  /** When the current virtual second started, and the number of events before it. */
   #secondSinceMs: Millis = 0;
   #eventsBefore = 0;
 
   constructor(options: Options) {
     super();
     this.options = options;
-    this.random = streamOf(options, FAULTS);
+    this.random = streamOf(options, FAULT_STREAM);
   }
 
   /** Ends the run because of an error that the history doesn't show. */
-  defect(what: string): void {
-    this.#defect ??= what;
+  defect(description: string): void {
+    this.#defect ??= description;
     this.end();
   }
 
   protected override runNextEvent(): void {
     if (!this.time.step()) this.end();
-    this.#watchTime();
+    this.#checkProgress();
   }
 
-  /** Ends the run. */
   protected end(): void {
     this.isOver = true;
   }
@@ -90,12 +89,14 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
     }
   }
 
-  #watchTime(): void {
+  #checkProgress(): void {
     const { nowMs, events } = this.time;
     if (nowMs - this.#secondSinceMs >= 1000) {
       this.#secondSinceMs = nowMs;
       this.#eventsBefore = events;
     }
-    if (events - this.#eventsBefore > EVENTS_PER_SECOND_MAX) this.defect("time stands still");
+    if (events - this.#eventsBefore > EVENTS_PER_SECOND_MAX) {
+      this.defect("virtual time has stopped advancing");
+    }
   }
 }

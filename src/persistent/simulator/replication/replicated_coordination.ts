@@ -1,8 +1,4 @@
-/**
- * Several coordinators on the servers of a replicated store, and when their faults begin and end.
- *
- * @module
- */
+/** Several coordinators on a replicated store, and the scheduling of their faults. */
 
 import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -20,37 +16,38 @@ import { type Outage, SimulatedServers } from "./simulated_servers.ts";
 import { StreamOperator } from "./stream_operator.ts";
 import { TermWatch } from "./term_watch.ts";
 
-/** What the clocks show at the start: so much that none is ever set back below zero. */
+/** The initial clock reading, large enough that no clock step makes it negative. */
 const EPOCH_MS: Millis = 1e10;
 
-/** The share of faults that are aimed at the leader. */
+/** The share of faults that target the leader. */
 const LEADER_SHARE = 0.6;
 
-/** The coordinators and the servers. */
 export class ReplicatedCoordination implements Coordination {
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #cluster: Cluster;
-  readonly #watch: TermWatch;
-  /** By machine: how far its clock is ahead, and its process, unless that is down. */
+  readonly #termTracker: TermWatch;
+  /** For each machine: its clock offset, and its process unless that is down. */
   readonly #aheadMs: Millis[];
   readonly #processes: (SimulatedReplica | undefined)[] = [];
-  /** By machine: how often its address has changed. */
+  /** For each machine: the number of address changes. */
   readonly #moves: number[] = [];
   #starts = 0;
 
-  /** @param faults Decides on faults.
-   * @param own Decides on what machines and servers do. */
-  constructor(world: PersistentWorld, faults: Random, own: Random) {
+  /**
+   * @param faultRandom Draws the faults.
+   * @param machineRandom Draws the behaviour of machines and servers.
+   */
+  constructor(world: PersistentWorld, faults: Random, machineRandom: Random) {
     const { coordinators = 1, faults: { clockSkewMaxMs } } = world.options;
     this.#world = world;
     this.#random = faults;
-    this.#watch = new TermWatch(world);
-    const servers = new SimulatedServers(world, own, this.#watch);
-    this.#cluster = { world, random: own, servers, clients: new Map() };
-    const skewed = () => EPOCH_MS + own.between(0, clockSkewMaxMs);
-    this.#aheadMs = Array.from({ length: coordinators }, skewed);
-    // The bounds of the pace are those of a file: they don't know of servers and elections.
+    this.#termTracker = new TermWatch(world);
+    const servers = new SimulatedServers(world, machineRandom, this.#termTracker);
+    this.#cluster = { world, random: machineRandom, servers, clients: new Map() };
+    const drawOffset = () => EPOCH_MS + machineRandom.between(0, clockSkewMaxMs);
+    this.#aheadMs = Array.from({ length: coordinators }, drawOffset);
+    // Disable the latency bounds: they assume a file, and don't account for servers and elections.
     world.watch.hold(null);
   }
 
@@ -79,19 +76,19 @@ export class ReplicatedCoordination implements Coordination {
         }, which the leader has left`;
       }
     }
-    const troubled = this.#processes.find((process) => process!.trouble !== null);
-    return troubled === undefined
+    const failing = this.#processes.find((process) => process!.trouble !== null);
+    return failing === undefined
       ? null
-      : `coordinator ${troubled.coordinator + 1} still says that ${troubled.trouble}`;
+      : `coordinator ${failing.coordinator + 1} still reports that ${failing.trouble}`;
   }
 
   get terms(): readonly TermRecord[] {
-    return this.#watch.records;
+    return this.#termTracker.records;
   }
 
-  /** The process of the latest term, if that isn't over. */
+  /** The leader of the latest term, unless that term has ended. */
   get #leader(): SimulatedReplica | undefined {
-    const { current } = this.#watch;
+    const { current } = this.#termTracker;
     const process = this.#processes[current?.leader ?? 0];
     return current?.isActing && process?.term?.watched === current ? process : undefined;
   }
@@ -100,7 +97,7 @@ export class ReplicatedCoordination implements Coordination {
     for (const coordinator of this.#aheadMs.keys()) this.#start(coordinator);
     const world = this.#world;
     const { faults, inquiries = 0 } = world.options;
-    world.schedule(inquiries, () => this.#inquire());
+    world.schedule(inquiries, () => this.#sendOperatorRequest());
     world.schedule(faults.isolations, () => this.#isolate());
     world.schedule(faults.serverCrashes, () => this.#failServer("crashed"));
     world.schedule(faults.serverCuts, () => {
@@ -111,10 +108,10 @@ export class ReplicatedCoordination implements Coordination {
     if (purges + trims + bucketLosses + snapshotRestores + sizeLimits === 0) return;
     const operator = new StreamOperator(world, this.#random, this.#cluster.servers.states, {
       isIdle: () => this.#leader?.term?.isInTurn === false,
-      terms: () => this.#watch.names,
+      terms: () => this.#termTracker.names,
       killAll: () => this.#processes.forEach((process) => process?.crashAfter(0)),
     });
-    this.#watch.operator = operator;
+    this.#termTracker.operator = operator;
     operator.plan();
   }
 
@@ -125,7 +122,7 @@ export class ReplicatedCoordination implements Coordination {
       reply === null ? connection.end() : connection.answer(reply as Reply);
     return {
       receive: (request) => process.awake(() => process.ask({ request, answer })),
-      closed: () => {}, // The request is done all the same.
+      closed: () => {}, // The request is executed regardless.
     };
   }
 
@@ -137,9 +134,11 @@ export class ReplicatedCoordination implements Coordination {
     process?.awake(() => process.ask({ request: null, answer }));
   }
 
-  /** An operator asks for the status, or to remove somebody who is no member. It is judged who answers,
-   * not what. */
-  #inquire(): void {
+  /**
+   * Sends an operator's request: for the status, or to remove a non-member. The checkers only look
+   * at which coordinator replies.
+   */
+  #sendOperatorRequest(): void {
     const process = this.#processes[this.#random.below(this.#processes.length)];
     const removal = { type: "deregister", id: "nobody", request: "removal" } as const;
     const request = this.#random.chance(0.5) ? removal : null;
@@ -148,13 +147,13 @@ export class ReplicatedCoordination implements Coordination {
 
   #start(coordinator: number): void {
     const name = `c${coordinator + 1}.${++this.#starts}`;
-    const process = new SimulatedReplica(this.#cluster, this.#watch, {
+    const process = new SimulatedReplica(this.#cluster, this.#termTracker, {
       coordinator,
       name,
       aheadMs: this.#aheadMs[coordinator]!,
       address: () => this.#addressOf(coordinator),
       processAt: (address) => this.#processAt(address),
-      onCrash: (isClean) => this.#crashed(coordinator, name, isClean),
+      onCrash: (isClean) => this.#onCrash(coordinator, name, isClean),
     });
     this.#processes[coordinator] = process;
     this.#cluster.clients.set(name, process.connection);
@@ -176,7 +175,7 @@ export class ReplicatedCoordination implements Coordination {
   // --- faults
 
   pick(): number {
-    return this.#some()?.coordinator ?? 0;
+    return this.#pickProcess()?.coordinator ?? 0;
   }
 
   rejected(coordinator: number, until: Millis): void {
@@ -189,11 +188,11 @@ export class ReplicatedCoordination implements Coordination {
   }
 
   crash(): void {
-    this.#some()?.crashAfter(this.#random.below(CRASH_STEPS));
+    this.#pickProcess()?.crashAfter(this.#random.below(CRASH_STEPS));
   }
 
   sleep(): void {
-    const process = this.#some();
+    const process = this.#pickProcess();
     if (!process?.sleep()) return;
     const { counts, spans, time, options } = this.#world;
     const isLeader = process === this.#leader;
@@ -215,15 +214,15 @@ export class ReplicatedCoordination implements Coordination {
     for (const process of this.#processes) process?.heal();
   }
 
-  #some(): SimulatedReplica | undefined {
+  #pickProcess(): SimulatedReplica | undefined {
     const leader = this.#random.chance(LEADER_SHARE) ? this.#leader : undefined;
     return leader ?? this.#processes[this.#random.below(this.#processes.length)];
   }
 
-  /** The servers know at once of a process that has ended, but not of a machine that has. */
-  #crashed(coordinator: number, name: string, isClean: boolean): void {
+  /** The servers notice a process exit immediately, but not a machine crash. */
+  #onCrash(coordinator: number, name: string, isClean: boolean): void {
     const { counts, spans } = this.#world;
-    const isLeader = this.#watch.current?.name.startsWith(`${name}-`);
+    const isLeader = this.#termTracker.current?.name.startsWith(`${name}-`);
     counts.coordinatorCrashes++;
     this.#processes[coordinator] = undefined;
     if (isClean) this.#cluster.clients.delete(name);
@@ -237,7 +236,7 @@ export class ReplicatedCoordination implements Coordination {
   }
 
   #isolate(): void {
-    const process = this.#some();
+    const process = this.#pickProcess();
     if (process === undefined) return;
     const { counts, net, options: { faults } } = this.#world;
     counts.isolations++;

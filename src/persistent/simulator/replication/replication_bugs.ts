@@ -1,8 +1,4 @@
-/**
- * Deliberate bugs of coordinators that share a replicated store.
- *
- * @module
- */
+/** Planted bugs in coordinators that share a replicated store. */
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import { Coordinator, type CoordinatorOptions } from "../../protocol/coordinator.ts";
@@ -18,73 +14,73 @@ import type { PersistentBug } from "../planted_bug.ts";
 import { type PersistentMakers, REAL_PROTOCOLS } from "../persistent_simulation_options.ts";
 import type { SendCall, ServerCall } from "./replication_options.ts";
 
-/** The bugs, each with what the real protocol does at that point and what happens here. */
+/** Each comment compares the correct behaviour with the bug. */
 export const REPLICATION_BUGS: readonly PersistentBug[] = [
   {
-    // right:  append the entry if the stream ends where this coordinator thinks it does
-    // here:   append it
+    // correct: append the entry only if the stream ends at the expected index
+    // bug: append it unconditionally
     name: "append-without-index",
     explanation:
-      "coordinators append entries without saying where they expect the stream to end, so a leader " +
-      "that has been replaced goes on, and two messages get the same number",
+      "coordinators append entries without an expected index, so a deposed leader keeps writing, " +
+      "and two messages get the same number",
     caughtBy: "order",
     ...onServers({
       between: (send) => (call, onOutcome) => send({ ...call, isUnconditional: true }, onOutcome),
     }),
   },
   {
-    // right:  append the entry; wait until the servers have stored it; answer
-    // here:   append the entry; answer
+    // correct: append the entry; wait until the servers have stored it; reply
+    // bug: append the entry; reply
     name: "answer-before-stored",
     explanation:
-      "the leader answers requests as soon as their entry is on its way to the servers, so messages " +
-      "are lost that their senders believe are safe",
+      "the leader replies to requests as soon as it has sent their entry to the servers, so " +
+      "messages are lost that their senders believe are safe",
     caughtBy: "durable",
     ...onServers({ between: withoutWaiting }),
   },
   {
-    // right:  even an answer that changes nothing waits for an entry, which proves who leads
-    // here:   it is given at once
+    // correct: even a reply that changes nothing waits for an entry, which proves leadership
+    // bug: it is sent immediately
     name: "deposed-leader-refuses",
     explanation:
-      "the leader refuses requests of non-members without asking the servers, so one that has been replaced " +
-      "answers from what is no longer true",
+      "the leader refuses requests of non-members without asking the servers, so a deposed " +
+      "leader replies from stale state",
     caughtBy: "leader",
-    ...onServers({ makeCoordinator: (...words) => new CurtCoordinator(...words) }),
+    ...onServers({ makeCoordinator: (...args) => new EarlyRefusalCoordinator(...args) }),
   },
   {
-    // right:  tell the status when an entry has proven who leads
-    // here:   tell it at once
+    // correct: report the status once an entry has proven leadership
+    // bug: report it immediately
     name: "deposed-leader-tells-status",
     explanation:
-      "a coordinator that takes itself for the leader tells the status at once, so participants " +
-      "hear what is no longer true",
+      "a coordinator that believes it is the leader reports the status without confirming that, " +
+      "so participants get stale state",
     caughtBy: "leader",
     ...onServers({ confirm: (_, onConfirmed) => onConfirmed() }),
   },
   {
-    // right:  an entry that isn't found is deleted only if the stream begins after it
-    // here:   it is deleted
+    // correct: a missing entry counts as deleted only if the stream starts after it
+    // bug: it always counts as deleted
     name: "lagging-taken-for-deleted",
     explanation:
-      "an entry that a lagging server doesn't have yet is taken for deleted, so a member that comes " +
-      "back after td isn't sent all messages of the last td",
+      "an entry that a lagging server doesn't have yet is treated as deleted, so a member that " +
+      "reconnects after td isn't sent all messages of the last td",
     caughtBy: "promised",
-    ...onServers({ replicaParts: { makeStream: (world) => new CredulousStream(world) } }),
+    ...onServers({ replicaParts: { makeStream: (world) => new StaleReadStream(world) } }),
   },
   {
-    // right:  a new leader continues the time that it has heard from the one before
-    // here:   it goes by its machine's clock
+    // correct: a new leader continues the time that it heard from its predecessor
+    // bug: it uses its machine's clock
     name: "own-clock",
     explanation:
-      "each leader goes by the clock of its own machine, so after a change of leader, members seem " +
-      "to have been away for longer or shorter than they were",
+      "each leader uses its own machine's clock, so after a change of leader, members seem to " +
+      "have been away for longer or shorter than they were",
     caughtBy: "time",
-    ...onServers({ replicaParts: { makeClock: () => new DeafClock() } }),
+    ...onServers({ replicaParts: { makeClock: () => new LocalOnlyClock() } }),
   },
   {
-    // right:  a leader whose machine has a new address begins a new term with it
-    // here:   the address is determined once, at the start
+    // correct: a leader whose machine gets a new address starts a new term with that address
+    // bug: the address is determined once, at the start
     name: "leader-keeps-old-address",
     explanation:
       "a leader whose machine gets a new address keeps advertising the old one, so the other " +
@@ -93,12 +89,12 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     ...onServers({ moved: () => {} }),
   },
   {
-    // right:  append the entry if the stream still has the one before
-    // here:   if the stream's last number is that of the one before, which a purge doesn't change
+    // correct: append the entry only if the stream still has the previous one
+    // bug: only compare the stream's last index, which a purge doesn't change
     name: "purge-unnoticed",
     explanation:
-      "the leader goes on appending to a stream that has been purged, so it acknowledges messages that " +
-      "the next leader can't deliver",
+      "the leader keeps appending to a stream that has been purged, so it acknowledges messages " +
+      "that the next leader can't deliver",
     caughtBy: "loss",
     ...onServers({
       between: (send) => (call, onOutcome) =>
@@ -106,8 +102,8 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     }),
   },
   {
-    // right:  a change of the members is in the bucket as well before it is acknowledged
-    // here:   it gets there with the next upkeep
+    // correct: a membership change is also written to the bucket before it is acknowledged
+    // bug: it is written there with the next maintenance
     name: "members-only-in-stream",
     explanation:
       "a registration is acknowledged when only the stream has it, so trimming the stream removes members",
@@ -115,35 +111,35 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     ...onServers({ replicaParts: { makeUpkeep: (world) => new LateUpkeep(world) } }),
   },
   {
-    // right:  record messages that the stream has lost, and let members skip them
-    // here:   take them for a failure of the servers
+    // correct: record the messages that the stream has lost, and let members skip them
+    // bug: treat the loss as a server failure
     name: "trimmed-taken-for-failure",
     explanation:
       "the leader keeps asking for messages that were trimmed from the stream, so members get nothing more",
     caughtBy: "liveness",
-    ...onServers({ replicaParts: { makeStream: (world) => new InsistentStream(world) } }),
+    ...onServers({ replicaParts: { makeStream: (world) => new NoSkipStream(world) } }),
   },
   {
-    // right:  a bucket or a coordinator that is ahead of the stream proves a restore, which is recorded
-    // here:   go on from the stream
+    // correct: a bucket or coordinator that is ahead of the stream proves a restore; record it
+    // bug: continue from the stream
     name: "snapshot-restore-unrecorded",
     explanation:
-      "a leader goes on from a restored stream without recording it, although the bucket is ahead, so " +
-      "members that were behind aren't told",
+      "a leader continues from a restored stream without recording the restore, although the " +
+      "bucket is ahead, so members that were behind aren't notified",
     caughtBy: "loss",
     ...onServers({
       replicaParts: { salvage: (reader, term) => ({ ...reader.salvage(term), loss: null }) },
     }),
   },
   {
-    // right:  keep a reserve; when the stream is full, delete it, and then what members have got
-    // here:   write until the servers refuse
+    // correct: keep a reserve; when the stream is full, delete the reserve, then delivered messages
+    // bug: write until the servers refuse
     name: "full-store-without-reserve",
     explanation:
       "the leader fills the stream to its limit, so there is no room to record that members have " +
       "caught up or are removed, and the store stays full",
     caughtBy: "liveness",
-    ...onServers({ replicaParts: { makeSpace: (...words) => new UnreservedSpace(...words) } }),
+    ...onServers({ replicaParts: { makeSpace: (...args) => new NoReserveSpace(...args) } }),
   },
 ];
 
@@ -153,7 +149,7 @@ function onServers(
   return { makers: { ...REAL_PROTOCOLS, ...makers }, needsServers: true };
 }
 
-/** Sends entries one after the other, and tells the leader at once that they are stored. */
+/** Sends entries one at a time, but reports them to the leader as stored immediately. */
 function withoutWaiting(send: SendCall): SendCall {
   const queue: ServerCall[] = [];
   let hasFailed = false;
@@ -174,8 +170,8 @@ function withoutWaiting(send: SendCall): SendCall {
   };
 }
 
-/** Doesn't keep strangers waiting. */
-class CurtCoordinator extends Coordinator {
+/** Refuses non-members immediately, without confirming its leadership. */
+class EarlyRefusalCoordinator extends Coordinator {
   readonly #outbox: CoordinatorOutbox;
 
   constructor(options: CoordinatorOptions, outbox: CoordinatorOutbox, now: Millis) {
@@ -191,16 +187,16 @@ class CurtCoordinator extends Coordinator {
   }
 }
 
-/** Believes the first server that answers. */
-class CredulousStream extends EntryStream {
+/** Trusts the first server that replies. */
+class StaleReadStream extends EntryStream {
   // deno-lint-ignore require-yield
   protected override *skipDeleted(index: number): Task<number> {
     return index + 1;
   }
 }
 
-/** Expects every message to be there. */
-class InsistentStream extends EntryStream {
+/** Treats a deleted message as a failure. */
+class NoSkipStream extends EntryStream {
   override *messagesAfter(after: number, end: Mark): Task<Following> {
     const following = yield* super.messagesAfter(after, end);
     if (following.missing !== null) throw new StreamFailure("a message has been deleted");
@@ -213,27 +209,27 @@ class InsistentStream extends EntryStream {
   }
 }
 
-/** Doesn't keep a turn waiting for the bucket. */
+/** Doesn't write to the bucket before acknowledging. */
 class LateUpkeep extends StoreUpkeep {
   override *saveRoster(): Task<void> {
-    // That is the bug.
+    // The bug: the roster isn't saved.
   }
 }
 
 /** Accepts every message, and neither keeps a reserve nor compacts. */
-class UnreservedSpace extends StoreSpace {
+class NoReserveSpace extends StoreSpace {
   override get isCheckDue(): boolean {
     return false;
   }
 
   override *prepare(): Task<void> {
-    // That is the bug.
+    // The bug: no reserve is written.
   }
 }
 
-/** Doesn't listen to leaders. */
-class DeafClock extends GroupClock {
+/** Ignores the time that leaders report. */
+class LocalOnlyClock extends GroupClock {
   override heard(): void {
-    // That is the bug.
+    // The bug: the time is discarded.
   }
 }

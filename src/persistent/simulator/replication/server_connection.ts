@@ -1,8 +1,6 @@
 /**
- * A coordinator's connection to one of the servers. It carries calls to the stream, and pings between
- * coordinators; each ends in an outcome or, after a time, in a failure.
- *
- * @module
+ * A coordinator's connection to one of the servers. It carries calls to the stream, and pings
+ * between coordinators. Each call ends with a result or times out.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -14,41 +12,41 @@ import type { PersistentWorld } from "../persistent_world.ts";
 import type { ServerCall } from "./replication_options.ts";
 import type { Server, SimulatedServers } from "./simulated_servers.ts";
 
-/** How long a host waits for the outcome of a call, and of a ping. */
-const CALL_MS: Millis = 2000;
-const PING_MS: Millis = 1000;
+/** The timeouts of a call and of a ping. */
+const CALL_TIMEOUT_MS: Millis = 2000;
+const PING_TIMEOUT_MS: Millis = 1000;
 
-/** The longest that it takes to go to another server. */
+/** The longest time to fail over to another server. */
 const RECONNECT_MAX_MS: Millis = 500;
 
 const NO_ANSWER = new StreamFailure("the servers don't answer");
 
-/** What all connections share. */
+/** The state that all connections share. */
 export interface Cluster {
   readonly world: PersistentWorld;
   readonly random: Random;
   readonly servers: SimulatedServers;
-  /** By the names of their processes, as long as the servers take those for alive. */
+  /** By process name, for as long as the servers consider the process alive. */
   readonly clients: Map<string, ServerConnection>;
 }
 
-/** The process at this end. */
+/** The coordinator process that owns a connection. */
 export interface ServerClient {
-  /** Does something as soon as the process runs; never, if it has crashed. */
+  /** Runs `action` as soon as the process isn't paused; never, if it has crashed. */
   awake(action: () => void): void;
   pinged(): Pong;
 }
 
-/** A connection, made anew when its server crashes. */
+/** Reconnects when its server crashes. */
 export class ServerConnection {
-  /** Nothing gets through before this. */
+  /** No message gets through before this time. */
   cutUntil: Millis = 0;
-  /** A firewall resets the connection, and rejects new ones, before this. */
+  /** Until this time, a firewall resets the connection and rejects new ones. */
   #rejectedUntil: Millis = 0;
   readonly #cluster: Cluster;
   readonly #client: ServerClient;
   #server: Server;
-  /** How often that server had crashed when the connection was made. */
+  /** The server's crash count when the connection was opened. */
   #crashes: number;
   #isReconnecting = false;
 
@@ -59,63 +57,63 @@ export class ServerConnection {
     this.#crashes = this.#server.crashes;
   }
 
-  /** Makes a call. The process gets its outcome when it runs. */
+  /** Sends a call. The process gets the result once it isn't paused. */
   send(call: ServerCall, onOutcome: (outcome: unknown) => void): void {
     const { world: { time, counts }, servers, random } = this.#cluster;
     if (call.type === "pause") {
       return time.after(call.ms, () => this.#client.awake(() => onOutcome(null)));
     }
-    const failsAt = time.nowMs + (call.type === "ping" ? PING_MS : CALL_MS);
-    let isOver = false;
-    const end = (outcome: unknown) => {
-      if (isOver) return;
-      isOver = true;
+    const failsAt = time.nowMs + (call.type === "ping" ? PING_TIMEOUT_MS : CALL_TIMEOUT_MS);
+    let isSettled = false;
+    const settle = (outcome: unknown) => {
+      if (isSettled) return;
+      isSettled = true;
       this.#client.awake(() => {
-        // A process that was stopped may see its timer first.
+        // A process that was paused may see its timeout before the reply.
         if (time.nowMs > failsAt && random.chance(0.5)) outcome = NO_ANSWER;
         if (outcome instanceof StreamFailure) counts.failedCalls++;
         onOutcome(outcome);
       });
     };
-    time.at(failsAt, () => end(NO_ANSWER));
+    time.at(failsAt, () => settle(NO_ANSWER));
     const answer = (outcome: unknown) => {
-      if (!servers.isUnlucky()) this.#pass(() => end(outcome));
+      if (!servers.isUnlucky()) this.#transmit(() => settle(outcome));
     };
-    this.#pass((server) => {
+    this.#transmit((server) => {
       if (call.type === "ping") return this.#ping(server, call.name, answer);
       servers.receive(server, {
         call,
         answer,
         get hasFailed() {
-          return isOver;
+          return isSettled;
         },
       });
     });
   }
 
-  /** Servers that are cut off from each other don't know each other's clients. */
+  /** Servers that are partitioned from each other can't reach each other's clients. */
   #ping(server: Server, name: string, answer: (pong: Pong | null) => void): void {
     const { world, servers, clients } = this.#cluster;
     const other = clients.get(name);
     if (server.outage === "stopped") return;
     if (other === undefined) return answer(null);
-    const isApart = other.#server !== server &&
+    const isPartitioned = other.#server !== server &&
       [other.#server.outage, server.outage].includes("cut");
-    if (isApart || !other.#isUp || servers.isUnlucky()) {
+    if (isPartitioned || !other.#isUp || servers.isUnlucky()) {
       world.counts.missedPings++;
       return answer(null);
     }
     if (other.#server.outage === "stopped") return;
-    other.#pass(() =>
+    other.#transmit(() =>
       other.#client.awake(() => {
         const bytes = encodePlain(other.#client.pinged());
-        other.#pass(() => answer(decodePong(bytes)));
+        other.#transmit(() => answer(decodePong(bytes)));
       })
     );
   }
 
-  /** Takes something to its server, or from there. */
-  #pass(onArrival: (server: Server) => void): void {
+  /** Carries a message to or from the server. */
+  #transmit(onArrival: (server: Server) => void): void {
     const { world: { time }, servers } = this.#cluster;
     if (!this.#isUp) return this.#reconnect();
     const server = this.#server;
@@ -125,13 +123,16 @@ export class ServerConnection {
     });
   }
 
-  /** A firewall rejects it until then. To the servers, the process seems to have exited. */
+  /**
+   * Rejects the connection until `until`, as a firewall would. To the servers, the process appears
+   * to have exited.
+   */
   reject(until: Millis): void {
     this.#rejectedUntil = Math.max(this.#rejectedUntil, until);
     this.check();
   }
 
-  /** Its server may have crashed. */
+  /** Reconnects if the server has crashed. */
   check(): void {
     if (!this.#isUp) this.#reconnect();
   }

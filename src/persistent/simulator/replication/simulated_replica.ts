@@ -1,10 +1,9 @@
 /**
- * The process of one of several coordinators, from its start to its crash, as its host runs it.
+ * The process of a replicated coordinator, from its start to its crash, driven as a host would
+ * drive it.
  *
- * A leader's requests go to its term. A follower passes them on to the leader, and closes those
- * connections when the leader changes. Without a leader they wait for a while.
- *
- * @module
+ * A leader handles requests in its term. A follower relays them to the leader, and closes those
+ * connections when the leader changes. Without a leader, requests wait for a while.
  */
 
 import type { Address } from "../../../core/protocol/address.ts";
@@ -24,65 +23,66 @@ import { type Asker, SimulatedTerm, type TermProcess } from "./simulated_term.ts
 import type { Heard, TermWatch, WatchedTerm } from "./term_watch.ts";
 import { WatchedCoordinator } from "./watched_coordinator.ts";
 
-/** How long a connection waits for a leader, in the usual times between two heartbeats: as with real
- * hosts, less than a participant waits before it goes to the next coordinator. */
-const LEADERLESS_SIGNS = 2 / 3;
+/**
+ * How long a request waits for a leader, in heartbeat intervals. As on real hosts, this is less
+ * than a participant waits before it tries the next coordinator.
+ */
+const LEADERLESS_HEARTBEATS = 2 / 3;
 
-/** Less than in a real store, so that it is used up and compacted during a run. */
+/** Smaller than in a real store, so that a run uses it up and compacts. */
 const RESERVE_BYTES = 8192;
 
-/** It crashes after this time if it has taken fewer steps than it was to. */
-const FUSE_MS: Millis = 500;
+/** A planned crash happens after this time, even if the process has taken too few steps. */
+const CRASH_TIMEOUT_MS: Millis = 500;
 
-/** A process and its place in the world. */
+/** The machine on which a replica runs. */
 export interface ReplicaMachine {
   readonly coordinator: number;
-  /** No other process ever has it. */
+  /** Unique among all processes of a run. */
   readonly name: string;
-  /** How far the machine's clock is ahead. */
+  /** The offset of the machine's clock. */
   readonly aheadMs: Millis;
-  /** Where the machine is now. */
+  /** Returns the machine's current address. */
   address(): Address;
-  /** The process that a connection to an address reaches, if any. */
+  /** Returns the process that is reachable at `address`, if any. */
   processAt(address: Address): SimulatedReplica | undefined;
-  /** It has crashed. Unless that `isClean`, nobody is told. */
+  /** Called after the process has crashed. Its peers are notified only if `isClean`. */
   onCrash(isClean: boolean): void;
 }
 
-/** The process. */
 export class SimulatedReplica implements TermProcess {
   readonly coordinator: number;
   readonly connection: ServerConnection;
-  /** Its term; null unless it takes itself for the leader. */
+  /** The current term; null unless the process believes that it is the leader. */
   term: SimulatedTerm | null = null;
-  /** Whom it follows; null if nobody. */
+  /** The leader that the process follows, if any. */
   leader: Leader | null = null;
-  /** Why it can't use the store; null if it can. */
+  /** Why the process can't use the store; null if it can. */
   trouble: string | null = null;
   readonly #cluster: Cluster;
-  readonly #watch: TermWatch;
+  readonly #termTracker: TermWatch;
   readonly #machine: ReplicaMachine;
   readonly #send: SendCall;
   readonly #replica: Replica;
   #clock = new GroupClock();
-  /** The term that it has asked for last, and the one whose time it knows. */
-  #asked: WatchedTerm | null = null;
+  /** The term that the process last tried to start, and the term whose time it last heard. */
+  #proposedTerm: WatchedTerm | null = null;
   #heard: Heard | null = null;
-  /** What it has last made of the store. */
+  /** The state that the process last recovered from the store. */
   #salvage: Salvage | null = null;
-  /** Those whose requests it has passed on, and those who wait for a leader. */
-  readonly #passedOn = new Set<Asker>();
+  /** The requests that were relayed to the leader, and those that wait for a leader. */
+  readonly #relayed = new Set<Asker>();
   readonly #waiting = new Set<Asker>();
   readonly #gate = new PauseGate();
-  /** How many more steps it takes. */
+  /** The number of steps before a planned crash. */
   #stepsLeft = Infinity;
 
-  constructor(cluster: Cluster, watch: TermWatch, machine: ReplicaMachine) {
+  constructor(cluster: Cluster, termTracker: TermWatch, machine: ReplicaMachine) {
     const { options } = cluster.world;
     const { coordinator, name } = machine;
     this.coordinator = coordinator;
     this.#cluster = cluster;
-    this.#watch = watch;
+    this.#termTracker = termTracker;
     this.#machine = machine;
     this.connection = new ServerConnection(cluster, {
       awake: (action) => this.awake(action),
@@ -100,20 +100,20 @@ export class SimulatedReplica implements TermProcess {
         pushPauseMs,
         seed: cluster.random.uint32(),
         limits: limitsOf(options),
-        replication: replicationLimitsOf(options),
+        replication: replicationLimits(options),
       },
       {
         call: (number, call) => this.#call(number, call),
         lead: (begin) => {
           this.#follow(null);
-          this.term = new SimulatedTerm(cluster, this.#asked!, this);
-          this.#heard = { name: this.#asked!.name, roundTripMs: 0 };
+          this.term = new SimulatedTerm(cluster, this.#proposedTerm!, this);
+          this.#heard = { name: this.#proposedTerm!.name, roundTripMs: 0 };
           this.term.begin(begin);
           this.#serveWaiting();
         },
         follow: (leader) => this.#follow(leader),
         trouble: (reason) => this.trouble = reason,
-        warn: () => {}, // The checkers judge what members are told.
+        warn: () => {}, // The checkers only look at what members receive.
       },
       this.now(),
       this.#parts(),
@@ -125,13 +125,13 @@ export class SimulatedReplica implements TermProcess {
     const parts = { ...REPLICA_PARTS, ...world.options.makers!.replicaParts };
     return {
       ...parts,
-      salvage: (...words) => this.#salvage = parts.salvage(...words),
+      salvage: (...args) => this.#salvage = parts.salvage(...args),
       makeClock: () => this.#clock = parts.makeClock(),
-      makeCoordinator: (...words) => {
+      makeCoordinator: (...args) => {
         const host = this.term!;
         const arrivalOf = (connection: number) => host.arrivalOf(connection);
-        const place = { world, watch: this.#watch, term: host.watched, arrivalOf };
-        return new WatchedCoordinator(place, ...words).coordinator;
+        const context = { world, watch: this.#termTracker, term: host.watched, arrivalOf };
+        return new WatchedCoordinator(context, ...args).coordinator;
       },
     };
   }
@@ -152,38 +152,42 @@ export class SimulatedReplica implements TermProcess {
     return false;
   }
 
-  /** Crashes it after so many more steps; or after a while if there are fewer. */
+  /**
+   * Crashes the process after `steps` more steps, or after `CRASH_TIMEOUT_MS` if it takes fewer.
+   */
   crashAfter(steps: number): void {
     this.#stepsLeft = steps;
-    this.#cluster.world.time.after(steps === 0 ? 0 : FUSE_MS, () => {
+    this.#cluster.world.time.after(steps === 0 ? 0 : CRASH_TIMEOUT_MS, () => {
       if (!this.#gate.isCrashed && this.#stepsLeft !== Infinity) this.#crash();
     });
   }
 
-  /** Its machine has a new address. */
+  /** Called when the machine gets a new address. */
   moved(): void {
     const { moved = (replica, address) => replica.moved(address) } = this.#cluster.world.options
       .makers!;
     this.awake(() => moved(this.#replica, this.#machine.address()));
   }
 
-  /** Stops it. Returns false if it is stopped already. */
+  /** Pauses the process. Returns false if it is already paused. */
   sleep(): boolean {
     return this.#gate.pause();
   }
 
-  /** It goes on. */
   wake(): void {
     this.#gate.resume();
   }
 
-  /** From now on it runs, and doesn't crash. */
+  /** Resumes the process, and cancels a planned crash. */
   heal(): void {
     this.#stepsLeft = Infinity;
     this.wake();
   }
 
-  /** Nothing that it does from now on has any effect; its parts are removed after the step. */
+  /**
+   * Nothing that the process does from now on has any effect. Its connections are closed after the
+   * current step.
+   */
   #crash(): void {
     this.#gate.crash();
     const { world, random } = this.#cluster;
@@ -191,7 +195,7 @@ export class SimulatedReplica implements TermProcess {
       const isClean = random.chance(0.5);
       this.term?.end(isClean);
       if (isClean) {
-        for (const asker of [...this.#passedOn, ...this.#waiting]) asker.answer(null);
+        for (const requester of [...this.#relayed, ...this.#waiting]) requester.answer(null);
       }
       this.#machine.onCrash(isClean);
     });
@@ -203,7 +207,7 @@ export class SimulatedReplica implements TermProcess {
     if (call.type !== "pause" && !this.step()) return;
     if (call.type === "append" && call.entry.leader !== null) {
       const time = this.#clock.read(this.now());
-      this.#asked = this.#watch.asked(
+      this.#proposedTerm = this.#termTracker.asked(
         call.entry.term,
         this.coordinator,
         time,
@@ -216,13 +220,13 @@ export class SimulatedReplica implements TermProcess {
       if (this.#gate.isCrashed) return;
       const { leader } = this;
       this.#replica.answered(number, outcome, this.now());
-      if (call.type === "ping") this.#ponged(outcome, leader, this.now() - askedAt);
+      if (call.type === "ping") this.#onPong(outcome, leader, this.now() - askedAt);
       this.term?.watchDeadline();
     });
   }
 
-  /** It has heard a term if it follows that term: from now on, or as before. */
-  #ponged(outcome: unknown, leaderBefore: Leader | null, roundTripMs: Millis): void {
+  /** A pong counts as hearing a term only if the process follows that term, newly or as before. */
+  #onPong(outcome: unknown, leaderBefore: Leader | null, roundTripMs: Millis): void {
     const { term = null } = (outcome ?? {}) as Partial<Pong>;
     if (term === null || this.leader === null) return;
     if (this.leader !== leaderBefore || term === this.#heard?.name) {
@@ -232,33 +236,35 @@ export class SimulatedReplica implements TermProcess {
 
   // --- requests
 
-  /** Takes a request of a participant. */
-  ask(asker: Asker): void {
-    if (this.term !== null) return this.term.ask(asker);
-    if (this.leader !== null) return this.#passOn(asker, this.leader);
-    this.#waiting.add(asker);
+  /** Handles a participant's request. */
+  ask(requester: Asker): void {
+    if (this.term !== null) return this.term.ask(requester);
+    if (this.leader !== null) return this.#relay(requester, this.leader);
+    this.#waiting.add(requester);
     const { time, options: { signOfLifeMs = USUAL_SIGN_MS } } = this.#cluster.world;
-    time.after(LEADERLESS_SIGNS * signOfLifeMs, () =>
+    time.after(LEADERLESS_HEARTBEATS * signOfLifeMs, () =>
       this.awake(() => {
-        if (this.#waiting.delete(asker)) asker.answer(null);
+        if (this.#waiting.delete(requester)) requester.answer(null);
       }));
   }
 
-  /** What was passed on once isn't passed on again, or it might go in circles. */
-  #passOn(asker: Asker, { address }: Leader): void {
+  /** Relays a request to the leader. A request is relayed only once, to avoid loops. */
+  #relay(requester: Asker, { address }: Leader): void {
     if (!this.step()) return;
     const { world: { time }, servers } = this.#cluster;
     const answer: Asker["answer"] = (answer) =>
       time.after(servers.delayMs(), () =>
         this.awake(() => {
-          if (this.#passedOn.delete(asker) && this.step()) asker.answer(answer);
+          if (this.#relayed.delete(requester) && this.step()) requester.answer(answer);
         }));
-    this.#passedOn.add(asker);
+    this.#relayed.add(requester);
     time.after(servers.delayMs(), () => {
-      if (!this.#passedOn.has(asker)) return; // Closed while it was connecting.
+      if (!this.#relayed.has(requester)) return; // The connection was closed while connecting.
       const leader = this.#machine.processAt(address);
       if (leader === undefined) return answer(null);
-      leader.awake(() => leader.term === null ? answer(null) : leader.ask({ ...asker, answer }));
+      leader.awake(() =>
+        leader.term === null ? answer(null) : leader.ask({ ...requester, answer })
+      );
     });
   }
 
@@ -267,29 +273,31 @@ export class SimulatedReplica implements TermProcess {
     this.term?.end(true);
     this.term = null;
     this.leader = leader;
-    for (const asker of this.#passedOn) asker.answer(null);
-    this.#passedOn.clear();
+    for (const requester of this.#relayed) requester.answer(null);
+    this.#relayed.clear();
     if (leader !== null) this.#serveWaiting();
   }
 
   #serveWaiting(): void {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
-    for (const asker of waiting) this.ask(asker);
+    for (const requester of waiting) this.ask(requester);
   }
 }
 
-/** The limits that a run sets. No answer is forgotten for lack of room, but there is no room for a
- * million either: each start would take longer than most runs. Participants here wait for an answer
- * for the time between two heartbeats, so a stop of that length must be noticed. */
-function replicationLimitsOf(options: PersistentSimulationOptions): ReplicationLimits {
+/**
+ * Returns the replication limits for a run. The reply cache is large enough never to evict, but far
+ * below a million entries, whose allocation would take longer than most runs. Simulated
+ * participants wait one heartbeat interval for a reply, so a pause of that length must be detected.
+ */
+function replicationLimits(options: PersistentSimulationOptions): ReplicationLimits {
   const answers = Math.max(1024, 8 * options.participants * options.messages);
-  const signMs = options.signOfLifeMs ?? USUAL_SIGN_MS;
+  const heartbeatMs = options.signOfLifeMs ?? USUAL_SIGN_MS;
   const limits = {
     ...REPLICATION_LIMITS,
-    pulseMs: signMs / 2,
-    aloofMs: signMs,
-    recreateMs: 5 * signMs,
+    pulseMs: heartbeatMs / 2,
+    aloofMs: heartbeatMs,
+    recreateMs: 5 * heartbeatMs,
     reserveBytes: RESERVE_BYTES,
   };
   for (const name of Object.keys(limits) as (keyof SimulatedLimits)[]) {

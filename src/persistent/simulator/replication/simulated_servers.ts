@@ -1,11 +1,9 @@
 /**
- * The servers of a replicated store, by what JetStream promises and no more.
+ * The servers of a replicated store, modelled on what JetStream guarantees and no more.
  *
- * Writes take effect in one order, and only while a majority is connected and has elected a leader. One
- * that isn't answered may take effect at any later time, or never. Any server answers reads, with what
- * it has.
- *
- * @module
+ * Writes take effect in one order, and only while a majority is connected and has elected a leader.
+ * An unanswered write may take effect at any later time, or never. Any server may answer a read,
+ * from its own possibly stale state.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -15,18 +13,17 @@ import { StreamFailure } from "../../protocol/replication/tasks.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import { type Read, read, type StoreState, StreamStates, type Write } from "./stream_states.ts";
 
-/** What isn't on disk gets there within this time, on servers that don't sync each write. */
+/** The sync interval of servers that don't sync each write. */
 const SYNC_INTERVAL_MS: Millis = 120_000;
 
-/** What can befall a server. One that is `cut` off from the others still serves its clients. */
+/** A server fault. A server that is `cut` off from the others still serves its clients. */
 export type Outage = "crashed" | "stopped" | "cut";
 
-/** One server. */
 export interface Server {
   outage: Outage | null;
-  /** Counts its crashes: each ends all connections to it. */
+  /** The number of crashes so far. Each one breaks all connections to the server. */
   crashes: number;
-  /** Since when it has missed what the others agree on, and until when it will. */
+  /** The period in which the server lags behind the others. */
   behindSince: Millis;
   behindUntil: Millis;
 }
@@ -34,19 +31,18 @@ export interface Server {
 /** A call that has reached a server. */
 export interface Arrived<Type = Write | Read> {
   readonly call: Type;
-  /** Whether its caller has been told that it failed. */
+  /** Whether the caller has already been told that the call failed. */
   readonly hasFailed: boolean;
   answer(outcome: unknown): void;
 }
 
-/** Sees what the servers store. */
+/** Observes what the servers store. */
 export interface StreamObserver {
   stored(entry: Entry): void;
-  /** The entries after this one are gone, though they were acknowledged. */
+  /** The entries after `index` were lost, although they had been acknowledged. */
   lostAfter(index: number): void;
 }
 
-/** The servers. */
 export class SimulatedServers {
   readonly all: readonly Server[];
   readonly states = new StreamStates();
@@ -55,10 +51,13 @@ export class SimulatedServers {
   readonly #observer: StreamObserver;
   /** Null during an election, and without a majority. */
   #leader: Server | null;
-  /** Counts the changes that end an election, or what a leader has under way. */
+  /** Increases with each change that cancels an election or the leader's pending writes. */
   #epoch = 0;
-  /** The append that the leader has accepted but not stored, and how many it has refused for it. */
-  #underWay: { refused: number } | null = null;
+  /**
+   * The append that the leader has accepted but not yet stored, and the number of appends refused
+   * meanwhile.
+   */
+  #pendingAppend: { refused: number } | null = null;
   #fullUntil: Millis = 0;
   #isHealed = false;
 
@@ -71,37 +70,37 @@ export class SimulatedServers {
     this.#leader = this.all[0]!;
   }
 
-  /** How long the next message takes between any two servers or coordinators. */
+  /** Draws the delay of a message between two servers or coordinators. */
   delayMs(): Millis {
     const halfMs = this.#world.options.faults.serverDelayMs / 2;
     return halfMs + this.#random.exponential(halfMs);
   }
 
-  /** Whether the next step of a call goes wrong by chance. */
+  /** Draws whether the next step of a call fails. */
   isUnlucky(): boolean {
     const { callLossRate } = this.#world.options.faults;
     return !this.#isHealed && callLossRate > 0 && this.#random.chance(callLossRate);
   }
 
-  /** A call arrives at one of them. */
-  receive(server: Server, arrived: Arrived): void {
+  /** Handles a call that arrives at `server`. */
+  receive(server: Server, incoming: Arrived): void {
     if (server.outage === "crashed") return;
-    const { type } = arrived.call;
-    if (server.outage === "stopped" || this.isUnlucky()) this.#holdUp(server, arrived);
+    const { type } = incoming.call;
+    if (server.outage === "stopped" || this.isUnlucky()) this.#dropOrDelay(server, incoming);
     else if (type === "locate") {
       const hasLeader = this.#leader !== null && server.outage !== "cut";
-      if (hasLeader) arrived.answer(read(this.states.latest, arrived.call as Read));
+      if (hasLeader) incoming.answer(read(this.states.latest, incoming.call as Read));
     } else if (type === "get" || type === "bounds" || type === "getCheckpoint") {
-      arrived.answer(this.#read(this.#stateFor(server), arrived.call as Read));
-    } else this.#write(server, arrived as Arrived<Write>);
+      incoming.answer(this.#read(this.#stateFor(server), incoming.call as Read));
+    } else this.#write(server, incoming as Arrived<Write>);
   }
 
-  /** It is lost, or comes again when nobody may be waiting for it any more. */
-  #holdUp(server: Server, arrived: Arrived): void {
+  /** Drops the call, or replays it later, when the caller may have timed out. */
+  #dropOrDelay(server: Server, incoming: Arrived): void {
     if (this.#random.chance(0.5)) return;
     const { time, options } = this.#world;
     const delayMs = this.delayMs() + this.#random.between(0, options.faults.lagMaxMs);
-    time.after(delayMs, () => this.receive(server, arrived));
+    time.after(delayMs, () => this.receive(server, incoming));
   }
 
   // --- reads
@@ -111,7 +110,7 @@ export class SimulatedServers {
     return read(state, call);
   }
 
-  /** What the server has that answers a client of this one: any that it is connected to. */
+  /** Returns the state that answers a read sent to `own`. Any server connected to it may answer. */
   #stateFor(own: Server): StoreState {
     const { time: { nowMs }, options: { faults: { lagRate, lagMaxMs } } } = this.#world;
     const server = own.outage === "cut" ? own : this.#pick(this.#connected)!;
@@ -122,35 +121,35 @@ export class SimulatedServers {
 
   // --- writes
 
-  #write(server: Server, arrived: Arrived<Write>): void {
+  #write(server: Server, incoming: Arrived<Write>): void {
     const { time, counts, options } = this.#world;
-    const { call } = arrived;
+    const { call } = incoming;
     if (this.#leader === null || server.outage === "cut") {
-      if (this.#random.chance(0.5)) arrived.answer(new StreamFailure("the stream has no leader"));
-      return this.#holdUp(server, arrived);
+      if (this.#random.chance(0.5)) incoming.answer(new StreamFailure("the stream has no leader"));
+      return this.#dropOrDelay(server, incoming);
     }
     if (time.nowMs < this.#fullUntil) {
       counts.failedCommits++;
-      return arrived.answer(new StreamFailure("the disk is full"));
+      return incoming.answer(new StreamFailure("the disk is full"));
     }
     const verdict = this.states.check(call);
-    if (verdict !== true) return arrived.answer(verdict);
+    if (verdict !== true) return incoming.answer(verdict);
     const isChecked = call.type === "append" && !call.isUnconditional;
-    if (isChecked && this.#underWay !== null) {
-      this.#underWay.refused++;
-      return arrived.answer(false);
+    if (isChecked && this.#pendingAppend !== null) {
+      this.#pendingAppend.refused++;
+      return incoming.answer(false);
     }
     const proposal = { refused: 0 };
-    if (isChecked) this.#underWay = proposal;
+    if (isChecked) this.#pendingAppend = proposal;
     const epoch = this.#epoch;
     const isStuck = this.isUnlucky();
     const stuckMs = isStuck ? this.#random.between(0, options.faults.lagMaxMs) : 0;
     time.after(2 * this.delayMs() + stuckMs, () => {
-      if (this.#underWay === proposal) this.#underWay = null;
-      if (epoch === this.#epoch && !isStuck) return arrived.answer(this.#apply(arrived));
+      if (this.#pendingAppend === proposal) this.#pendingAppend = null;
+      if (epoch === this.#epoch && !isStuck) return incoming.answer(this.#apply(incoming));
       counts.vainRefusals += proposal.refused;
-      // The next leader may have it.
-      this.#holdUp(this.#pick(this.all)!, arrived);
+      // The next leader may have the entry.
+      this.#dropOrDelay(this.#pick(this.all)!, incoming);
     });
   }
 
@@ -166,7 +165,7 @@ export class SimulatedServers {
 
   // --- faults
 
-  /** Something befalls a server until then: often their leader. Returns false if none is left. */
+  /** Fails a server, often the leader, until `until`. Returns false if no server is left. */
   fail(outage: Outage, until: Millis): boolean {
     const leader = this.#random.chance(0.5) ? this.#leader : null;
     const server = leader ?? this.#pick(this.#connected);
@@ -174,7 +173,7 @@ export class SimulatedServers {
     return server !== undefined;
   }
 
-  /** All of them are down until then, or a little less. */
+  /** Crashes all servers. Each restarts at `until` or somewhat earlier. */
   cutPower(until: Millis): void {
     const { time: { nowMs }, options } = this.#world;
     for (const server of this.all) {
@@ -185,12 +184,12 @@ export class SimulatedServers {
     this.#observer.lostAfter(this.states.latest.stream?.last ?? 0);
   }
 
-  /** Writes fail until then. */
+  /** Makes writes fail until `until`. */
   fillDisks(until: Millis): void {
     this.#fullUntil = Math.max(this.#fullUntil, until);
   }
 
-  /** From now on nothing is lost by chance. Outages end by themselves. */
+  /** Stops the random losses. Outages end on their own schedule. */
   heal(): void {
     this.#isHealed = true;
   }
@@ -204,19 +203,19 @@ export class SimulatedServers {
     const { crashes } = server;
     this.#elect();
     time.at(until, () => {
-      if (server.crashes !== crashes) return; // A power cut has come between.
+      if (server.crashes !== crashes) return; // A power cut has superseded this outage.
       server.outage = null;
       server.behindUntil = time.nowMs + this.#random.between(0, options.faults.lagMaxMs);
       this.#elect();
     });
   }
 
-  /** Finds a new leader if that is necessary, and possible. */
+  /** Elects a new leader if one is needed and a majority is connected. */
   #elect(): void {
     const { time, options, spans, counts } = this.#world;
     const hasMajority = 2 * this.#connected.length > this.all.length;
     if (hasMajority && this.#leader?.outage === null) return;
-    this.#leader = this.#underWay = null;
+    this.#leader = this.#pendingAppend = null;
     spans.begin("store", null);
     const epoch = ++this.#epoch;
     if (!hasMajority) return;

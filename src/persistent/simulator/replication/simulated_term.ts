@@ -1,7 +1,5 @@
 /**
- * The host of a term: it drives the turns, and keeps the connections, all of which end with the term.
- *
- * @module
+ * Hosts a leader's term: it drives the turns and owns the connections, which all end with the term.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -16,41 +14,40 @@ import type { WatchedTerm } from "./term_watch.ts";
 /** The longest turn of the event loop. */
 const TURN_MAX_MS: Millis = 1;
 
-/** Somebody who waits on a connection: a participant, or a coordinator that has passed a request on. */
+/** A client that waits on a connection: a participant, or a coordinator that relays a request. */
 export interface Asker {
-  /** Null: it asks for the status. */
+  /** Null for a status request. */
   readonly request: Request | null;
-  /** Answers and closes the connection. Null: without a word. */
+  /** Replies and closes the connection. Null closes it without a reply. */
   answer(answer: Reply | readonly MemberView[] | null): void;
 }
 
-/** The process that leads. */
+/** The leader's process. */
 export interface TermProcess {
   readonly coordinator: number;
-  /** The host's clock. */
+  /** Reads the host's clock. */
   now(): Millis;
-  /** Does something as soon as the process runs; never, if it has crashed. */
+  /** Runs `action` as soon as the process isn't paused; never, if it has crashed. */
   awake(action: () => void): void;
-  /** A step before which it may crash. Returns whether it survives. */
+  /** A point at which the process may crash. Returns whether it survives. */
   step(): boolean;
 }
 
-/** A term and its host. */
 export class SimulatedTerm {
   readonly watched: WatchedTerm;
   readonly #cluster: Cluster;
   readonly #process: TermProcess;
   readonly #links: SimulatedLinks;
-  readonly #askers = new Map<number, { readonly asker: Asker; readonly arrivedAt: Millis }>();
+  readonly #requesters = new Map<number, { readonly asker: Asker; readonly arrivedAt: Millis }>();
   #term: Term | null = null;
-  /** Whom the coordinator has called before the term was there. */
-  readonly #dials: (() => void)[] = [];
-  #numbers = 0;
+  /** Connection attempts that the coordinator made while the term was still being constructed. */
+  readonly #pendingDials: (() => void)[] = [];
+  #lastConnection = 0;
   #turnAt: Millis = Infinity;
 
-  constructor(cluster: Cluster, watched: WatchedTerm, process: TermProcess) {
+  constructor(cluster: Cluster, record: WatchedTerm, process: TermProcess) {
     this.#cluster = cluster;
-    this.watched = watched;
+    this.watched = record;
     this.#process = process;
     this.#links = new SimulatedLinks(cluster.world, this.#linksHost());
   }
@@ -59,7 +56,7 @@ export class SimulatedTerm {
     return this.#term!.members(this.#process.now());
   }
 
-  /** Whether it waits for the servers, which may have more than it knows. */
+  /** Whether the term is waiting for the servers, which may have stored more than it has seen. */
   get isInTurn(): boolean {
     return this.#term!.deadline === Infinity;
   }
@@ -68,45 +65,51 @@ export class SimulatedTerm {
     return this.#links.open;
   }
 
-  /** When the request on a connection arrived. */
+  /** Returns when the request on a connection arrived. */
   arrivalOf(connection: number): Millis {
-    return this.#askers.get(connection)!.arrivedAt;
+    return this.#requesters.get(connection)!.arrivedAt;
   }
 
-  /** Begins the term. */
   begin(make: (outbox: CoordinatorOutbox) => Term): void {
     this.watched.isActing = true;
     this.#term = make(this.#outbox());
-    for (const dial of this.#dials) dial();
+    for (const dial of this.#pendingDials) dial();
     this.watchDeadline();
   }
 
-  /** Closes all connections without a word. Unless that `isClean`, what is in flight is lost. */
+  /** Closes all connections without replying. Unless `isClean`, messages in flight are lost. */
   end(isClean: boolean): void {
     this.watched.isActing = false;
     this.#links.end(isClean);
-    if (isClean) { for (const { asker } of this.#askers.values()) asker.answer(null); }
+    if (isClean) {
+      for (const { asker: requester } of this.#requesters.values()) requester.answer(null);
+    }
   }
 
-  /** Takes a request. */
-  ask(asker: Asker): void {
+  ask(requester: Asker): void {
     const { confirm = (term, then) => term.confirm(then) } = this.#cluster.world.options.makers!;
-    const connection = ++this.#numbers;
-    this.#askers.set(connection, { asker, arrivedAt: this.#cluster.world.time.nowMs });
+    const connection = ++this.#lastConnection;
+    this.#requesters.set(connection, {
+      asker: requester,
+      arrivedAt: this.#cluster.world.time.nowMs,
+    });
     this.#input((term) => {
-      if (asker.request !== null) term.request(connection, asker.request);
+      if (requester.request !== null) term.request(connection, requester.request);
       else confirm(term, () => this.#answer(connection, this.members));
     });
   }
 
   #answer(connection: number, answer: Reply | readonly MemberView[]): void {
     if (!this.#process.step()) return;
-    const { asker, arrivedAt } = this.#askers.get(connection)!;
-    this.#askers.delete(connection);
+    const { asker: requester, arrivedAt } = this.#requesters.get(connection)!;
+    this.#requesters.delete(connection);
     if (arrivedAt >= (this.watched.answered?.arrivedAt ?? 0)) {
-      this.watched.answered = { what: asker.request === null ? "status" : "request", arrivedAt };
+      this.watched.answered = {
+        what: requester.request === null ? "status" : "request",
+        arrivedAt,
+      };
     }
-    asker.answer(answer);
+    requester.answer(answer);
   }
 
   // --- turns
@@ -118,7 +121,7 @@ export class SimulatedTerm {
     this.#endTurnAfter(random.chance(0.5) ? 0 : random.between(0, TURN_MAX_MS));
   }
 
-  /** Sees to it that a turn begins at the term's deadline. */
+  /** Schedules a turn at the term's deadline. */
   watchDeadline(): void {
     if (!this.watched.isActing) return;
     this.#endTurnAfter(Math.max(this.#term!.deadline - this.#process.now(), 0.001));
@@ -131,7 +134,7 @@ export class SimulatedTerm {
     this.#turnAt = at;
     time.at(at, () =>
       this.#process.awake(() => {
-        if (this.#turnAt !== at || !this.watched.isActing) return; // Replaced by an earlier one.
+        if (this.#turnAt !== at || !this.watched.isActing) return; // An earlier timer has replaced this one.
         this.#turnAt = Infinity;
         this.#term!.endTurn(this.#process.now());
         this.watchDeadline();
@@ -161,10 +164,10 @@ export class SimulatedTerm {
       reply: (connection, reply) => this.#answer(connection, reply),
       connect: (id, address, session, after, timeline) => {
         if (this.#term === null) {
-          this.#dials.push(() => outbox.connect(id, address, session, after, timeline));
+          this.#pendingDials.push(() => outbox.connect(id, address, session, after, timeline));
         } else if (this.#process.step()) {
-          const words = { ...timeline, id, session, after };
-          this.#links.connect(++this.#numbers, address, words);
+          const open = { ...timeline, id, session, after };
+          this.#links.connect(++this.#lastConnection, address, open);
         }
       },
       deliver: (link, messages) => {

@@ -1,11 +1,11 @@
 /**
- * The operator of a replicated store's servers: purges, trims, deletes and restores the stream and the
- * bucket, and limits the stream's size, while coordinators run or after killing them all.
+ * The operator of a replicated store's servers. It purges, trims, deletes and restores the stream
+ * and the bucket, and limits the stream's size, either while coordinators run or after killing them
+ * all.
  *
- * The roster is stored twice. If both copies are destroyed, and the coordinators as well, no protocol can
- * keep its promises. So the operator leaves one copy alone while the other has yet to be repaired.
- *
- * @module
+ * The roster is stored twice. If both copies and all coordinators are destroyed, no protocol can
+ * keep its guarantees. The operator therefore leaves one copy alone until the other has been
+ * repaired.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -22,46 +22,51 @@ import {
 } from "./stream_states.ts";
 import type { OperatorWatch } from "./term_watch.ts";
 
-/** The share of acts after which all coordinators are killed. */
+/** The share of actions after which all coordinators are killed. */
 const KILL_SHARE = 0.4;
 
-/** How soon after a request a trim follows that waits for one. */
-const SOON_MS: Millis = 100;
+/** The longest delay between a request and a trim that was waiting for one. */
+const TRIM_DELAY_MAX_MS: Millis = 100;
 
 /** A size limit leaves at most this much room. */
 const ROOM_MAX_BYTES = 2000;
 
-/** A size limit is permanent only if the stream has this much in its reserve, and as much besides. */
+/**
+ * A size limit is permanent only if both the reserve and the rest of the stream are at least this
+ * large.
+ */
 const PERMANENT_MIN_BYTES = 8192;
 
 /** The coordinators, as the operator sees them. */
 export interface OperatedCoordinators {
-  /** Whether one leads, and has answered all that it has stored. */
+  /** Returns whether there is a leader that has replied to everything it has stored. */
   isIdle(): boolean;
-  /** All terms so far. */
+  /** Returns the names of all terms so far. */
   terms(): Iterable<string>;
   killAll(): void;
 }
 
-/** The operator. */
 export class StreamOperator implements OperatorWatch {
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #states: StreamStates;
   readonly #coordinators: OperatedCoordinators;
-  /** Whether it has deleted the stream's end, or restored it, since the latest entry. */
-  #hasCutEnd = false;
-  /** Whether it has killed all coordinators after its latest act. */
+  /**
+   * Whether the operator has deleted the stream's tail, or restored the stream, since the latest
+   * entry.
+   */
+  #hasCutTail = false;
+  /** Whether the operator killed all coordinators after its latest action. */
   #hasKilled = false;
   /** Whether the stream's size limit is never lifted. */
   #isLimitPermanent = false;
   /** Whether any leader has written a reserve. */
   #hasPadded = false;
-  /** How many trims wait for a member to register. */
+  /** The number of trims that wait for a membership request. */
   #waitingTrims = 0;
-  /** The latest entry that has a change of a member or an answer. */
-  #changed: Mark | null = null;
-  /** What is done once the next entry is stored. */
+  /** The latest entry that changed a member or stored a reply. */
+  #lastChange: Mark | null = null;
+  /** Runs once the next entry is stored. */
   #followUp: (() => void) | null = null;
 
   constructor(
@@ -76,7 +81,7 @@ export class StreamOperator implements OperatorWatch {
     this.#coordinators = coordinators;
   }
 
-  /** Schedules the acts of a run. */
+  /** Schedules the operator's actions. */
   plan(): void {
     const world = this.#world;
     const { time, options: { faults, faultPeriodMs } } = world;
@@ -103,24 +108,25 @@ export class StreamOperator implements OperatorWatch {
     const { counts } = this.#world;
     const stream = this.#states.latest.stream!;
     do index--; while (entryAt(stream, index) === "foreign");
-    // A leader that dies between releasing its reserve and its next entry leaves the same traces.
-    // One that knew more than a restored stream may get to record that only after another one's term.
-    return this.#hasCutEnd || isRecorded && counts.snapshotRestores > 0 ||
+    // A leader that dies between releasing its reserve and writing its next entry leaves the same
+    // traces as a loss. A leader that was ahead of a restored stream may only record that after
+    // another leader's term.
+    return this.#hasCutTail || isRecorded && counts.snapshotRestores > 0 ||
       counts.sizeLimits > 0 && entryAt(stream, index) === null;
   }
 
   stored(entry: Entry): void {
-    this.#hasCutEnd = false;
+    this.#hasCutTail = false;
     this.#hasPadded ||= entry.padding !== undefined;
     const { members, removed, answers, messages, store } = entry;
     const isRequest = answers.length > messages.length;
     const isOffline = members.some(({ state }) => state === "offline");
     if (isRequest || isOffline || removed.length > 0 || store !== null) {
-      this.#changed = markOf(entry);
+      this.#lastChange = markOf(entry);
     }
     if (isRequest && this.#waitingTrims > 0) {
       this.#waitingTrims--;
-      this.#world.time.after(this.#random.between(0, SOON_MS), () => this.#keepLast());
+      this.#world.time.after(this.#random.between(0, TRIM_DELAY_MAX_MS), () => this.#trimToLast());
     }
     const followUp = this.#followUp;
     this.#followUp = null;
@@ -129,7 +135,7 @@ export class StreamOperator implements OperatorWatch {
 
   isBucketAhead(mark: Mark): boolean {
     const latest = this.#latestInBucket;
-    // A coordinator that starts must read the bucket. One that runs goes on if that fails.
+    // A starting coordinator must read the bucket. A running one continues if that read fails.
     const isRead = this.#hasKilled || this.#world.counts.failedCalls === 0;
     return isRead && latest !== null && latest.time > mark.time;
   }
@@ -138,25 +144,25 @@ export class StreamOperator implements OperatorWatch {
     let first = 1;
     for (const { messages } of entriesOf(this.#states.latest.stream!)) {
       if (messages.length === 0) continue;
-      this.#tellDeleted(first, messages[0]!.seq - 1);
+      this.#reportDeleted(first, messages[0]!.seq - 1);
       first = messages.at(-1)!.seq + 1;
     }
-    this.#tellDeleted(first, lastSeq);
+    this.#reportDeleted(first, lastSeq);
   }
 
-  // --- acts
+  // --- actions
 
   #purge(): void {
     const stream = this.#damageableStream;
     if (stream === null) return;
     this.#world.counts.purges++;
-    this.#remove(stream, stream.first, stream.last);
+    this.#reportRemoval(stream, stream.first, stream.last);
     if (this.#random.chance(0.5)) this.#states.purge(Infinity, this.#now);
     else this.#replaceStream(null);
     this.#states.forgetPast();
-    // An entry after padding that the leader has deleted itself doesn't notice a purge.
-    if (this.#random.chance(0.5) || this.#world.counts.sizeLimits > 0) return this.#mayKill();
-    // What is acknowledged next must not depend on anything but the stream.
+    // An append can't detect a purge if it follows padding that the leader has deleted itself.
+    if (this.#random.chance(0.5) || this.#world.counts.sizeLimits > 0) return this.#maybeKillAll();
+    // The next acknowledgement must depend on nothing but the stream.
     this.#followUp = () => {
       this.#replace({ bucket: {} });
       this.#coordinators.killAll();
@@ -171,41 +177,41 @@ export class StreamOperator implements OperatorWatch {
     const kind = this.#random.below(5);
     if (kind === 0) this.#states.publish("foreign", this.#now);
     else if (kind <= 2) {
-      this.#remove(stream, stream.first, index - 1);
+      this.#reportRemoval(stream, stream.first, index - 1);
       this.#states.purge(index, this.#now);
     } else {
-      this.#remove(stream, index, index);
-      // No append notices a damaged entry, so it is one that was acknowledged some time ago.
+      this.#reportRemoval(stream, index, index);
+      // Appends can't detect a damaged entry, so only damage one that isn't the latest.
       if (kind === 3 || index === stream.last) this.#states.delete(index, this.#now);
       else this.#replace({ stream: { ...stream, slots: stream.slots.with(index - 1, "damaged") } });
     }
-    this.#mayKill();
+    this.#maybeKillAll();
   }
 
-  #keepLast(): void {
+  #trimToLast(): void {
     const stream = this.#damageableStream;
     if (stream === null || this.#now >= this.#world.options.faultPeriodMs) return;
     this.#world.counts.trims++;
-    this.#remove(stream, stream.first, stream.last - 1);
+    this.#reportRemoval(stream, stream.first, stream.last - 1);
     this.#states.purge(stream.last, this.#now);
-    this.#mayKill();
+    this.#maybeKillAll();
   }
 
   #loseBucket(): void {
-    if (this.#hasCutEnd || !isWhole(this.#states.latest.stream)) return;
+    if (this.#hasCutTail || !isRecoverable(this.#states.latest.stream)) return;
     this.#world.counts.bucketLosses++;
     const older = this.#states.at(this.#random.between(0, this.#now)).bucket;
     this.#replace({ bucket: [null, {}, older][this.#random.below(3)] ?? null });
-    this.#mayKill();
+    this.#maybeKillAll();
   }
 
   #restore(stream: StreamState | null, bucket: StoreState["bucket"]): void {
-    if (this.#hasCutEnd || stream === null || !isWhole(stream)) return;
+    if (this.#hasCutTail || stream === null || !isRecoverable(stream)) return;
     this.#world.counts.snapshotRestores++;
-    this.#hasCutEnd = true;
+    this.#hasCutTail = true;
     this.#replaceStream({ ...stream, isRestored: this.#random.chance(0.2) });
     if (this.#random.chance(0.7)) this.#replace({ bucket });
-    this.#mayKill();
+    this.#maybeKillAll();
   }
 
   #limitSize(): void {
@@ -220,16 +226,19 @@ export class StreamOperator implements OperatorWatch {
     if (!this.#isLimitPermanent) world.time.at(end, () => this.#states.limit = null);
   }
 
-  // --- parts of acts
+  // --- helpers
 
-  /** Whether the group must recover under a limit at the stream's present size: it has messages, and so a
-   * reserve, which no other act deletes; and enough besides to make room by compacting. */
+  /**
+   * Whether the group must recover under a limit at the stream's current size. The stream must have
+   * messages, and therefore a reserve that no other action deletes, and enough other data that
+   * compaction makes room.
+   */
   get #canRecover(): boolean {
     const { purges, trims, snapshotRestores } = this.#world.options.faults;
     if (purges + trims + snapshotRestores > 0) return false;
     const entries = entriesOf(this.#states.latest.stream!);
     const paddingBytes = entries.reduce((sum, { padding }) => sum + (padding?.length ?? 0), 0);
-    // A leader whose upkeep has just deleted the reserve writes a new one with its next turn.
+    // A leader whose maintenance has just deleted the reserve writes a new one in its next turn.
     if (this.#hasPadded && paddingBytes < PERMANENT_MIN_BYTES) return false;
     return entries.some(({ lastSeq }) => lastSeq > 0) &&
       this.#states.usedBytes - paddingBytes >= PERMANENT_MIN_BYTES;
@@ -246,37 +255,39 @@ export class StreamOperator implements OperatorWatch {
     return stored?.checkpoint ?? null;
   }
 
-  /** The stream, if it has entries, and the bucket has the roster or the leader has had every chance to
-   * put it there. */
+  /**
+   * The stream, if it may be damaged: it has entries, and the roster is in the bucket or the leader
+   * has had every chance to put it there.
+   */
   get #damageableStream(): StreamState | null {
     const { stream } = this.#states.latest;
     const latest = this.#latestInBucket;
-    if (this.#hasCutEnd || stream === null || stream.first > stream.last) return null;
-    if (this.#changed === null) return null;
+    if (this.#hasCutTail || stream === null || stream.first > stream.last) return null;
+    if (this.#lastChange === null) return null;
     const { failedCalls, staleReads, bucketLosses, snapshotRestores } = this.#world.counts;
-    const wasEasy = failedCalls + staleReads + bucketLosses + snapshotRestores === 0;
-    const isSaved = latest !== null && !isLater(this.#changed, latest) &&
+    const wasFaultFree = failedCalls + staleReads + bucketLosses + snapshotRestores === 0;
+    const isSaved = latest !== null && !isLater(this.#lastChange, latest) &&
       latest.index <= stream.last;
-    return isSaved || wasEasy && this.#coordinators.isIdle() ? stream : null;
+    return isSaved || wasFaultFree && this.#coordinators.isIdle() ? stream : null;
   }
 
-  /** Tells the checkers of entries that are about to be lost. */
-  #remove(stream: StreamState, first: number, last: number): void {
+  /** Reports the entries that are about to be lost to the checkers. */
+  #reportRemoval(stream: StreamState, first: number, last: number): void {
     for (const { index, messages } of entriesOf(stream)) {
       if (index < first || index > last || messages.length === 0) continue;
-      this.#tellDeleted(messages[0]!.seq, messages.at(-1)!.seq);
+      this.#reportDeleted(messages[0]!.seq, messages.at(-1)!.seq);
     }
-    this.#hasCutEnd ||= entriesOf(stream).every(({ index }) => index <= last);
+    this.#hasCutTail ||= entriesOf(stream).every(({ index }) => index <= last);
     this.#world.spans.note("deletion", null);
-    // The bucket is read through its leader, which has what was there before the act.
+    // The bucket is read through its leader, which has everything from before this action.
     this.#states.forgetPast();
   }
 
-  #tellDeleted(first: number, last: number): void {
+  #reportDeleted(first: number, last: number): void {
     if (first <= last) this.#world.observe({ event: "deleted", first, last, hasLostAnswers: true });
   }
 
-  /** A stream that is deleted or restored is replaced on all servers, so none answers from before. */
+  /** A deletion or restore applies to all servers, so no server answers from an earlier state. */
   #replace(parts: Partial<StoreState>): void {
     this.#states.change(parts, this.#now);
     this.#states.forgetPast();
@@ -287,7 +298,7 @@ export class StreamOperator implements OperatorWatch {
     this.#replace({ stream });
   }
 
-  #mayKill(): void {
+  #maybeKillAll(): void {
     this.#hasKilled = this.#random.chance(KILL_SHARE);
     if (this.#hasKilled) this.#coordinators.killAll();
   }
@@ -303,7 +314,7 @@ function entriesOf(stream: StreamState): Entry[] {
 }
 
 /** Whether a stream has a snapshot entry, and all entries after it. */
-function isWhole(stream: StreamState | null): boolean {
+function isRecoverable(stream: StreamState | null): boolean {
   for (let index = stream?.last ?? 0; index > 0; index--) {
     const entry = entryAt(stream!, index);
     if (entry === null || entry === "damaged") return false;

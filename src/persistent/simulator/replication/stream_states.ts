@@ -1,8 +1,6 @@
 /**
- * What the servers of a replicated store have agreed on, now and at each earlier moment: one that lags
- * answers from the past. Everything is kept as the bytes that a real server would have.
- *
- * @module
+ * The agreed state of a replicated store, now and at every earlier time, so that a lagging server
+ * can answer from the past. All data is kept as the bytes that a real server would store.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -17,7 +15,7 @@ import {
 } from "../../protocol/replication/tasks.ts";
 import { decodeCheckpoint, decodeEntry, encodeEntry, encodePlain } from "../../wire/stored_data.ts";
 
-/** A call that changes the store, and one that doesn't. */
+/** The calls that change the store, and those that don't. */
 export type Write =
   & Extract<Call, { type: "append" | "putCheckpoint" | "purge" | "delete" | "create" }>
   & {
@@ -25,9 +23,8 @@ export type Write =
   };
 export type Read = Extract<Call, { type: "get" | "locate" | "bounds" | "getCheckpoint" }>;
 
-/** The stream at some moment. */
 export interface StreamState {
-  /** By index - 1. States share the array, so it may have more. */
+  /** The entry at each index, from 1. States share the array, so it may extend beyond `last`. */
   readonly slots: (Uint8Array | Unreadable)[];
   readonly first: number;
   readonly last: number;
@@ -36,24 +33,24 @@ export interface StreamState {
   readonly isRestored: boolean;
 }
 
-/** The bucket at some moment. */
 export type BucketState = Partial<
   Record<CheckpointKey, { readonly bytes: Uint8Array; readonly revision: number }>
 >;
 
-/** The stream and the bucket, from some moment on; null for one that doesn't exist. */
+/** The stream and the bucket from time `since` on. Each is null if it doesn't exist. */
 export interface StoreState {
   readonly since: Millis;
   readonly stream: StreamState | null;
   readonly bucket: BucketState | null;
 }
 
-/** All states. */
 export class StreamStates {
-  /** Terms whose hosts have been told that the stream was deleted. */
+  /** The terms whose hosts have been notified that the stream was deleted. */
   readonly fencedTerms = new Set<string>();
-  /** How much the stream may take. Unless it `isExact`, one entry may go beyond, as with a server's own
-   * limit. */
+  /**
+   * The stream's size limit. Unless `isExact`, one entry may exceed it, as with a server's own
+   * limit.
+   */
   limit: { readonly bytes: number; readonly isExact: boolean } | null = null;
   readonly #states: StoreState[] = [{ since: -Infinity, stream: emptyStream(), bucket: {} }];
   #revisions = 0;
@@ -62,7 +59,7 @@ export class StreamStates {
     return this.#states.at(-1)!;
   }
 
-  /** What the stream's entries take. */
+  /** The total size of the stream's entries. */
   get usedBytes(): number {
     const { stream } = this.latest;
     if (stream === null) return 0;
@@ -72,12 +69,11 @@ export class StreamStates {
     return bytes;
   }
 
-  /** The state at a moment. */
   at(time: Millis): StoreState {
     return this.#states.findLast(({ since }) => since <= time)!;
   }
 
-  /** Whether the latest state takes a write: false if its condition fails. */
+  /** Returns whether the latest state accepts a write: false if the write's condition fails. */
   check(call: Write): boolean | StreamFailure {
     const { stream, bucket } = this.latest;
     if (call.type === "create") return true;
@@ -121,7 +117,7 @@ export class StreamStates {
     }
   }
 
-  /** Adds a message to the stream, which must exist. */
+  /** Appends a message to the stream, which must exist. */
   publish(message: Uint8Array | Unreadable, now: Millis): void {
     const stream = this.latest.stream!;
     const isShared = stream.slots.length > stream.last;
@@ -132,14 +128,13 @@ export class StreamStates {
     );
   }
 
-  /** Deletes the entries before an index. */
+  /** Deletes the entries before index `before`. */
   purge(before: number, now: Millis): void {
     const stream = this.latest.stream!;
     const first = Math.max(stream.first, Math.min(before, stream.last + 1));
     this.change({ stream: withoutLeadingHoles({ ...stream, first }) }, now);
   }
 
-  /** Deletes one entry. */
   delete(index: number, now: Millis): void {
     const stream = this.latest.stream!;
     if (!has(stream, index)) return;
@@ -152,18 +147,18 @@ export class StreamStates {
     this.#states.push({ ...this.latest, ...parts, since: now });
   }
 
-  /** From now on no server answers from the past: all have dropped their copies. */
+  /** Drops the earlier states, so that no server answers from the past. */
   forgetPast(): void {
     this.#states.splice(0, Infinity, { ...this.latest, since: -Infinity });
   }
 
-  /** Loses all that happened after a moment. */
+  /** Discards all changes after `time`. */
   loseAfter(time: Millis): void {
     this.#states.length = this.#states.indexOf(this.at(time)) + 1;
   }
 }
 
-/** What a server in this state answers. */
+/** Answers a read from this state. */
 export function read({ stream, bucket }: StoreState, call: Read): unknown {
   if (call.type === "getCheckpoint") {
     if (bucket === null) return NO_BUCKET;

@@ -1,8 +1,6 @@
 /**
- * Watches the terms of a replicated store: whose entries are stored, and so which of the things that
- * coordinators have granted count.
- *
- * @module
+ * Tracks the terms of a replicated store: whose entries are stored, and therefore which of the
+ * coordinators' grants take effect.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -12,80 +10,83 @@ import type { Salvage } from "../../protocol/replication/store_reader.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import type { StreamObserver } from "./simulated_servers.ts";
 
-/** A term, from when a coordinator asks for it. */
+/** A term, from the moment that a coordinator proposes it. */
 export interface WatchedTerm {
   readonly name: string;
   readonly leader: number;
   aheadMs: Millis;
   readonly heard: Heard | null;
   answered: TermRecord["answered"];
-  /** Whether its coordinator takes itself for the leader. */
+  /** Whether the term's coordinator believes that it is the leader. */
   isActing: boolean;
-  /** What counts once an entry has it. */
-  granted: Granted[];
-  /** What it goes on from. */
+  /** The events that take effect once an entry contains them. */
+  granted: PendingGrant[];
+  /** The recovered state that the term starts from. */
   readonly salvage: Salvage;
 }
 
-/** An entry that was stored, and the latest change that the store had with it. */
-interface Step {
+/** A stored entry, and the latest change that the store contained as of that entry. */
+interface StoredEntry {
   readonly mark: Mark;
   readonly term: string;
   readonly last: PersistentEvent | null;
 }
 
-/** The term whose time a coordinator has heard, and how long that took. */
+/** The term whose time a coordinator has heard, and the round trip of that reply. */
 export interface Heard {
   readonly name: string;
   readonly roundTripMs: Millis;
 }
 
-/** An event, and how to know the entry that makes it count. */
-interface Granted {
+/** An event, and a test for the entry that commits it. */
+interface PendingGrant {
   readonly event: PersistentEvent;
   readonly isIn: (entry: Entry) => boolean;
 }
 
-/** What the watch needs of an operator. */
+/** The tracker's view of the operator. */
 export interface OperatorWatch {
-  /** Whether the stream may have lost its end before this entry. */
+  /**
+   * Returns whether the operator's actions explain a loss of the stream's tail before this entry.
+   */
   excusesLoss(entry: Entry, isRecorded: boolean): boolean;
-  /** Whether the bucket shows that the store was further than this. */
+  /** Returns whether the bucket shows that the store was beyond `mark`. */
   isBucketAhead(mark: Mark): boolean;
-  /** The store has gone back to a state, which may lack some of its messages. */
+  /**
+   * Called when the store has been rolled back to a state that may be missing some of its messages.
+   */
   restored(lastSeq: number): void;
   stored(entry: Entry): void;
 }
 
-/** Watches all terms of a run. */
 export class TermWatch implements StreamObserver {
   readonly #world: PersistentWorld;
-  readonly #asked = new Map<string, WatchedTerm>();
-  /** Those whose first entry is stored, and when that was. */
+  readonly #proposed = new Map<string, WatchedTerm>();
+  /** The terms whose first entry is stored, and when it was. */
   readonly #stored: { readonly term: WatchedTerm; readonly storedAt: Millis }[] = [];
-  /** What each entry has made count. */
+  /** The events that each entry committed. */
   readonly #events: PersistentEvent[][] = [];
-  /** Of all timelines. Only kept if an operator may act. */
-  readonly #steps: Step[] = [];
+  /** The entries of all timelines. Only kept if the run has an operator. */
+  readonly #entries: StoredEntry[] = [];
   #last: PersistentEvent | null = null;
-  /** Is told of each entry. */
+  /** Is notified of each entry. */
   operator: OperatorWatch | null = null;
 
   constructor(world: PersistentWorld) {
     this.#world = world;
   }
 
-  /** The term that began last. */
+  /** The term that started last. */
   get current(): WatchedTerm | undefined {
     return this.#stored.at(-1)?.term;
   }
 
-  /** The names of all that were asked for. */
+  /** The names of all proposed terms. */
   get names(): Iterable<string> {
-    return this.#asked.keys();
+    return this.#proposed.keys();
   }
 
-  /** All that began, for the checkers. */
+  /** The terms that started, for the checkers. */
   get records(): TermRecord[] {
     return this.#stored.map(({ term: { leader, aheadMs, heard, answered }, storedAt }) => {
       const term = this.#stored.findIndex(({ term }) => term.name === heard?.name);
@@ -94,7 +95,7 @@ export class TermWatch implements StreamObserver {
     });
   }
 
-  /** A coordinator asks for a term, at this time of the group. */
+  /** Records that a coordinator proposes a term, at group time `time`. */
   asked(
     name: string,
     leader: number,
@@ -113,46 +114,51 @@ export class TermWatch implements StreamObserver {
       granted: [],
       salvage,
     };
-    return this.#asked.getOrInsert(name, term);
+    return this.#proposed.getOrInsert(name, term);
   }
 
-  /** Notes what a leader has done. It counts only if an entry has it. */
-  grant(term: WatchedTerm, event: PersistentEvent, isIn: Granted["isIn"]): void {
+  /** Records an event of a leader, which takes effect only if a stored entry contains it. */
+  grant(term: WatchedTerm, event: PersistentEvent, isCommittedBy: PendingGrant["isIn"]): void {
     this.#world.observe(event);
     this.#world.undo([event]);
-    term.granted.push({ event, isIn });
+    term.granted.push({ event, isIn: isCommittedBy });
   }
 
   stored(entry: Entry): void {
     const { time, counts } = this.#world;
-    const term = this.#asked.get(entry.term)!;
+    const term = this.#proposed.get(entry.term)!;
     if (entry.leader !== null) {
       if (this.current !== undefined) counts.takeOvers++;
       if (this.current?.isActing) counts.deposed++;
       this.#stored.push({ term, storedAt: time.nowMs });
       if (this.operator?.excusesLoss(entry, term.salvage.loss !== null)) {
-        this.#wentBack(term.salvage, this.operator);
+        this.#recordRollback(term.salvage, this.operator);
       }
     }
-    const events = term.granted.filter(({ isIn }) => isIn(entry)).map(({ event }) => event);
+    const events = term.granted.filter(({ isIn: isCommittedBy }) => isCommittedBy(entry)).map((
+      { event },
+    ) => event);
     term.granted = term.granted.filter(({ event }) => !events.includes(event));
     for (const event of events) this.#world.redo(event);
     this.#events.push(events);
     if (this.operator === null) return;
     this.#last = events.at(-1) ?? this.#last;
-    this.#steps.push({ mark: markOf(entry), term: entry.term, last: this.#last });
+    this.#entries.push({ mark: markOf(entry), term: entry.term, last: this.#last });
     this.operator.stored(entry);
   }
 
-  /** Only the next term shows how far back an operator has set the store, since a coordinator may still
-   * know what the stream has lost. Without such an act, the checkers excuse no loss. */
-  #wentBack({ state, loss }: Salvage, operator: OperatorWatch): void {
-    const step = this.#steps.findLast(({ mark, term }) =>
+  /**
+   * Records a restore. Only the next term shows how far the operator has rolled the store back,
+   * because a coordinator may still remember entries that the stream has lost. Without an operator
+   * action, the checkers excuse no loss.
+   */
+  #recordRollback({ state, loss }: Salvage, operator: OperatorWatch): void {
+    const stored = this.#entries.findLast(({ mark, term }) =>
       term === state.term && mark.answered === state.answered && mark.time <= state.time
     );
-    const last = step?.last ?? null;
+    const last = stored?.last ?? null;
     if (last === this.#last && loss === null) return;
-    const isRecorded = loss !== null || step !== undefined && operator.isBucketAhead(step.mark);
+    const isRecorded = loss !== null || stored !== undefined && operator.isBucketAhead(stored.mark);
     this.#last = { event: "restored", last, isRecorded };
     this.#world.observe(this.#last);
     this.#world.spans.note("restore", null);

@@ -1,8 +1,6 @@
 /**
- * Watches what a term hands to its coordinator, and when. Input waits for the servers there, so this is
- * where a request or a heartbeat gets its time.
- *
- * @module
+ * Observes the input that a term passes to its coordinator. The term holds input back while it
+ * waits for the servers, so this is where a request or a heartbeat gets its time.
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
@@ -15,107 +13,106 @@ import { USUAL_SIGN_MS } from "../persistent_bounds.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import type { TermWatch, WatchedTerm } from "./term_watch.ts";
 
-/** A coordinator that looks after its members so late may take itself for having slept; in the usual
- * times between two heartbeats. */
-const LATE_SIGNS = 0.45;
+/**
+ * A coordinator whose tick is this late may conclude that it was asleep. In heartbeat intervals.
+ */
+const LATE_HEARTBEATS = 0.45;
 
-/** Clocks are rounded by less than this. */
+/** An upper bound on the rounding error of clocks. */
 const ROUNDING_MS: Millis = 0.001;
 
-/** Where a coordinator is watched. */
 export interface WatchedPlace {
   readonly world: PersistentWorld;
   readonly watch: TermWatch;
   readonly term: WatchedTerm;
-  /** When the request on a connection arrived, on the observer's clock. */
+  /** Returns when the request on a connection arrived, by the observer's clock. */
   arrivalOf(connection: number): Millis;
 }
 
-/** A coordinator, and its observer. */
 export class WatchedCoordinator {
-  /** What the term drives. */
+  /** The wrapped coordinator, which the term drives. */
   readonly coordinator: Coordinator;
-  readonly #place: WatchedPlace;
-  readonly #signMs: Millis;
-  /** Whom the delivery connections serve that the coordinator knows of. */
+  readonly #context: WatchedPlace;
+  readonly #heartbeatMs: Millis;
+  /** The member and session of each open delivery connection. */
   readonly #links = new Map<number, { readonly id: MemberId; readonly session: string }>();
-  /** Heartbeats that a next leader doesn't know of. */
-  #signs: { isUnsaved: boolean }[] = [];
-  /** What the request in hand has added to the store; null if nothing. */
+  /** The heartbeats that a successor wouldn't know about. */
+  #unsavedHeartbeats: { isUnsaved: boolean }[] = [];
+  /** What the current request has added to the store; null if nothing. */
   #added: { readonly message: Message | null; readonly key: string } | null = null;
   #request: Request | null = null;
   #isTicking = false;
-  /** The group's time at the latest input, and when members are due to be looked after. */
+  /** The group time of the latest input, and of the next periodic tick. */
   #time: Millis;
   #tickAt: Millis;
 
   constructor(
-    place: WatchedPlace,
+    context: WatchedPlace,
     options: CoordinatorOptions,
     outbox: CoordinatorOutbox,
     time: Millis,
   ) {
-    const { world } = this.#place = place;
-    this.#signMs = world.options.signOfLifeMs ?? USUAL_SIGN_MS;
+    const { world } = this.#context = context;
+    this.#heartbeatMs = world.options.signOfLifeMs ?? USUAL_SIGN_MS;
     this.#time = time;
-    this.#tickAt = time + this.#signMs;
-    if (this.#isCurrent) world.observe({ event: "restart", at: this.#clock(time) });
+    this.#tickAt = time + this.#heartbeatMs;
+    if (this.#isCurrent) world.observe({ event: "restart", at: this.#clamp(time) });
     const closeLink: typeof outbox.closeLink = (link, why) => {
       this.#links.delete(link);
       outbox.closeLink(link, why);
     };
     const core = world.options.makers!.makeCoordinator(
-      { ...options, log: this.#watchLog(options.log) },
+      { ...options, log: this.#observeLog(options.log) },
       { ...outbox, closeLink },
       time,
     );
-    this.coordinator = this.#watchInput(core, options.log);
+    this.coordinator = this.#observeInput(core, options.log);
   }
 
-  #watchInput(core: Coordinator, log: MessageLog): Coordinator {
+  #observeInput(core: Coordinator, log: MessageLog): Coordinator {
     return withOverrides(core, {
       request: (connection, request, time) => {
         const { lastSeq } = log;
-        const at = this.#clock(time, this.#place.arrivalOf(connection));
+        const at = this.#clamp(time, this.#context.arrivalOf(connection));
         this.#request = request;
-        core.request(connection, request, this.#reach(time));
+        core.request(connection, request, this.#advanceTo(time));
         this.#request = null;
-        this.#handled(request, lastSeq, at);
+        this.#onHandled(request, lastSeq, at);
       },
       linkOpened: (link, id, session, logged, time, at, diverged) => {
         this.#links.set(link, { id, session });
-        core.linkOpened(link, id, session, logged, this.#reach(time), at, diverged);
-        this.#heard(link, time); // Unless it was closed at once.
+        core.linkOpened(link, id, session, logged, this.#advanceTo(time), at, diverged);
+        this.#onHeartbeat(link, time); // Ignored if the link was closed immediately.
       },
       acknowledged: (link, seq, time) => {
-        this.#heard(link, this.#reach(time));
+        this.#onHeartbeat(link, this.#advanceTo(time));
         core.acknowledged(link, seq, time);
       },
       linkFailed: (id, session, time, isGone) => {
-        core.linkFailed(id, session, this.#reach(time), isGone);
-        this.#lost(id, session);
+        core.linkFailed(id, session, this.#advanceTo(time), isGone);
+        this.#onLinkLost(id, session);
       },
       linkClosed: (link, time) => {
-        core.linkClosed(link, this.#reach(time));
+        core.linkClosed(link, this.#advanceTo(time));
         const served = this.#links.get(link);
-        if (served !== undefined) this.#lost(served.id, served.session);
+        if (served !== undefined) this.#onLinkLost(served.id, served.session);
         this.#links.delete(link);
       },
       tick: (time) => {
         this.#isTicking = true;
-        core.tick(this.#reach(time));
+        core.tick(this.#advanceTo(time));
         this.#isTicking = false;
-        if (time >= this.#tickAt) this.#tickAt = time + this.#signMs;
+        if (time >= this.#tickAt) this.#tickAt = time + this.#heartbeatMs;
       },
       endTurn: (time) => {
-        for (const sign of this.#signs) sign.isUnsaved = false;
-        this.#signs = [];
-        core.endTurn(this.#reach(time));
+        for (const heartbeat of this.#unsavedHeartbeats) heartbeat.isUnsaved = false;
+        this.#unsavedHeartbeats = [];
+        core.endTurn(this.#advanceTo(time));
       },
     });
   }
 
-  #watchLog(log: MessageLog): MessageLog {
+  #observeLog(log: MessageLog): MessageLog {
     return withOverrides(log, {
       append: (message, key) => {
         log.append(message, key);
@@ -127,91 +124,100 @@ export class WatchedCoordinator {
       },
       saveMember: (record) => {
         log.saveMember(record);
-        if (this.#isTicking && record.state === "offline") this.#givenUp(record.id);
-        this.#saved(record.id, record, log.lastSeq);
+        if (this.#isTicking && record.state === "offline") this.#onGivenUp(record.id);
+        this.#onSaved(record.id, record, log.lastSeq);
       },
       removeMember: (id) => {
         log.removeMember(id);
-        this.#saved(id, null, log.lastSeq);
+        this.#onSaved(id, null, log.lastSeq);
       },
       saveHistory: (name, history) => {
-        if (name !== log.store) this.#renamed(name);
+        if (name !== log.store) this.#onRenamed(name);
         log.saveHistory(name, history);
       },
     });
   }
 
-  /** Whether no other coordinator has taken over. What one hears after that is of no account. */
+  /** Whether no other coordinator has taken over. A deposed leader's observations don't count. */
   get #isCurrent(): boolean {
-    return this.#place.watch.current === this.#place.term;
+    return this.#context.watch.current === this.#context.term;
   }
 
-  /** The time that the coordinator was given, if the term's clock can have shown it since a moment. */
-  #clock(time: Millis, since: Millis = 0): Millis {
-    const { world, term: { aheadMs } } = this.#place;
+  /** Clamps `time` to the readings that the term's clock can have had between `since` and now. */
+  #clamp(time: Millis, since: Millis = 0): Millis {
+    const { world, term: { aheadMs } } = this.#context;
     const earliest = since + aheadMs - ROUNDING_MS;
     return Math.floor(Math.min(Math.max(time, earliest), world.time.nowMs + aheadMs + ROUNDING_MS));
   }
 
-  /** For members, a leader that was stopped or has waited for the servers is one that has slept. */
-  #reach(time: Millis): Millis {
-    const isLate = time > this.#time && time > this.#tickAt + LATE_SIGNS * this.#signMs;
+  /**
+   * Advances to `time`. To members, a leader that was paused or waited for the servers was asleep.
+   */
+  #advanceTo(time: Millis): Millis {
+    const isLate = time > this.#time && time > this.#tickAt + LATE_HEARTBEATS * this.#heartbeatMs;
     if (isLate && this.#isCurrent) {
       const sleptMs = Math.floor(time - this.#time);
-      this.#place.world.observe({ event: "restart", at: this.#clock(time), sleptMs });
+      this.#context.world.observe({ event: "restart", at: this.#clamp(time), sleptMs });
     }
     return this.#time = time;
   }
 
-  #handled(request: Request, lastSeq: number, at: Millis): void {
+  #onHandled(request: Request, lastSeq: number, at: Millis): void {
     if (this.#added === null) return;
-    const { world, watch, term } = this.#place;
+    const { world, watch: termTracker, term } = this.#context;
     const { message, key } = this.#added;
     this.#added = null;
     const event = grantedEvent(world, request, { message, lastSeq, at });
     if (event === null) return;
-    watch.grant(term, event, ({ answers }) => answers.some(({ request }) => request === key));
+    termTracker.grant(term, event, ({ answers }) => answers.some(({ request }) => request === key));
   }
 
-  #saved(id: MemberId, record: MemberRecord | null, lastSeq: number): void {
-    const { world, watch, term } = this.#place;
+  #onSaved(id: MemberId, record: MemberRecord | null, lastSeq: number): void {
+    const { world, watch: termTracker, term } = this.#context;
     const event = this.#request && reconciledEvent(world, this.#request, { id, record, lastSeq });
     if (event === null) return;
-    watch.grant(
+    termTracker.grant(
       term,
       event,
-      ({ members, removed }) => removed.includes(id) || members.some((saved) => saved.id === id),
+      ({ members, removed }) =>
+        removed.includes(id) || members.some((onSaved) => onSaved.id === id),
     );
   }
 
-  #renamed(name: string): void {
-    const { watch, term } = this.#place;
-    const event = { event: "renamed", at: this.#clock(this.#time) } as const;
-    watch.grant(term, event, ({ store }) => store === name);
+  #onRenamed(name: string): void {
+    const { watch: termTracker, term } = this.#context;
+    const event = { event: "renamed", at: this.#clamp(this.#time) } as const;
+    termTracker.grant(term, event, ({ store }) => store === name);
   }
 
-  #givenUp(id: MemberId): void {
-    const { world, watch, term } = this.#place;
-    watch.grant(
+  #onGivenUp(id: MemberId): void {
+    const { world, watch: termTracker, term } = this.#context;
+    termTracker.grant(
       term,
-      { event: "givenUp", member: world.numberOf(id), at: this.#clock(this.#time) },
+      { event: "givenUp", member: world.numberOf(id), at: this.#clamp(this.#time) },
       ({ members }) => members.some((record) => record.id === id && record.state === "offline"),
     );
   }
 
-  #heard(link: number, time: Millis): void {
+  #onHeartbeat(link: number, time: Millis): void {
     const served = this.#links.get(link);
     if (served === undefined || !this.#isCurrent) return;
-    const { world } = this.#place;
+    const { world } = this.#context;
     const member = world.numberOf(served.id);
-    const at = this.#clock(time);
-    const sign = { event: "alive" as const, member, session: served.session, at, isUnsaved: true };
-    world.observe(sign);
-    this.#signs.push(sign);
+    const at = this.#clamp(time);
+    const heartbeat = {
+      event: "alive" as const,
+      member,
+      session: served.session,
+      at,
+      isUnsaved: true,
+    };
+    world.observe(heartbeat);
+    this.#unsavedHeartbeats.push(heartbeat);
   }
 
-  #lost(id: MemberId, session: string): void {
-    const { world } = this.#place;
+  #onLinkLost(id: MemberId, session: string): void {
+    const { world } = this.#context;
     if (this.#isCurrent) world.observe({ event: "lost", member: world.numberOf(id), session });
   }
 }
