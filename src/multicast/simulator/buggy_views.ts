@@ -144,8 +144,9 @@ function withoutAccepted(answers: ReadonlyMap<ProcessId, Frozen>): Map<ProcessId
 /** Counts a reply of this type towards the latest ballot, whichever ballot it was for. */
 export function makeStaleAnswerSuccession(
   type: "frozen" | "accept",
-  ...[view, self, context, absences]: ConstructorParameters<typeof Succession>
+  ...args: ConstructorParameters<typeof Succession>
 ): Succession {
+  const [view, self, context, absences] = args;
   let ballot = 0;
   const observed = withOverrides(context, {
     tell: (to, event) => {

@@ -37,7 +37,7 @@ export type { Bug };
 const BUGS: readonly Bug[] = [
   {
     // correct: break ties between equal times by process number
-    // bug: break them by arrival order
+    // bug:     break them by arrival order
     name: "no-tie-break",
     order: "lamport",
     explanation: "messages with equal Lamport times are delivered in the order in which they " +
@@ -51,7 +51,7 @@ const BUGS: readonly Bug[] = [
   },
   {
     // correct: on receipt of m: clock := max(clock, time of m) + 1 (rule IR2 of Lamport 1978)
-    // bug: on receipt of m: nothing
+    // bug:     on receipt of m: nothing
     name: "clock-never-merged",
     order: "lamport",
     explanation:
@@ -63,9 +63,8 @@ const BUGS: readonly Bug[] = [
     }),
   },
   {
-    // correct: deliver the head of the hold-back queue once every member has it and is past its
-    // time
-    // bug: deliver the head of the hold-back queue
+    // correct: deliver the head of the hold-back queue once all have it and are past its time
+    // bug:     deliver the head of the hold-back queue
     name: "deliver-without-acks",
     order: "lamport",
     explanation:
@@ -82,7 +81,7 @@ const BUGS: readonly Bug[] = [
   },
   {
     // correct: an acknowledgement's clock counts once its sender's earlier segments have arrived
-    // bug: it counts immediately
+    // bug:     it counts immediately
     name: "ack-before-fifo",
     order: "lamport",
     explanation: "the clock in an acknowledgement counts even if earlier messages from its " +
@@ -92,7 +91,7 @@ const BUGS: readonly Bug[] = [
   },
   {
     // correct: on receipt of m: unless m was received before, hold it back
-    // bug: on receipt of m: if m was delivered before, deliver it again
+    // bug:     on receipt of m: if m was delivered before, deliver it again
     name: "no-duplicate-check",
     order: "lamport",
     explanation:
@@ -103,7 +102,7 @@ const BUGS: readonly Bug[] = [
   },
   {
     // correct: retransmit a message to a member until the member acknowledges it
-    // bug: send each message once
+    // bug:     send each message once
     name: "no-retransmission",
     order: "lamport",
     explanation:
@@ -118,7 +117,7 @@ const BUGS: readonly Bug[] = [
   },
   {
     // correct: a process that misses an acknowledgement of any message asks for it
-    // bug: only the message's sender reacts, by retransmitting
+    // bug:     only the message's sender reacts, by retransmitting
     name: "third-party-ack-lost",
     order: "lamport",
     explanation:
@@ -132,7 +131,7 @@ const BUGS: readonly Bug[] = [
   {
     // correct: a stop marker counts when delivered in order; a process that has delivered all of
     //          them is done, and exits when all processes are
-    // bug: a stop marker counts when received; a process that has them all exits
+    // bug:     a stop marker counts when received; a process that has them all exits
     name: "stop-overtakes",
     order: "lamport",
     explanation:
@@ -143,7 +142,7 @@ const BUGS: readonly Bug[] = [
   },
   {
     // correct: hold m back until no earlier message can arrive; then deliver it
-    // bug: deliver m on receipt; at the end, sort the log
+    // bug:     deliver m on receipt; at the end, sort the log
     name: "sort-at-end",
     order: "lamport",
     explanation: "messages are delivered on receipt, and the log is sorted by Lamport time at " +
@@ -153,7 +152,7 @@ const BUGS: readonly Bug[] = [
   },
   {
     // correct: on receipt of V' of p: deliver nothing more of p until V[q] >= V'[q] for all q in it
-    // bug: on receipt of V' of p: nothing
+    // bug:     on receipt of V' of p: nothing
     name: "dependencies-ignored",
     order: "causal",
     explanation:
@@ -164,7 +163,7 @@ const BUGS: readonly Bug[] = [
   },
   {
     // correct: before m: send all entries of V that have grown, in as many segments as needed
-    // bug: before m: send only the entries that fit into one segment
+    // bug:     before m: send only the entries that fit into one segment
     name: "clock-cut-short",
     order: "causal",
     explanation:
@@ -177,7 +176,7 @@ const BUGS: readonly Bug[] = [
   },
   {
     // correct: exit when all processes are known to have delivered everything
-    // bug: exit when this process has delivered everything
+    // bug:     exit when this process has delivered everything
     name: "leaves-too-early",
     order: "fifo",
     explanation:
@@ -188,7 +187,7 @@ const BUGS: readonly Bug[] = [
   },
   {
     // correct: on receipt of m at the sequencer: unless m was received before, give it a number
-    // bug: on receipt of m at the sequencer: give it a number
+    // bug:     on receipt of m at the sequencer: give it a number
     name: "numbering-twice",
     order: "sequencer",
     explanation:

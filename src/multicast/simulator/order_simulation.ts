@@ -33,7 +33,7 @@ import {
   type SimulationResult,
   type Unfinished,
 } from "./order_simulation_options.ts";
-import { OrderTraffic } from "./order_traffic.ts";
+import { OrderTraffic, type TrafficWorld } from "./order_traffic.ts";
 import { OrderTroubles, type TroubledWorld } from "./order_troubles.ts";
 import {
   type Body,
@@ -50,7 +50,7 @@ import { SIMULATED_RUN, SimulatedProcess } from "./simulated_process.ts";
 import { type Fate, ViewWatch } from "./view_watch.ts";
 
 /** Independent random streams. The numbers are part of what a seed means. */
-const STREAM = { links: 1, faults: 2, workload: 3, changes: 5, stranger: 8, ballots: 9 } as const;
+const STREAM = { links: 1, faults: 2, workload: 3, changes: 5, attacker: 8, ballots: 9 } as const;
 
 /** This long after the last fault, the run ends if the group has lost its quorum for good. */
 const QUORUM_CHECK_MS: Millis = 10_000;
@@ -118,7 +118,7 @@ export class OrderSimulation extends Simulation {
       random: streamOf(options, STREAM.links),
       counts: this.#counts,
       stranger: {
-        random: streamOf(options, STREAM.stranger),
+        random: streamOf(options, STREAM.attacker),
         makeSeal: options.makeSeal,
         onDefect: (defect) => this.#defects.push(defect),
       },
@@ -445,7 +445,7 @@ export class OrderSimulation extends Simulation {
   // --- datagrams and faults
 
   #makeTraffic(slots: number): OrderTraffic {
-    const world = {
+    const world: TrafficWorld = {
       options: this.#options,
       observer: this.#observer,
       network: this.#network,

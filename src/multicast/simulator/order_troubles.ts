@@ -113,7 +113,8 @@ export class OrderTroubles {
       for (const { from, to } of fault.links) world.network.join(from, to);
       this.tellDeaths();
     }
-    if (fault.kind !== "pause" || node === undefined) return; // Clogs expire, and crashes are permanent.
+    // Clogs expire, and crashes are permanent.
+    if (fault.kind !== "pause" || node === undefined) return;
     if (--node.pauses > 0 || node.gone) return;
     const { waiting } = node;
     node.waiting = [];

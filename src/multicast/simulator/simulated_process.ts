@@ -46,7 +46,7 @@ export interface ProcessWatcher {
   /** The process has opened liveness connections to `members`. */
   connected(process: ProcessId, members: readonly Member[]): void;
   /** The process has installed a view or has been excluded. */
-  moved(process: ProcessId, news: GroupNews): void;
+  moved(process: ProcessId, event: GroupNews): void;
   /** The process is sending a Paxos message to `slot`. Returns whether to transmit it. */
   votes(slot: number, message: BallotMessage, bytes: Uint8Array): boolean;
 }
@@ -274,7 +274,7 @@ export class SimulatedProcess implements LastingOutbox {
     this.#now = now;
   }
 
-  // --- LastingOutbox
+  // --- outbox
 
   open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox {
     const channel = new SimulatedChannel({ ...this.#options, run, members, self });
@@ -325,20 +325,20 @@ export class SimulatedProcess implements LastingOutbox {
     this.#restored = restoreDeliveries(this.journal, state);
   }
 
-  news(news: GroupNews): void {
-    this.#options.watcher.moved(this.#self, news);
-    if (news.type === "outside") {
+  news(event: GroupNews): void {
+    this.#options.watcher.moved(this.#self, event);
+    if (event.type === "outside") {
       const { self } = this.#group;
       this.#options.ballots.push({ kind: "ended", member: { ...self, life: self.life - 1 } });
     }
-    if (news.type !== "view" || this.#options.patienceMs === Infinity) return;
+    if (event.type !== "view" || this.#options.patienceMs === Infinity) return;
     this.journal.view({
       after: this.journal.length,
       restored: this.#restored,
-      number: news.number,
-      members: news.members.map(({ id }) => id),
-      left: news.left.map(({ member, why }) => ({ process: member.id, why })),
-      since: news.since,
+      number: event.number,
+      members: event.members.map(({ id }) => id),
+      left: event.left.map(({ member, why }) => ({ process: member.id, why })),
+      since: event.since,
       at: this.#now,
     });
     this.#restored = 0;

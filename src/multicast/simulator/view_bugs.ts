@@ -26,7 +26,7 @@ import type { MakeGroup } from "./simulated_process.ts";
 export const VIEW_BUGS: readonly Bug[] = [
   {
     // correct: on freeze b: report the messages held, and accept no more in this view
-    // bug: on freeze b: report the messages held
+    // bug:     on freeze b: report the messages held
     name: "ack-after-freeze",
     order: "lamport",
     explanation:
@@ -37,7 +37,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: repeat the accepted proposal with the highest ballot among the replies
-    // bug: make a new proposal
+    // bug:     make a new proposal
     name: "proposal-ignored",
     order: "lamport",
     explanation:
@@ -48,7 +48,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: repeat an accepted proposal unchanged
-    // bug: repeat its cut, but with other members
+    // bug:     repeat its cut, but with other members
     name: "proposals-blended",
     order: "lamport",
     explanation:
@@ -59,7 +59,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: on frozen b: count it if b is the current ballot
-    // bug: on frozen b: count it
+    // bug:     on frozen b: count it
     name: "stale-promise",
     order: "lamport",
     explanation:
@@ -72,7 +72,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: on accept b: count it if b is the current ballot
-    // bug: on accept b: count it
+    // bug:     on accept b: count it
     name: "stale-accept",
     order: "lamport",
     explanation:
@@ -85,7 +85,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: a majority of the view decides
-    // bug: the reachable members decide
+    // bug:     the reachable members decide
     name: "majority-of-answers",
     order: "lamport",
     explanation:
@@ -96,7 +96,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: one of two members continues alone when the other has provably exited
-    // bug: when the other is silent
+    // bug:     when the other is silent
     name: "silent-is-dead",
     order: "lamport",
     explanation:
@@ -112,7 +112,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: a refused connection is a suspicion, which only speeds up a majority's decision
-    // bug: it is proof of an exit
+    // bug:     it is proof of an exit
     name: "refusal-is-proof",
     order: "lamport",
     explanation:
@@ -126,7 +126,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: a proposal is decided when a majority of the old view has accepted it
-    // bug: when a majority of the next view has
+    // bug:     when a majority of the next view has
     name: "majority-of-next-view",
     order: "lamport",
     explanation:
@@ -137,7 +137,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: the cut is the minimum that the surviving members hold
-    // bug: the maximum
+    // bug:     the maximum
     name: "cut-not-held",
     order: "lamport",
     explanation:
@@ -151,7 +151,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: flush the old view, then install the next one
-    // bug: install the next view
+    // bug:     install the next view
     name: "cut-not-delivered",
     order: "lamport",
     explanation:
@@ -162,7 +162,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: a sender resends its messages that the old view didn't deliver
-    // bug: the sender waits for them
+    // bug:     the sender waits for them
     name: "rest-forgotten",
     order: "lamport",
     explanation:
@@ -173,7 +173,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: flushed messages aren't resent
-    // bug: they are
+    // bug:     they are
     name: "rest-repeated",
     order: "lamport",
     explanation:
@@ -184,7 +184,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: a message whose last fragment isn't in the view is resent as a whole
-    // bug: its first fragments are delivered
+    // bug:     its first fragments are delivered
     name: "half-message",
     order: "lamport",
     explanation:
@@ -195,7 +195,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: each view has a run number, and frames of other runs are ignored
-    // bug: all views have the same run number
+    // bug:     all views have the same run number
     name: "old-frames",
     order: "lamport",
     explanation:
@@ -206,7 +206,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: a restarted process is a new member, and has no vote in the old view
-    // bug: it votes as its previous incarnation, whose promises it has forgotten
+    // bug:     it votes as its previous incarnation, whose promises it has forgotten
     name: "vote-after-restart",
     order: "lamport",
     explanation:
@@ -225,7 +225,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: a member that isn't in the next view delivers nothing more
-    // bug: it delivers the messages that it holds
+    // bug:     it delivers the messages that it holds
     name: "outsider-delivers",
     order: "lamport",
     explanation:
@@ -236,7 +236,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: a joiner gets the state from the start of its view
-    // bug: from the start of the previous view
+    // bug:     from the start of the previous view
     name: "old-state",
     order: "lamport",
     explanation:
@@ -247,7 +247,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: accept a proposal once all messages up to its cut have arrived
-    // bug: accept it immediately
+    // bug:     accept it immediately
     name: "accepted-unseen",
     order: "sequencer",
     explanation:
@@ -261,7 +261,7 @@ export const VIEW_BUGS: readonly Bug[] = [
   },
   {
     // correct: the cut is the maximum that a surviving member holds; the others fetch the rest
-    // bug: the minimum
+    // bug:     the minimum
     name: "sequencer-cut-short",
     order: "sequencer",
     explanation:

@@ -36,16 +36,17 @@ export class ViewDatagrams {
 }
 
 /** Returns an immutable object that, together with the type, determines the message's payload. */
-function cacheKey({ from, news }: ViewMessage): object {
-  switch (news.type) {
+function cacheKey(message: ViewMessage): object {
+  const payload = message.news;
+  switch (payload.type) {
     case "alive":
-      return from;
+      return message.from;
     case "decided":
-      return news.successor;
+      return payload.successor;
     case "inside":
-      return news.members;
+      return payload.members;
     default:
-      return news;
+      return payload;
   }
 }
 

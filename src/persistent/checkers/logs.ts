@@ -140,7 +140,8 @@ class LogChecker {
     ) {
       const { seq } = last;
       if (!this.#timelines.wasLost(last, index)) {
-        if (next === Infinity) return null; // The number was stored twice, which `checkSequence` reports.
+        // At the end, this means that the number was stored twice, which `checkSequence` reports.
+        if (next === Infinity) return null;
         const problem = `has message ${next} after message ${seq}`;
         return { property: "order", what: problem, seq: next, otherSeq: seq };
       }

@@ -75,8 +75,10 @@ export interface Deleted {
   readonly hasLostAnswers?: boolean;
 }
 
-/** The coordinator repaired a membership after a restore, when the process with this log asked to come
- * online. `lastSeq` is the number of the latest message. */
+/**
+ * The coordinator repaired a membership after a restore, when the process with log `log` asked to
+ * go online. `lastSeq` is the number of the latest message.
+ */
 export type Reconciled =
   & { readonly member: MemberNumber; readonly log: MemberNumber; readonly lastSeq: number }
   & (

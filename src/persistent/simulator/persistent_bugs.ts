@@ -5,9 +5,9 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
-import { Coordinator } from "../protocol/coordinator.ts";
+import { Coordinator, type CoordinatorOptions } from "../protocol/coordinator.ts";
 import { DeliveryLink, type Source, type Window } from "../protocol/delivery_link.ts";
-import type { MessageLog } from "../protocol/message_log.ts";
+import type { CoordinatorOutbox, MessageLog } from "../protocol/message_log.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { type OpenAnswer, type OpenWords, Participant } from "../protocol/participant.ts";
@@ -27,7 +27,7 @@ export type { PersistentBug };
 const BUGS: readonly PersistentBug[] = [
   {
     // correct: commit; acknowledge
-    // bug: acknowledge; commit with the next batch, which may never come
+    // bug:     acknowledge; commit with the next batch, which may never come
     name: "ack-before-commit",
     explanation:
       "the coordinator acknowledges requests before they are on disk, so a crash loses messages " +
@@ -44,7 +44,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a reconnecting member gets the messages that it missed, and then live ones
-    // bug: it gets live messages immediately, and the missed ones a little later
+    // bug:     it gets live messages immediately, and the missed ones a little later
     name: "online-before-replay",
     explanation:
       "a member that reconnects is online before it has been sent the messages that it missed, " +
@@ -56,7 +56,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: arrival - since <= td; m.at >= arrival - td
-    // bug: the same, in whole seconds
+    // bug:     the same, in whole seconds
     name: "seconds-instead-of-milliseconds",
     explanation:
       "times are compared in whole seconds, so members get messages that are up to a second too " +
@@ -66,7 +66,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a message that is already in the log isn't written again
-    // bug: every received message is written
+    // bug:     every received message is written
     name: "dedup-forgotten",
     explanation:
       "participants don't check whether a message is already in their log, so a message whose " +
@@ -79,7 +79,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: write m to the log; make it durable; acknowledge m
-    // bug: acknowledge m; write it to the log
+    // bug:     acknowledge m; write it to the log
     name: "ack-before-log",
     explanation:
       "participants acknowledge messages before logging them, so a crash loses messages that the " +
@@ -89,7 +89,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a retry of a granted request gets the same reply, and has no other effect
-    // bug: it is granted again
+    // bug:     it is granted again
     name: "retry-stored-twice",
     explanation:
       "the coordinator doesn't recognize a repeated request, so a message whose acknowledgement " +
@@ -99,7 +99,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: offline for longer than td: deliver the messages sent in the last td
-    // bug: offline for longer than td: deliver one message for each second of td
+    // bug:     offline for longer than td: deliver one message for each second of td
     name: "td-as-count",
     explanation:
       "td is used as a number of messages, so a member that was away for longer gets one message " +
@@ -109,7 +109,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: connect to the member's current address
-    // bug: connect to its first address
+    // bug:     connect to its first address
     name: "replay-to-old-port",
     explanation:
       "the coordinator always connects to a member's first port, so a member that reconnects on " +
@@ -119,7 +119,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a message goes to all online members
-    // bug: to all except its sender
+    // bug:     to all except its sender
     name: "sender-left-out",
     explanation: "messages aren't delivered to their senders, so the logs differ",
     caughtBy: "promised",
@@ -127,7 +127,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: after a restart, time continues from the latest time in the store
-    // bug: after a restart, time is the machine's clock
+    // bug:     after a restart, time is the machine's clock
     name: "clock-goes-back",
     explanation:
       "a restarted coordinator trusts the machine's clock, which may have been set back, so " +
@@ -137,7 +137,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: on a new connection, report the last logged message
-    // bug: report the last received message, which may still be being written
+    // bug:     report the last received message, which may still be being written
     name: "received-taken-for-logged",
     explanation:
       "on a new connection, a participant reports messages as logged that are still being " +
@@ -150,7 +150,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: replies are kept for longer than any retry
-    // bug: they are kept only as long as their messages
+    // bug:     they are kept only as long as their messages
     name: "answers-pruned-with-messages",
     explanation:
       "the coordinator prunes its replies along with their messages, so a message that all " +
@@ -165,7 +165,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: an acknowledgement frees all pages up to its number
-    // bug: it frees only the oldest page, and only if that ends exactly there
+    // bug:     it frees only the oldest page, and only if that ends exactly there
     name: "window-freed-by-page",
     explanation:
       "an acknowledgement that covers several pages at once frees no room in a member's window, so " +
@@ -175,7 +175,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a connection without heartbeats is closed and reopened
-    // bug: it is kept until the network reports that it has ended
+    // bug:     it is kept until the network reports that it has ended
     name: "silent-connection-kept",
     explanation:
       "the coordinator never closes a silent connection, so a member whose connection is " +
@@ -188,7 +188,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: only the local kernel can prove that a process has exited
-    // bug: a refused connection counts as proof
+    // bug:     a refused connection counts as proof
     name: "refusal-taken-for-exit",
     explanation:
       "the coordinator takes a refused connection as proof that a participant has exited, so one " +
@@ -198,7 +198,7 @@ const BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a participant that the coordinator can't reach sends it its current address
-    // bug: it waits
+    // bug:     it waits
     name: "new-address-untold",
     explanation:
       "a participant whose machine gets a new address doesn't notify the coordinator, so it " +
@@ -359,9 +359,10 @@ class PerPageAckLink extends DeliveryLink {
 class NoTimeoutCoordinator extends Coordinator {
   readonly #open = new Set<number>();
 
-  override linkOpened(...[link, ...args]: Parameters<Coordinator["linkOpened"]>): void {
+  override linkOpened(...args: Parameters<Coordinator["linkOpened"]>): void {
+    const [link] = args;
     this.#open.add(link);
-    super.linkOpened(link, ...args);
+    super.linkOpened(...args);
   }
 
   override tick(now: Millis): void {
@@ -372,7 +373,9 @@ class NoTimeoutCoordinator extends Coordinator {
 
 /** Connects to each member's first address. */
 function makeFirstAddressCoordinator(
-  ...[options, outbox, now]: Parameters<MakeCoordinator>
+  options: CoordinatorOptions,
+  outbox: CoordinatorOutbox,
+  now: Millis,
 ): Coordinator {
   const addresses = new Map<MemberId, Address>();
   const connect: typeof outbox.connect = (id, address, ...rest) =>
@@ -384,7 +387,7 @@ function makeFirstAddressCoordinator(
 class SkipSenderCoordinator extends Coordinator {
   readonly #ids: Map<number, MemberId>;
 
-  constructor(...[options, outbox, now]: Parameters<MakeCoordinator>) {
+  constructor(options: CoordinatorOptions, outbox: CoordinatorOutbox, now: Millis) {
     const ids = new Map<number, MemberId>();
     const deliver: typeof outbox.deliver = (link, messages) => {
       const others = messages.filter(({ sender }) => sender !== ids.get(link));
@@ -394,8 +397,9 @@ class SkipSenderCoordinator extends Coordinator {
     this.#ids = ids;
   }
 
-  override linkOpened(...[link, id, ...rest]: Parameters<Coordinator["linkOpened"]>): void {
+  override linkOpened(...args: Parameters<Coordinator["linkOpened"]>): void {
+    const [link, id] = args;
     this.#ids.set(link, id);
-    super.linkOpened(link, id, ...rest);
+    super.linkOpened(...args);
   }
 }

@@ -19,7 +19,7 @@ import {
 export const RECOVERY_BUGS: readonly PersistentBug[] = [
   {
     // correct: a request without the member's current fencing token is refused
-    // bug: it is executed
+    // bug:     it is executed
     name: "no-fencing",
     explanation:
       "the coordinator executes every request that arrives, so an abandoned request takes effect " +
@@ -29,7 +29,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a token contains the ID of the coordinator's run
-    // bug: it is only a per-member counter, which restarts with each run
+    // bug:     it is only a per-member counter, which restarts with each run
     name: "tokens-repeat-after-restart",
     explanation:
       "a restarted coordinator issues the same fencing tokens again, so a late request from before the " +
@@ -39,7 +39,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: the epochs of a log and a store show where they diverge
-    // bug: only the log's last message is compared with the store's
+    // bug:     only the log's last message is compared with the store's
     name: "no-epochs",
     explanation:
       "a restore is only detected by comparing the last message of a log with the store, so a " +
@@ -50,7 +50,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: after a restore, a log continues from the last point where it agrees with the store
-    // bug: it continues from the cursor in the backup
+    // bug:     it continues from the cursor in the backup
     name: "restore-replays-from-cursor",
     explanation:
       "a participant treats a restored store as a new one and continues from the backup's " +
@@ -63,7 +63,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a member that is missing from the backup is readmitted as of the restore
-    // bug: it registers again
+    // bug:     it registers again
     name: "no-readmission",
     explanation:
       "a member that joined after the backup must register again, so it misses the messages sent " +
@@ -73,7 +73,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a member whose log shows a deregistration since the backup is removed again
-    // bug: it stays
+    // bug:     it stays
     name: "revived-member-kept",
     explanation:
       "a member that deregistered after the backup stays in the restored store, so it gets messages " +
@@ -83,7 +83,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a member whose next messages were deleted skips them
-    // bug: it waits for them
+    // bug:     it waits for them
     name: "gap-stalls-member",
     explanation:
       "the coordinator waits for messages that were deleted from its store, so a member that needs " +
@@ -93,7 +93,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: the coordinator reports deleted messages to participants
-    // bug: participants skip them silently
+    // bug:     participants skip them silently
     name: "gap-skipped-silently",
     explanation:
       "a member skips messages that were deleted from the store, and its log doesn't record the loss",

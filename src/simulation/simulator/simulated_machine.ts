@@ -156,7 +156,8 @@ export class SimulatedMachine<
     if (this.random.chance(0.5)) this.#tick();
     while (this.#waiting.length > 0 && !this.isPaused) this.#waiting.shift()!();
     if (this.#waiting.length === 0) this.#waitingBytes = 0;
-    if (this.process !== null) this.process.tickAt = Infinity; // The timer may have fired during the pause.
+    // The timer may have fired during the pause.
+    if (this.process !== null) this.process.tickAt = Infinity;
     this.setTimer();
   }
 

@@ -38,7 +38,7 @@ export interface SealBug {
 export const SEAL_BUGS: readonly SealBug[] = [
   {
     // correct: each process draws a session, from which its key is derived
-    // bug: a restarted process reuses the session of its predecessor on the machine
+    // bug:     a restarted process reuses the session of its predecessor on the machine
     name: "nonce-again",
     explanation:
       "a restarted process has the same key and counts its datagrams from 1, so two datagrams " +
@@ -48,7 +48,7 @@ export const SEAL_BUGS: readonly SealBug[] = [
   },
   {
     // correct: accept a datagram once its sender has proven that it is live
-    // bug: accept a datagram if its number is new
+    // bug:     accept a datagram if its number is new
     name: "replay-across-runs",
     explanation:
       "datagrams of a sender that has exited are still accepted, so an attacker can replay to a " +
@@ -57,7 +57,7 @@ export const SEAL_BUGS: readonly SealBug[] = [
   },
   {
     // correct: a process recognizes and rejects its own datagrams
-    // bug: it accepts them, because any holder of the secret might have sent them
+    // bug:     it accepts them, because any holder of the secret might have sent them
     name: "reflection",
     explanation:
       "a process accepts its own datagrams as another's, so an attacker can reflect them back to " +
@@ -89,7 +89,7 @@ interface CapturedDatagram {
 /** The offset of the receiver's session, after the sender's session and the datagram number. */
 const RECEIVER_OFFSET = 2 + SESSION_BYTES + 6;
 
-/** How many datagrams the stranger remembers. */
+/** How many captured datagrams the attacker keeps. */
 const CAPTURED_MAX = 200;
 
 const ATTACKS = ["change", "cut", "repeat", "return", "redirect", "invent"] as const;

@@ -55,8 +55,7 @@ export class VirtualTime {
     this.#queue.push(at, action);
   }
 
-  /** Runs an action after everything else that is due now, like `setImmediate`. This is cheaper than
-   * a timer. */
+  /** Runs an action after everything else that is due now, like `setImmediate`. */
   defer(action: () => void): void {
     this.#deferred.push(action);
   }

@@ -139,7 +139,8 @@ function countsOf({ datagrams, endings, faults }: Notes): Partial<FaultCounts> {
 
 Deno.test("flights are those that a search through all datagrams finds, and these are counted", () => {
   const fates = new Set<string>();
-  let [again, doubled] = [0, 0];
+  let again = 0;
+  let doubled = 0;
   for (const order of ORDERS) {
     // Without other sizes to try, all datagrams are in msgpack, and there are no parities.
     const drawn = SEEDS.map((seed) => ({ ...drawRun(seed, order), mtuBytes: undefined }));
@@ -420,7 +421,8 @@ Deno.test("flights beyond the limit are counted, and those before it get their e
 });
 
 Deno.test("faults have their spans, in which nothing happens at whom they strike", () => {
-  let [still, healed] = [0, 0];
+  let still = 0;
+  let healed = 0;
   for (const seed of SEEDS) {
     const options = drawSwarmRun(seed, "lamport");
     const { notes, result, trace } = observe(options);

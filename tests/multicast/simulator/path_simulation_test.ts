@@ -79,7 +79,8 @@ Deno.test("datagrams that are too large for a path don't stop a group", () => {
 
 Deno.test("a flow is measured from when it is steady to the cut", () => {
   const run = { ...PATH, lastsMs: 8000, cutMs: 1000 };
-  const [own, other] = [new FlowMeter(), new FlowMeter()];
+  const own = new FlowMeter();
+  const other = new FlowMeter();
   // Half of the rate after a second, all of it after two, and again two seconds after the cut.
   for (let at = 1000; at < 19_000; at += 10) {
     if (at < 8000 || at >= 11_000) own.add(at, at < 2000 ? 6250 : 12_500);

@@ -232,7 +232,11 @@ for (
 Deno.test("waits are compared with what the run explains", () => {
   const judge = (...waits: Wait[]) =>
     judgePersistent({
-      ...{ members: ["A", "B"], tdMs: TD_MS, silenceMs: 30, events: [], isSettled: false },
+      members: ["A", "B"],
+      tdMs: TD_MS,
+      silenceMs: 30,
+      events: [],
+      isSettled: false,
       waits,
     }).map(({ property, witness }) => `${property}: ${witness}`);
   const wait = { member: B, at: 7 };

@@ -5,7 +5,11 @@ import type { TermRecord } from "../../../src/persistent/history/persistent_hist
 /** The verdicts on terms that begin a second apart, each with another leader. */
 function verdicts(...changes: readonly Partial<TermRecord>[]): string[] {
   const terms = changes.map((change, i) => ({
-    ...{ leader: i + 1, storedAt: 1000 * i, aheadMs: 0, heard: null, answered: null },
+    leader: i + 1,
+    storedAt: 1000 * i,
+    aheadMs: 0,
+    heard: null,
+    answered: null,
     ...change,
   }));
   const history = { members: [], tdMs: 0, silenceMs: 0, events: [], isSettled: true, terms };

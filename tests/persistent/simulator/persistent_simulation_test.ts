@@ -32,7 +32,8 @@ const PERSISTENT = new SimulatorTests({
 
 Deno.test("dozens of groups keep what is promised whatever goes wrong", () => {
   const faults = noPersistentFaultCounts();
-  let [stored, logged] = [0, 0];
+  let stored = 0;
+  let logged = 0;
   const runs = effort(100);
   for (let seed = 1; seed <= runs; seed++) {
     const result = PERSISTENT.real(seed);

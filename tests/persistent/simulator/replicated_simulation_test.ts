@@ -34,8 +34,13 @@ const REPLICATED = new SimulatorTests({
 /** Three coordinators on three servers, with only these faults. */
 function plainRun(seed: number, faults: Partial<PersistentFaults>): PersistentSimulationOptions {
   return {
-    ...{ ...plainPersistentRun(seed), coordinators: 3, servers: 3, faultPeriodMs: 1500 },
-    ...{ disconnectRate: 0, deregisterRate: 0, faults: { ...NO_PERSISTENT_FAULTS, ...faults } },
+    ...plainPersistentRun(seed),
+    coordinators: 3,
+    servers: 3,
+    faultPeriodMs: 1500,
+    disconnectRate: 0,
+    deregisterRate: 0,
+    faults: { ...NO_PERSISTENT_FAULTS, ...faults },
   };
 }
 

@@ -103,7 +103,8 @@ Deno.test("a healed network loses, doubles and holds back nothing any more", () 
 Deno.test("what is held back takes up to 50 ms longer", () => {
   const { network } = makeNetwork({ reorderRate: 1 });
   const delays = Array.from({ length: 2000 }, () => arrivals(network, 0, 1, 0)[0]! / 1000);
-  const [least, most] = [Math.min(...delays), Math.max(...delays)];
+  const least = Math.min(...delays);
+  const most = Math.max(...delays);
   assert.ok(least >= 1 && least < 2 && most > 50 && most <= 51, `${least} to ${most}`);
 });
 

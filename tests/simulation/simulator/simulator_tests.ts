@@ -91,7 +91,8 @@ export class SimulatorTests<Options, Result extends { traceHash: string; history
     const { draw, begin } = this.#simulator;
     Deno.test("a seed repeats its run to the last event, and another one doesn't", () => {
       for (const seed of seeds) {
-        const [one, other] = [this.real(seed), finish(begin(draw(seed)))];
+        const one = this.real(seed);
+        const other = finish(begin(draw(seed)));
         assert.equal(one.traceHash, other.traceHash);
         assert.deepEqual(one.history, other.history);
         assert.notEqual(one.traceHash, this.real(seed + 1).traceHash);

@@ -5,7 +5,8 @@ import { TraceDraws } from "../../../src/simulation/simulator/trace_draws.ts";
 /** What a run draws: from a stream, from a fork of it, and from another stream. */
 function draw(seed: number, draws?: TraceDraws): number[] {
   const options = { seed, ...(draws === undefined ? {} : { draws }) };
-  const [one, other] = [streamOf(options, 1, 7), streamOf(options, 2)];
+  const one = streamOf(options, 1, 7);
+  const other = streamOf(options, 2);
   return [one.uint32(), one.fork(3).fork(4).float(), one.uint32(), other.exponential(5)];
 }
 

@@ -41,7 +41,8 @@ Deno.test("the hash of hashes depends on their order", () => {
     for (const hex of hashes) hash.addHash(hex);
     return hash.hex;
   };
-  const [a, b] = [hashOf(1), hashOf(2)];
+  const a = hashOf(1);
+  const b = hashOf(2);
   assert.equal(joined(a, b), joined(a, b));
   assert.notEqual(joined(a, b), joined(b, a));
   assert.notEqual(joined(a), a);

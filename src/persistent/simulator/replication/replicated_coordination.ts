@@ -38,10 +38,10 @@ export class ReplicatedCoordination implements Coordination {
    * @param faultRandom Draws the faults.
    * @param machineRandom Draws the behaviour of machines and servers.
    */
-  constructor(world: PersistentWorld, faults: Random, machineRandom: Random) {
+  constructor(world: PersistentWorld, faultRandom: Random, machineRandom: Random) {
     const { coordinators = 1, faults: { clockSkewMaxMs } } = world.options;
     this.#world = world;
-    this.#random = faults;
+    this.#random = faultRandom;
     this.#termTracker = new TermWatch(world);
     const servers = new SimulatedServers(world, machineRandom, this.#termTracker);
     this.#cluster = { world, random: machineRandom, servers, clients: new Map() };

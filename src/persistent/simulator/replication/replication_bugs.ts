@@ -18,7 +18,7 @@ import type { SendCall, ServerCall } from "./replication_options.ts";
 export const REPLICATION_BUGS: readonly PersistentBug[] = [
   {
     // correct: append the entry only if the stream ends at the expected index
-    // bug: append it unconditionally
+    // bug:     append it unconditionally
     name: "append-without-index",
     explanation:
       "coordinators append entries without an expected index, so a deposed leader keeps writing, " +
@@ -30,7 +30,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: append the entry; wait until the servers have stored it; reply
-    // bug: append the entry; reply
+    // bug:     append the entry; reply
     name: "answer-before-stored",
     explanation:
       "the leader replies to requests as soon as it has sent their entry to the servers, so " +
@@ -40,7 +40,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: even a reply that changes nothing waits for an entry, which proves leadership
-    // bug: it is sent immediately
+    // bug:     it is sent immediately
     name: "deposed-leader-refuses",
     explanation:
       "the leader refuses requests of non-members without asking the servers, so a deposed " +
@@ -50,7 +50,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: report the status once an entry has proven leadership
-    // bug: report it immediately
+    // bug:     report it immediately
     name: "deposed-leader-tells-status",
     explanation:
       "a coordinator that believes it is the leader reports the status without confirming that, " +
@@ -60,7 +60,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a missing entry counts as deleted only if the stream starts after it
-    // bug: it always counts as deleted
+    // bug:     it always counts as deleted
     name: "lagging-taken-for-deleted",
     explanation:
       "an entry that a lagging server doesn't have yet is treated as deleted, so a member that " +
@@ -70,7 +70,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a new leader continues the time that it heard from its predecessor
-    // bug: it uses its machine's clock
+    // bug:     it uses its machine's clock
     name: "own-clock",
     explanation:
       "each leader uses its own machine's clock, so after a change of leader, members seem to " +
@@ -80,7 +80,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a leader whose machine gets a new address starts a new term with that address
-    // bug: the address is determined once, at the start
+    // bug:     the address is determined once, at the start
     name: "leader-keeps-old-address",
     explanation:
       "a leader whose machine gets a new address keeps advertising the old one, so the other " +
@@ -90,7 +90,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: append the entry only if the stream still has the previous one
-    // bug: only compare the stream's last index, which a purge doesn't change
+    // bug:     only compare the stream's last index, which a purge doesn't change
     name: "purge-unnoticed",
     explanation:
       "the leader keeps appending to a stream that has been purged, so it acknowledges messages " +
@@ -103,7 +103,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a membership change is also written to the bucket before it is acknowledged
-    // bug: it is written there with the next maintenance
+    // bug:     it is written there with the next maintenance
     name: "members-only-in-stream",
     explanation:
       "a registration is acknowledged when only the stream has it, so trimming the stream removes members",
@@ -112,7 +112,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: record the messages that the stream has lost, and let members skip them
-    // bug: treat the loss as a server failure
+    // bug:     treat the loss as a server failure
     name: "trimmed-taken-for-failure",
     explanation:
       "the leader keeps asking for messages that were trimmed from the stream, so members get nothing more",
@@ -121,7 +121,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: a bucket or coordinator that is ahead of the stream proves a restore; record it
-    // bug: continue from the stream
+    // bug:     continue from the stream
     name: "snapshot-restore-unrecorded",
     explanation:
       "a leader continues from a restored stream without recording the restore, although the " +
@@ -133,7 +133,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
   },
   {
     // correct: keep a reserve; when the stream is full, delete the reserve, then delivered messages
-    // bug: write until the servers refuse
+    // bug:     write until the servers refuse
     name: "full-store-without-reserve",
     explanation:
       "the leader fills the stream to its limit, so there is no room to record that members have " +

@@ -134,7 +134,8 @@ export class SimulatedTerm {
     this.#turnAt = at;
     time.at(at, () =>
       this.#process.awake(() => {
-        if (this.#turnAt !== at || !this.watched.isActing) return; // An earlier timer has replaced this one.
+        // An earlier timer may have replaced this one.
+        if (this.#turnAt !== at || !this.watched.isActing) return;
         this.#turnAt = Infinity;
         this.#term!.endTurn(this.#process.now());
         this.watchDeadline();

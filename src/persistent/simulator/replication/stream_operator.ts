@@ -10,6 +10,7 @@
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Random } from "../../../core/protocol/random.ts";
+import { sumBy } from "../../../core/protocol/sum.ts";
 import { type Entry, isLater, type Mark, markOf } from "../../protocol/replication/entries.ts";
 import type { StoredCheckpoint } from "../../protocol/replication/tasks.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
@@ -237,7 +238,7 @@ export class StreamOperator implements OperatorWatch {
     const { purges, trims, snapshotRestores } = this.#world.options.faults;
     if (purges + trims + snapshotRestores > 0) return false;
     const entries = entriesOf(this.#states.latest.stream!);
-    const paddingBytes = entries.reduce((sum, { padding }) => sum + (padding?.length ?? 0), 0);
+    const paddingBytes = sumBy(entries, ({ padding }) => padding?.length ?? 0);
     // A leader whose maintenance has just deleted the reserve writes a new one in its next turn.
     if (this.#hasPadded && paddingBytes < PERMANENT_MIN_BYTES) return false;
     return entries.some(({ lastSeq }) => lastSeq > 0) &&
