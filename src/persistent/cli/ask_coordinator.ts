@@ -1,10 +1,6 @@
-/**
- * What `mpcomm coordinator status` and `mpcomm coordinator remove` do.
- *
- * @module
- */
+/** Runs `mpcomm coordinator status` and `mpcomm coordinator remove`. */
 
-import { openDoor, type SecretOptions} from "../../core/cli/secret_option.ts";
+import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { Door } from "../../core/host/door.ts";
 import type { Coordinators } from "../host/coordinator_choice.ts";
@@ -23,7 +19,7 @@ export interface CoordinatorStatusOptions extends SecretOptions, OutputOptions {
   readonly interval?: Millis | undefined;
 }
 
-/** Removes a member whose process has ended; returns whether it could. */
+/** Removes a member whose process has exited. Returns whether it succeeded. */
 export async function removeMember(
   coordinator: Coordinators,
   id: MemberId,
@@ -38,29 +34,30 @@ export async function removeMember(
   return false;
 }
 
-/** A coordinator that doesn't answer within this time isn't there. */
-const PATIENCE_MS = 3000;
+/** The timeout per coordinator. */
+const TIMEOUT_MS = 3000;
 
-/** How often `--watch` asks by default. */
+/** The default polling interval of `--watch`. */
 const INTERVAL_MS = 1000;
 
-/** How long to wait for an answer from any of these. */
+/** Returns a timeout that allows each of these coordinators to be tried. */
 export function patienceFor(coordinators: Coordinators): number {
-  return PATIENCE_MS * [coordinators].flat().length;
+  return TIMEOUT_MS * [coordinators].flat().length;
 }
 
-/** Asks a coordinator, and prints its status; returns the exit code. */
+/** Prints a coordinator's status, and returns the exit code. */
 export async function runCoordinatorStatus(
   options: CoordinatorStatusOptions,
   terminal: Terminal,
 ): Promise<number> {
   const door = await openDoor(options, terminal);
   const client = new CoordinatorClient(options.coordinator, door);
-  const patienceMs = patienceFor(options.coordinator);
+  const timeoutMs = patienceFor(options.coordinator);
   if (options.watch) {
-    const ask = (signal: AbortSignal) => client.status({ patienceMs, isOnce: true, signal });
-    return await watchStatus(ask, options.interval ?? INTERVAL_MS, terminal);
+    const fetchStatus = (signal: AbortSignal) =>
+      client.status({ patienceMs: timeoutMs, isOnce: true, signal });
+    return await watchStatus(fetchStatus, options.interval ?? INTERVAL_MS, terminal);
   }
-  reportStatus(await client.status({ patienceMs }), terminal);
+  reportStatus(await client.status({ patienceMs: timeoutMs }), terminal);
   return 0;
 }

@@ -1,8 +1,4 @@
-/**
- * What `mpcomm coordinator check` prints.
- *
- * @module
- */
+/** The output of `mpcomm coordinator check`. */
 
 import { nameList, oneLine } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -25,7 +21,7 @@ export function reportCheck(terminal: Terminal, store: string, outcome: Outcome)
   for (const { first, last } of state?.history.deletions ?? []) {
     const affected = affectedBy({ what: "messages", first, last }, state);
     terminal.event({ event: "recorded", what: "deletion", first, last, affected });
-    const rest = affected.length === 0 ? "" : `; still to be told: ${nameList(affected)}`;
+    const rest = affected.length === 0 ? "" : `; not yet notified: ${nameList(affected)}`;
     terminal.say(`Recorded earlier: the loss of ${describeRange(first, last)}${rest}`);
   }
   for (const { after, upTo, at } of state?.history.restores ?? []) {
@@ -53,11 +49,14 @@ export function reportCheck(terminal: Terminal, store: string, outcome: Outcome)
     original: original ?? null,
   });
   terminal.result(
-    `${oneLine(store)} ${verdict(outcome, `members: ${members}, messages: ${messages}`)}`,
+    `${oneLine(store)} ${formatVerdict(outcome, `members: ${members}, messages: ${messages}`)}`,
   );
 }
 
-function verdict({ result, findings: { lost, state }, original }: Outcome, counts: string): string {
+function formatVerdict(
+  { result, findings: { lost, state }, original }: Outcome,
+  counts: string,
+): string {
   if (result === "whole") return `is whole (${counts})`;
   if (state === null) return "is damaged, and nothing in it can be saved: restore a backup";
   if (result === "damaged") {

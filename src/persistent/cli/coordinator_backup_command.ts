@@ -1,8 +1,4 @@
-/**
- * `mpcomm coordinator backup`: saves a store in one file, while its group runs.
- *
- * @module
- */
+/** `mpcomm coordinator backup`: saves a store in one file while its group runs. */
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -27,8 +23,8 @@ const parser = merge(
     coordinator: maybe(
       "--coordinator",
       connectAddresses(),
-      "Instead of --store: the coordinator to ask where its store is, or several with commas " +
-        "between them",
+      "Instead of --store: ask this coordinator where its store is (several are separated by " +
+        "commas)",
     ),
     fresh: toggle(["--fresh"], "Replace FILE even if it isn't a backup, instead of refusing"),
   }),
@@ -41,19 +37,19 @@ export const command: Command<CoordinatorBackupOptions> = {
   description: [
     "Saves a coordinator's store in one file: its members, the messages that they may still " +
     "need, and the answers to recent requests. The group may keep running. The backup has " +
-    "everything that was acknowledged before the command began, and can be restored to a file " +
+    "everything that was acknowledged before the command started, and can be restored to a file " +
     "or to NATS JetStream with coordinator restore.",
-    "The store is read directly, also with --coordinator: run the command on the machine that " +
-    "has the file, or one that reaches the NATS servers. FILE appears only when it is complete " +
-    "and on disk, and only you can read it. It replaces an earlier backup of that name. With " +
-    "--json, the command prints one event, ok.",
+    "The store is read directly, even with --coordinator, so run the command on the machine that " +
+    "has the file, or on one that can reach the NATS servers. FILE appears only when it is " +
+    "complete and on disk, and only you can read it. It replaces an earlier backup of that name. " +
+    "With --json, the command prints one event, ok.",
   ],
   parser,
   examples: {
     "coordinator backup monday.db --store group.db": "of a file",
     "coordinator backup monday.db --store nats://10.0.0.1,10.0.0.2,10.0.0.3":
       "of a replicated store",
-    "coordinator backup monday.db --coordinator 127.0.0.1:5000": "of whatever it uses",
+    "coordinator backup monday.db --coordinator 127.0.0.1:5000": "of the store that it uses",
   },
   check({ store, coordinator }) {
     if (store !== undefined && coordinator !== undefined) {

@@ -1,8 +1,4 @@
-/**
- * `mpcomm coordinator check`: says whether a store is whole, and repairs it.
- *
- * @module
- */
+/** `mpcomm coordinator check`: checks a store for damage, and repairs it. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../core/cli/command.ts";
@@ -26,10 +22,13 @@ const parser = merge(
     coordinator: maybe(
       "--coordinator",
       connectAddresses(),
-      "Instead of --store: the coordinator to ask where its store is, or several with commas " +
-        "between them",
+      "Instead of --store: ask this coordinator where its store is (several are separated by " +
+        "commas)",
     ),
-    repair: toggle(["--repair"], "Save what can be saved of a damaged store, and list what can't"),
+    repair: toggle(
+      ["--repair"],
+      "Recover as much of a damaged store as possible, and list the losses",
+    ),
   }),
   secretOptions,
   outputOptions,
@@ -38,15 +37,16 @@ const parser = merge(
 export const command: Command<CoordinatorCheckOptions> = {
   usage: ["coordinator check [STORE] [--repair]", "coordinator check --coordinator HOST:PORT"],
   description: [
-    "Reads all of a coordinator's store, or of a backup, and says whether it is whole. If it " +
-    "isn't, it lists what is lost and which members that affects. It changes nothing, and the " +
-    "group may keep running.",
-    "For --repair, stop all coordinators of the store first. It keeps everything that can still " +
-    "be read, and records the losses in the store, so that the members are told. A damaged file " +
-    "is kept as FILE.damaged. A store that is whole stays as it is.",
-    "The exit code is 0 if the store is whole or was repaired without any loss, 2 if it is " +
+    "Reads a coordinator's entire store, or a backup, and checks it for damage. If it is " +
+    "damaged, the command lists the lost data and the affected members. It changes nothing, and " +
+    "the group may keep running.",
+    "For --repair, stop all coordinators of the store first. The repair keeps everything that is " +
+    "still readable, and records the losses in the store, so that the members are notified. A " +
+    "damaged file is kept as FILE.damaged. An intact store is left unchanged.",
+    "The exit code is 0 if the store is intact or was repaired without any loss, 2 if it is " +
     "damaged or missing, 3 if it was repaired but data is or may be lost, and 1 if it can't be " +
-    "read right now. With --json, stdout has the events problem, lost and recorded, and then check.",
+    "read right now. With --json, stdout has the events problem, lost and recorded, and then " +
+    "check.",
   ],
   parser,
   examples: {

@@ -26,10 +26,10 @@ const parser = merge(
     advertise: maybe(
       "--advertise",
       listenAddress(),
-      "The address where others reach this coordinator, behind NAT or in a cloud. It is printed " +
-        "for participants, and other coordinators relay requests to it; port 0 stands for the " +
-        "port of --listen (default: the address of --listen, or for 0.0.0.0 this machine's in " +
-        "its network)",
+      "The address at which others reach this coordinator, behind NAT or in a cloud. It is " +
+        "printed for participants, and other coordinators relay requests to it; port 0 stands for " +
+        "the port of --listen (default: the address of --listen, or for 0.0.0.0 this machine's " +
+        "network address)",
     ),
     td: maybe("--td", seconds(), "The persistence threshold in seconds, such as 60, 0.5 or 2m"),
     store: defaulted(
@@ -43,8 +43,8 @@ const parser = merge(
     acknowledge: maybe(
       "--acknowledge",
       word({ metavar: "LEVEL", noun: "level", known: ["disk", "majority"] }),
-      "Refuse to run unless an acknowledged message is on disk, or at least at a majority of " +
-        "the NATS servers (default: take what the store does, and say what that is)",
+      "Refuse to run unless acknowledged messages are on disk, or at least on a majority of the " +
+        "NATS servers (default: accept the store's level, and report it)",
     ),
     fresh: toggle(["--fresh"], "Delete all members and messages from the store first"),
   }),
@@ -52,8 +52,8 @@ const parser = merge(
     monitor: maybe(
       "--monitor",
       connectAddresses(),
-      "The servers' monitoring endpoints, with commas between them; they tell whether a " +
-        "server syncs (default: each server's port plus 4000)",
+      "The servers' monitoring endpoints, separated by commas; they show whether a server syncs " +
+        "its writes (default: each server's port plus 4000)",
     ),
   }),
   secretOptions,
@@ -70,22 +70,22 @@ export const command: Command<CoordinatorOptions> = {
     "Runs the coordinator of a persistent multicast over TCP. It puts all messages into one " +
     "sequence, delivers them to the participants that are online, and keeps them for those " +
     "that are offline.",
-    "td is the persistence threshold. A member that comes back within td gets everything that " +
-    "it missed; one that comes back later gets only what was sent in the last td seconds.",
+    "td is the persistence threshold. A member that reconnects within td gets every message that " +
+    "it missed; one that reconnects later gets only those sent in the last td seconds.",
     "CONFIG has two lines: the port (or HOST:PORT; a port alone is open to other machines too), " +
     "and td in seconds. Options override it.",
     "By default the store is one SQLite file, which only one coordinator can use at a time. " +
-    "Acknowledged messages are on disk; after a restart, the coordinator continues where it left off. Messages " +
-    "that no member needs any more are deleted. With --store :memory:, everything is lost " +
-    "when the process ends.",
-    "With --store nats://..., any number of coordinators serve the same group, and it goes on " +
-    "while one of them and more than half of the NATS servers run. One leads, and the others " +
-    "pass requests on to it; give participants the addresses of all. Acknowledged messages " +
-    "are on disk only if the servers run with sync_interval: always, which the coordinator " +
-    "finds out and says. /NAME at the end of the URL names the group.",
+    "Acknowledged messages are on disk; after a restart, the coordinator continues where it left " +
+    "off. Messages that no member needs any more are deleted. With --store :memory:, everything " +
+    "is lost when the process exits.",
+    "With --store nats://..., any number of coordinators serve the same group, which stays " +
+    "available while one of them and a majority of the NATS servers are running. One is the " +
+    "leader, and the others relay requests to it; give participants the addresses of all. " +
+    "Acknowledged messages are on disk only if the servers run with sync_interval: always, which " +
+    "the coordinator detects and reports. /NAME at the end of the URL names the group.",
     "A NATS login goes into the URL, or into variables: NATS_USER with NATS_PASSWORD or " +
     "NATS_PASSWORD_FILE, NATS_TOKEN or NATS_TOKEN_FILE, or the file in NATS_CREDS or NATS_NKEY. " +
-    "tls:// insists on TLS. NATS_CA names the file of a private authority, NATS_CERT and " +
+    "tls:// requires TLS. NATS_CA names the file of a private authority, NATS_CERT and " +
     "NATS_KEY those of a client certificate, and NATS_TLS_FIRST=true is for servers with " +
     "handshake_first.",
     "Commands, one per line: status, remove ID (a member that won't come back), help, quit. The " +

@@ -1,8 +1,4 @@
-/**
- * The metrics of a persistent multicast.
- *
- * @module
- */
+/** The Prometheus metrics of a coordinator. */
 
 import { SERVER_METRICS } from "../../core/cli/common_metrics.ts";
 import { counter, each, gauge, type Metrics } from "../../core/host/metrics.ts";
@@ -11,12 +7,11 @@ import type { CoordinatorFigures } from "../host/coordinator_news.ts";
 
 const STATES = ["online", "offline"] as const;
 
-/** What a coordinator knows of its members, and has stored for them. Of several, only the leader says
- * that. */
+/** With a replicated store, only the leader reports the members and messages. */
 export const COORDINATOR_METRICS: Metrics<CoordinatorFigures> = {
   ...SERVER_METRICS,
   mpcomm_coordinator_leading: gauge(
-    "1 unless another coordinator of a replicated store leads, or none does",
+    "1 if this coordinator is the leader or has a file store",
     ({ status }) => Number(status !== null),
   ),
   mpcomm_coordinator_members: each(
@@ -32,7 +27,7 @@ export const COORDINATOR_METRICS: Metrics<CoordinatorFigures> = {
   mpcomm_coordinator_backlog_messages: each(
     "state",
     "gauge",
-    "Messages that wait for the member in this state that lacks most",
+    "The largest backlog of any member in this state",
     ({ status }) =>
       status === null ? [] : STATES.map((state) => [
         state,
@@ -49,11 +44,11 @@ export const COORDINATOR_METRICS: Metrics<CoordinatorFigures> = {
     ({ status }) => status?.kept ?? null,
   ),
   mpcomm_coordinator_stored_messages_total: counter(
-    "Messages stored since the store was made; also the number of the latest one",
+    "Messages stored since the store was created; also the latest sequence number",
     ({ status }) => status?.lastSeq ?? null,
   ),
   mpcomm_coordinator_delivered_messages_total: counter(
-    "Messages acknowledged by members, once for each",
+    "Messages acknowledged by members, counted once per member",
     ({ delivered }) => delivered,
   ),
   mpcomm_coordinator_store_failing: gauge(
@@ -61,4 +56,3 @@ export const COORDINATOR_METRICS: Metrics<CoordinatorFigures> = {
     ({ storeFailure }) => Number(storeFailure !== null),
   ),
 };
-

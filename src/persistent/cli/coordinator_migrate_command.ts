@@ -24,9 +24,9 @@ export const command: Command<CoordinatorMigrateOptions> = {
   description: [
     "Copies a coordinator's store from a file to NATS JetStream, or back: its members, the " +
     "messages that they may still need, and the answers to recent requests. Participants may " +
-    "keep running; they go on where they were once a coordinator runs with the copy.",
-    "Stop all coordinators of the store first. The original stays as it is, and a copy that is " +
-    "interrupted can't be used: run the command again. With --json, it prints one event, ok.",
+    "keep running; they resume where they were once a coordinator runs with the copy.",
+    "Stop all coordinators of the store first. The original is left unchanged. An interrupted " +
+    "copy can't be used: run the command again. With --json, it prints one event, ok.",
   ],
   parser,
   examples: {

@@ -20,7 +20,7 @@ const parser = merge(
     coordinator: required(
       "--coordinator",
       connectAddresses(),
-      "The coordinator, or several with commas between them",
+      "The coordinator, or several separated by commas",
     ),
   }),
   secretOptions,

@@ -1,8 +1,4 @@
-/**
- * `mpcomm coordinator restore`: makes a store from a backup.
- *
- * @module
- */
+/** `mpcomm coordinator restore`: creates a store from a backup. */
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -30,11 +26,11 @@ const parser = merge(
 export const command: Command<CoordinatorRestoreOptions> = {
   usage: ["coordinator restore FILE [--store STORE]"],
   description: [
-    "Makes a coordinator's store from a backup, in a file or on NATS JetStream. Whatever was " +
-    "stored after the backup is lost. Participants may keep running: each is told of the " +
+    "Creates a coordinator's store from a backup, in a file or on NATS JetStream. Everything " +
+    "stored after the backup is lost. Participants may keep running: each is notified of the " +
     "restore, records it in its log, and gets everything that is sent from then on.",
-    "Stop all coordinators of the store first. The whole backup is checked before the store is " +
-    "touched, and it stays as it is. With --json, the command prints one event, ok.",
+    "Stop all coordinators of the store first. The entire backup is checked before the store is " +
+    "touched, and the backup is left unchanged. With --json, the command prints one event, ok.",
   ],
   parser,
   examples: {

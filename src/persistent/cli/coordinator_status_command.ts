@@ -1,8 +1,4 @@
-/**
- * `mpcomm coordinator status`: how a coordinator and its members are.
- *
- * @module
- */
+/** `mpcomm coordinator status`: shows the state of a coordinator and its members. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../core/cli/command.ts";
@@ -18,13 +14,13 @@ const parser = merge(
     coordinator: required(
       "--coordinator",
       connectAddresses(),
-      "The coordinator to ask, or several with commas between them",
+      "The coordinator to ask, or several separated by commas",
     ),
-    watch: toggle(["--watch"], "Keep asking until Ctrl-C"),
+    watch: toggle(["--watch"], "Keep polling until Ctrl-C"),
     interval: maybe(
       "--interval",
       duration({ minMs: 100, maxMs: 3_600_000 }),
-      "How often --watch asks (default: 1s)",
+      "How often --watch polls (default: 1s)",
     ),
   }),
   secretOptions,
@@ -34,14 +30,15 @@ const parser = merge(
 export const command: Command<CoordinatorStatusOptions> = {
   usage: ["coordinator status --coordinator HOST:PORT"],
   description: [
-    "Lists the members of a persistent multicast: who is online, and how many messages are " +
-    "waiting for each of them. With --json, it prints one event, status.",
-    "With --watch, a terminal shows the latest status in place; a pipe gets one after the other, " +
-    "and --json an event for each. While no coordinator answers, it says so and keeps asking.",
+    "Lists the members of a persistent multicast, whether each is online, and how many messages " +
+    "are waiting for it. With --json, it prints one event, status.",
+    "With --watch, a terminal shows the latest status in place; a pipe gets one status after " +
+    "another, and --json an event for each. While no coordinator answers, the command reports " +
+    "that and keeps polling.",
   ],
   parser,
   examples: {
-    "coordinator status --coordinator 127.0.0.1:5000": "a table for people",
+    "coordinator status --coordinator 127.0.0.1:5000": "a table",
     "coordinator status --coordinator 10.0.0.5:5000 --json": "one JSON object",
     "coordinator status --coordinator 127.0.0.1:5000 --watch": "a table that stays up to date",
   },

@@ -1,8 +1,4 @@
-/**
- * What a coordinator tells people and programs.
- *
- * @module
- */
+/** The coordinator's output, as text and as JSON events. */
 
 import { printable } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -19,7 +15,7 @@ import type {
 } from "../host/coordinator_news.ts";
 import { describeRange } from "../protocol/messages.ts";
 
-/** What became of a member by its request. */
+/** The JSON value and the text for each membership change. */
 const CHANGES = {
   register: ["registered", "is registered"],
   reconnect: ["reconnected", "is online again"],
@@ -27,7 +23,7 @@ const CHANGES = {
   deregister: ["deregistered", "is no longer a member"],
 } as const;
 
-/** Says what happened to a coordinator with this td. */
+/** Prints a coordinator's event. `tdMs` is this coordinator's own td. */
 export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Terminal): void {
   switch (event.type) {
     case "leading":
@@ -36,10 +32,10 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
     case "following": {
       const leader = formatAddress(event.leader);
       terminal.event({ event: "role", role: "follower", leader });
-      terminal.say(`The coordinator at ${leader} leads; this one passes requests on to it`);
+      terminal.say(`The coordinator at ${leader} leads; this one relays requests to it`);
       if (event.tdMs === tdMs) return;
       const reason = `the leader has td ${formatSeconds(event.tdMs)} s, and this coordinator ` +
-        `${formatSeconds(tdMs)} s: that of whoever leads counts`;
+        `${formatSeconds(tdMs)} s: the leader's td applies`;
       return warn(reason, terminal);
     }
     case "warning":
@@ -73,9 +69,9 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
       return warn(describeRestore(event.id, event.loss), terminal);
     }
     default: {
-      const [change, words] = CHANGES[event.type];
+      const [change, text] = CHANGES[event.type];
       terminal.event({ event: "member", id: event.id, change });
-      terminal.say(`${event.id} ${words}`);
+      terminal.say(`${event.id} ${text}`);
     }
   }
 }
@@ -89,8 +85,8 @@ function describeRestore(id: string | null, { after, upTo }: Loss): string {
   const lost = upTo > after
     ? `has lost ${known} and any later ones`
     : "has lost any later messages";
-  return `the store ${how}: it ends ${end}, and ${lost}. ` +
-    "Members are told, and the group continues from this copy";
+  return `the store ${how}: it ends ${end}, and ${lost}. Members are notified, and the group ` +
+    "continues from this copy";
 }
 
 function warn(reason: string, terminal: Terminal): void {
@@ -98,31 +94,30 @@ function warn(reason: string, terminal: Terminal): void {
   terminal.warn(reason);
 }
 
-/** What an acknowledgement means, as a sentence without its capital. */
+/** Describes the durability of acknowledgements, as a sentence that starts in lower case. */
 export function describeAcknowledgement({ means, servers, why }: Acknowledgement): string {
   if (means === "memory") return "acknowledged messages are in the coordinator's memory only";
   if (servers === undefined) return "acknowledged messages are on disk";
-  const { length } = servers;
-  const where = length === 1
+  const where = servers.length === 1
     ? "the only server"
-    : `${Math.floor(length / 2) + 1} or more of ${length} servers`;
+    : `${Math.floor(servers.length / 2) + 1} or more of ${servers.length} servers`;
   return means === "disk"
     ? `acknowledged messages are on disk at ${where}`
     : `acknowledged messages are at ${where}, where a power cut may lose them: ${why}`;
 }
 
-/** Says so, as a warning unless they are on disk. */
+/** Prints the durability, as a warning unless messages are on disk. */
 export function tellAcknowledgement(acknowledgement: Acknowledgement, terminal: Terminal): void {
   const sentence = describeAcknowledgement(acknowledgement);
-  if (acknowledgement.means === "disk") terminal.say(capitalized(sentence));
+  if (acknowledgement.means === "disk") terminal.say(capitalize(sentence));
   else terminal.warn(sentence);
 }
 
-function capitalized(sentence: string): string {
+function capitalize(sentence: string): string {
   return sentence[0]!.toUpperCase() + sentence.slice(1);
 }
 
-/** Prints how the coordinator and its members are. */
+/** Prints the status of the coordinator and its members. */
 export function reportStatus(status: CoordinatorStatus, terminal: Terminal): void {
   terminal.event({
     event: "status",
@@ -133,12 +128,12 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
   const means = acknowledgement === undefined ? "" : `; acknowledged: ${acknowledgement.means}`;
   terminal.result(
     `td ${formatSeconds(tdMs)} s; messages: ${lastSeq} so far, ${kept} kept; per second: ` +
-      `${perSecond(rates.storedPerSecond)} stored, ` +
-      `${perSecond(rates.deliveredPerSecond)} delivered${means}`,
+      `${formatRate(rates.storedPerSecond)} stored, ` +
+      `${formatRate(rates.deliveredPerSecond)} delivered${means}`,
   );
   if (acknowledgement?.servers !== undefined) {
     const servers = acknowledgement.servers.map(({ name, state }) => `${name} (${state})`);
-    terminal.result(printable(capitalized(describeAcknowledgement(acknowledgement))));
+    terminal.result(printable(capitalize(describeAcknowledgement(acknowledgement))));
     terminal.result(
       printable(`The coordinator at ${leader} leads; servers: ${servers.join(", ")}`),
     );
@@ -161,6 +156,6 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
   ));
 }
 
-function perSecond(rate: number): string {
+function formatRate(rate: number): string {
   return rate < 10 ? rate.toFixed(1) : String(Math.round(rate));
 }

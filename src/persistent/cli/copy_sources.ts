@@ -1,8 +1,4 @@
-/**
- * Opens the store that a backup, a restore or a migration copies.
- *
- * @module
- */
+/** Opens the source store of a backup, restore or migration. */
 
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
@@ -23,23 +19,23 @@ import { patienceFor } from "./ask_coordinator.ts";
 import { atServers, serverError, whyInUse } from "./open_replica.ts";
 import { formatNatsPlace, parseNatsPlace } from "./store_option.ts";
 
-/** An open source. */
 export interface Source extends AsyncDisposable {
-  /** Its path, or its URL without a login. */
+  /** The path, or the URL without credentials. */
   readonly name: string;
-  /** Its path; null if it is replicated. */
+  /** Null for a replicated store. */
   readonly path: string | null;
-  /** If it is known to be an older copy of its store, as a backup is: the highest message number that the
-   * store is known to have had. Otherwise null. */
+  /**
+   * If the source is known to be an older copy of its store, as a backup is, the highest sequence
+   * number that the store is known to have had. Otherwise null.
+   */
   readonly lostUpTo: number | null;
   readonly read: StoreSource;
-  /** The error to report when reading it has failed. */
+  /** Converts a read failure into the error to report. */
   blame(error: Error): Error;
 }
 
-/** How to open a source. */
 export interface SourceOptions {
-  /** Whether its coordinators may be running. */
+  /** Whether the store's coordinators may be running. */
   readonly mayRun: boolean;
   readonly signal: AbortSignal;
   readonly terminal: Terminal;
@@ -50,15 +46,15 @@ const REPAIR_STREAM = "`mpcomm coordinator check --repair` with this URL";
 const NOT_STORED =
   "a store in memory can't be copied or checked: only a file or NATS JetStream can";
 
-/** Opens the store that an option names; an argument has no name. */
+/** Opens a store. `option` names it in errors, and is undefined for a positional argument. */
 export async function openSource(
   option: string | undefined,
   text: string,
   options: SourceOptions,
 ): Promise<Source> {
-  const place = option === undefined ? null : parseNatsPlace(option, text);
-  if (place !== null) return await openReplicated(option!, place, options);
-  const blame = (error: Error) =>
+  const natsLocation = option === undefined ? null : parseNatsPlace(option, text);
+  if (natsLocation !== null) return await openReplicated(option!, natsLocation, options);
+  const wrapError = (error: Error) =>
     inputError(
       error,
       option,
@@ -66,7 +62,7 @@ export async function openSource(
         ? `${text}: ${error.message}; ${repairCommand(text)} saves the rest`
         : undefined,
     );
-  if (text === IN_MEMORY) throw blame(new Error(NOT_STORED));
+  if (text === IN_MEMORY) throw wrapError(new Error(NOT_STORED));
   try {
     const file = FileSource.open(text, options.mayRun);
     return {
@@ -74,25 +70,25 @@ export async function openSource(
       path: text,
       lostUpTo: file.loss?.upTo ?? null,
       read: (sink) => file.copyTo(sink, options.signal),
-      blame,
+      blame: wrapError,
       [Symbol.asyncDispose]: () => Promise.resolve(file[Symbol.dispose]()),
     };
   } catch (error) {
-    throw blame(error as Error);
+    throw wrapError(error as Error);
   }
 }
 
 async function openReplicated(
   option: string,
-  place: NatsPlace,
+  natsLocation: NatsPlace,
   { mayRun, signal, terminal }: SourceOptions,
 ): Promise<Source> {
-  const name = formatNatsPlace(place);
+  const name = formatNatsPlace(natsLocation);
   await using undo = new AsyncDisposableStack();
-  const jetStream = await atServers(option, place, () => JetStream.connect(place));
+  const jetStream = await atServers(option, natsLocation, () => JetStream.connect(natsLocation));
   undo.defer(() => jetStream.close());
   const store = new ReplicatedStore(jetStream, signal);
-  await atServers(option, place, async () => {
+  await atServers(option, natsLocation, async () => {
     if (!await store.isUsed()) throw new UsageError(`${option}: there is no store at ${name}`);
     if (!mayRun) await refuseIfInUse(store);
   });
@@ -103,13 +99,13 @@ async function openReplicated(
     lostUpTo: null,
     async read(sink) {
       const state = await store.copyTo(sink, (problem) => terminal.warn(`${name}: ${problem}`));
-      if (!mayRun) await refuseIfInUse(store); // One may have started meanwhile.
+      if (!mayRun) await refuseIfInUse(store); // A coordinator may have started in the meantime.
       return state;
     },
     blame: (error) =>
       serverError(
         option,
-        place,
+        natsLocation,
         error instanceof DamagedSource
           ? new Unusable(`${error.message}; ${REPAIR_STREAM} saves the rest`)
           : error,
@@ -118,14 +114,16 @@ async function openReplicated(
   };
 }
 
-/** @throws {Unusable} with a transient cause if a coordinator leads the store. */
+/** @throws {Unusable} with a transient cause if the store has a live leader. */
 export async function refuseIfInUse(store: ReplicatedStore): Promise<void> {
   const reason = await whyInUse(store);
   if (reason !== null) throw new Unusable(reason, { cause: new TransientError(reason) });
 }
 
-/** Asks a coordinator where its store is, and opens that. No message goes through the coordinator, so
- * a user who can't read the store itself gets none. */
+/**
+ * Asks a coordinator where its store is, and opens it directly. No message passes through the
+ * coordinator, so a user who can't read the store gets no data.
+ */
 export async function openSourceOfCoordinator(
   coordinators: readonly Address[],
   secret: SecretOptions,
@@ -138,7 +136,7 @@ export async function openSourceOfCoordinator(
   const source = await openSource("--coordinator", location, { mayRun: true, signal, terminal })
     .catch((error: Error) => {
       const reason = error.message.replace(/^--coordinator: /, "");
-      // A NATS login is fixed here, as its error says.
+      // A NATS login problem can be fixed on this machine, as its error explains.
       const remedy = error.cause instanceof Unusable ? "" : `: ${advice}`;
       const message = `--coordinator: its store can't be read from here (${reason})${remedy}`;
       throw new (error instanceof UsageError ? UsageError : Error)(message, { cause: error });
@@ -156,7 +154,7 @@ export async function openSourceOfCoordinator(
   };
 }
 
-/** The status of a coordinator whose store can be read from outside. */
+/** Returns the status of a coordinator whose store can be read by another process. */
 export async function askForLocation(
   coordinators: readonly Address[],
   secret: SecretOptions,
@@ -168,7 +166,7 @@ export async function askForLocation(
   const { location } = status;
   if (location === undefined) {
     throw new UsageError(
-      "--coordinator: it is of an earlier version, which doesn't say where its store is: use " +
+      "--coordinator: it runs an earlier version, which doesn't report where its store is: use " +
         "--store, and stop the coordinator first if that is a file",
     );
   }
@@ -176,7 +174,10 @@ export async function askForLocation(
   return { ...status, location };
 }
 
-/** Whether a store is the one of an earlier status, and neither another one nor an older copy. */
+/**
+ * Whether a store is the one that an earlier status describes, rather than a different one or an
+ * older copy.
+ */
 export function isDescribedBy(
   { store, lastSeq, history }: StoreHead,
   status: CoordinatorStatus,

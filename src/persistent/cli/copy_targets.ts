@@ -1,7 +1,6 @@
 /**
- * Opens the place that a backup, a restore or a migration writes, and refuses what must not be replaced.
- *
- * @module
+ * Opens the destination of a backup, restore or migration, and refuses to replace anything that
+ * must be kept.
  */
 
 import { realpathSync, rmSync } from "node:fs";
@@ -26,55 +25,55 @@ import { refuseIfInUse, type Source } from "./copy_sources.ts";
 import { atServers, serverError } from "./open_replica.ts";
 import { formatNatsPlace, parseNatsPlace } from "./store_option.ts";
 
-/** An open target. */
 export interface Target extends AsyncDisposable {
-  /** Its path, or its URL without a login. */
+  /** The path, or the URL without credentials. */
   readonly name: string;
-  /** Whether a copy has begun to replace it, and hasn't finished. */
+  /** Whether a copy has started replacing the target and hasn't finished. */
   readonly isIncomplete: boolean;
-  /** The highest message number that is known to be lost if this state replaces it. */
+  /**
+   * Returns the highest sequence number that is known to be lost if `state` replaces the target.
+   */
   lostUpTo(state: StoreHead): number;
   write(source: StoreSource, options: CopyOptions): Promise<Copy>;
-  /** Removes what it can of an unfinished copy, at once. */
+  /** Removes as much of an unfinished copy as possible, synchronously. */
   abandon(): void;
-  /** The error to report when writing it has failed. */
+  /** Converts a write failure into the error to report. */
   blame(error: Error): Error;
 }
 
-/** How to open a target. */
 export interface TargetOptions {
   readonly source: Source;
-  /** Whether a store that is there may be replaced. */
+  /** Whether an existing store may be replaced. */
   readonly isFresh: boolean;
   readonly signal: AbortSignal;
 }
 
-/** The endings of a store's files. */
+/** The suffixes of a store's files. */
 const STORE_SUFFIXES = ["", "-wal", "-shm", "-journal", "-marker", "-reserve", "-lock"];
 
-/** Opens the place of a store that an option names. */
+/** Opens the destination store that an option names. */
 export async function openTarget(
   option: string,
   text: string,
   options: TargetOptions,
 ): Promise<Target> {
-  const place = parseNatsPlace(option, text);
-  if (place !== null) return await openReplicated(option, place, options);
+  const location = parseNatsPlace(option, text);
+  if (location !== null) return await openReplicated(option, location, options);
   return openFile(option, text, options.source, false, (replaced) => {
     replaced.requireStore();
-    if (!options.isFresh) throw occupied(text);
+    if (!options.isFresh) throw storeExistsError(text);
   });
 }
 
-/** Opens the place of a backup. */
+/** Opens the destination of a backup. */
 export function openBackupTarget(path: string, source: Source, isFresh: boolean): Target {
   return openFile(undefined, path, source, true, (replaced) => {
     if (replaced.isBackup || isFresh) return;
-    throw new Error(`${path} is there already, and isn't a backup; --fresh replaces it`);
+    throw new Error(`${path} already exists and isn't a backup; --fresh replaces it`);
   });
 }
 
-/** @param allow Throws if the file that is there may not be replaced. */
+/** @param allow Throws if the existing file may not be replaced. */
 function openFile(
   option: string | undefined,
   path: string,
@@ -82,18 +81,18 @@ function openFile(
   isBackup: boolean,
   allow: (replaced: ReplacedFile) => void,
 ): Target {
-  const blame = (error: Error) => inputError(error, option);
+  const wrapError = (error: Error) => inputError(error, option);
   using resources = new DisposableStack();
   let replaced: ReplacedFile;
   try {
-    if (path === IN_MEMORY) throw new Error("a copy in memory would be lost at once");
+    if (path === IN_MEMORY) throw new Error("a copy in memory would be lost immediately");
     if (source.path !== null && isPartOf(source.path, path)) {
       throw new Error(`${path} belongs to the store that is copied`);
     }
     replaced = resources.use(new ReplacedFile(path));
     if (replaced.hasContents) allow(replaced);
   } catch (error) {
-    throw blame(error as Error);
+    throw wrapError(error as Error);
   }
   resources.move();
   let discard = () => {};
@@ -108,42 +107,42 @@ function openFile(
         beforeChange: () => replaced.release(),
         onDraft: (given) => discard = given,
       });
-      // What the marker knew is in the new store's history.
+      // The marker's information is now in the new store's history.
       if (!isBackup) rmSync(`${realpathSync(path)}-marker`, { force: true });
       return copy;
     },
     abandon: () => discard(),
-    blame,
+    blame: wrapError,
     [Symbol.asyncDispose]: () => Promise.resolve(replaced[Symbol.dispose]()),
   };
 }
 
-/** Whether a path leads to one of a store's files, or to where one may appear. */
+/** Whether `path` refers to one of a store's files, or to a name that one may get. */
 function isPartOf(store: string, path: string): boolean {
   const realStore = realpathSync(store);
   const hasFolder = fileUnder(dirname(path)) !== null;
-  const place = hasFolder ? join(realpathSync(dirname(path)), basename(path)) : null;
+  const realPath = hasFolder ? join(realpathSync(dirname(path)), basename(path)) : null;
   const file = fileUnder(path);
   return STORE_SUFFIXES.map((suffix) => realStore + suffix)
-    .some((part) => part === place || (file !== null && fileUnder(part) === file));
+    .some((part) => part === realPath || (file !== null && fileUnder(part) === file));
 }
 
 async function openReplicated(
   option: string,
-  place: NatsPlace,
+  location: NatsPlace,
   { isFresh, signal }: TargetOptions,
 ): Promise<Target> {
-  const name = formatNatsPlace(place);
+  const name = formatNatsPlace(location);
   await using undo = new AsyncDisposableStack();
-  const jetStream = await atServers(option, place, () => JetStream.connect(place));
+  const jetStream = await atServers(option, location, () => JetStream.connect(location));
   undo.defer(() => jetStream.close());
   const store = new ReplicatedStore(jetStream, signal);
   const refuseIfOccupied = async () => {
-    if (!isFresh && await store.isUsed()) throw inputError(occupied(name), option);
+    if (!isFresh && await store.isUsed()) throw inputError(storeExistsError(name), option);
     await refuseIfInUse(store);
   };
-  await atServers(option, place, refuseIfOccupied);
-  const replaced = await atServers(option, place, () => store.head());
+  await atServers(option, location, refuseIfOccupied);
+  const replaced = await atServers(option, location, () => store.head());
   undo.move();
   let isIncomplete = false;
   return {
@@ -156,18 +155,18 @@ async function openReplicated(
       const copy = await writeReplicatedStore(jetStream, read, {
         ...options,
         replaced: store,
-        beforeChange: refuseIfOccupied, // A coordinator may have started meanwhile.
+        beforeChange: refuseIfOccupied, // A coordinator may have started in the meantime.
         onChanged: () => isIncomplete = true,
       });
       isIncomplete = false;
       return copy;
     },
     abandon: () => {}, // An incomplete copy stays, so that no coordinator starts with an empty store.
-    blame: (error) => serverError(option, place, error),
+    blame: (error) => serverError(option, location, error),
     [Symbol.asyncDispose]: () => jetStream.close(),
   };
 }
 
-function occupied(name: string): UsageError {
+function storeExistsError(name: string): UsageError {
   return new UsageError(`there is a store at ${name} already; --fresh replaces it`);
 }

@@ -21,7 +21,7 @@ export const command: Command<InferValue<typeof parser>> = {
   usage: ["log FILE"],
   description: [
     "Prints the messages in a participant's log, oldest first, as NUMBER TIME SENDER: TEXT. It " +
-    "begins with the parts that participant --rotate has made. The participant may be running.",
+    "starts with the parts that participant --rotate has created. The participant may be running.",
     "With --json, stdout has the events store, message and deregistered. A message that isn't " +
     "valid UTF-8 has its exact bytes in the field base64.",
   ],

@@ -1,8 +1,6 @@
 /**
- * How `mpcomm coordinator` starts with a replicated store. It waits for the servers, checks whatever
- * could refuse the start, and binds its port. Only then does it delete or create anything.
- *
- * @module
+ * Starts `mpcomm coordinator` with a replicated store. It waits for the servers, runs every check
+ * that could refuse the start, and binds its port. Only then does it delete or create anything.
  */
 
 import type { StreamInfo } from "@nats-io/jetstream";
@@ -34,13 +32,12 @@ import { whyStuckWhenFull } from "../host/replication/stream_config.ts";
 import type { CoordinatorConfig } from "./persistent_config.ts";
 import { formatNatsPlace } from "./store_option.ts";
 
-/** NATS' manual has the monitoring endpoint at 8222 for a server at 4222. */
+/** The NATS manual uses port 8222 for the monitoring endpoint of a server at 4222. */
 const MONITOR_OFFSET = 4000;
 
-/** The pause before the servers are asked again. */
 const RETRY_MS: Millis = 250;
 
-/** How long the servers may count one that has just ended as present. */
+/** How long the servers may still count one that has just exited. */
 const UNCERTAIN_MS: Millis = 6000;
 
 /** The options of `mpcomm coordinator` that affect how a replicated store is opened. */
@@ -51,43 +48,44 @@ export interface ReplicaOptions {
   readonly monitor?: readonly Address[] | undefined;
 }
 
-/** What a coordinator needs besides its options. */
 export interface Surroundings {
   readonly config: CoordinatorConfig;
   readonly door: Door;
   readonly terminal: Terminal;
   readonly stop: AbortSignal;
   readonly onEvent: (event: CoordinatorEvent) => void;
-  /** Throws if an acknowledgement means too little. */
+  /** Throws if the durability of acknowledgements is too low. */
   readonly check: (acknowledgement: Acknowledgement) => void;
 }
 
-/** Listens, once the servers are there. Null if it is told to stop before. */
+/** Waits for the servers and starts listening. Returns null if it is stopped first. */
 export async function openReplica(
-  place: NatsPlace,
+  location: NatsPlace,
   options: ReplicaOptions,
   { config, door, terminal, stop, onEvent, check }: Surroundings,
 ): Promise<ReplicaHost | null> {
-  let told = "";
-  const withRetries = async <T>(act: () => Promise<T>): Promise<T | null> => {
+  let lastWarning = "";
+  const withRetries = async <T>(operation: () => Promise<T>): Promise<T | null> => {
     for (; !stop.aborted; await pause(RETRY_MS, stop)) {
       try {
-        return await atServers("--store", place, act);
+        return await atServers("--store", location, operation);
       } catch (error) {
         const { message, cause } = error as Error;
         if (error instanceof UsageError || cause instanceof Unusable) throw error;
-        if (message !== told) terminal.warn(`${told = message}; trying again`);
+        if (message !== lastWarning) terminal.warn(`${lastWarning = message}; trying again`);
       }
     }
     return null;
   };
-  const jetStream = await withRetries(() => JetStream.connect(place));
+  const jetStream = await withRetries(() => JetStream.connect(location));
   if (jetStream === null) return null;
   await using undo = new AsyncDisposableStack();
   undo.defer(() => jetStream.close());
-  const monitors = options.monitor ?? usualMonitors(place);
+  const monitors = options.monitor ?? defaultMonitors(location);
   const needsDisk = options.acknowledge === "disk";
-  const checked = async (find: typeof findAcknowledgement): Promise<Acknowledgement | null> => {
+  const findAndCheck = async (
+    find: typeof findAcknowledgement,
+  ): Promise<Acknowledgement | null> => {
     let found = await withRetries(() => find(jetStream, monitors));
     const end = performance.now() + (needsDisk ? UNCERTAIN_MS : 0);
     while (found !== null && isUncertain(found) && performance.now() < end) {
@@ -100,21 +98,21 @@ export async function openReplica(
 
   const isNew = await withRetries(() => inspect(jetStream, options.fresh));
   if (isNew === null) return null;
-  // Every stream gives at least a majority, so only `disk` needs a prediction.
+  // Every stream guarantees at least `majority`, so only `disk` needs a prediction.
   let acknowledgement: Acknowledgement | null = { means: "majority" };
-  if (!isNew) acknowledgement = await checked(findAcknowledgement);
-  else if (needsDisk) acknowledgement = await checked(predictAcknowledgement);
+  if (!isNew) acknowledgement = await findAndCheck(findAcknowledgement);
+  else if (needsDisk) acknowledgement = await findAndCheck(predictAcknowledgement);
   if (acknowledgement === null) return null;
-  const isLocal = place.servers.every(({ host }) => isLoopback(host));
+  const isLocal = location.servers.every(({ host }) => isLoopback(host));
   if (door.seal !== null && !jetStream.isEncrypted && !isLocal) {
-    terminal.warn("the secret doesn't seal what goes to the NATS servers: give them TLS");
+    terminal.warn("the secret doesn't encrypt the traffic to the NATS servers: give them TLS");
   }
   const advertise = (listening: Address) =>
-    advertised(listening, options.advertise, jetStream.server?.client_ip);
+    chooseAdvertisedAddress(listening, options.advertise, jetStream.server?.client_ip);
   const host = await ReplicaHost.listen(config.listen, {
     tdMs: config.tdMs,
     jetStream,
-    location: formatNatsPlace(place),
+    location: formatNatsPlace(location),
     monitors,
     acknowledgement,
     advertise,
@@ -127,7 +125,7 @@ export async function openReplica(
     await withRetries(() => refuseIfInUse(jetStream).then(() => jetStream.destroy()));
   }
   await withRetries(() => jetStream.create());
-  if (isNew) acknowledgement = await checked(findAcknowledgement);
+  if (isNew) acknowledgement = await findAndCheck(findAcknowledgement);
   const stream = await withRetries(() => jetStream.describe());
   if (acknowledgement === null || stop.aborted) return null;
   for (const warning of fullStoreWarnings(stream, acknowledgement)) terminal.warn(warning);
@@ -136,7 +134,7 @@ export async function openReplica(
   return host;
 }
 
-/** Refuses a store that can't be used, and changes nothing. Returns whether its stream will be new. */
+/** Refuses an unusable store without changing anything. Returns whether its stream will be new. */
 async function inspect(jetStream: JetStream, isFresh: boolean): Promise<boolean> {
   const { stream } = await jetStream.admin.inspect();
   const unsafe = jetStream.admin.unsafeSettings();
@@ -146,7 +144,7 @@ async function inspect(jetStream: JetStream, isFresh: boolean): Promise<boolean>
   return isFresh || stream === null;
 }
 
-/** Says what to change if the store wouldn't recover from being full. */
+/** Returns advice if the store wouldn't recover from being full. */
 function fullStoreWarnings(stream: StreamInfo | null, { servers = [] }: Acknowledgement): string[] {
   if (stream === null) return [];
   const { config } = stream;
@@ -162,29 +160,29 @@ function fullStoreWarnings(stream: StreamInfo | null, { servers = [] }: Acknowle
   return warnings;
 }
 
-/** Does something with the servers; errors name them. */
+/** Runs an operation on the servers, and adds their URL to any error. */
 export async function atServers<T>(
   option: string,
-  place: NatsPlace,
-  act: () => Promise<T>,
+  location: NatsPlace,
+  operation: () => Promise<T>,
 ): Promise<T> {
   try {
-    return await act();
+    return await operation();
   } catch (error) {
-    throw serverError(option, place, error as Error);
+    throw serverError(option, location, error as Error);
   }
 }
 
-/** An error that names the servers. */
-export function serverError(option: string, place: NatsPlace, error: Error): Error {
+/** Adds the servers' URL to an error. */
+export function serverError(option: string, location: NatsPlace, error: Error): Error {
   if (error instanceof UsageError) return error;
-  const message = `${formatNatsPlace(place)}: ${error.message}`;
+  const message = `${formatNatsPlace(location)}: ${error.message}`;
   return error instanceof Unusable
     ? inputError(error, option, message)
     : new Error(message, { cause: error });
 }
 
-/** Why a store that a coordinator serves must be left alone; null if none does. */
+/** Returns why the store must not be touched if a coordinator is serving it, otherwise null. */
 export async function whyInUse(store: ReplicatedStore): Promise<string | null> {
   const leader = await store.leader();
   if (leader === null) return null;
@@ -198,15 +196,21 @@ async function refuseIfInUse(jetStream: JetStream): Promise<void> {
   if (reason !== null) throw new UsageError(`--fresh: ${reason}`);
 }
 
-function usualMonitors({ servers }: NatsPlace): Address[] {
+function defaultMonitors({ servers }: NatsPlace): Address[] {
   return servers.map(({ host, port }) => ({ host, port: port + MONITOR_OFFSET }))
     .filter(({ port }) => port < 2 ** 16);
 }
 
-/** Where other coordinators reach this one.
+/**
+ * Returns the address at which other coordinators reach this one.
  *
- * @param seen This machine's address, as a server sees it. */
-function advertised(listening: Address, given: Address | undefined, seen = ""): Address {
+ * @param seen This machine's address as a server sees it.
+ */
+function chooseAdvertisedAddress(
+  listening: Address,
+  given: Address | undefined,
+  seen = "",
+): Address {
   if (given !== undefined) return advertisedAddress(listening, given);
   if (!isUnspecified(listening.host)) return listening;
   const host = seen !== "" && !isLoopback(seen) ? seen : outwardHosts()[0] ?? "127.0.0.1";

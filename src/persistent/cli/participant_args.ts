@@ -22,11 +22,13 @@ export interface ParticipantOptions extends SecretOptions, ServiceOptions, Outpu
   readonly stdin: boolean;
 }
 
-/** For people who type commands after the options. */
+/** The hint for users who type commands after the options. */
 export const USE_EXEC = "commands go into --exec, as in --exec 'join; msend hello'";
 
-/** Whether the lines of stdin are to be multicast. Without a config file, `msend` is read in its
- * place. */
+/**
+ * Whether the lines of stdin are to be multicast. Without a config file, the parser reads `msend`
+ * as the config argument.
+ */
 export function sendsLines({ config, action, stdin }: ParticipantOptions): boolean {
   return action !== undefined || stdin && config === "msend";
 }

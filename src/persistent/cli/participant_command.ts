@@ -28,7 +28,7 @@ const CONFIG = valueParser({
   complete: (prefix) => prefix.startsWith("-") ? [] : [completePath(prefix, "file")],
 });
 
-/** Anything is accepted here, so that people who type a command are told where it belongs. */
+/** Accepts any text, so that a user who types a command here gets a helpful error. */
 const ACTION = valueParser({
   metavar: "msend",
   example: "msend",
@@ -62,13 +62,13 @@ const parser = merge(
     rotate: maybe(
       "--rotate",
       ROTATION,
-      "Begin a new log file daily (UTC), or at a size such as 100MiB; the earlier ones stay " +
-        "beside it, and mpcomm log reads them all",
+      "Start a new log file daily (UTC), or at a size such as 100MiB; the earlier files stay " +
+        "next to it, and mpcomm log reads them all",
     ),
     coordinator: maybe(
       "--coordinator",
       connectAddresses(),
-      "The coordinator, or several with commas between them",
+      "The coordinator, or several separated by commas",
     ),
     listen: maybe(
       "--listen",
@@ -85,8 +85,8 @@ const parser = merge(
     ),
     noListen: toggle(
       ["--no-listen"],
-      "Open no port, and get messages over an outbound connection to the coordinator; join " +
-        "falls back to that by itself if the coordinator can't reach the port",
+      "Open no port, and receive messages over an outbound connection to the coordinator; join " +
+        "falls back to that automatically if the coordinator can't reach the port",
     ),
     exec: maybe(
       "--exec",
@@ -118,25 +118,25 @@ export const command: Command<ParticipantOptions> = {
   ],
   description: [
     "Takes part in a persistent multicast. Messages that are sent while the participant is " +
-    "online arrive at once. When it comes back, it gets what it missed while it was offline, " +
-    "as far back as the coordinator's td allows. Each message is written to the log once, in " +
-    "the same sequence for all members.",
-    "Start it with join, each time: the first time, it becomes a member; after that, it " +
+    "online arrive immediately. When it reconnects, it gets the messages that it missed, as far " +
+    "back as the coordinator's td allows. Each message is written to the log once, in the same " +
+    "order for all members.",
+    "Always start with join: the first time, the participant becomes a member; after that, it " +
     "continues where its log ends. If the coordinator can't be reached yet, join waits.",
     "The coordinator delivers to a port of the participant. If it can't reach that port, as " +
     "behind NAT or a firewall, join gets the messages over an outbound connection instead. " +
     "register and reconnect only warn.",
-    "CONFIG has three lines: the ID, the log file, and the coordinator's HOST PORT (or " +
-    "several, with commas between them). --id, --log and --coordinator override it.",
+    "CONFIG has three lines: the ID, the log file, and the coordinator's HOST PORT (or several, " +
+    "separated by commas). --id, --log and --coordinator override it.",
     "Commands, one per line: join [port], disconnect, deregister, msend [message], status, " +
     "help, quit. join does either register [port] or reconnect [port], which are commands too. Each " +
     "command gets one answer, either ok or why it failed. Without a port, any free one is " +
     "used. The message is everything after msend and one space.",
-    "While a member is offline, msend puts the message into a queue on disk, beside the log. " +
-    "After join, the queue goes out first, in order, and each message once.",
-    "quit, Ctrl-C, and Ctrl-D in a terminal disconnect and exit. The end of a script on stdin " +
-    "ends the process only if the participant isn't online; otherwise it keeps logging " +
-    "messages until it is told to stop.",
+    "While a member is offline, msend puts the message into a queue on disk, next to the log. " +
+    "After join, the queue is sent first, in order, and each message exactly once.",
+    "quit, Ctrl-C, and Ctrl-D in a terminal disconnect and exit. At the end of a script on " +
+    "stdin, the process exits only if the participant isn't online; otherwise it keeps logging " +
+    "messages until it is stopped.",
     "msend --stdin multicasts each line of stdin, on behalf of a participant that another " +
     "process keeps online; it needs no log. The bytes of each line are sent as they are, " +
     "without the line break (LF or CR LF).",
@@ -147,7 +147,7 @@ export const command: Command<ParticipantOptions> = {
   parser,
   examples: {
     "participant --id a --log a.log --coordinator 127.0.0.1:5000": "type join, then msend hello",
-    "participant a.conf --exec join": "the same with a file, and online at once",
+    "participant a.conf --exec join": "the same with a file, joining immediately",
     "participant a.conf --no-listen --exec join": "the same without opening a port",
     "participant a.conf msend --stdin": "meanwhile, multicast the lines of stdin",
   },
@@ -179,4 +179,3 @@ export const command: Command<ParticipantOptions> = {
     return await (await import("./run_participant.ts")).runParticipant(options, terminal);
   },
 };
-

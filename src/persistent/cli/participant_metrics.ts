@@ -11,11 +11,11 @@ export const PARTICIPANT_METRICS: Metrics<
     ({ state }) => Number(state === "online"),
   ),
   mpcomm_participant_connected: gauge(
-    "1 while it has a delivery connection",
+    "1 while the participant has a delivery connection",
     ({ isConnected }) => Number(isConnected),
   ),
   mpcomm_participant_latest_message: gauge(
-    "The number of the latest message in its log",
+    "The sequence number of the latest message in the participant's log",
     ({ lastSeq }) => lastSeq,
   ),
 };

@@ -1,8 +1,4 @@
-/**
- * What a participant prints: messages, an answer to each command, and what else happens.
- *
- * @module
- */
+/** The participant's output: messages, a response to each command, and other events. */
 
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import type {
@@ -21,12 +17,12 @@ import { printableAscii } from "../../core/host/line_buffer.ts";
 import { printable } from "../../core/cli/quote.ts";
 import { SessionOutput } from "../../core/cli/terminal/session_output.ts";
 
-/** What `printable` leaves as it is. */
+/** The bytes that `printable` leaves unchanged. */
 const PLAIN = printableAscii();
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** A message for programs, with its exact bytes if they aren't UTF-8. */
+/** Returns the JSON event for a message, with its exact bytes if they aren't valid UTF-8. */
 export function messageEvent({ seq, sender, payload, at }: Message): Record<string, unknown> {
   const text = decoder.decode(payload);
   const event = { event: "message", seq, sender, text, at };
@@ -34,25 +30,24 @@ export function messageEvent({ seq, sender, payload, at }: Message): Record<stri
   return isExact ? event : { ...event, base64: payload.toBase64() };
 }
 
-/** What the store has lost, for programs. */
+/** Returns the JSON event for messages that the store has lost. */
 export function lossEvent(loss: LossRemark): Record<string, unknown> {
   return loss.type === "restored"
     ? { event: "restored", after: loss.after, upTo: loss.upTo }
     : { event: "deleted", first: loss.first, last: loss.last };
 }
 
-/** Prints for one participant. */
 export class ParticipantOutput extends SessionOutput {
-  /** Whether the user has been told of an outage, and not yet of its end. */
-  #isOutageTold = false;
+  /** Whether an outage has been reported, but not yet its end. */
+  #isOutageReported = false;
   #log = "";
-  /** The latest sender, and how its lines say so. */
+  /** The latest sender, and its cached label. */
   #sender = "";
   #label = "";
 
-  /** Says what it begins with. */
+  /** Prints the initial state. */
   ready(
-    { state, lastSeq: logged, queued, logTaken: taken }: Pick<
+    { state, lastSeq: logged, queued, logTaken: lockError }: Pick<
       ParticipantHost,
       "state" | "lastSeq" | "queued" | "logTaken"
     >,
@@ -60,20 +55,19 @@ export class ParticipantOutput extends SessionOutput {
   ): void {
     this.event({ event: "ready", id: this.self, state, logged, queued });
     this.#log = log;
-    if (taken !== null) return this.terminal.error(`--log: ${taken}`);
-    const story = state === "offline"
+    if (lockError !== null) return this.terminal.error(`--log: ${lockError}`);
+    const summary = state === "offline"
       ? `${this.self} has ${describeLogged(logged)} in ${log}; join continues there`
       : "this log belongs to no member; type join to begin";
-    this.terminal.notice(printable(story));
+    this.terminal.notice(printable(summary));
     this.remindOfQueue(queued);
   }
 
-  /** Says how many messages wait for the next `join`, if any do. */
+  /** Prints how many messages are queued until the next `join`, if any. */
   remindOfQueue(queued: number): void {
     if (queued > 0) this.notice(`${describeQueued(queued)} will go out after join`);
   }
 
-  /** Reports an event. */
   report(event: ParticipantEvent): void {
     switch (event.type) {
       case "message":
@@ -94,19 +88,19 @@ export class ParticipantOutput extends SessionOutput {
         return;
       case "connected":
         this.event({ event: "connected" });
-        if (this.#isOutageTold) this.terminal.notice("Connected to the coordinator again");
-        this.#isOutageTold = false;
+        if (this.#isOutageReported) this.terminal.notice("Connected to the coordinator again");
+        this.#isOutageReported = false;
         return;
       case "unconnected":
         this.event({ event: "unconnected", reason: event.reason });
-        this.#isOutageTold = true;
+        this.#isOutageReported = true;
         this.terminal.notice(
           printable(`Connection lost (${event.reason}); waiting for a new one`),
         );
         return;
       case "unanswered":
         this.event({ event: "unanswered", reason: event.reason });
-        this.#isOutageTold = true;
+        this.#isOutageReported = true;
         this.terminal.notice(printable(`${event.reason}; trying again`));
         return;
       case "changed":
@@ -122,7 +116,7 @@ export class ParticipantOutput extends SessionOutput {
     }
   }
 
-  /** Warns people and programs. */
+  /** Prints a warning as text and as a JSON event. */
   warn(reason: string): void {
     this.event({ event: "warning", reason });
     this.terminal.warn(reason);
@@ -149,7 +143,7 @@ export class ParticipantOutput extends SessionOutput {
     }
   }
 
-  /** Answers `status`. */
+  /** Prints the response to `status`. */
   status(status: ParticipantStatus): void {
     const { state, address, outbound, connected, logged, queued, coordinator } = status;
     const where = address === null ? null : formatAddress(address);
@@ -169,7 +163,7 @@ export class ParticipantOutput extends SessionOutput {
     });
   }
 
-  /** Prints a line at the end of the turn, with the others that the turn brings. */
+  /** Buffers a message's line, to be written with the others at the end of this turn. */
   #print(message: Message): void {
     const { seq, sender, payload } = message;
     const lines = this.lines;
@@ -186,13 +180,13 @@ export class ParticipantOutput extends SessionOutput {
   }
 
   #message({ seq, sender, payload }: Message): void {
-    const place = `${seq} `;
+    const prefix = `${seq} `;
     const text = decoder.decode(payload);
-    this.terminal.result(place + this.spoken(sender, text, place.length));
+    this.terminal.result(prefix + this.spoken(sender, text, prefix.length));
   }
 
   #changed({ state, why }: ParticipantEvent & { readonly type: "changed" }): void {
-    this.#isOutageTold = false;
+    this.#isOutageReported = false;
     this.event({ event: "changed", state, why });
     if (state === "online") {
       this.terminal.notice(printable(`${this.self} is online again`));
@@ -206,7 +200,10 @@ export class ParticipantOutput extends SessionOutput {
   }
 }
 
-/** How messages come: to the address where it listens, or over an outbound connection if there is none. */
+/**
+ * Describes how messages arrive: at the listening address, or over an outbound connection if it is
+ * null.
+ */
 export function describeRoute(address: Address | null): string {
   return address === null
     ? "receiving over an outbound connection"

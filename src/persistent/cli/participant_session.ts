@@ -1,8 +1,6 @@
 /**
- * One participant's user: does what is typed or read, a command after the other, and answers each
- * once.
- *
- * @module
+ * A participant's command session: executes the commands from the terminal or a script one at a
+ * time, and responds to each once.
  */
 
 import type {
@@ -17,12 +15,12 @@ import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { parseWholeNumber } from "../../core/cli/values/numbers.ts";
 
-/** How long `quit` waits for the coordinator, in milliseconds. */
-const GOODBYE_MS = 5000;
+/** How long `quit` waits for the coordinator. */
+const QUIT_TIMEOUT_MS = 5000;
 
 const PORT_MAX = 65_535;
 
-/** What a session needs of a participant. */
+/** The part of the participant's host that a session uses. */
 export type ParticipantPort = Pick<
   ParticipantHost,
   | "state"
@@ -41,7 +39,6 @@ export type ParticipantPort = Pick<
   | "stopRetryingLog"
 >;
 
-/** What people and scripts tell a participant to do. */
 export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new SessionCommands({
   join: {
     takes: "[port]",
@@ -69,64 +66,64 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
     run: (session, rest) => session.msend(rest),
   },
   status: {
-    does: "show the state, and what the coordinator says",
+    does: "show the participant's and the coordinator's state",
     run: (session) => session.status(),
   },
   help: { does: "show the commands", run: ({ output }) => output.help(PARTICIPANT_COMMANDS) },
   quit: { does: "disconnect if online, and exit", run: (session) => session.leave() },
 });
 
-/** Does commands. */
 export class ParticipantSession {
   readonly output: ParticipantOutput;
   readonly #port: ParticipantPort;
   readonly #encoder = new TextEncoder();
   readonly #quit = Promise.withResolvers<void>();
   #last: Promise<unknown> = Promise.resolve();
-  /** How messages come, in words. */
+  /** A description of how messages arrive. */
   #route = "";
-  /** A command waits for the coordinator, for as long as it takes. */
+  /** Whether a command is waiting for the coordinator without a timeout. */
   #isWaiting = false;
-  /** Whether to join again if the coordinator puts it offline. */
+  /** Whether to join again if the coordinator marks the member offline. */
   #isJoined = false;
   #hasEnded = false;
-  /** No more commands will come, so it is only worth going on while messages may. */
-  #isFed = false;
+  /** Whether the input has ended. The session then continues only while messages may arrive. */
+  #isInputEnded = false;
 
   constructor(port: ParticipantPort, output: ParticipantOutput) {
     this.#port = port;
     this.output = output;
   }
 
-  /** Resolves after `quit`, and what counts as one. */
+  /** Resolves after `quit` or its equivalent. */
   get quit(): Promise<void> {
     return this.#quit.promise;
   }
 
-  /** Follows what happens to the participant. */
+  /** Handles an event from the participant's host. */
   follow(event: ParticipantEvent): void {
     if (event.type === "listening") this.#route = describeRoute(event.address);
     if (event.type === "outbound") this.#route = describeRoute(null);
     this.output.report(event);
     if (event.type !== "changed" || event.state === "online") return;
-    if (event.why !== "replaced") void this.#after(() => this.#comeBack());
-    if (this.#isFed) void this.endOfInput();
+    if (event.why !== "replaced") void this.#enqueue(() => this.#goOnlineAgain());
+    if (this.#isInputEnded) void this.endOfInput();
   }
 
-  /** Does what a line says, after all before it. Resolves when it is answered. */
+  /** Executes a command line after all earlier ones. Resolves once it has been answered. */
   feed(line: string): Promise<void> {
-    // Only a person can say so now: the next line of a script would wait.
+    // Only an interactive user can quit during another command, since a script's next line would
+    // wait.
     if (line.trim() === "quit") {
       this.#port.stopRetryingLog();
       if (this.#isWaiting) this.#port.giveUp();
     }
-    return this.#after(() => PARTICIPANT_COMMANDS.obey(line, this));
+    return this.#enqueue(() => PARTICIPANT_COMMANDS.obey(line, this));
   }
 
-  /** No more lines will come. Ends unless messages may still come. */
+  /** Handles the end of the input. Quits unless messages may still arrive. */
   endOfInput(): Promise<void> {
-    this.#isFed = true;
-    return this.#after(async () => {
+    this.#isInputEnded = true;
+    return this.#enqueue(async () => {
       if (this.#port.state === "online") return;
       if (this.output.refused > 0) {
         this.output.warn(`${this.output.self} isn't online, and there are no more commands`);
@@ -135,7 +132,7 @@ export class ParticipantSession {
     });
   }
 
-  /** The same as `quit`, but after no other command: that under way is given up. */
+  /** Like `quit`, but cancels the running command instead of waiting for it. */
   async stop(): Promise<void> {
     this.#hasEnded = true;
     this.#port.stopRetryingLog();
@@ -145,7 +142,7 @@ export class ParticipantSession {
     await this.goodbye();
   }
 
-  /** Becomes a member, or comes back, and gets messages. */
+  /** Runs `join`, `register` or `reconnect`. */
   async listen(command: "join" | "register" | "reconnect", rest: string): Promise<void> {
     const port = parsePort(rest);
     this.#isWaiting = true;
@@ -153,41 +150,38 @@ export class ParticipantSession {
     if (outcome.ok) this.#isJoined = command === "join";
     const describe = (seq: number) =>
       `${command}ed, ${this.#route}; you will get the messages after ${seq}`;
-    this.#answer(command, outcome, describe);
+    this.#respond(command, outcome, describe);
     if (outcome.ok && this.#port.queued > 0 && !this.#hasEnded) await this.#port.sendQueued();
   }
 
-  /** Ends the membership. */
   async deregister(): Promise<void> {
-    this.#answer(
+    this.#respond(
       "deregister",
-      await this.#despiteRestore(() => this.#port.deregister()),
+      await this.#retryAfterRestore(() => this.#port.deregister()),
       () => "deregistered",
     );
   }
 
-  /** Goes offline for a while. */
   async disconnect(): Promise<void> {
     const summary = "disconnected; the coordinator keeps messages for you, as long as td allows";
-    this.#answer(
+    this.#respond(
       "disconnect",
-      await this.#despiteRestore(() => this.#port.disconnect()),
+      await this.#retryAfterRestore(() => this.#port.disconnect()),
       () => summary,
     );
   }
 
-  /** Multicasts what follows one space as it stands, whatever it says; an empty message if there is
-   * nothing. */
+  /** Multicasts the text after one space verbatim, or an empty message if there is none. */
   async msend(rest: string): Promise<void> {
-    // With a tab in front: is that a part of the message?
+    // After a tab, it would be ambiguous whether the tab is part of the message.
     if (!/^( |$)/.test(rest)) throw new UsageError(PARTICIPANT_COMMANDS.unknown("msend"));
     const payload = this.#encoder.encode(rest.slice(1));
     if (payload.length > MAX_TEXT_BYTES) {
       throw new UsageError(`a message has at most ${MAX_TEXT_BYTES} bytes`);
     }
-    const outcome = await this.#despiteRestore(() => this.#port.msend(payload), this.#isJoined);
+    const outcome = await this.#retryAfterRestore(() => this.#port.msend(payload), this.#isJoined);
     if (!("waiting" in outcome)) {
-      return this.#answer("msend", outcome, (seq) => `message ${seq} is stored`);
+      return this.#respond("msend", outcome, (seq) => `message ${seq} is stored`);
     }
     const { waiting } = outcome;
     const summary = `queued; it goes out after join${
@@ -196,27 +190,28 @@ export class ParticipantSession {
     this.output.ok("msend", summary, { queued: true, waiting });
   }
 
-  /** Shows the participant's status. */
   async status(): Promise<void> {
     this.output.status(await this.#port.status());
   }
 
-  /** Says goodbye after a last attempt to send what is queued. */
+  /** Quits after a last attempt to send the queued messages. */
   async leave(): Promise<void> {
-    const isBehind = this.#port.state === "online" && this.#port.queued > 0;
-    await this.goodbye(isBehind ? await this.#port.sendQueued() : null);
+    const hasQueued = this.#port.state === "online" && this.#port.queued > 0;
+    await this.goodbye(hasQueued ? await this.#port.sendQueued() : null);
   }
 
-  /** Says goodbye, so that the coordinator knows when the member went offline.
+  /**
+   * Disconnects and quits, so that the coordinator knows when the member went offline.
    *
-   * @param failure What is to be answered instead of ok. */
+   * @param failure The error to respond with instead of ok.
+   */
   async goodbye(failure: string | null = null): Promise<void> {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     this.#port.stopRetryingLog();
     if (this.#port.state === "online") {
-      const outcome = await this.#port.disconnect(GOODBYE_MS);
-      // If it has turned out not to be a member, it needn't say goodbye.
+      const outcome = await this.#port.disconnect(QUIT_TIMEOUT_MS);
+      // If the participant turned out not to be a member, there is nothing to disconnect.
       if (!outcome.ok && this.#port.state === "online") {
         failure ??=
           `the coordinator wasn't told that ${this.output.self} is leaving: ${outcome.reason}`;
@@ -228,8 +223,11 @@ export class ParticipantSession {
     this.#quit.resolve();
   }
 
-  /** The coordinator gave it up while this machine slept, for instance, or its store was lost or restored. */
-  async #comeBack(): Promise<void> {
+  /**
+   * Goes online again after the coordinator ended the session, for example because this machine
+   * slept or the store was lost or restored.
+   */
+  async #goOnlineAgain(): Promise<void> {
     if (this.#port.state === "online") return;
     if (this.#isJoined) await this.listen("join", "");
     else await this.#resume();
@@ -242,10 +240,13 @@ export class ParticipantSession {
     );
   }
 
-  /** Repeats a command that was refused because a restore had undone the session.
+  /**
+   * Retries a command that was refused because a restore had undone the session.
    *
-   * @param mayRejoin Whether to do so even if nothing shows a restore, with a new membership if need be. */
-  async #despiteRestore<T extends MsendOutcome>(
+   * @param mayRejoin Whether to retry even without evidence of a restore, with a new membership if
+   * necessary.
+   */
+  async #retryAfterRestore<T extends MsendOutcome>(
     command: () => Promise<T>,
     mayRejoin = false,
   ): Promise<T> {
@@ -255,27 +256,30 @@ export class ParticipantSession {
     return isBack ? await command() : outcome;
   }
 
-  #after(act: () => Promise<void>): Promise<void> {
+  #enqueue(action: () => Promise<void>): Promise<void> {
     const done = this.#last.then(async () => {
-      if (!this.#hasEnded) await act();
+      if (!this.#hasEnded) await action();
     });
     this.#last = done;
     return done;
   }
 
-  #answer(command: string, outcome: CommandOutcome, describe: (seq: number) => string): void {
+  #respond(command: string, outcome: CommandOutcome, describe: (seq: number) => string): void {
     if (!outcome.ok) this.output.refuse(command, outcome.reason);
-    else this.output.ok(command, describe(outcome.seq), factsOf(command, outcome.seq));
+    else this.output.ok(command, describe(outcome.seq), outcomeFields(command, outcome.seq));
   }
 }
 
-/** `seq` is a message's own number only where one was sent; elsewhere what will come is above it. */
-function factsOf(command: string, seq: number): Readonly<Record<string, unknown>> {
+/**
+ * `seq` is a message's own sequence number only for `msend`. For the other commands, delivery
+ * starts after it.
+ */
+function outcomeFields(command: string, seq: number): Readonly<Record<string, unknown>> {
   if (command === "msend") return { seq };
   return ["join", "register", "reconnect"].includes(command) ? { after: seq } : {};
 }
 
-/** The port that follows a command, if there is one. */
+/** Parses the optional port after a command. */
 function parsePort(text: string): number | undefined {
   const [digits, ...others] = text.split(/\s+/).filter((word) => word !== "");
   if (digits === undefined) return undefined;
@@ -288,8 +292,8 @@ function parsePort(text: string): number | undefined {
 }
 
 /**
- * Cuts the text of `--exec` into lines: at line breaks and semicolons. `\;` is a semicolon that
- * doesn't cut, `\\` a backslash; before all else a backslash is just that.
+ * Splits the text of `--exec` into lines at line breaks and semicolons. `\;` is a literal semicolon
+ * and `\\` a backslash. Any other backslash is literal.
  */
 export function splitCommands(script: string): string[] {
   const lines = [""];

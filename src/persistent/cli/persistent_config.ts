@@ -1,5 +1,6 @@
 /**
- * Config files of coordinators and participants: a value a line, or settings with names.
+ * The config files of coordinators and participants, with either one value per line or named
+ * settings.
  *
  * ```text
  * 5000
@@ -12,9 +13,7 @@
  * coordinator = 127.0.0.1:5000
  * ```
  *
- * `typed_files` says in which other ways people may write them.
- *
- * @module
+ * See `typed_files` for the other accepted syntaxes.
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
@@ -34,12 +33,11 @@ import { inContext, readTextFile } from "../../core/host/files.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { isMemberId, MAX_ID } from "../protocol/messages.ts";
 
-/** The longest file that is read, in bytes. */
-const LONGEST_FILE_BYTES = 64 * 1024;
+const MAX_FILE_BYTES = 64 * 1024;
 
-/** What people call the coordinator's machine, or its address there. */
-const HOST_WORDS = ["ip", "IP address", "server", "server ip", "server host", "host name"];
-const COORDINATOR_WORDS = ["ip", "ip address", "host", "host name"].map((word) =>
+/** Synonyms for the coordinator's host or address. */
+const HOST_SYNONYMS = ["ip", "IP address", "server", "server ip", "server host", "host name"];
+const COORDINATOR_SYNONYMS = ["ip", "ip address", "host", "host name"].map((word) =>
   `coordinator ${word}`
 );
 
@@ -47,12 +45,25 @@ const COORDINATOR = new FileKind({
   fields: {
     port: ["coordinator port", "server port", "listen port", "tcp port"],
     td: [
-      "persistence threshold", "persistence time threshold", "persistence", "threshold",
-      "time threshold", "persistence td", "td seconds", "td in seconds",
+      "persistence threshold",
+      "persistence time threshold",
+      "persistence",
+      "threshold",
+      "time threshold",
+      "persistence td",
+      "td seconds",
+      "td in seconds",
     ],
     listen: [
-      "host", "address", "listen address", "bind", "bind address", "coordinator",
-      "coordinator address", ...HOST_WORDS, ...COORDINATOR_WORDS,
+      "host",
+      "address",
+      "listen address",
+      "bind",
+      "bind address",
+      "coordinator",
+      "coordinator address",
+      ...HOST_SYNONYMS,
+      ...COORDINATOR_SYNONYMS,
     ],
   },
   columns: ["port", "td"],
@@ -72,18 +83,25 @@ const PARTICIPANT = new FileKind({
       "name",
     ],
     log: [
-      "log file", "log file name", "log name", "log path", "message log", "message log file",
-      "file", "file name", "messages",
+      "log file",
+      "log file name",
+      "log name",
+      "log path",
+      "message log",
+      "message log file",
+      "file",
+      "file name",
+      "messages",
     ],
     coordinator: [
-      
-        "coordinators",
-        "coordinator address",
-        "coordinator host port",
-        "host",
-        "address",
-        "server address",
-      ...HOST_WORDS, ...COORDINATOR_WORDS,
+      "coordinators",
+      "coordinator address",
+      "coordinator host port",
+      "host",
+      "address",
+      "server address",
+      ...HOST_SYNONYMS,
+      ...COORDINATOR_SYNONYMS,
     ],
     port: ["coordinator port", "server port"],
   },
@@ -92,35 +110,32 @@ const PARTICIPANT = new FileKind({
   expected: "ID, log and coordinator",
 });
 
-/** What a coordinator needs to know. */
 export interface CoordinatorConfig {
   readonly listen: Address;
   /** The persistence threshold. */
   readonly tdMs: Millis;
 }
 
-/** What a participant needs to know. */
 export interface ParticipantConfig {
   readonly id: string;
-  /** As it is written: from the folder in which the program is started. */
+  /** As written, relative to the working directory. */
   readonly log: string;
-  /** One or several. */
   readonly coordinator: readonly Address[];
 }
 
 /**
- * Reads the config file of a coordinator.
+ * Reads a coordinator's config file.
  *
- * @throws {Error} in one line with file and line, if it is wrong.
+ * @throws {Error} with a one-line message that names the file and line.
  */
 export async function loadCoordinatorConfig(path: string): Promise<CoordinatorConfig> {
-  return await parseCoordinatorConfig(await readTextFile(path, LONGEST_FILE_BYTES), path);
+  return await parseCoordinatorConfig(await readTextFile(path, MAX_FILE_BYTES), path);
 }
 
 /**
- * Reads the text of a coordinator's config file.
+ * Parses a coordinator's config file.
  *
- * @throws {SyntaxError} in one line with file and line, if it is wrong.
+ * @throws {SyntaxError} with a one-line message that names the file and line.
  */
 export async function parseCoordinatorConfig(
   text: string,
@@ -128,7 +143,7 @@ export async function parseCoordinatorConfig(
 ): Promise<CoordinatorConfig> {
   const config = await readSettings(text, path, COORDINATOR);
   const host = config.find("listen");
-  const listen = valueOf(
+  const listen = readSetting(
     config,
     path,
     host === undefined ? "port" : "listen",
@@ -138,22 +153,22 @@ export async function parseCoordinatorConfig(
       return parseTypedAddress(withPort(text, host && config.find("port")), 0);
     },
   );
-  return { listen, tdMs: valueOf(config, path, "td", "td in seconds", parseSeconds) };
+  return { listen, tdMs: readSetting(config, path, "td", "td in seconds", parseSeconds) };
 }
 
 /**
- * Reads the config file of a participant.
+ * Reads a participant's config file.
  *
- * @throws {Error} in one line with file and line, if it is wrong.
+ * @throws {Error} with a one-line message that names the file and line.
  */
 export async function loadParticipantConfig(path: string, warn?: Warn): Promise<ParticipantConfig> {
-  return await parseParticipantConfig(await readTextFile(path, LONGEST_FILE_BYTES), path, warn);
+  return await parseParticipantConfig(await readTextFile(path, MAX_FILE_BYTES), path, warn);
 }
 
 /**
- * Reads the text of a participant's config file.
+ * Parses a participant's config file.
  *
- * @throws {SyntaxError} in one line with file and line, if it is wrong.
+ * @throws {SyntaxError} with a one-line message that names the file and line.
  */
 export async function parseParticipantConfig(
   text: string,
@@ -162,9 +177,9 @@ export async function parseParticipantConfig(
 ): Promise<ParticipantConfig> {
   const config = await readSettings(text, path, PARTICIPANT, warn);
   return {
-    id: valueOf(config, path, "id", "the participant's ID", parseMemberId),
-    log: valueOf(config, path, "log", "the name of the log file", parsePath),
-    coordinator: valueOf(
+    id: readSetting(config, path, "id", "the participant's ID", parseMemberId),
+    log: readSetting(config, path, "log", "the name of the log file", parsePath),
+    coordinator: readSetting(
       config,
       path,
       "coordinator",
@@ -179,7 +194,7 @@ function withPort(host: string, port: string | undefined): string {
 }
 
 /** Reads a setting. `what` names it in the error message if it is missing. */
-function valueOf<Field extends string, T>(
+function readSetting<Field extends string, T>(
   config: Entry<Field>,
   path: string,
   field: Field,
@@ -187,16 +202,16 @@ function valueOf<Field extends string, T>(
   parse: (text: string) => T,
 ): T {
   const text = config.find(field);
-  const place = `${path}:${config.lineOf(field)}`;
-  if (text !== undefined) return inContext(place, () => parse(text));
-  throw new SyntaxError(`${place}: expected ${what}, found the end of the file`);
+  const location = `${path}:${config.lineOf(field)}`;
+  if (text !== undefined) return inContext(location, () => parse(text));
+  throw new SyntaxError(`${location}: expected ${what}, found the end of the file`);
 }
 
 /**
- * Reads an ID: 1 to 64 characters without white space and control characters, the first of them no
- * hyphen, so that it can't be taken for an option.
+ * Parses an ID: 1 to 64 characters without white space or control characters. It must not start
+ * with a hyphen, so that it can't be mistaken for an option.
  *
- * @throws {SyntaxError} If the text is anything else; the message quotes it.
+ * @throws {SyntaxError} If the text is invalid. The message quotes it.
  */
 export function parseMemberId(text: string): string {
   refuseDamaged(text);
@@ -208,7 +223,6 @@ export function parseMemberId(text: string): string {
   );
 }
 
-/** A value parser for the ID of a participant. */
 export function memberId(): ValueParser<"sync", string> {
   return valueParser({ metavar: "ID", example: "a", parse: parseMemberId, format: String });
 }

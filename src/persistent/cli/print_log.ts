@@ -1,8 +1,4 @@
-/**
- * What `mpcomm log` does.
- *
- * @module
- */
+/** Runs `mpcomm log`. */
 
 import { inputError } from "../../core/cli/exit_codes.ts";
 import { printable } from "../../core/cli/quote.ts";
@@ -14,7 +10,7 @@ import { lossEvent, messageEvent } from "./participant_output.ts";
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Prints a log as fast as it is read; returns the exit code. */
+/** Prints a log, with backpressure from the reader of the output. Returns the exit code. */
 export async function printLog(path: string, terminal: Terminal): Promise<number> {
   const { closed } = terminal;
   const printer = new LogPrinter(terminal);
@@ -30,12 +26,12 @@ export async function printLog(path: string, terminal: Terminal): Promise<number
   return 0;
 }
 
-/** Prints the same for a log in parts as for one in a single file. */
+/** Prints the same output for a rotated log as for a single file. */
 class LogPrinter {
   readonly #terminal: Terminal;
   #lines = "";
   #store: string | null = null;
-  /** The number after which the next message is expected. */
+  /** The sequence number after which the next message is expected. */
   #last: number | null = null;
   #isMember = true;
 
@@ -46,9 +42,9 @@ class LogPrinter {
   print(entries: readonly LogEntry[]): void {
     for (const entry of entries) {
       if (entry.type === "message") this.#message(entry.message);
-      else if (entry.type === "store") this.#begin(entry);
-      else if (entry.type === "deregistered") this.#end();
-      else if (entry.type === "restored" || entry.type === "deleted") this.#lose(entry);
+      else if (entry.type === "store") this.#startStore(entry);
+      else if (entry.type === "deregistered") this.#endMembership();
+      else if (entry.type === "restored" || entry.type === "deleted") this.#reportLoss(entry);
       else if (entry.type === "torn") {
         const what = entry.hidesLines
           ? "a line with zero bytes, and all after it"
@@ -61,18 +57,20 @@ class LogPrinter {
 
   #message(message: Message): void {
     const { seq, at, sender, payload } = message;
-    this.#reach(seq - 1);
+    this.#checkGap(seq - 1);
     this.#last = seq;
     if (this.#terminal.json) return this.#event(messageEvent(message));
-    const said = printable(`${sender}: ${decoder.decode(payload)}`);
-    this.#lines += `${seq} ${new Date(at).toISOString()} ${said}\n`;
+    const text = printable(`${sender}: ${decoder.decode(payload)}`);
+    this.#lines += `${seq} ${new Date(at).toISOString()} ${text}\n`;
   }
 
-  #begin({ store, after, id, isHead }: LogEntry & { readonly type: "store" }): void {
+  #startStore({ store, after, id, isHead }: LogEntry & { readonly type: "store" }): void {
     if (isHead && store === this.#store && after === this.#last) return;
-    if (store === this.#store && this.#isMember) this.#reach(after);
+    if (store === this.#store && this.#isMember) this.#checkGap(after);
     else if (this.#store !== null && store !== this.#store) {
-      this.#warn("the messages from here on are from another store, with numbers of its own");
+      this.#warn(
+        "the messages from here on are from another store, with different sequence numbers",
+      );
     }
     this.#store = store;
     this.#last = after;
@@ -80,25 +78,25 @@ class LogPrinter {
     this.#event({ event: "store", store, after, id });
   }
 
-  /** The remark that follows needs no warning of its own. */
-  #lose(loss: LossRemark): void {
+  /** Reports a loss, so that the `store` marker that follows needs no separate warning. */
+  #reportLoss(loss: LossRemark): void {
     if (loss.type === "restored") {
       this.#store = null;
     } else if (this.#store !== null) {
-      this.#reach(loss.first - 1);
+      this.#checkGap(loss.first - 1);
       this.#last = loss.last;
     }
     this.#event(lossEvent(loss));
     this.#warn(describeLoss(loss));
   }
 
-  #end(): void {
+  #endMembership(): void {
     if (this.#isMember) this.#event({ event: "deregistered" });
     this.#isMember = false;
   }
 
-  /** What follows comes after this number. */
-  #reach(seq: number): void {
+  /** Warns of a gap if the log continues after `seq`. */
+  #checkGap(seq: number): void {
     if (this.#last === null || seq <= this.#last) return;
     this.#warn(`the log lacks ${describeRange(this.#last + 1, seq)}`);
   }
@@ -109,7 +107,7 @@ class LogPrinter {
     this.#terminal.warn(reason);
   }
 
-  /** JSON itself leaves some characters as they are that a terminal would obey. */
+  /** JSON leaves some characters unescaped that a terminal would interpret. */
   #event(object: Readonly<Record<string, unknown>>): void {
     if (this.#terminal.json) this.#lines += `${printable(JSON.stringify(object))}\n`;
   }

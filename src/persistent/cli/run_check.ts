@@ -1,8 +1,4 @@
-/**
- * What `mpcomm coordinator check` does.
- *
- * @module
- */
+/** Runs `mpcomm coordinator check`. */
 
 import {
   EXIT_SUCCESS,
@@ -39,14 +35,14 @@ export interface CoordinatorCheckOptions extends SecretOptions, OutputOptions {
   readonly repair: boolean;
 }
 
-/** Checks or repairs a store; returns the exit code. */
+/** Checks or repairs a store, and returns the exit code. */
 export async function runCheck(
   options: CoordinatorCheckOptions,
   terminal: Terminal,
 ): Promise<number> {
   const { argument, store, coordinator, repair } = options;
   using signals = catchSignals({ terminal });
-  const how: CopyOptions = {
+  const copyOptions: CopyOptions = {
     signal: signals.stop,
     onProgress: (step, messages) => terminal.progress(`${messages} messages ${step}`),
   };
@@ -56,18 +52,18 @@ export async function runCheck(
     const option = status ? "--coordinator" : store === undefined ? "STORE" : "--store";
     const text = status?.location ?? argument ?? store ?? DEFAULT_STORE;
     if (text === IN_MEMORY) throw new UsageError(`${option}: a store in memory can't be checked`);
-    const place = parseNatsPlace(option, text);
-    const outcome = place === null
-      ? await withFile(text, repair, how)
-      : await withServers(option, place, repair, how);
+    const location = parseNatsPlace(option, text);
+    const outcome = location === null
+      ? await checkFileStore(text, repair, copyOptions)
+      : await checkNatsStore(option, location, repair, copyOptions);
     const { state } = outcome.findings;
     if (status && outcome.result === "whole" && !isDescribedBy(state!, status)) {
       throw new UsageError(
         `--coordinator: here, ${text} isn't the store that it uses: run this on the coordinator's machine`,
       );
     }
-    reportCheck(terminal, place === null ? text : formatNatsPlace(place), outcome);
-    return exitCodeOf(outcome);
+    reportCheck(terminal, location === null ? text : formatNatsPlace(location), outcome);
+    return exitCodeFor(outcome);
   } catch (error) {
     if (!signals.stop.aborted) throw error;
     terminal.warn("stopped; nothing has changed");
@@ -77,33 +73,37 @@ export async function runCheck(
   }
 }
 
-function exitCodeOf({ result, findings }: Outcome): number {
+function exitCodeFor({ result, findings }: Outcome): number {
   if (result === "damaged") return EXIT_USAGE;
   return findings.lost.length === 0 ? EXIT_SUCCESS : EXIT_VIOLATED;
 }
 
-async function withFile(path: string, isRepair: boolean, how: CopyOptions): Promise<Outcome> {
+async function checkFileStore(
+  path: string,
+  isRepair: boolean,
+  copyOptions: CopyOptions,
+): Promise<Outcome> {
   try {
     return isRepair
-      ? await repairFile(path, how)
-      : outcomeOf((await checkFile(path, how)).findings);
+      ? await repairFile(path, copyOptions)
+      : outcomeOf((await checkFile(path, copyOptions)).findings);
   } catch (error) {
     throw inputError(fileError(error instanceof SourceError ? error.cause : error, path));
   }
 }
 
-function withServers(
+function checkNatsStore(
   option: string,
-  place: NatsPlace,
+  location: NatsPlace,
   isRepair: boolean,
-  how: CopyOptions,
+  copyOptions: CopyOptions,
 ): Promise<Outcome> {
-  return atServers(option, place, async () => {
-    const jetStream = await JetStream.connect(place);
+  return atServers(option, location, async () => {
+    const jetStream = await JetStream.connect(location);
     try {
-      if (!isRepair) return outcomeOf(await checkStream(jetStream, how));
-      await refuseIfInUse(new ReplicatedStore(jetStream, how.signal));
-      return await repairStream(jetStream, how);
+      if (!isRepair) return outcomeOf(await checkStream(jetStream, copyOptions));
+      await refuseIfInUse(new ReplicatedStore(jetStream, copyOptions.signal));
+      return await repairStream(jetStream, copyOptions);
     } finally {
       await jetStream.close();
     }

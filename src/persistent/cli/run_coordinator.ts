@@ -1,12 +1,8 @@
-/**
- * What `mpcomm coordinator` does.
- *
- * @module
- */
+/** Runs `mpcomm coordinator`. */
 
 import { resolve } from "node:path";
-import { openDoor, type SecretOptions} from "../../core/cli/secret_option.ts";
-import { serve, type ServiceOptions} from "../../core/cli/service.ts";
+import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { serve, type ServiceOptions } from "../../core/cli/service.ts";
 import { isInBackground } from "../../core/cli/terminal/standard_input.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { catchSignals, surviveFileSizeLimit } from "../../core/cli/signals.ts";
@@ -47,7 +43,8 @@ import type { OutputOptions } from "../../core/cli/options.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 
 /** The options of `mpcomm coordinator`. */
-export interface CoordinatorOptions extends ReplicaOptions, SecretOptions, ServiceOptions, OutputOptions {
+export interface CoordinatorOptions
+  extends ReplicaOptions, SecretOptions, ServiceOptions, OutputOptions {
   readonly config?: string | undefined;
   readonly listen?: Address | undefined;
   readonly td?: Millis | undefined;
@@ -56,17 +53,17 @@ export interface CoordinatorOptions extends ReplicaOptions, SecretOptions, Servi
 
 const COMMANDS = "Commands: status, remove ID (a member that won't come back), help, quit";
 
-/** Runs the coordinator until it is told to stop; returns the exit code. */
+/** Runs the coordinator until it is stopped, and returns the exit code. */
 export async function runCoordinator(
   options: CoordinatorOptions,
   terminal: Terminal,
 ): Promise<number> {
   using signals = catchSignals({ terminal });
   using _fileSizeLimit = surviveFileSizeLimit();
-  const config = await configOf(options);
-  const place = parseNatsPlace("--store", options.store);
+  const config = await resolveConfig(options);
+  const natsLocation = parseNatsPlace("--store", options.store);
   const door = await openDoor(options, terminal);
-  const check = (acknowledgement: Acknowledgement) => demand(options, acknowledgement);
+  const check = (acknowledgement: Acknowledgement) => requireDurability(options, acknowledgement);
   const failed = Promise.withResolvers<never>();
   let storeFailure: string | null = null;
   const onEvent = (event: CoordinatorEvent) => {
@@ -75,22 +72,22 @@ export async function runCoordinator(
     try {
       if (event.type === "acknowledgement") check(event.acknowledgement);
     } catch (error) {
-      // Never wrong usage: the same options were accepted at the start.
+      // Not a usage error, because the same options were accepted at the start.
       failed.reject(new Error((error as Error).message, { cause: error }));
     }
   };
-  const surroundings = { config, door, terminal, stop: signals.stop, onEvent, check };
-  const host = place === null
-    ? await openFile(options, surroundings)
-    : await (await import("./open_replica.ts")).openReplica(place, options, surroundings);
+  const context = { config, door, terminal, stop: signals.stop, onEvent, check };
+  const host = natsLocation === null
+    ? await openFile(options, context)
+    : await (await import("./open_replica.ts")).openReplica(natsLocation, options, context);
   if (host === null) return signals.exitCode(0);
   try {
-    const store = place === null ? options.store : formatNatsPlace(place);
-    greet(host, store, config, options.advertise, terminal);
+    const store = natsLocation === null ? options.store : formatNatsPlace(natsLocation);
+    printStartup(host, store, config, options.advertise, terminal);
     warnIfExposed(host.address.host, door, terminal);
     if ("begin" in host) host.begin();
     serve(terminal, door, COORDINATOR_METRICS, () => host.figures);
-    const quit = followCommands(host, door, terminal, signals.stop);
+    const quit = runCommands(host, door, terminal, signals.stop);
     await Promise.race([signals.untilStopped(), quit, host.failed, failed.promise]);
   } finally {
     await host.close();
@@ -101,8 +98,10 @@ export async function runCoordinator(
   return signals.exitCode(1);
 }
 
-/** Options win over the file. */
-async function configOf({ config, listen, td }: CoordinatorOptions): Promise<CoordinatorConfig> {
+/** Options override the config file. */
+async function resolveConfig(
+  { config, listen, td }: CoordinatorOptions,
+): Promise<CoordinatorConfig> {
   let fromFile: CoordinatorConfig | undefined;
   try {
     if (config !== undefined) fromFile = await loadCoordinatorConfig(config);
@@ -112,9 +111,14 @@ async function configOf({ config, listen, td }: CoordinatorOptions): Promise<Coo
   return { listen: (listen ?? fromFile?.listen)!, tdMs: (td ?? fromFile?.tdMs)! };
 }
 
-/** @throws {UsageError} if an acknowledgement means less than was asked for.
- * @throws {Error} if that is unknown, because a server's monitoring endpoint doesn't answer. */
-function demand({ acknowledge }: CoordinatorOptions, acknowledgement: Acknowledgement): void {
+/**
+ * @throws {UsageError} if the durability of acknowledgements is lower than requested.
+ * @throws {Error} if it is unknown, because a server's monitoring endpoint doesn't answer.
+ */
+function requireDurability(
+  { acknowledge }: CoordinatorOptions,
+  acknowledgement: Acknowledgement,
+): void {
   const levels: readonly (string | undefined)[] = ACKNOWLEDGEMENTS;
   if (levels.indexOf(acknowledgement.means) >= levels.indexOf(acknowledge)) return;
   const message = `--acknowledge: ${acknowledge} was asked for, but ${
@@ -144,7 +148,7 @@ async function openFile(
   return await CoordinatorHost.listen(listen, { tdMs, log, location, door, onEvent });
 }
 
-function greet(
+function printStartup(
   host: RunningCoordinator,
   store: string,
   { tdMs }: CoordinatorConfig,
@@ -153,7 +157,7 @@ function greet(
 ): void {
   const address = formatAddress(host.address);
   const { acknowledgement, figures: { status } } = host;
-  const place = store === IN_MEMORY ? "memory" : store;
+  const storeName = store === IN_MEMORY ? "memory" : store;
   const contents = status === null
     ? ""
     : ` (members: ${status.members.length}, messages kept: ${status.kept})`;
@@ -166,7 +170,7 @@ function greet(
     acknowledgement,
   });
   terminal.say(
-    `Coordinator at ${address}, td ${formatSeconds(tdMs)} s, store ${place}${contents}; ` +
+    `Coordinator at ${address}, td ${formatSeconds(tdMs)} s, store ${storeName}${contents}; ` +
       "Ctrl-C stops it",
   );
   if (store === IN_MEMORY) {
@@ -177,14 +181,14 @@ function greet(
   tellReach(host.address, terminal, advertise);
 }
 
-/** Obeys commands until `quit`; never resolves if stdin ends before that. */
-async function followCommands(
+/** Executes commands from stdin until `quit`. Never resolves if stdin ends first. */
+async function runCommands(
   host: RunningCoordinator,
   door: Door,
   terminal: Terminal,
   stop: AbortSignal,
 ): Promise<void> {
-  // A background process that reads from its terminal is stopped.
+  // Reading from the terminal would suspend a background process.
   if (!(terminal.typed && await isInBackground())) {
     for (;;) {
       const line = await nextLine(terminal, stop);
@@ -193,10 +197,11 @@ async function followCommands(
       const [, id] = /^remove\s+(\S+)$/.exec(command) ?? [];
       if (command === "quit") return;
       try {
-        if (command === "status") reportStatus(await statusOf(host, door), terminal);
+        if (command === "status") reportStatus(await fetchStatus(host, door), terminal);
         else if (command === "help") terminal.notice(COMMANDS);
-        else if (id !== undefined) await removeMember(reachable(host.address), id, door, terminal);
-        else if (command !== "") {
+        else if (id !== undefined) {
+          await removeMember(localAddress(host.address), id, door, terminal);
+        } else if (command !== "") {
           terminal.error(`unknown command ${quote(command)}: status, remove ID or quit`);
         }
       } catch (error) {
@@ -207,19 +212,19 @@ async function followCommands(
   await new Promise(() => {});
 }
 
-/** One of several asks like any client, so that the leader answers. */
-async function statusOf(host: RunningCoordinator, door: Door): Promise<CoordinatorStatus> {
+/** A replicated coordinator sends a request like any client, so that the leader answers. */
+async function fetchStatus(host: RunningCoordinator, door: Door): Promise<CoordinatorStatus> {
   if (host instanceof CoordinatorHost) return host.status();
-  return await new CoordinatorClient(reachable(host.address), door).status({ isOnce: true });
+  return await new CoordinatorClient(localAddress(host.address), door).status({ isOnce: true });
 }
 
-/** The address at which this machine itself reaches the coordinator. */
-function reachable({ host, port }: Address): Address {
+/** Returns the address at which this machine reaches the coordinator. */
+function localAddress({ host, port }: Address): Address {
   if (!isUnspecified(host)) return { host, port };
   return { host: host.includes(":") ? "::1" : "127.0.0.1", port };
 }
 
-/** Null at the end of stdin, also where there is none to read. */
+/** Returns null at the end of stdin, or if stdin can't be read. */
 async function nextLine(terminal: Terminal, stop: AbortSignal): Promise<string | null> {
   try {
     return await terminal.nextLine(stop);

@@ -1,8 +1,6 @@
 /**
- * What `mpcomm coordinator backup`, `restore` and `migrate` do. Each chooses a source and a target, and
- * copies the one into the other.
- *
- * @module
+ * Runs `mpcomm coordinator backup`, `restore` and `migrate`. Each chooses a source and a target,
+ * and copies the source into the target.
  */
 
 import { UsageError } from "../../core/cli/exit_codes.ts";
@@ -39,16 +37,16 @@ export interface CoordinatorMigrateOptions extends OutputOptions {
   readonly fresh: boolean;
 }
 
-/** One command's copy. */
+/** The source and target of one command. */
 interface Plan {
   readonly command: "backup" | "restore" | "migrate";
   openSource(signal: AbortSignal): Promise<Source>;
   openTarget(source: Source, signal: AbortSignal): Promise<Target>;
-  /** Says for people what has been done. */
+  /** Returns the message for a successful copy. */
   summary(from: string, to: string, contents: string): string;
 }
 
-/** Writes a backup; returns the exit code. */
+/** Writes a backup, and returns the exit code. */
 export function runBackup(options: CoordinatorBackupOptions, terminal: Terminal): Promise<number> {
   const { file, store = DEFAULT_STORE, coordinator, fresh } = options;
   requireFile(file);
@@ -63,7 +61,7 @@ export function runBackup(options: CoordinatorBackupOptions, terminal: Terminal)
   }, terminal);
 }
 
-/** Makes a store from a backup; returns the exit code. */
+/** Creates a store from a backup, and returns the exit code. */
 export function runRestore(
   options: CoordinatorRestoreOptions,
   terminal: Terminal,
@@ -80,7 +78,7 @@ export function runRestore(
   }, terminal);
 }
 
-/** Moves a store; returns the exit code. */
+/** Migrates a store, and returns the exit code. */
 export function runMigration(
   { from, to, fresh }: CoordinatorMigrateOptions,
   terminal: Terminal,
@@ -107,10 +105,10 @@ async function runPlan(plan: Plan, terminal: Terminal): Promise<number> {
   let target: Target | undefined;
   using signals = catchSignals({ terminal, onSecond: () => target?.abandon() });
   using _fileSizeLimit = surviveFileSizeLimit();
-  await using ends = new AsyncDisposableStack();
+  await using resources = new AsyncDisposableStack();
   try {
-    const source = ends.use(await plan.openSource(signals.stop));
-    target = ends.use(await plan.openTarget(source, signals.stop));
+    const source = resources.use(await plan.openSource(signals.stop));
+    target = resources.use(await plan.openTarget(source, signals.stop));
     const copy = await copyBetween(source, target, plan, signals.stop, terminal);
     report(plan, source, target, copy, terminal);
     return 0;
@@ -176,7 +174,7 @@ function report(plan: Plan, source: Source, target: Target, outcome: Outcome, te
   if (restore === undefined) return;
   terminal.say(
     restore.upTo > lastSeq
-      ? `This loses ${describeRange(lastSeq + 1, restore.upTo)}. Members will be told.`
-      : `Any messages after number ${lastSeq} are lost. Members will be told.`,
+      ? `This loses ${describeRange(lastSeq + 1, restore.upTo)}. Members will be notified.`
+      : `Any messages after number ${lastSeq} are lost. Members will be notified.`,
   );
 }

@@ -1,8 +1,4 @@
-/**
- * What `mpcomm participant` does.
- *
- * @module
- */
+/** Runs `mpcomm participant`. */
 
 import { undoOnFailure } from "../../core/cli/rollback.ts";
 import { openDoor } from "../../core/cli/secret_option.ts";
@@ -24,18 +20,18 @@ import { loadParticipantConfig, type ParticipantConfig } from "./persistent_conf
 import { PARTICIPANT_METRICS } from "./participant_metrics.ts";
 import { warnIfExposed, warnIfUnreachable } from "../../core/cli/warnings.ts";
 
-/** Takes part until it is told to stop; returns the exit code. */
+/** Runs the participant until it is stopped, and returns the exit code. */
 export async function runParticipant(
   options: ParticipantOptions,
   terminal: Terminal,
 ): Promise<number> {
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
-  const config = await configOf(options, terminal);
+  const config = await resolveConfig(options, terminal);
   const door = await openDoor(options, terminal);
   if (sendsLines(options)) {
-    const { timeout: patienceMs = PATIENCE_MS } = options;
-    return await msendLines({ ...config, patienceMs, door }, terminal, signals);
+    const { timeout: timeoutMs = PATIENCE_MS } = options;
+    return await msendLines({ ...config, patienceMs: timeoutMs, door }, terminal, signals);
   }
   const output = new ParticipantOutput(terminal, config.id);
   let session: ParticipantSession | null = null;
@@ -53,8 +49,8 @@ export async function runParticipant(
   const inputEnded = Promise.withResolvers<void>();
   let code = 0;
   try {
-    const exec = execute(options.exec ?? "", session).then((isDone) => {
-      if (!isDone) code = 1;
+    const exec = execute(options.exec ?? "", session).then((isSuccess) => {
+      if (!isSuccess) code = 1;
     });
     const open = () =>
       prompt.open({
@@ -91,14 +87,15 @@ function warnOfAddress(
   terminal: Terminal,
 ): void {
   warnIfExposed(host, door, terminal);
-  // A coordinator on this machine reaches all its addresses, and may be called by the machine's name.
+  // A coordinator on this machine reaches all of its addresses, and may be addressed by the
+  // machine's name.
   const remote = coordinator.find(({ host }) => !isLoopback(host) && !isOwnHost(host));
   if (listen === undefined && advertise === undefined || remote === undefined) return;
   warnIfUnreachable(advertise?.host ?? host, remote, terminal);
 }
 
-/** What the config file says, and the options that win over it. */
-async function configOf(
+/** Merges the config file with the options, which override it. */
+async function resolveConfig(
   options: ParticipantOptions,
   terminal: Terminal,
 ): Promise<ParticipantConfig> {
@@ -141,7 +138,7 @@ async function openHost(
   }
 }
 
-/** Does the commands of `--exec`. Returns whether all could be done. */
+/** Executes the commands of `--exec`. Returns whether all succeeded. */
 async function execute(script: string, session: ParticipantSession): Promise<boolean> {
   for (const line of splitCommands(script)) await session.feed(line);
   return session.output.refused === 0;

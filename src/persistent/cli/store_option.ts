@@ -1,8 +1,4 @@
-/**
- * Where a store is, as people write it: a file, or `nats://HOST:PORT,HOST:PORT/NAME`.
- *
- * @module
- */
+/** Parses the location of a store: a file, or `nats://HOST:PORT,HOST:PORT/NAME`. */
 
 import type { ValueParser } from "@optique/core/valueparser";
 import { inputError } from "../../core/cli/exit_codes.ts";
@@ -12,29 +8,31 @@ import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import type { NatsPlace } from "../host/replication/nats_connection.ts";
 import type { FileVariable, NatsLogin } from "../host/replication/nats_login.ts";
 
-/** Looks up an environment variable; undefined if it is empty or not set. */
+/** Looks up an environment variable. Returns undefined if it is empty or unset. */
 type Variables = (name: string) => string | undefined;
 
-/** The store of a command that names none. */
 export const DEFAULT_STORE = "coordinator.db";
 
-/** The port and the name, unless the URL has others. */
-const NATS_PORT = 4222;
-const NAME = "mpcomm";
+/** The default port and group name. */
+const DEFAULT_NATS_PORT = 4222;
+const DEFAULT_NAME = "mpcomm";
 
 const SCHEME = /^([a-z][a-z\d+.-]+):\/\//i;
 
-/** A value parser for either. A URL is read later, so that no complaint shows its password. */
+/**
+ * The value parser for a file or URL. A URL is parsed later, so that no parser error shows its
+ * password.
+ */
 export function storePlace(): ValueParser<"sync", string> {
   return { ...file(), metavar: "STORE" };
 }
 
 /**
- * Reads the URL of a replicated store; null if the text is the name of a file. Each server may have the
- * scheme again, as NATS' own tools want it. What the URL doesn't say about logging in comes from
- * their variables.
+ * Parses the URL of a replicated store. Returns null if the text is a file name. Each server may
+ * repeat the scheme, as the NATS tools require. Login settings that aren't in the URL come from
+ * those tools' environment variables.
  *
- * @throws {UsageError} that names the option, and never a password.
+ * @throws {UsageError} that names the option, but never includes a password.
  */
 export function parseNatsPlace(
   option: string,
@@ -48,7 +46,7 @@ export function parseNatsPlace(
       throw new SyntaxError("expected a file, or nats://HOST:PORT,HOST:PORT,HOST:PORT");
     }
     let login: string | undefined;
-    // A password may have commas and slashes, so it goes first.
+    // A password may contain commas and slashes, so extract it first.
     const rest = text.replace(
       /(^|,)\s*(?:nats|tls):\/\/(?:((?:(?!:\/\/).)*)@)?/gi,
       (_, comma, own) => {
@@ -69,20 +67,20 @@ export function parseNatsPlace(
   }
 }
 
-/** Its URL, without anything secret. */
+/** Formats the URL without credentials. */
 export function formatNatsPlace({ servers, name, isTls }: NatsPlace): string {
-  const path = name === NAME ? "" : `/${name}`;
+  const path = name === DEFAULT_NAME ? "" : `/${name}`;
   return `${isTls ? "tls" : "nats"}://${servers.map(formatAddress).join(",")}${path}`;
 }
 
-/** Without its `@`, a login looks like a server. So errors don't quote the text. */
+/** A login without its `@` looks like a server, so errors don't quote the text. */
 function parseServer(text: string, index: number): Address {
   if (text === "") {
     throw new SyntaxError("a server is missing: expected nats://HOST:PORT,HOST:PORT");
   }
   if (text.includes("@")) throw new SyntaxError("a user and a password go right after nats://");
   try {
-    return parseAddress(/:[^\]]*$/.test(text) ? text : `${text}:${NATS_PORT}`, 1);
+    return parseAddress(/:[^\]]*$/.test(text) ? text : `${text}:${DEFAULT_NATS_PORT}`, 1);
   } catch (error) {
     const fault = /has no port from [^:]*/.exec((error as Error).message)?.[0] ?? "is malformed";
     throw new SyntaxError(
@@ -92,9 +90,9 @@ function parseServer(text: string, index: number): Address {
 }
 
 function parseName(text: string): string {
-  if (/^[\w-]{0,64}$/.test(text)) return text || NAME;
+  if (/^[\w-]{0,64}$/.test(text)) return text || DEFAULT_NAME;
   throw new SyntaxError(
-    "the end of the URL is no name for a group: use up to 64 letters, digits, - and _",
+    "the end of the URL isn't a valid group name: use up to 64 letters, digits, - and _",
   );
 }
 
@@ -105,7 +103,7 @@ function parseSwitch(name: string, variable: Variables): boolean {
   throw new SyntaxError(`${name} must be true or false`);
 }
 
-/** A login in the URL replaces the variables for a user, a password and a token. */
+/** A login in the URL overrides the variables for the user, password and token. */
 function parseLogin(login: string | undefined, variable: Variables): NatsLogin {
   const files = (...names: FileVariable[]) =>
     Object.fromEntries(names.map((name) => [name, variable(name)]).filter(([, path]) => path));
@@ -125,8 +123,8 @@ function parseLogin(login: string | undefined, variable: Variables): NatsLogin {
   refuseBoth("NATS_PASSWORD", "NATS_PASSWORD_FILE");
   refuseBoth("NATS_TOKEN", "NATS_TOKEN_FILE");
   const user = variable("NATS_USER");
-const pass = variable("NATS_PASSWORD");
-const token = variable("NATS_TOKEN");
+  const pass = variable("NATS_PASSWORD");
+  const token = variable("NATS_TOKEN");
   if (user === undefined && variable("NATS_PASSWORD_FILE")) {
     throw new SyntaxError("NATS_PASSWORD_FILE is set, but NATS_USER isn't");
   }

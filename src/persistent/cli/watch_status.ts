@@ -1,8 +1,4 @@
-/**
- * What `mpcomm coordinator status --watch` does: asks again and again until it is stopped.
- *
- * @module
- */
+/** Runs `mpcomm coordinator status --watch`, which polls until it is stopped. */
 
 import { oneLine } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
@@ -14,27 +10,28 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { CoordinatorStatus } from "../host/coordinator_news.ts";
 import { reportStatus } from "./coordinator_story.ts";
 
-/** Where the answers go. */
 interface View extends Disposable {
   show(status: CoordinatorStatus): void;
-  /** There was no answer this time. */
+  /** Reports that a poll got no answer. */
   miss(reason: string): void;
 }
 
-/** Prints a status in each interval; returns the exit code.
+/**
+ * Prints the status once per interval, and returns the exit code.
  *
- * @param ask Rejects in one line if there is no answer. */
+ * @param fetchStatus Rejects with a one-line message if there is no answer.
+ */
 export async function watchStatus(
-  ask: (signal: AbortSignal) => Promise<CoordinatorStatus>,
+  fetchStatus: (signal: AbortSignal) => Promise<CoordinatorStatus>,
   intervalMs: Millis,
   terminal: Terminal,
 ): Promise<number> {
   using signals = catchSignals({ terminal });
   const { stop } = signals;
-  using view = LivePanel.fits(terminal) ? new InPlace(terminal) : new InSequence(terminal);
+  using view = LivePanel.fits(terminal) ? new LiveView(terminal) : new AppendingView(terminal);
   while (!stop.aborted) {
     const nextAt = performance.now() + intervalMs;
-    const answer = await ask(stop).catch((error: Error) => error.message);
+    const answer = await fetchStatus(stop).catch((error: Error) => error.message);
     if (stop.aborted) break;
     if (typeof answer === "string") view.miss(answer);
     else view.show(answer);
@@ -44,8 +41,8 @@ export async function watchStatus(
   return signals.exitCode(0);
 }
 
-/** For a terminal. While nobody answers, the last status stays. */
-class InPlace implements View {
+/** Redraws the status on a terminal. The last status stays visible while no coordinator answers. */
+class LiveView implements View {
   readonly #terminal: Terminal;
   readonly #panel: LivePanel;
   #latest = "";
@@ -72,26 +69,26 @@ class InPlace implements View {
   }
 }
 
-/** For pipes and programs. That nobody answers is said once. */
-class InSequence implements View {
+/** Appends each status, for pipes and programs. An outage is reported once. */
+class AppendingView implements View {
   readonly #terminal: Terminal;
-  #isAway = false;
+  #isUnreachable = false;
 
   constructor(terminal: Terminal) {
     this.#terminal = terminal;
   }
 
   show(status: CoordinatorStatus): void {
-    if (this.#isAway) this.#terminal.notice("The coordinator answers now");
-    this.#isAway = false;
+    if (this.#isUnreachable) this.#terminal.notice("The coordinator answers now");
+    this.#isUnreachable = false;
     this.#terminal.result(timeNow());
     reportStatus(status, this.#terminal);
     this.#terminal.result("");
   }
 
   miss(reason: string): void {
-    if (this.#isAway) return;
-    this.#isAway = true;
+    if (this.#isUnreachable) return;
+    this.#isUnreachable = true;
     this.#terminal.event({ event: "warning", reason });
     this.#terminal.warn(`${reason}; trying again`);
   }
