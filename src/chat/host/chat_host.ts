@@ -52,8 +52,8 @@ export class ChatHost {
     await StandingHost.open({
       ...rest,
       order: "lamport",
-      makeGroup: (place, network, now) =>
-        new ChatGroup({ ...place, codec: chatCodec }, { ...network, news: onEvent }, now),
+      makeGroup: (context, network, now) =>
+        new ChatGroup({ ...context, codec: chatCodec }, { ...network, news: onEvent }, now),
       onListening: (address) => onEvent({ type: "listening", address }),
       onTrouble: (reason) => onEvent({ type: "warning", reason }),
       onBegin: (contacts, host) => chat.#start(contacts, host),
@@ -106,7 +106,7 @@ export class ChatHost {
     this.#host.act((group) => group.say(text));
   }
 
-  /** See {@linkcode StandingHost.leave}. */
+  /** See {@linkcode NamedGroupHost.leave}. */
   async leave(): Promise<void> {
     await this.#host.leave();
   }

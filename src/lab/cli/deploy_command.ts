@@ -1,6 +1,5 @@
 /** `mpcomm deploy`: a remote experiment that keeps running while this machine is disconnected. */
 
-import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { refuseOnWindows } from "../../core/cli/windows.ts";

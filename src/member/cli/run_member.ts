@@ -10,24 +10,19 @@ import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { nonsense } from "../../core/cli/warnings.ts";
 import type { LinkSpec } from "../../core/host/links/link_spec.ts";
-import { gauge, type Metrics } from "../../core/host/metrics.ts";
 import { waitAtMost } from "../../core/host/pause.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import type { Millis, Order } from "../../core/protocol/process.ts";
-import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
 import {
   listedGroup,
   registeredGroup,
   warnAboutAddress,
 } from "../../multicast/cli/group_source.ts";
 import type { GroupSource } from "../../multicast/host/standing_host.ts";
-import {
-  type BootstrapPolicy,
-  type ProgramFigures,
-  ProgramMember,
-} from "../host/program_member.ts";
+import { type BootstrapPolicy, ProgramMember } from "../host/program_member.ts";
 import { openStreams } from "../host/program_streams.ts";
 import { RunMarker } from "../host/run_marker.ts";
+import { MEMBER_METRICS, READINESS_METRICS } from "./member_metrics.ts";
 import { MemberNotices } from "./member_notices.ts";
 
 interface CommonOptions extends SecretOptions, ServiceOptions, OutputOptions {
@@ -62,26 +57,6 @@ const MAX_NAME_LENGTH = 64;
 
 /** How long the program may keep sending after its member is asked to stop. */
 const STOP_GRACE_MS = 2000;
-
-const MEMBER_METRICS: Metrics<ProgramFigures> = {
-  ...GROUP_METRICS,
-  mpcomm_member_unread_bytes: gauge(
-    "Bytes that the program hasn't read yet; above 16 MiB, the group waits for it",
-    ({ unreadBytes }) => unreadBytes,
-  ),
-  mpcomm_member_log_bytes: gauge(
-    "Messages kept for joiners since the latest snapshot, in bytes",
-    ({ logBytes }) => logBytes,
-  ),
-};
-
-/** Separate from the other metrics, because readiness is known before the member has a group. */
-const READINESS_METRICS: Metrics<boolean> = {
-  mpcomm_member_ready: gauge(
-    "1 while the member is in the group and its program has caught up",
-    (isReady) => Number(isReady),
-  ),
-};
 
 /** Runs a member until its program leaves, and returns the exit code. */
 export async function runMember(options: MemberOptions, terminal: Terminal): Promise<number> {

@@ -91,7 +91,7 @@ export interface ProgramMemberOptions
   /** Called once the member has its list of contacts. Its stats are available from then on. */
   readonly onBegin?: (member: ProgramMember) => void;
   /** Called synchronously with each event other than deliveries and restores. */
-  readonly onNews?: (news: MemberNews) => void;
+  readonly onNews?: (event: MemberNews) => void;
   /** Called if the member starts the group with an empty state. */
   readonly onBootstrap?: (start: Start) => void;
   /** Called with each phase after `joining`. */
@@ -271,12 +271,12 @@ export class ProgramMember implements Program, Requests {
     this.#emit({ event: "snapshot-wanted" });
   }
 
-  news(news: StandingNews): void {
-    switch (news.type) {
+  news(event: StandingNews): void {
+    switch (event.type) {
       case "bootstrap":
         return this.#bootstrap();
       case "view": {
-        const { number, members, joined, departed } = news;
+        const { number, members, joined, departed } = event;
         this.#members = members;
         clearTimeout(this.#waitingTimer);
         this.#emit({ event: "view", number, members, joined, departed });
@@ -287,9 +287,9 @@ export class ProgramMember implements Program, Requests {
         return this.#readiness.update();
       }
       case "waiting":
-        return this.#scheduleWaitingEvent(news);
+        return this.#scheduleWaitingEvent(event);
       case "blocked": {
-        const { names, reason = "unreachable" } = news;
+        const { names, reason = "unreachable" } = event;
         if (names.length > 0) {
           this.#readiness.cutOff(false);
           this.#emit({ event: "cut-off", from: names, reason });
@@ -306,13 +306,13 @@ export class ProgramMember implements Program, Requests {
         return;
       }
       case "failed":
-        return this.#abort(news.reason);
+        return this.#abort(event.reason);
       case "warning":
-        if (news.isTaken) return this.#abort(news.reason);
-        return this.#emit({ event: "warning", reason: news.reason });
+        if (event.isTaken) return this.#abort(event.reason);
+        return this.#emit({ event: "warning", reason: event.reason });
       case "silent": // A view or a cut-off event follows.
       case "heard":
-      case "unanswered": // Members of a split-safe group wait instead.
+      case "unanswered": // Members of a strict group wait instead.
     }
   }
 
@@ -510,15 +510,15 @@ export class ProgramMember implements Program, Requests {
     this.#output.flush();
   }
 
-  #emit(news: MemberNews): void {
+  #emit(event: MemberNews): void {
     if (this.#isFinished) return;
-    if (this.#withheld === null) this.#channel.tell(news);
-    else this.#withheld.push(news);
-    this.#options.onNews?.(news);
+    if (this.#withheld === null) this.#channel.tell(event);
+    else this.#withheld.push(event);
+    this.#options.onNews?.(event);
   }
 
   #release(): void {
-    for (const news of this.#withheld ?? []) this.#channel.tell(news);
+    for (const event of this.#withheld ?? []) this.#channel.tell(event);
     this.#withheld = null;
   }
 
@@ -555,11 +555,11 @@ export class ProgramMember implements Program, Requests {
   }
 
   #fail(error: Error): void {
-    const news = { event: "error", reason: error.message, fatal: true } as const;
+    const event = { event: "error", reason: error.message, fatal: true } as const;
     // The program has had its last event, but operators must still learn of a further loss.
-    if (this.#isFinished) return this.#options.onNews?.(news);
+    if (this.#isFinished) return this.#options.onNews?.(event);
     this.failure = error;
-    this.#emit(news);
+    this.#emit(event);
     this.#isFinished = true;
     this.#options.input.resume(); // A program that is blocked in a write couldn't read the error.
     this.leave();

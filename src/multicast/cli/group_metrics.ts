@@ -2,8 +2,7 @@
 
 import { TRAFFIC_METRICS } from "../../core/cli/common_metrics.ts";
 import { counter, each, gauge, type Metrics } from "../../core/host/metrics.ts";
-import type { GroupTraffic } from "../host/group_network.ts";
-import type { GroupFigures } from "../protocol/views/group_figures.ts";
+import type { GroupFigures, GroupTraffic } from "../host/group_network.ts";
 
 export const GROUP_METRICS: Metrics<GroupFigures & GroupTraffic> = {
   ...TRAFFIC_METRICS,

@@ -12,7 +12,6 @@ import {
   UsageError,
 } from "../../core/cli/exit_codes.ts";
 import { isRelayed } from "../../core/cli/lab_relay.ts";
-import { each, gauge, type Metrics } from "../../core/host/metrics.ts";
 import { refuseUnwritableFile } from "../../report/cli/write_report.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import { stopAtEndOfInput } from "../../core/cli/terminal/standard_input.ts";
@@ -31,6 +30,7 @@ import { type ComparedRun, Comparison, type RunProgress } from "../host/comparis
 import { outdatedOf } from "../host/group_run.ts";
 import { listMembers } from "../host/manager_client.ts";
 import { tellRuns } from "../report/run_story.ts";
+import { COMPARE_METRICS, type CompareStats } from "./compare_metrics.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
 import { MESSAGES } from "./experiment_options.ts";
 import { firstPlanned, planOf, refuseImpossible } from "./fault_options.ts";
@@ -46,28 +46,6 @@ import { placesOf, type RoundPlaces, SavedRuns, tellProblem } from "./saved_runs
 
 /** The failure reason of an experiment that the user stopped before it had results. */
 const INTERRUPTED = "it was interrupted";
-
-interface CompareStats {
-  /** The number of eligible processes at the latest poll. */
-  readonly registered: number;
-  readonly isRunning: boolean;
-  /** The number of runs that kept all promises, violated one, or couldn't be checked in full. */
-  readonly runs: Readonly<Record<"kept" | "violated" | "failed", number>>;
-}
-
-const COMPARE_METRICS: Metrics<CompareStats> = {
-  mpcomm_compare_processes: gauge(
-    "Registered processes that are in the current run or eligible for the next",
-    ({ registered }) => registered,
-  ),
-  mpcomm_compare_running: gauge("1 during a run", ({ isRunning }) => Number(isRunning)),
-  mpcomm_compare_runs_total: each(
-    "outcome",
-    "counter",
-    "Runs by outcome: all promises kept, one violated, or failed and not fully checked",
-    ({ runs }) => Object.entries(runs),
-  ),
-};
 
 /** Runs the processes of the group, checks the results, and returns the exit code. */
 export async function runCompare(options: CompareRunOptions, terminal: Terminal): Promise<number> {

@@ -4,7 +4,6 @@
  * @module
  */
 
-import { SERVER_METRICS } from "../../core/cli/common_metrics.ts";
 import { inputError } from "../../core/cli/exit_codes.ts";
 import type { OutputOptions } from "../../core/cli/options.ts";
 import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
@@ -12,13 +11,11 @@ import { serve, type ServiceOptions } from "../../core/cli/service.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import { stopAtEndOfInput } from "../../core/cli/terminal/standard_input.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { each, gauge, type Metrics } from "../../core/host/metrics.ts";
 import { resolveHost } from "../../core/host/resolve.ts";
 import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
 import { formatTable } from "../../report/table.ts";
 import { listLostInGroups, listMembers } from "../host/manager_client.ts";
 import {
-  type ManagerFigures,
   type ManagerOptions as ManagerServerOptions,
   ManagerServer,
 } from "../host/manager_server.ts";
@@ -29,6 +26,7 @@ import {
   warnIfExposed,
   warnOfMalformed,
 } from "../../core/cli/warnings.ts";
+import { MANAGER_METRICS } from "./manager_metrics.ts";
 
 export interface ManagerOptions extends SecretOptions, ServiceOptions, OutputOptions {
   readonly listen: Address | undefined;
@@ -42,25 +40,6 @@ export interface ManagerListOptions extends SecretOptions, OutputOptions {
 }
 
 const DEFAULT_PORT = 5678;
-
-const MANAGER_METRICS: Metrics<ManagerFigures> = {
-  ...SERVER_METRICS,
-  mpcomm_manager_members: gauge("Registered processes", ({ members }) => members),
-  mpcomm_manager_changes_total: each(
-    "change",
-    "counter",
-    "Processes that joined, left, expired because they were silent, or were replaced",
-    ({ changes }) => Object.entries(changes),
-  ),
-  mpcomm_manager_lost: gauge(
-    "Members of groups of programs that are silent, but may be alive",
-    ({ lost }) => lost,
-  ),
-  mpcomm_manager_state_unsaved: gauge(
-    "1 while the state file can't be written",
-    ({ isUnsaved }) => Number(isUnsaved),
-  ),
-};
 
 /** Runs the manager until a signal stops it, and returns the exit code. */
 export async function runManager(options: ManagerOptions, terminal: Terminal): Promise<number> {

@@ -13,15 +13,14 @@ import { stopAtEndOfInput } from "../../core/cli/terminal/standard_input.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { inputError } from "../../core/cli/exit_codes.ts";
 import type { LinkSpec } from "../../core/host/links/link_spec.ts";
-import { each, type Metrics } from "../../core/host/metrics.ts";
 import { type Address, advertisedAddress, formatAddress } from "../../core/protocol/address.ts";
 import { loadTopology } from "../../core/cli/topology_file.ts";
 import { knownRegion, type Topology } from "../../core/host/links/topology.ts";
 import { JournalFile } from "../host/journal_file.ts";
 import { Registration, type RegistrationState, usualAddress } from "../host/manager_client.ts";
-import { type PeerEvent, type PeerFigures, PeerHost } from "../host/peer_host.ts";
-import { GROUP_METRICS } from "./group_metrics.ts";
+import { type PeerEvent, PeerHost } from "../host/peer_host.ts";
 import { warnIfExposed, warnIfUnreachable, warnOfMalformed } from "../../core/cli/warnings.ts";
+import { PEER_METRICS } from "./peer_metrics.ts";
 
 export interface PeerOptions extends SecretOptions, ServiceOptions, OutputOptions {
   readonly manager: Address;
@@ -34,19 +33,6 @@ export interface PeerOptions extends SecretOptions, ServiceOptions, OutputOption
   readonly topology: string | undefined;
   readonly region: string | undefined;
 }
-
-const PEER_METRICS: Metrics<PeerFigures> = {
-  ...GROUP_METRICS,
-  mpcomm_peer_runs_total: each(
-    "end",
-    "counter",
-    "Runs by how they ended: complete, or incomplete because they were cut short",
-    ({ completeRuns, incompleteRuns }) => [
-      ["complete", completeRuns],
-      ["incomplete", incompleteRuns],
-    ],
-  ),
-};
 
 /** Runs a peer until it is stopped, and returns the exit code. */
 export async function runPeer(options: PeerOptions, terminal: Terminal): Promise<number> {

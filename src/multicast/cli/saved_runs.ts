@@ -1,8 +1,5 @@
 /** Saves the logs and the report of an experiment. */
 
-import type { Journal } from "../../core/history/journal.ts";
-import type { NetworkTrace } from "../../core/history/network_trace.ts";
-import type { RunFacts } from "../../core/history/run.ts";
 import { makeTemporaryFolder } from "../../core/host/files.ts";
 import { handOverFolder, isRelayed } from "../../core/cli/lab_relay.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -16,7 +13,13 @@ import type { RunEvent } from "../../report/run_event.ts";
 import type { ComparedRun } from "../host/comparison.ts";
 import { FACTS_FILE, type RunNotes } from "../host/log_directory.ts";
 import type { Problem } from "../host/peer_link.ts";
-import { roundFolder, writeRun } from "../host/run_folder.ts";
+import {
+  type Journal,
+  type NetworkTrace,
+  roundFolder,
+  type RunFacts,
+  writeRun,
+} from "../host/run_folder.ts";
 import { reportedLinks } from "../report/latency_report.ts";
 import { type Experiment, experimentFacts, experimentWords } from "./experiment_words.ts";
 import type { Judged } from "./judge_run.ts";

@@ -106,18 +106,23 @@ export class GroupViews {
         return { process, why: hasEnded ? "ended" as const : why, view: number, returned };
       })
     );
-    let longestStandstillMs: Millis | null = null;
+    let longestStallMs: Millis | null = null;
     let longestWaitMs: Millis | null = null;
     for (const [process, spans] of this.#spans) {
       const waits = waitsFor(this.#journals.get(process)!);
       for (const [i, { number, isFollowing: continuesPrevious }] of spans.entries()) {
         if (!continuesPrevious) continue;
         const { since, at } = this.find(number)!.records.get(process)!;
-        longestStandstillMs = Math.max(longestStandstillMs ?? 0, at - since);
+        longestStallMs = Math.max(longestStallMs ?? 0, at - since);
         longestWaitMs = Math.max(longestWaitMs ?? 0, waits[i]!.longestMs);
       }
     }
-    return { count: this.all.length, departures, longestStandstillMs, longestWaitMs };
+    return {
+      count: this.all.length,
+      departures,
+      longestStandstillMs: longestStallMs,
+      longestWaitMs,
+    };
   }
 
   /** Returns the process number under which a process rejoined in or after this view, or null. */

@@ -9,12 +9,15 @@ import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
 import { PATH_DATAGRAM_BYTES } from "../../core/host/datagram_sizes.ts";
 import type { DatagramCounts } from "../../core/host/datagram_socket.ts";
 import { Frame, FrameKind, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
+import type { GroupFigures } from "../protocol/views/group_figures.ts";
 import type { LastingGroup, LastingOutbox } from "../protocol/views/lasting_group.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { DatagramReader } from "../wire/datagram_reader.ts";
 import { DatagramWriter, headerBytes } from "../wire/datagram_writer.ts";
 import { decodeViewMessage, encodeViewMessage, isViewDatagram } from "../wire/view_messages.ts";
+
+export type { GroupFigures };
 
 export interface GroupNetworkOptions {
   readonly order: Order;

@@ -32,6 +32,8 @@ import {
   TRACE_FILE,
 } from "./log_directory.ts";
 
+export type { Journal, NetworkTrace, RunFacts };
+
 /** The subfolder for drafts, which readers ignore. */
 const DRAFT = ".unfinished";
 

@@ -34,7 +34,7 @@ export interface RunFollower {
   readonly signal: AbortSignal;
   readonly onProgress: (progress: RunProgress) => void;
   /** Called for each fault and view change, with the time since the group formed. */
-  readonly onNews?: (news: RunNews, atMs: Millis) => void;
+  readonly onNews?: (event: RunNews, atMs: Millis) => void;
   /** Receives the processes' events as they happen, if they keep logs. */
   readonly viewer?: RunViewer | null | undefined;
   /** Authenticates the connections to restarted processes. */

@@ -59,7 +59,7 @@ const LEAVE_CHECK_MS: Millis = 1000;
 const REPLACE_EVERY_MS: Millis = 250;
 
 /**
- * The number of members watched with `requiresLiveness`. The last survivor on a machine can only
+ * The number of members that a strict member watches. The last survivor on a machine can only
  * continue with proof about all the others.
  */
 const STRICT_WATCH_COUNT = 15;
@@ -98,7 +98,7 @@ export interface StandingHostOptions<Group extends StandingGroup> extends Addres
    *
    * @default {false} */
   readonly replace?: boolean | undefined;
-  /** Aborts {@linkcode StandingHost.open} while it waits for the manager. */
+  /** Aborts {@linkcode NamedGroupHost.open} while it waits for the manager. */
   readonly signal?: AbortSignal | undefined;
   /** Returns the member's position in the group's message sequence, for `member status`. */
   readonly positionOf?: (group: Group) => number;
@@ -461,22 +461,22 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
    * existed before.
    */
   #observe(message: ViewMessage, list: number): void {
-    const { group, news } = message;
+    const { group, news: body } = message;
     const { hostname, port } = this.#source;
     this.#routes.note(message, { host: unmapHost(hostname), port }, this.#view);
     const isWaiting = this.#view === null && this.#fellowJoiners.size < MAX_GROUP_SIZE;
-    if (news.type === "join" && isWaiting) this.#fellowJoiners.add(message.from.id);
-    const isOurGroup = news.type === "terms"
-      ? news.terms === this.#terms
-      : news.type === "inside" && new GroupNumbers(list).includes(group);
-    if (!isOurGroup || !("members" in news)) return;
-    const isLoneFounder = message.view === 1 && news.members.length === 1;
+    if (body.type === "join" && isWaiting) this.#fellowJoiners.add(message.from.id);
+    const isOurGroup = body.type === "terms"
+      ? body.terms === this.#terms
+      : body.type === "inside" && new GroupNumbers(list).includes(group);
+    if (!isOurGroup || !("members" in body)) return;
+    const isLoneFounder = message.view === 1 && body.members.length === 1;
     if (isLoneFounder && this.#fellowJoiners.delete(message.from.id)) {
       this.#options.onFellowBootstrap?.();
       this.#founder = message.from.id;
     }
     if (message.from.id === this.#founder && message.view <= 1) return; // The founder may still refuse to start.
-    this.#hasGroupExisted ||= news.members.every(({ id }) => id !== this.#id);
+    this.#hasGroupExisted ||= body.members.every(({ id }) => id !== this.#id);
   }
 
   #sendViewMessage(to: Member, message: ViewMessage): void {

@@ -106,8 +106,8 @@ folder=\${TMPDIR:-/tmp}/mpcomm-${crypto.randomUUID()}
 mkdir "$folder" && cd "$folder" && mkfifo ask over && cat >secret <<END || exit 1
 $secret
 END
-printf %s ${shellQuote(SUPERVISOR_SCRIPT)} >keeper || exit 1
-detach sh ./keeper ${ticks} ${tickS}
+printf %s ${shellQuote(SUPERVISOR_SCRIPT)} >supervisor || exit 1
+detach sh ./supervisor ${ticks} ${tickS}
 ${CONTROL_SCRIPT}`;
 }
 
